@@ -2,6 +2,7 @@
 const layers = [
   ['cli'],
   ['systems'],
+  ['app-test'],
   ['chaos', 'audit'],
   ['locks'],
   ['history', 'proxy', 'lab', 'reports'],

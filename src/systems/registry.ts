@@ -17,7 +17,7 @@ import type { AuditSuite } from '../audit/suite.ts';
 import type { ChaosSupport } from '../chaos/support.ts';
 import type { ChaosSystems } from '../chaos/systems.ts';
 import type { ChaosCatalog } from '../chaos/catalog.ts';
-import type { AppSystem, AppSystems } from '../chaos/app/services.ts';
+import type { AppSystem, AppSystems } from '../app-test/services.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, mysql, runDatabase];
 

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
 import { allChecks, suites } from '../helpers/audit-checks.ts';
-import { appShape } from '../../src/chaos/app/file/schema.ts';
+import { appShape } from '../../src/app-test/file/schema.ts';
 import { parseScenario } from '../../src/chaos/scenario/schema.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { parseContexts } from '../../src/cli/config/contexts-schema.ts';

@@ -7,8 +7,8 @@ import {
   type TrialSpec,
 } from '../../domain/run/app-report.ts';
 import { shardName } from '../../domain/run/shard.ts';
-import { isInShard } from '../app/shard-share.ts';
-import { untestedFaults } from '../app/untested-faults.ts';
+import { isInShard } from './shard-share.ts';
+import { untestedFaults } from '../../domain/run/untested-faults.ts';
 import { mergedHeader, type NonEmpty, type ShardReport } from './shard-set.ts';
 
 export type TrialShard = AppReport & ShardReport<string>;

@@ -7,7 +7,7 @@ import type { AppReport } from '../../domain/run/app-report.ts';
 import type { History } from '../../domain/run/event.ts';
 import { failedPath, systemReason, UsageError } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run/run-report.ts';
-import { isAppReport, unsealAppReport } from '../app/stored-report.ts';
+import { isAppReport, unsealAppReport } from './stored-app-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
 import { runReportShape } from './run-report-schema.ts';
 import { checkSeal } from './run-seal.ts';

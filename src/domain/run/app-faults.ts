@@ -1,4 +1,4 @@
-/** The faults of `fencepost test`, and how reports name them. `chaos/app/faults` implements them. */
+/** The faults of `fencepost test`, and how reports name them. `app-test/faults` implements them. */
 
 /** In the order in which they run. */
 export const appFaultNames = [

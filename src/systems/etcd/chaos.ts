@@ -1,6 +1,6 @@
 /** etcd in scenarios and in application tests. */
 import type { ChaosSupport } from '../../chaos/support.ts';
-import type { AppSupport } from '../../chaos/app/services.ts';
+import type { AppSupport } from '../../app-test/services.ts';
 
 export const chaos: ChaosSupport = {
   protocols: [

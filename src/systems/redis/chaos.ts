@@ -2,7 +2,7 @@
 import { parseTargetUrl } from '../../domain/parse-target.ts';
 import { redisSchemes } from './target.ts';
 import type { ChaosSupport } from '../../chaos/support.ts';
-import type { AppSupport } from '../../chaos/app/services.ts';
+import type { AppSupport } from '../../app-test/services.ts';
 
 const kinds = ['redis', 'redis-sentinel', 'redis-cluster'];
 

@@ -1,5 +1,5 @@
 /** Application files for sql-lease.js. */
-import { Trace } from '../../../src/chaos/app/instance/trace.ts';
+import { Trace } from '../../../src/app-test/instance/trace.ts';
 import { fixture } from './harness.ts';
 
 const setup = `DROP TABLE IF EXISTS shedlock, bill;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { stepsOf } from '../../../src/chaos/app/lock/commits.ts';
-import { Trace } from '../../../src/chaos/app/instance/trace.ts';
+import { stepsOf } from '../../../src/app-test/lock/commits.ts';
+import { Trace } from '../../../src/app-test/instance/trace.ts';
 import { skipAttributes } from '../../../src/systems/sql/mysql/app/packets.ts';
 import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
 

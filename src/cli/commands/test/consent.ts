@@ -1,8 +1,8 @@
 /** Decides which servers a test may use, before anything is started. */
-import type { AppFile } from '../../../chaos/app/file/read.ts';
-import { environmentVariables, expand, variablesIn } from '../../../chaos/app/file/templates.ts';
-import type { EnvironmentRequest } from '../../../chaos/app/environment.ts';
-import { systemsFor } from '../../../chaos/app/services.ts';
+import type { AppFile } from '../../../app-test/file/read.ts';
+import { environmentVariables, expand, variablesIn } from '../../../app-test/file/templates.ts';
+import type { EnvironmentRequest } from '../../../app-test/environment.ts';
+import { systemsFor } from '../../../app-test/services.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
 import { appFaultNames } from '../../../domain/run/app-faults.ts';

@@ -1,6 +1,6 @@
 /** Records what a test ran, for the checklist and for merging shards. */
 import { sep } from 'node:path';
-import type { TestRequest } from '../../../chaos/app/runner.ts';
+import type { TestRequest } from '../../../app-test/runner.ts';
 import { fingerprintOf, scriptDigests } from '../../../chaos/shards/fingerprint.ts';
 import { version } from '../../version.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';

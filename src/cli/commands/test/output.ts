@@ -1,6 +1,6 @@
 /** Prints and stores an application report. `test` and `report` print the same bytes. */
 import { join } from 'node:path';
-import { sealAppReport } from '../../../chaos/app/stored-report.ts';
+import { sealAppReport } from '../../../chaos/store/stored-app-report.ts';
 import type { AppReport } from '../../../domain/run/app-report.ts';
 import { renderAppHtml } from '../../../reports/app/html.ts';
 import { renderAppJunit } from '../../../reports/app/junit.ts';

@@ -1,13 +1,9 @@
 /** Implements `test`: read the file, check consent, run, and write the reports. */
-import { labServers, labSpecOf, type EnvironmentRequest } from '../../../chaos/app/environment.ts';
-import {
-  appFaults,
-  selectFaults,
-  type FaultSelection,
-} from '../../../chaos/app/faults/registry.ts';
-import { readAppFile } from '../../../chaos/app/file/read.ts';
-import { invariantName } from '../../../chaos/app/file/schema.ts';
-import { runAppTest } from '../../../chaos/app/runner.ts';
+import { labServers, labSpecOf, type EnvironmentRequest } from '../../../app-test/environment.ts';
+import { appFaults, selectFaults, type FaultSelection } from '../../../app-test/faults/registry.ts';
+import { readAppFile } from '../../../app-test/file/read.ts';
+import { invariantName } from '../../../app-test/file/schema.ts';
+import { runAppTest } from '../../../app-test/runner.ts';
 import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
 import { builtInInvariants } from '../../../domain/run/app-report.ts';
@@ -30,7 +26,7 @@ import {
 import { chooseLockService, requireWriteConsent } from './consent.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 import { printAppReport, writeAppReports } from './output.ts';
-import { systemsFor } from '../../../chaos/app/services.ts';
+import { systemsFor } from '../../../app-test/services.ts';
 import { identityOf } from './identity.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 

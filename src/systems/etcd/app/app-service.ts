@@ -4,7 +4,7 @@ import {
   type LockEntry,
   type LockStore,
   type LockConnection,
-} from '../../../chaos/app/services.ts';
+} from '../../../app-test/services.ts';
 import { leaseCall, rangeCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';

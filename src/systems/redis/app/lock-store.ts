@@ -1,5 +1,5 @@
 /** Reads any Redis key as a lock: a string has one entry, and a collection has one per member. */
-import type { LockEntry, LockStore } from '../../../chaos/app/services.ts';
+import type { LockEntry, LockStore } from '../../../app-test/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { isWholeName } from '../../../domain/glob.ts';

@@ -1,5 +1,5 @@
 /** Reads a Redlock: its holder is the owner that a majority of the servers have. */
-import type { LockEntry, LockStore } from '../../../chaos/app/services.ts';
+import type { LockEntry, LockStore } from '../../../app-test/services.ts';
 
 /** @param stores one for each server */
 export function majorityStore(stores: readonly [LockStore, ...LockStore[]]): LockStore {

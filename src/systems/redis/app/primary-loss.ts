@@ -1,5 +1,5 @@
 /** The injectors of `lose-primary` in an application test. */
-import type { PrimaryLoss } from '../../../chaos/app/services.ts';
+import type { PrimaryLoss } from '../../../app-test/services.ts';
 import type { ServerFaultContext } from '../../../chaos/faults/fault.ts';
 import { notApplied } from '../../../chaos/faults/not-applied.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';

@@ -1,12 +1,12 @@
 /** The rows of lease tables as the lock of an application test. A record is a lock name. */
-import { RowLocked } from '../../../chaos/app/inconclusive.ts';
+import { RowLocked } from '../../../app-test/inconclusive.ts';
 import {
   serviceTimeoutMs,
   type LeaseTables,
   type LockEntry,
   type LockStore,
   type TableUse,
-} from '../../../chaos/app/services.ts';
+} from '../../../app-test/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import type { Target } from '../../../domain/target.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';

@@ -5,7 +5,7 @@ import {
   type LockEntry,
   type LockStore,
   type LockConnection,
-} from '../../../chaos/app/services.ts';
+} from '../../../app-test/services.ts';
 import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
 import { attach } from '../client/lean-attach.ts';
 import type { LeanConnection, SessionIdentity } from '../client/lean-connection.ts';

@@ -6,7 +6,7 @@ import {
   type SqlAccess,
   type SqlLogin,
   type SqlRow,
-} from '../../../../chaos/app/services.ts';
+} from '../../../../app-test/services.ts';
 import { systemCode, TargetError, UsageError } from '../../../../domain/errors.ts';
 import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';

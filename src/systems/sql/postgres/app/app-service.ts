@@ -6,7 +6,7 @@ import {
   serviceTimeoutMs,
   type SqlRow,
   type ServerConnection,
-} from '../../../../chaos/app/services.ts';
+} from '../../../../app-test/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
 import { stringToText } from '../../../../domain/text.ts';

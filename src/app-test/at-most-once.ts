@@ -1,0 +1,91 @@
+/** The `at-most-once` invariant: a fault must not repeat an HTTP request. */
+import { amount } from '../domain/amount.ts';
+import type { Violation } from '../domain/run/app-report.ts';
+import { globMatcher } from '../domain/glob.ts';
+import { stringToText } from '../domain/text.ts';
+import type { Invariant } from './file/schema.ts';
+import { Inconclusive } from './inconclusive.ts';
+import type { Exchange } from './instance/trace.ts';
+
+export type AtMostOnce = NonNullable<Invariant['at-most-once']>;
+
+/** The digest of each matching request that took effect. Retries with one idempotency key count once. */
+function effects(
+  { on, request, idempotencyHeader = '' }: AtMostOnce,
+  exchanges: readonly Exchange[],
+): readonly string[] {
+  const [method = '', path = ''] = request.split(/ +/);
+  const matchesPath = globMatcher([path], 'exact');
+  const digests = new Map<string | Exchange, string>();
+  const accepted = exchanges.filter(
+    ({ channel, reply }) => channel === on && reply?.status === 'accepted',
+  );
+  for (const exchange of accepted) {
+    const { http } = exchange.request;
+    if (http?.method !== method.toUpperCase() || !matchesPath(stringToText(http.path))) continue;
+    const key = String(http.headers[idempotencyHeader.toLowerCase()] ?? '');
+    digests.set(key === '' ? exchange : `${http.digest} ${key}`, http.digest);
+  }
+  return [...digests.values()];
+}
+
+/**
+ * A duplicate may differ from the original, for example by a timestamp. So there must also be no
+ * more requests than without a fault.
+ * @param faultFree the requests of A and B when they ran one after the other
+ */
+export function checkAtMostOnce(
+  spec: AtMostOnce,
+  exchanges: readonly Exchange[],
+  faultFree: readonly Exchange[],
+): Violation | undefined {
+  const digests = effects(spec, exchanges);
+  const duplicates = digests.length - new Set(digests).size;
+  const allowed = effects(spec, faultFree).length;
+  if (duplicates === 0 && digests.length <= allowed) return undefined;
+  const excess =
+    duplicates > 0
+      ? `including ${amount(duplicates, 'duplicate')}`
+      : `but only ${allowed} without a fault`;
+  return {
+    invariant: spec.name,
+    kind: 'at-most-once',
+    detail: `"${spec.on}" received ${spec.request} ${amount(digests.length, 'time')}, ${excess}`,
+  };
+}
+
+/**
+ * @param alone the requests of a baseline with one instance
+ * @throws {Inconclusive} the invariant could not detect a duplicate
+ */
+export function requireDetectable(
+  spec: AtMostOnce,
+  faultFree: readonly Exchange[],
+  alone: readonly Exchange[],
+): void {
+  const both = effects(spec, faultFree);
+  if (both.length === 0) {
+    const seen = faultFree
+      .filter(({ channel }) => channel === spec.on)
+      .map(({ request, reply }) => `${request.text} (${reply?.text ?? 'no reply'})`);
+    throw new Inconclusive(
+      'invariant-unchecked',
+      `cannot check invariant ${spec.name}: the dependency "${spec.on}" accepted no ${spec.request} request`,
+      `Correct "request" in the invariant. The program sent: ${[...new Set(seen)].slice(0, 5).join(', ')}.`,
+    );
+  }
+  const first = effects(
+    spec,
+    faultFree.filter(({ instance }) => instance === 'A'),
+  );
+  if (
+    both.length > first.length &&
+    !effects(spec, alone).every((digest) => first.includes(digest))
+  ) {
+    throw new Inconclusive(
+      'baseline-violation',
+      `cannot check invariant ${spec.name}: even without a fault, both program instances send ${spec.request}, with different content each time`,
+      'Give the program one item of work in "setup", so that a second request is a duplicate.',
+    );
+  }
+}

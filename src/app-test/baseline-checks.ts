@@ -1,0 +1,164 @@
+/** Evidence that fault-free runs must provide before a trial can mean anything. */
+import { lockChannel, type AppProblem } from '../domain/run/app-report.ts';
+import type { AppFile } from './file/read.ts';
+import { Inconclusive } from './inconclusive.ts';
+import type { Instance } from './instance/instance.ts';
+import type { Exchange } from './instance/trace.ts';
+import type { LockScope } from './lock/tracker.ts';
+import type { LockStore } from './services.ts';
+
+/** Whether a request is for the business, rather than for the lock. */
+export function isBusiness({ channel, request, tableUse }: Exchange, scope: LockScope): boolean {
+  const { records = [] } = request;
+  return (
+    channel !== lockChannel ||
+    tableUse?.business === true ||
+    records.some((record) => !scope.includes(record) && !scope.includes(`${record}/`))
+  );
+}
+
+function changedData(exchange: Exchange, scope: LockScope): boolean {
+  const { request, reply } = exchange;
+  return request.effect === 'write' && reply?.status === 'accepted' && isBusiness(exchange, scope);
+}
+
+export function hasCrashed({ program }: Instance): boolean {
+  return program.ended !== undefined && program.exitCode !== 0;
+}
+
+export function crashed({ name, summary }: Instance): Inconclusive {
+  const hint = /EADDRINUSE|already in use/i.test(summary)
+    ? 'Give each instance its own port with ${port}.'
+    : 'Its output is in the run folder.';
+  return new Inconclusive(
+    'program-crashed',
+    `the program crashed before it took the lock (instance ${name}, ${summary})`,
+    hint,
+  );
+}
+
+/** @param otherNames records that the program used like a lock */
+export function lockNotTaken(
+  instance: Instance,
+  { lock, app }: AppFile,
+  otherNames: readonly string[],
+  { tables }: LockStore,
+): Inconclusive {
+  const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
+  if (otherNames.length > 0) {
+    return new Inconclusive(
+      'lock-not-taken',
+      message,
+      `It took ${otherNames.join(', ')}. Correct lock.name, or remove it.`,
+    );
+  }
+  const reason = tables?.whyNoLock(
+    instance.gate.trace.exchanges.map(({ request }) => request.text),
+  );
+  if (reason !== undefined)
+    return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, reason);
+  if (hasCrashed(instance)) return crashed(instance);
+  const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
+  const hints = [
+    hintForIdle(instance, app),
+    ...(mayBeStarting ? ['If the program starts slowly, raise app.timeout.'] : []),
+    ...(app.container
+      ? ['Run the container in the foreground, and check app.container.proxyAddress.']
+      : []),
+  ];
+  return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, hints.join(' '));
+}
+
+function hintForIdle(
+  { readiness, triggered, gate }: Instance,
+  { mode, trigger }: AppFile['app'],
+): string {
+  if (readiness?.ok === false)
+    return 'Check that the service listens on ${port}, and the URLs in app.ready and app.trigger.';
+  if (triggered?.ok === false)
+    return 'Check the URL and method of app.trigger, and the output of the service.';
+  const untriggered =
+    mode === 'service' && trigger === undefined
+      ? 'If the service acts on request, set app.trigger. '
+      : '';
+  return gate.trace.exchanges.some(({ channel }) => channel === lockChannel)
+    ? `${untriggered}Check that "setup" gives the program work to do, and set lock.name.`
+    : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env. With several servers, as in a failover test, both list comma-separated addresses.`;
+}
+
+/** @throws {Inconclusive} */
+export function requireDependenciesUsed({ dependencies }: AppFile, instance: Instance): void {
+  for (const name of Object.keys(dependencies)) {
+    const sent = instance.gate.trace.exchanges.filter(({ channel }) => channel === name);
+    if (sent.length === 0) {
+      throw new Inconclusive(
+        'dependency-unused',
+        `the program sent nothing to the dependency "${name}" (${instance.summary})`,
+        `It may bypass the proxy. Pass \${${name}.url} in app.env, and check that "setup" gives it work to do.`,
+      );
+    }
+    if (sent.every(({ reply }) => reply === undefined)) {
+      throw new Inconclusive(
+        'service-failed',
+        `the dependency "${name}" answered no request`,
+        'Check its url, and that the server is running.',
+      );
+    }
+  }
+}
+
+/**
+ * Detects work that the first run completed and that `setup` did not restore.
+ * @throws {Inconclusive}
+ */
+export function requireRepeatable(
+  first: readonly Exchange[],
+  later: readonly Exchange[],
+  scope: LockScope,
+): void {
+  const repeated = new Set(
+    later.filter((one) => changedData(one, scope)).map(({ signature }) => signature),
+  );
+  const lost = first.find((one) => changedData(one, scope) && !repeated.has(one.signature));
+  if (lost === undefined) return;
+  throw new Inconclusive(
+    'state-not-reset',
+    `only the first run of the program changed data with ${lost.channel} ${lost.request.text}`,
+    'Make "setup" restore all the data that the program changes.',
+  );
+}
+
+/** Invariants over data that the program never changes would pass under any fault. */
+export function missingWork(
+  { invariants }: AppFile,
+  instance: Instance,
+  scope: LockScope,
+): AppProblem | undefined {
+  const { exchanges } = instance.gate.trace;
+  const writes = exchanges.filter(
+    (one) =>
+      (changedData(one, scope) &&
+        !one.request.transactional &&
+        (one.lockEffect === undefined || one.tableUse?.writesLease === true)) ||
+      // A GET may have side effects.
+      (one.request.http !== undefined && one.reply?.status === 'accepted'),
+  );
+  const hint =
+    'Declare the servers that it writes to under "dependencies", and give it work to do in "setup".';
+  const idle = invariants.find(
+    ({ sql }) => sql !== undefined && !writes.some(({ channel }) => channel === sql.on),
+  )?.sql;
+  if (idle !== undefined) {
+    return {
+      code: 'no-work',
+      message: `invariant ${idle.name} checks the dependency "${idle.on}", but the program changed nothing there (${instance.summary})`,
+      hint,
+    };
+  }
+  if (invariants.length === 0 || writes.some(({ occurrence }) => occurrence > 0)) return undefined;
+  return {
+    code: 'no-work',
+    message: `fencepost saw no data writes from the program while the program held the lock (${instance.summary})`,
+    hint,
+  };
+}

@@ -1,0 +1,179 @@
+/** One run of the program, as a baseline or a trial: setup, instances, waiting and cleanup. */
+import type { InstanceName, InstanceReport } from '../domain/run/app-report.ts';
+import { formatDuration } from '../domain/duration.ts';
+import { FencepostError } from '../domain/errors.ts';
+import { untilAborted } from '../domain/waiting.ts';
+import { untilTrue } from '../chaos/faults/until-true.ts';
+import type { TestContext } from './context.ts';
+import { Inconclusive } from './inconclusive.ts';
+import { runCommand } from './instance/actions.ts';
+import { Completion } from './instance/completion.ts';
+import { InstanceGate, type TrialRules } from './instance/gate.ts';
+import { Instance } from './instance/instance.ts';
+import type { Profile } from './instance/profile.ts';
+import type { Exchange } from './instance/trace.ts';
+import { LockTracker, type LockScope } from './lock/tracker.ts';
+
+/** What earlier executions found out about the program. */
+export interface ProgramModel {
+  readonly scope: LockScope;
+  readonly profile: Profile | undefined;
+}
+
+/** Servers notice an expired lease or session a little late. */
+const expiryGraceMs = 10_000;
+
+export class Execution {
+  readonly tracker: LockTracker;
+  readonly completion: Completion;
+  readonly instances: Instance[] = [];
+  readonly #context: TestContext;
+  readonly #folder: string;
+  readonly #failure = new AbortController();
+  #stopped: Promise<readonly InstanceReport[]> | undefined;
+
+  /** @param folder for the output of the instances, relative to the run folder */
+  constructor(context: TestContext, { scope, profile }: ProgramModel, folder: string) {
+    const { lock, live } = context.environment;
+    this.#context = context;
+    this.#folder = folder;
+    this.tracker = new LockTracker(lock.store, scope, live);
+    this.completion = new Completion(context, this.tracker, profile);
+  }
+
+  get exchanges(): readonly Exchange[] {
+    return this.instances.flatMap(({ gate }) => gate.trace.exchanges);
+  }
+
+  /** Erases the temporary servers and runs the `setup` steps. */
+  async setUp(): Promise<void> {
+    const { file, environment, signal } = this.#context;
+    await untilAborted(
+      Promise.all(environment.temporary.map((service) => service.erase())),
+      signal,
+    );
+    for (const [index, step] of file.setup.entries()) {
+      const failure = await this.#runSetupStep(step);
+      if (failure === undefined) continue;
+      throw new Inconclusive(
+        'setup-failed',
+        `setup step ${index + 1} failed: ${failure}`,
+        'Setup runs before every trial, so it must be repeatable.',
+      );
+    }
+    await environment.lock.store.tables?.discover();
+  }
+
+  async start(name: InstanceName, rules: TrialRules = {}): Promise<Instance> {
+    const gate = new InstanceGate(name, this.tracker, {
+      ...rules,
+      exceedsBound: (exchange) => this.completion.exceedsBound(exchange),
+      onError: (error) => {
+        this.#failure.abort(error);
+      },
+    });
+    const instance = await Instance.start(this.#context, name, gate);
+    this.instances.push(instance);
+    return instance;
+  }
+
+  /** @returns whether the condition became true in time @throws what a proxy reported */
+  waitFor(
+    condition: () => boolean | Promise<boolean>,
+    timeoutMs = this.#context.file.app.timeout,
+    everyMs = 5,
+  ): Promise<boolean> {
+    const check = (): boolean | Promise<boolean> => {
+      this.#failure.signal.throwIfAborted();
+      return condition();
+    };
+    return untilTrue(check, timeoutMs, this.#context.signal, everyMs);
+  }
+
+  /** Waits until every instance has finished. @throws {Inconclusive} */
+  async finish(): Promise<void> {
+    let running: Instance | undefined;
+    await this.waitFor(() => {
+      running = this.instances.find((instance) => !this.completion.isFinished(instance));
+      return running === undefined;
+    });
+    if (running !== undefined) throw this.timedOut(running);
+  }
+
+  timedOut({ name, summary }: Instance): Inconclusive {
+    const { timeout, mode } = this.#context.file.app;
+    return new Inconclusive(
+      'timeout',
+      `program instance ${name} did not finish within ${formatDuration(timeout)} (${summary})`,
+      `Raise app.timeout${mode === 'job' ? ', or set "mode: service" if the program does not exit' : ''}.`,
+    );
+  }
+
+  /** Waits until a read shows that `owner` no longer holds these records. @throws {Inconclusive} */
+  async waitForExpiry(owner: InstanceName, records: readonly string[]): Promise<void> {
+    const { tracker } = this;
+    const entries = () => records.flatMap((record) => tracker.entriesOf(owner, record));
+    const leasesMs = [
+      ...tracker.grantsOf(owner).map(({ leaseMs }) => leaseMs),
+      ...entries().map(({ ttlMs }) => ttlMs),
+    ];
+    const timeoutMs = Math.max(0, ...leasesMs.map((ms) => ms ?? 0)) + expiryGraceMs;
+    const isGone = async (): Promise<boolean> => {
+      await tracker.refresh();
+      return entries().length === 0;
+    };
+    if ((await this.waitFor(isGone, 50)) || (await this.waitFor(isGone, timeoutMs, 50))) return;
+    throw new Inconclusive(
+      'lease-not-ended',
+      `the lock held by instance ${owner} had not expired after ${formatDuration(timeoutMs)}`,
+      'Check whether another process renews it.',
+    );
+  }
+
+  /** Kills the instances. Idempotent. */
+  stop(): Promise<readonly InstanceReport[]> {
+    this.#stopped ??= Promise.all(this.instances.map((instance) => instance.stop(this.#folder)));
+    return this.#stopped;
+  }
+
+  /** Kills the instances, and removes the locks that they left on a live server. */
+  async close(scope: LockScope): Promise<void> {
+    await this.stop();
+    if (!this.#context.environment.live) return;
+    for (const { name } of this.instances) {
+      await this.tracker.endLeases(name, (_, record) => scope.includes(record));
+    }
+    if (this.#context.signal.aborted || this.#failure.signal.aborted) return;
+    for (const { name } of this.instances) {
+      const records = this.tracker.heldBy(name).map(({ record }) => record);
+      await this.waitForExpiry(
+        name,
+        records.filter((record) => scope.includes(record)),
+      );
+    }
+  }
+
+  /** @returns the cause of a failure */
+  async #runSetupStep({
+    sql,
+    command,
+  }: TestContext['file']['setup'][number]): Promise<string | undefined> {
+    const { environment, file, redact } = this.#context;
+    if (command !== undefined) {
+      const { exitCode, summary } = await runCommand(
+        this.#context,
+        command,
+        environment.variables,
+        file.app.timeout,
+      );
+      return exitCode === 0 ? undefined : summary;
+    }
+    try {
+      if (sql?.query !== undefined) await environment.services.get(sql.on)?.sql?.execute(sql.query);
+      return undefined;
+    } catch (error) {
+      if (error instanceof FencepostError) return redact(error.message);
+      throw error;
+    }
+  }
+}

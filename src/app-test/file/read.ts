@@ -1,0 +1,84 @@
+/** Reads an application file and the SQL files that it names. */
+import { dirname, resolve } from 'node:path';
+import { InternalError, systemReason, UsageError } from '../../domain/errors.ts';
+import { readTextSync, writtenByHand } from '../../platform/files/bounded-text.ts';
+import { checkShape } from '../../platform/files/shapes.ts';
+import {
+  readYaml,
+  throwProblems,
+  type FileKind,
+  type Problem,
+} from '../../platform/files/yaml-source.ts';
+import { appShape, type AppSpec } from './schema.ts';
+import { validate, type FileContext } from './validate.ts';
+
+/** Every `sql` step and invariant has its `query`. */
+export interface AppFile extends AppSpec {
+  /** The working directory of every command. */
+  readonly folder: string;
+}
+
+const kind: FileKind = {
+  code: 'bad-app-file',
+  consequence: 'nothing was started',
+  meant: { on: 'on' },
+};
+const maxSqlBytes = 16 * writtenByHand;
+
+/** @throws {UsageError | InputFileError} */
+export function readAppFile(file: string, context: FileContext): AppFile {
+  const source = readYaml(readText(file), file, kind);
+  const folder = dirname(resolve(file));
+  const problems: Problem[] = [];
+  const spec = checkShape(
+    appShape(context.systems),
+    withoutEmptySections(source.value),
+    [],
+    problems,
+  );
+  if (spec !== undefined) problems.push(...validate(spec, context), ...loadSql(spec, folder));
+  throwProblems(problems, source, kind);
+  if (spec === undefined) throw new InternalError('an invalid file has a problem', { code: 'bug' });
+  return { ...spec, folder };
+}
+
+function readText(file: string): string {
+  try {
+    return readTextSync(file, writtenByHand);
+  } catch (cause) {
+    throw new UsageError(`cannot read the application file "${file}": ${systemReason(cause)}`, {
+      code: 'no-app-file',
+      hint: 'Check the path, or create a file with: fencepost test init -- COMMAND',
+      cause,
+    });
+  }
+}
+
+/** A section whose lines are all commented out is null in YAML. */
+function withoutEmptySections(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  const sections = Object.entries(value).filter(([, section]) => section !== null);
+  return Object.fromEntries(
+    sections.map(([key, section]) => [
+      key,
+      key === 'app' ? withoutEmptySections(section) : section,
+    ]),
+  );
+}
+
+function* loadSql(spec: AppSpec, folder: string): Iterable<Problem> {
+  for (const section of ['setup', 'invariants'] as const) {
+    for (const [index, { sql }] of spec[section].entries()) {
+      if (sql?.file === undefined) continue;
+      try {
+        sql.query = readTextSync(resolve(folder, sql.file), maxSqlBytes).replace(/^\uFEFF/, '');
+      } catch (error) {
+        yield {
+          path: [section, index, 'sql', 'file'],
+          message: `cannot read "${sql.file}": ${systemReason(error)}`,
+          hint: 'paths are relative to the application file',
+        };
+      }
+    }
+  }
+}

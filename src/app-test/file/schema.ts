@@ -1,0 +1,231 @@
+/** The shape of an application file. Its descriptions become the JSON Schema for editors. */
+import { isIP } from 'node:net';
+import { z } from 'zod';
+import { appFaultChoices } from '../../domain/run/app-faults.ts';
+import { stringToText } from '../../domain/text.ts';
+import { waitShape } from '../../platform/files/shapes.ts';
+import { type AppSystems, systemsFor } from '../services.ts';
+
+const name = z
+  .string()
+  .min(1)
+  .max(100)
+  .transform((value): string => stringToText(value));
+const text = z.string().min(1);
+const scalar = z
+  .union([z.string(), z.number(), z.boolean()], 'write a string, number or boolean')
+  .transform(String);
+const status = z.int().min(200).max(599).default(200);
+const headers = z
+  .record(
+    z.string().regex(/^[\w-]+$/),
+    scalar.refine((value) => /^[ -~]*$/.test(value), 'a header value must be one line of ASCII'),
+  )
+  .default({});
+const body = z
+  .unknown()
+  .transform((value) => (typeof value === 'string' ? value : JSON.stringify(value)))
+  .describe('A string, or a value that is sent as JSON.');
+
+const command = z
+  .union(
+    [text, z.array(scalar).min(1)],
+    'write a list, such as [python3, job.py], or a shell command',
+  )
+  .describe('A program and its arguments, or one line for /bin/sh.');
+export type CommandLine = z.infer<typeof command>;
+
+/** A map in which exactly one of `keys` is set. */
+function oneOf<Shape extends z.ZodObject>(shape: Shape, ...keys: readonly string[]): Shape {
+  return shape.refine((value) => keys.filter((key) => value[key] !== undefined).length === 1, {
+    error: `set exactly one of: ${keys.join(', ')}`,
+  });
+}
+
+const action = oneOf(
+  z.strictObject({
+    http: text.optional().describe('A URL, such as "http://127.0.0.1:${port}/health".'),
+    method: z
+      .string()
+      .regex(/^[a-z]+$/i, 'write an HTTP method, such as POST')
+      .default('GET'),
+    headers,
+    body: body.optional(),
+    command: command.optional(),
+  }),
+  'http',
+  'command',
+);
+export type Action = z.infer<typeof action>;
+
+const container = z.strictObject({
+  pause: command.describe('Freezes the container, such as: docker pause ${container}'),
+  resume: command.describe('Unfreezes it, such as: docker unpause ${container}'),
+  stop: command.describe(
+    'Kills it, even if it is paused or gone, such as: docker rm -f ${container}',
+  ),
+  proxyAddress: text
+    .refine(
+      (address) => isIP(address) !== 0 && !/^[0.:]+$/.test(address),
+      'write the IP address of one interface of this machine, such as 172.17.0.1',
+    )
+    .default('127.0.0.1')
+    .describe('The address on which the proxies listen.'),
+  proxyHost: z
+    .string()
+    .regex(/^[\w.-]+$/, 'write a host without a port, such as host.docker.internal')
+    .optional()
+    .describe('The host by which the container reaches proxyAddress, if it differs.'),
+});
+export type ContainerSpec = z.infer<typeof container>;
+
+const on = text.describe('The name of a dependency, or "lock" for the database of a lease table.');
+const sqlSource = {
+  on,
+  file: text.optional().describe('An SQL file, relative to this file.'),
+  query: text.optional().describe('SQL text.'),
+};
+const when = z
+  .array(z.enum(['before', 'during', 'after']))
+  .min(1)
+  .default(['after']);
+
+const sqlInvariant = z.strictObject({
+  name,
+  when,
+  ...sqlSource,
+  rows: z.int().nonnegative().optional().describe('The number of rows that the query must return.'),
+  value: scalar.nullable().optional().describe('The required first column of the first row.'),
+});
+
+const invariant = z.strictObject({
+  sql: oneOf(oneOf(sqlInvariant, 'file', 'query'), 'rows', 'value').optional(),
+  command: z
+    .strictObject({ name, when, run: command, exit: z.int().min(0).max(255).default(0) })
+    .optional(),
+  http: z.strictObject({ name, when, url: text, status }).optional(),
+  'at-most-once': z
+    .strictObject({
+      name,
+      on,
+      request: z
+        .string()
+        .regex(
+          /^[a-z]+ +\/[^\s?]*$/i,
+          'write a method and a path without a query, such as POST /send',
+        ),
+      idempotencyHeader: text
+        .optional()
+        .describe('Identical requests with the same value in this header count once.'),
+    })
+    .optional(),
+});
+export type Invariant = z.infer<typeof invariant>;
+
+const setupStep = z.strictObject({
+  sql: oneOf(z.strictObject(sqlSource), 'file', 'query').optional(),
+  command: z
+    .union(
+      [command, z.strictObject({ run: command }).transform(({ run }) => run)],
+      'write a list, such as [./reset.sh], or a shell command',
+    )
+    .optional(),
+});
+
+const dependency = z.strictObject({
+  type: z.string(),
+  url: text
+    .optional()
+    .describe('Your own server; requires --allow-writes. By default, a temporary one is started.'),
+  respond: z
+    .strictObject({ status, headers, body: body.optional() })
+    .optional()
+    .describe('The response of an HTTP stub.'),
+});
+export type Dependency = z.infer<typeof dependency>;
+
+const baseShape = z.strictObject({
+  version: z.literal([1, '1']),
+  name,
+  app: z.strictObject({
+    command,
+    mode: z
+      .enum(['job', 'service'])
+      .default('job')
+      .describe('A job exits. A service runs until it is stopped.'),
+    env: z.record(text, scalar).default({}).describe('Added to the inherited environment.'),
+    b: z
+      .strictObject({ command: command.optional(), env: z.record(text, scalar).default({}) })
+      .optional()
+      .describe('Another command, or additions to env, for instance B.'),
+    container: container.optional().describe('Commands that control a program in a container.'),
+    ready: action.optional().describe('Succeeds once a service can be triggered.'),
+    trigger: action.optional().describe('Makes a service do its work once.'),
+    rounds: z
+      .int()
+      .min(1)
+      .max(100)
+      .default(1)
+      .describe(
+        'How many times a service without a trigger must acquire and release the lock before it is stopped.',
+      ),
+    timeout: waitShape
+      .prefault('30s')
+      .describe('The longest wait for the program to start and do its work.'),
+  }),
+  lock: z
+    .strictObject({
+      system: text
+        .optional()
+        .describe(
+          'redis, redis-sentinel, redis-cluster, redlock, etcd, zookeeper, postgres or mysql. Required with --lab.',
+        ),
+      members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
+      name: text
+        .optional()
+        .describe(
+          'A lock name or glob. By default, fencepost detects the lock in a run without faults.',
+        ),
+      convention: z
+        .record(text, z.unknown())
+        .optional()
+        .describe('Your own lease table, as an entry of a conventions file.'),
+    })
+    .default({}),
+  faults: z
+    .union(
+      [z.array(z.enum(appFaultChoices)).min(1), z.enum(appFaultChoices).transform((one) => [one])],
+      `write a list of: ${appFaultChoices.join(', ')}`,
+    )
+    .default(['pause'])
+    .describe('The faults to inject, or "all". --fault overrides it.'),
+  dependencies: z.record(text, dependency).default({}),
+  setup: z
+    .array(oneOf(setupStep, 'sql', 'command'))
+    .default([])
+    .describe('Runs before every trial.'),
+  invariants: z.array(oneOf(invariant, 'sql', 'command', 'http', 'at-most-once')).default([]),
+});
+export type AppSpec = z.infer<typeof baseShape>;
+
+export function appShape(systems: AppSystems): z.ZodType<AppSpec> {
+  const type = z.enum([
+    ...systemsFor(systems, 'sql'),
+    'http',
+    ...systemsFor(systems, 'dependency'),
+  ]);
+  return baseShape.extend({
+    dependencies: z.record(text, dependency.extend({ type })).default({}),
+  });
+}
+
+export function invariantName(one: Invariant): string {
+  return (one.sql ?? one.command ?? one.http ?? one['at-most-once'])?.name ?? '';
+}
+
+export function appJsonSchema(systems: AppSystems): object {
+  return {
+    title: 'fencepost application file',
+    ...z.toJSONSchema(appShape(systems), { io: 'input', target: 'draft-7' }),
+  };
+}

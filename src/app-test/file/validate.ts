@@ -1,0 +1,220 @@
+/** Checks the references within an application file: dependencies, templates and URLs. */
+import { builtInInvariants, lockChannel } from '../../domain/run/app-report.ts';
+import { FileEntry } from '../../locks/conventions/custom/entry.ts';
+import { unknownWord } from '../../platform/files/shapes.ts';
+import type { Path, Problem } from '../../platform/files/yaml-source.ts';
+import { invariantName, type AppSpec, type Dependency } from './schema.ts';
+import {
+  addressFields,
+  environmentVariables,
+  expand,
+  lockTemplates,
+  variablesIn,
+  type Variables,
+} from './templates.ts';
+import { type AppSystems, loginFields, systemsFor } from '../services.ts';
+
+export interface FileContext {
+  readonly env: Variables;
+  readonly systems: AppSystems;
+}
+
+export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterable<Problem> {
+  const lockSystems = systemsFor(systems, 'lock');
+  const databases = systemsFor(systems, 'sql');
+  const { system } = spec.lock;
+  if (system !== undefined && !lockSystems.includes(system)) {
+    yield {
+      path: ['lock', 'system'],
+      message: `application tests do not support the lock system "${system}"`,
+      hint: `use one of: ${lockSystems.join(', ')}`,
+    };
+  }
+  yield* conventionProblems(spec, systems);
+  const logins = namesWithType(spec, databases).flatMap((name) =>
+    loginFields.map((field) => `${name}.${field}`),
+  );
+  const addresses = [...addressesOf([lockChannel, ...Object.keys(spec.dependencies)]), ...logins];
+  const perInstance = ['port', 'instance', 'caFile', ...(spec.app.container ? ['container'] : [])];
+  yield* templateProblems(spec.app, ['app'], [...addresses, ...perInstance], env);
+  yield* templateProblems(spec.setup, ['setup'], addresses, env);
+  yield* templateProblems(spec.invariants, ['invariants'], addresses, env);
+  yield* actionProblems(spec);
+  for (const [name, dependency] of Object.entries(spec.dependencies)) {
+    yield* dependencyProblems(
+      name,
+      dependency,
+      env,
+      systems.get(dependency.type)?.dependency?.urlPattern,
+    );
+  }
+  for (const [index, { sql }] of spec.setup.entries()) {
+    yield* referenceProblems(spec, sql?.on, databases, ['setup', index, 'sql', 'on']);
+  }
+  yield* invariantProblems(spec, databases);
+}
+
+function namesWithType({ lock, dependencies }: AppSpec, types: readonly string[]): string[] {
+  return Object.entries({ ...dependencies, [lockChannel]: { type: lock.system ?? '' } })
+    .filter(([, { type }]) => types.includes(type))
+    .map(([name]) => name);
+}
+
+function conventionProblems({ lock }: AppSpec, systems: AppSystems): readonly Problem[] {
+  if (lock.convention === undefined) return [];
+  const problems: Problem[] = [];
+  const entry = new FileEntry(['lock', 'convention'], problems);
+  const check = systems.get(lock.system ?? '')?.checkConvention;
+  if (check === undefined) {
+    const hint = `set lock.system to ${systemsFor(systems, 'sql').join(' or ')}`;
+    entry.report([], 'lock.convention applies only to locks in a SQL table', hint);
+  } else check(lock.convention, entry);
+  return problems;
+}
+
+function addressesOf(names: readonly string[]): readonly string[] {
+  return [
+    ...names.flatMap((name) => addressFields.map((field) => `${name}.${field}`)),
+    ...lockTemplates,
+  ];
+}
+
+function* templateProblems(
+  value: unknown,
+  path: Path,
+  known: readonly string[],
+  env: Variables,
+): Iterable<Problem> {
+  if (typeof value === 'object' && value !== null) {
+    for (const [key, inner] of Object.entries(value)) {
+      if (key !== 'sql') yield* templateProblems(inner, [...path, key], known, env);
+    }
+  }
+  if (typeof value !== 'string') return;
+  for (const name of variablesIn(value).filter((one) => !known.includes(one))) {
+    if (!name.startsWith('env.')) {
+      const names = [...known, /^[A-Z_\d]+$/.test(name) ? `env.${name}` : 'env.VARIABLE'];
+      yield { path, ...unknownWord(name, names, 'unknown template variable') };
+    } else if (env[name.slice(4)] === undefined) {
+      yield {
+        path,
+        message: `environment variable ${name.slice(4)} is not set`,
+        hint: 'export it, or write the value here',
+      };
+    }
+  }
+}
+
+function* actionProblems({ app }: AppSpec): Iterable<Problem> {
+  for (const key of ['ready', 'trigger'] as const) {
+    const action = app[key];
+    if (action !== undefined && app.mode === 'job') {
+      yield {
+        path: ['app', key],
+        atKey: true,
+        message: `"${key}" applies only to an application in service mode`,
+        hint: 'add "mode: service"',
+      };
+    }
+    yield* httpUrlProblems(action?.http, ['app', key, 'http']);
+  }
+}
+
+function* httpUrlProblems(url: string | undefined, path: Path): Iterable<Problem> {
+  if (url === undefined || /^(?:https?:\/\/|\$\{)/i.test(url)) return;
+  yield { path, message: `"${url}" is not an HTTP URL`, hint: 'begin it with http:// or https://' };
+}
+
+function* dependencyProblems(
+  name: string,
+  { type, url, respond }: Dependency,
+  env: Variables,
+  urlPattern = /^https?:\/\//i,
+): Iterable<Problem> {
+  const path = ['dependencies', name];
+  if (!/^(?!(?:lock|env)$)[a-z][\w-]{0,30}$/i.test(name)) {
+    yield {
+      path,
+      atKey: true,
+      message: `"${name}" is not a valid dependency name`,
+      hint: 'use letters, digits, "-" and "_"; "lock" and "env" are reserved',
+    };
+  }
+  if (respond !== undefined && (type !== 'http' || url !== undefined)) {
+    yield {
+      path: [...path, 'respond'],
+      atKey: true,
+      message: '"respond" configures an HTTP stub, so it requires "type: http" and no url',
+      hint: 'remove "respond"',
+    };
+  }
+  if (url === undefined) return;
+  yield* templateProblems(url, [...path, 'url'], addressesOf([lockChannel]), env);
+  const variables = environmentVariables(env);
+  if (variablesIn(url).some((variable) => variables[variable] === undefined)) return;
+  const expanded = expand(url, variables).trim();
+  if (!urlPattern.test(expanded) || !URL.canParse(expanded)) {
+    yield {
+      path: [...path, 'url'],
+      message: `the url of "${name}" is not a valid ${type} URL`,
+      hint: `write ${type}://HOST:PORT, and percent-encode special characters in a password`,
+    };
+  }
+}
+
+function* referenceProblems(
+  spec: AppSpec,
+  name: string | undefined,
+  types: readonly string[],
+  path: Path,
+): Iterable<Problem> {
+  const known = namesWithType(spec, types);
+  if (name === undefined || known.includes(name)) return;
+  const type = types.join(' or ');
+  if (name === lockChannel && type !== 'http') {
+    yield {
+      path,
+      message: 'cannot run SQL on the lock service, because it is not a SQL database',
+      hint: `set lock.system to ${type}, or name a dependency`,
+    };
+    return;
+  }
+  const problem = { path, ...unknownWord(name, known, `there is no ${type} dependency named`) };
+  yield known.length > 0
+    ? problem
+    : { ...problem, hint: `declare one under "dependencies", with "type: ${type}"` };
+}
+
+function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterable<Problem> {
+  const names = new Set<string>(builtInInvariants);
+  for (const [index, invariant] of spec.invariants.entries()) {
+    const path = ['invariants', index];
+    const name = invariantName(invariant);
+    if (names.has(name))
+      yield {
+        path,
+        message: `the invariant name "${name}" is already in use`,
+        hint: 'choose another name',
+      };
+    names.add(name);
+    yield* referenceProblems(spec, invariant.sql?.on, databases, [...path, 'sql', 'on']);
+    yield* referenceProblems(
+      spec,
+      invariant['at-most-once']?.on,
+      ['http'],
+      [...path, 'at-most-once', 'on'],
+    );
+    yield* httpUrlProblems(invariant.http?.url, [...path, 'http', 'url']);
+    if (
+      Object.values(invariant).some(
+        (one) => one !== undefined && 'when' in one && one.when.every((time) => time === 'before'),
+      )
+    ) {
+      yield {
+        path,
+        message: `invariant "${name}" would be checked only before the program starts, so it could not detect a bug`,
+        hint: 'add "after" to "when"',
+      };
+    }
+  }
+}

@@ -1,0 +1,81 @@
+/** Runs the `ready` and `trigger` actions of a service, and other short commands. */
+import * as http from 'node:http';
+import * as https from 'node:https';
+import { systemCode } from '../../domain/errors.ts';
+import { untilTrue } from '../../chaos/faults/until-true.ts';
+import type { TestContext } from '../context.ts';
+import type { Action, CommandLine } from '../file/schema.ts';
+import { expand, expandValues, type Variables } from '../file/templates.ts';
+import { Program } from './program.ts';
+
+export interface CommandResult {
+  /** Undefined if the command did not start, was killed, or timed out. */
+  readonly exitCode: number | undefined;
+  readonly summary: string;
+}
+
+/** Runs a command to its end, and kills whatever it left running. */
+export async function runCommand(
+  context: TestContext,
+  command: CommandLine,
+  variables: Variables,
+  timeoutMs: number,
+): Promise<CommandResult> {
+  const program = new Program(context, command, variables);
+  try {
+    await untilTrue(() => program.ended !== undefined, timeoutMs, context.signal, 5);
+    await untilTrue(() => program.closed, 200, context.signal, 5);
+    return { exitCode: program.exitCode, summary: program.summary };
+  } finally {
+    await program.kill();
+  }
+}
+
+export interface ActionResult {
+  readonly ok: boolean;
+  /** Such as `status 503`, `ECONNREFUSED` or `exit code 1`. */
+  readonly text: string;
+}
+
+/** Has no timeout, because the service may be paused for a whole lease. `context.signal` ends it. */
+export async function runAction(
+  context: TestContext,
+  action: Action,
+  variables: Variables,
+): Promise<ActionResult> {
+  if (action.command !== undefined) {
+    const { exitCode, summary } = await runCommand(context, action.command, variables, Infinity);
+    return { ok: exitCode === 0, text: summary };
+  }
+  try {
+    const status = await send(action, variables, context.signal);
+    return { ok: status < 400, text: `status ${status}` };
+  } catch (error) {
+    return { ok: false, text: systemCode(error, 'request failed') };
+  }
+}
+
+function send(
+  { http: url = '', method, headers, body = '' }: Action,
+  variables: Variables,
+  signal: AbortSignal,
+): Promise<number> {
+  const address = new URL(expand(url, variables));
+  const contentType = /^\s*[[{]/.test(body) ? { 'content-type': 'application/json' } : {};
+  const options = {
+    method,
+    headers: { ...contentType, ...expandValues(headers, variables) },
+    agent: false,
+    signal,
+  };
+  return new Promise((resolve, reject) => {
+    (address.protocol === 'https:' ? https : http)
+      .request(address, options, (response) => {
+        response.resume().on('close', () => {
+          resolve(response.statusCode ?? 0);
+        });
+      })
+      .on('error', reject)
+      .end(expand(body, variables));
+  });
+}

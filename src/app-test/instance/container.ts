@@ -1,0 +1,166 @@
+/** An instance that signals cannot reach. The user's commands control it, and its traffic shows the effect. */
+import { randomBytes } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { systemReason, UndoFailed, UsageError } from '../../domain/errors.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Listener } from '../../proxy/listen.ts';
+import { startRelay } from '../../proxy/relay.ts';
+import { untilTrue } from '../../chaos/faults/until-true.ts';
+import {
+  runContainerCommand,
+  type ContainerCommand,
+} from '../../chaos/recovery/container-command.ts';
+import type { TestContext } from '../context.ts';
+import type { ContainerSpec } from '../file/schema.ts';
+import { expandCommand, expandValues, type Variables } from '../file/templates.ts';
+import { Inconclusive } from '../inconclusive.ts';
+
+type Verb = 'pause' | 'resume' | 'stop';
+
+/** Bytes sent just before a pause may still be in the engine's network stack. */
+const settleMs = 100;
+const stopsWithinMs = 3000;
+const unabortable = new AbortController().signal;
+
+export class Container {
+  readonly name = `fencepost-${randomBytes(6).toString('hex')}`;
+  readonly #context: TestContext;
+  readonly #spec: ContainerSpec;
+  readonly #sockets: Socket[] = [];
+  #variables: Variables = {};
+  #journalEntry: number | undefined;
+  #lastCommand: Promise<unknown> = Promise.resolve();
+
+  constructor(context: TestContext, spec: ContainerSpec) {
+    this.#context = context;
+    this.#spec = spec;
+  }
+
+  /** On all connections, including keepalives. */
+  get bytesSent(): number {
+    return this.#sockets.reduce((sum, { bytesRead }) => sum + bytesRead, 0);
+  }
+
+  get #connected(): boolean {
+    return this.#sockets.some(({ destroyed }) => !destroyed);
+  }
+
+  /** Makes `proxy` reachable from the container. Closing the result closes it too. */
+  async expose(proxy: Listener): Promise<Listener> {
+    const { proxyAddress, proxyHost = proxyAddress } = this.#spec;
+    const track = (client: Socket, server: Socket): Promise<[Socket, Socket]> => {
+      this.#sockets.push(client);
+      return Promise.resolve([client, server]);
+    };
+    const relay = await startRelay(proxy.endpoint, track, proxyAddress).catch(
+      async (cause: unknown) => {
+        await proxy.close();
+        throw new UsageError(`cannot listen on ${proxyAddress}: ${systemReason(cause)}`, {
+          code: 'bad-app-file',
+          hint: 'Set app.container.proxyAddress to an address of this machine.',
+          cause,
+        });
+      },
+    );
+    return {
+      ...relay,
+      endpoint: { host: proxyHost, port: relay.endpoint.port },
+      async close() {
+        await Promise.all([relay.close(), proxy.close()]);
+      },
+    };
+  }
+
+  /** Journals the `stop` command. Call it before the container starts. */
+  async announce(variables: Variables): Promise<void> {
+    this.#variables = variables;
+    const { journal, redact } = this.#context;
+    const stop = this.#command('stop');
+    const env = Object.fromEntries(
+      Object.entries(stop.env).filter(([, value]) => redact(value) === value),
+    );
+    this.#journalEntry = journal.will(`container ${this.name}`, {
+      type: 'stop-container',
+      stop: { ...stop, env },
+    });
+    await journal.flush(this.#journalEntry);
+  }
+
+  /** @returns a function that reads the evidence at the end of the pause */
+  async pause(): Promise<() => Promise<readonly Evidence[]>> {
+    const failure = await this.#run('pause');
+    await sleep(settleMs);
+    const before = this.bytesSent;
+    return () => {
+      const sent = this.bytesSent - before;
+      return Promise.resolve([
+        {
+          source: 'container',
+          fact: failure ?? `${sent} bytes sent during the pause`,
+          proves: 'the container was paused',
+          holds: failure === undefined && sent === 0,
+        },
+      ]);
+    };
+  }
+
+  /** @throws {Inconclusive} */
+  async resume(): Promise<void> {
+    const failure = await this.#run('resume');
+    if (failure !== undefined)
+      throw new Inconclusive(
+        'pause-not-proven',
+        failure,
+        'Correct that command under app.container in the application file.',
+      );
+  }
+
+  /**
+   * `stop` may fail for a container that has already exited, so its effect counts before its exit code.
+   * @throws {UndoFailed} the journal entry remains
+   */
+  async stop(launcher: { hasExited(): boolean; kill(): void }): Promise<void> {
+    await this.#run('stop');
+    if (
+      !(await untilTrue(() => launcher.hasExited() && !this.#connected, stopsWithinMs, unabortable))
+    ) {
+      // The launcher may have created the container after the first attempt.
+      launcher.kill();
+      const failure = await this.#run('stop');
+      if (
+        failure !== undefined ||
+        !(await untilTrue(() => !this.#connected, stopsWithinMs, unabortable))
+      ) {
+        throw new UndoFailed(
+          `cannot stop container ${this.name}: ${failure ?? 'it is still connected after app.container.stop'}`,
+          {
+            code: 'container-not-stopped',
+            hint: 'Stop it by hand, and correct app.container.stop.',
+          },
+        );
+      }
+    }
+    if (this.#journalEntry !== undefined) this.#context.journal.done(this.#journalEntry);
+  }
+
+  /** Commands run one at a time. @returns the cause of a failure */
+  async #run(verb: Verb): Promise<string | undefined> {
+    const result = this.#lastCommand.then(() =>
+      runContainerCommand(this.#command(verb), this.#context.redact),
+    );
+    this.#lastCommand = result;
+    const failure = await result;
+    return failure === undefined ? undefined : `app.container.${verb} failed (${failure})`;
+  }
+
+  #command(verb: Verb): ContainerCommand {
+    const { folder, app } = this.#context.file;
+    return {
+      argv: expandCommand(this.#spec[verb], this.#variables),
+      folder,
+      env: expandValues(app.env, this.#variables),
+      timeoutMs: app.timeout,
+    };
+  }
+}

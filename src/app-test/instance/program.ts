@@ -1,0 +1,173 @@
+/** One of the user's commands and all its descendants: output, pause and cleanup. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { stripVTControlCharacters } from 'node:util';
+import { systemReason } from '../../domain/errors.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import { stringToText } from '../../domain/text.ts';
+import {
+  idleEvidence,
+  readProcesses,
+  stoppedEvidence,
+  waitUntilStopped,
+} from '../../platform/processes/pause-evidence.ts';
+import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+import {
+  sendSignal,
+  signalTagged,
+  taggedProcesses,
+  tagVariable,
+} from '../../platform/processes/tagged-processes.ts';
+import type { TestContext } from '../context.ts';
+import type { CommandLine } from '../file/schema.ts';
+import { expandCommand, expandValues, type Variables } from '../file/templates.ts';
+import type { Container } from './container.ts';
+
+const maxOutputChars = 1024 ** 2;
+
+export class Program {
+  /** How the first process ended, such as `exit code 1`. Undefined while it runs. */
+  ended: string | undefined;
+  exitCode: number | undefined;
+  /** No descendant has its output open any more. */
+  closed = false;
+  /** Set if the command only launches the program. */
+  readonly container: Container | undefined;
+  readonly #context: TestContext;
+  readonly #tag: string;
+  readonly #child: ChildProcess;
+  readonly #journalEntry: Promise<number | undefined>;
+  #killed: Promise<void> | undefined;
+  #output = '';
+  #truncated = false;
+
+  /** Starts the command, with `app.env` added to its environment. */
+  constructor(
+    context: TestContext,
+    command: CommandLine,
+    variables: Variables,
+    container?: Container,
+  ) {
+    const { file, env, runId } = context;
+    this.#context = context;
+    this.container = container;
+    this.#tag = `${runId}/${randomUUID()}`;
+    const [executable, ...args] = expandCommand(command, variables);
+    this.#child = spawn(executable, args, {
+      cwd: file.folder,
+      // Python would lose buffered output when a service is killed.
+      env: {
+        PYTHONUNBUFFERED: '1',
+        ...env,
+        ...expandValues(file.app.env, variables),
+        [tagVariable]: this.#tag,
+      },
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    for (const stream of [this.#child.stdout, this.#child.stderr]) {
+      stream?.setEncoding('utf8').on('data', (text: string) => {
+        this.#append(text);
+      });
+    }
+    this.#child
+      .on('error', (error) => (this.ended = `cannot start "${executable}": ${systemReason(error)}`))
+      .on('exit', (code, signal) => {
+        this.exitCode = code ?? undefined;
+        this.ended ??= code === null ? `signal ${signal ?? ''}` : `exit code ${code}`;
+      })
+      .on('close', () => (this.closed = true));
+    this.#journalEntry = this.#journal();
+  }
+
+  /** The end of its standard output and error, without credentials. */
+  get output(): string {
+    return `${this.#truncated ? '[earlier output omitted]\n' : ''}${this.#context.redact(this.#output)}`;
+  }
+
+  /** How it ended, with the line of output that most likely gives the cause. */
+  get summary(): string {
+    const lines = stripVTControlCharacters(this.output).trim().split('\n').slice(-60);
+    const line =
+      lines.findLast((one) => /^\S*(?:error|exception|fatal|panic)\b/i.test(one)) ??
+      lines.at(-1) ??
+      '';
+    const state = this.ended ?? 'still running';
+    return line === '' ? state : `${state}, output: ${stringToText(line.trim().slice(0, 300))}`;
+  }
+
+  pids(): readonly number[] {
+    return taggedProcesses(this.#tag);
+  }
+
+  /** Pauses it at once. @returns a function that reads the evidence at the end of the pause */
+  async pause(): Promise<() => Promise<readonly Evidence[]>> {
+    if (this.container !== undefined) return this.container.pause();
+    const tagged = this.#signal('SIGSTOP');
+    const group = await openProcessReader().readGroup(this.#child.pid ?? -1);
+    const pids = new Set([...tagged, ...group.map(({ pid }) => pid)]);
+    const before = await waitUntilStopped([...pids].map((pid) => ({ pid })));
+    return async () => {
+      // A program may exit without waiting for the reply to its last request.
+      if (before.length === 0 && this.ended !== undefined) return [];
+      const after = await readProcesses(before);
+      return [stoppedEvidence('the program', after), idleEvidence('the program', before, after)];
+    };
+  }
+
+  /** @throws {Inconclusive} the container's command failed */
+  async resume(): Promise<void> {
+    if (this.container === undefined) this.#signal('SIGCONT');
+    else await this.container.resume();
+  }
+
+  /** Idempotent. @throws {UndoFailed} the container is still running */
+  kill(): Promise<void> {
+    this.#killed ??=
+      this.container === undefined ? this.#killProcesses() : this.#killContainer(this.container);
+    return this.#killed;
+  }
+
+  async #killContainer(container: Container): Promise<void> {
+    try {
+      await container.stop({
+        hasExited: () => this.#child.exitCode !== null || this.#child.signalCode !== null,
+        kill: () => this.#signal('SIGKILL'),
+      });
+    } finally {
+      await this.#killProcesses();
+    }
+  }
+
+  async #killProcesses(): Promise<void> {
+    this.#signal('SIGKILL');
+    this.#child.stdout?.destroy();
+    this.#child.stderr?.destroy();
+    const entry = await this.#journalEntry;
+    if (entry !== undefined) this.#context.journal.done(entry);
+  }
+
+  #signal(signal: NodeJS.Signals): readonly number[] {
+    const { pid } = this.#child;
+    // The ID of a finished group may be reused.
+    if (pid !== undefined && !this.closed) sendSignal(-pid, signal);
+    return signalTagged(this.#tag, signal);
+  }
+
+  /** The run's `kill-tagged` entry covers Linux. This entry covers systems without /proc. */
+  async #journal(): Promise<number | undefined> {
+    const { pid } = this.#child;
+    const facts = pid === undefined ? undefined : await openProcessReader().read(pid);
+    if (facts === undefined) return undefined;
+    const group = { pid: facts.pid, startTime: facts.startTime };
+    return this.#context.journal.will(`process group ${facts.pid}`, { type: 'kill-group', group });
+  }
+
+  #append(text: string): void {
+    this.#output += text;
+    if (this.#output.length < 2 * maxOutputChars) return;
+    // Starting at a word boundary keeps half of a secret from escaping redaction.
+    this.#output = this.#output.slice(-maxOutputChars).replace(/^\S*/, '');
+    this.#truncated = true;
+  }
+}

@@ -1,0 +1,30 @@
+/** The command, environment and templates that apply to one instance. */
+import { resolve } from 'node:path';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import { proxyCertificate } from '../../proxy/certificate.ts';
+import { writeRunFile } from '../../chaos/store/run-folder.ts';
+import type { TestContext } from '../context.ts';
+
+const caFileName = 'proxy-ca.pem';
+
+/** Applies `app.b`, and provides the proxies' CA certificate to a program that uses TLS. */
+export async function contextOf(shared: TestContext, name: InstanceName): Promise<TestContext> {
+  const { file, env, environment, folder } = shared;
+  const own = name === 'B' ? file.app.b : undefined;
+  const app = {
+    ...file.app,
+    command: own?.command ?? file.app.command,
+    env: { ...file.app.env, ...own?.env },
+  };
+  const context = { ...shared, file: { ...file, app } };
+  if (!/caFile|sslmode/i.test(JSON.stringify(app)) && env['PGSSLMODE'] === undefined)
+    return context;
+  writeRunFile(folder, caFileName, (await proxyCertificate()).ca);
+  const caFile = resolve(folder, caFileName);
+  return {
+    ...context,
+    // Unlike libpq, node-postgres verifies the certificate under sslmode=require.
+    env: { NODE_EXTRA_CA_CERTS: caFile, ...env },
+    environment: { ...environment, variables: { ...environment.variables, caFile } },
+  };
+}

@@ -1,0 +1,117 @@
+/** The requests of one instance. All times are from `performance.now()`. */
+import { createHash } from 'node:crypto';
+import type { InstanceName, LockEffect, PausePoint } from '../../domain/run/app-report.ts';
+import type { WireReply, WireRequest } from '../../proxy/wire.ts';
+import type { TableUse } from '../services.ts';
+
+/** A request and its reply. */
+export interface Exchange {
+  readonly instance: InstanceName;
+  readonly channel: string;
+  readonly request: WireRequest;
+  /** The channel and a digest of the text, such as `db:3fa2c1`. */
+  readonly signature: string;
+  /** Set if this is a copy for another server. The original represents the operation. */
+  readonly original?: Exchange | undefined;
+  readonly arrivedMs: number;
+  /** Counted from 1 since the instance started or resumed. */
+  readonly repetition: number;
+  /** Counted from 1 while the instance holds the lock; otherwise 0. */
+  occurrence: number;
+  sentMs?: number;
+  reply?: WireReply | undefined;
+  lockEffect?: LockEffect;
+  /** Set if the lock is a row in the database that received this request. */
+  tableUse?: TableUse;
+  /** There, the writes of the transaction that this request committed, including itself. */
+  committed?: readonly Exchange[];
+}
+
+/** Further repetitions of a request are polling or retries, and do not show progress. */
+const novelRepetitions = 2;
+
+export function isNovel({ repetition }: Exchange): boolean {
+  return repetition <= novelRepetitions;
+}
+
+export function pointOf({
+  channel,
+  request,
+  signature,
+  occurrence,
+  lockEffect,
+}: Exchange): PausePoint {
+  const id = occurrence === 1 ? signature : `${signature}.${occurrence}`;
+  return {
+    id,
+    channel,
+    request: request.text,
+    occurrence,
+    writes: request.effect === 'write',
+    lockEffect,
+  };
+}
+
+export class Trace {
+  /** In order of arrival, without control requests. */
+  readonly exchanges: Exchange[] = [];
+  /** Forwarded and not yet answered. */
+  readonly inFlight = new Set<Exchange>();
+  /** The last time that a novel request arrived or was answered. */
+  progressMs = performance.now();
+  /** The same for any write. */
+  writeMs = performance.now();
+  readonly #occurrences = new Map<string, number>();
+  readonly #repetitions = new Map<string, number>();
+
+  add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
+    const signature = `${channel}:${createHash('sha256').update(request.text).digest('hex').slice(0, 6)}`;
+    const original =
+      request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
+    const exchange = {
+      original,
+      instance,
+      channel,
+      request,
+      signature,
+      arrivedMs: performance.now(),
+      repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
+      occurrence: holdsLock && original === undefined ? count(this.#occurrences, signature, 1) : 0,
+    };
+    this.exchanges.push(exchange);
+    this.#touch(exchange);
+    return exchange;
+  }
+
+  complete(exchange: Exchange): void {
+    this.inFlight.delete(exchange);
+    this.#touch(exchange);
+    if (exchange.reply?.status === 'resend' && exchange.occurrence > 0) {
+      count(this.#occurrences, exchange.signature, -1);
+      exchange.occurrence = 0;
+    }
+  }
+
+  /** Restarts the count of repetitions. @param held the request at which the instance resumes */
+  resume(held: Exchange): void {
+    this.#repetitions.clear();
+    this.#repetitions.set(held.signature, 1);
+    this.progressMs = performance.now();
+  }
+
+  /** How often any of these requests was sent since the instance started or resumed. */
+  repetitions(signatures: readonly string[]): number {
+    return signatures.reduce((sum, signature) => sum + (this.#repetitions.get(signature) ?? 0), 0);
+  }
+
+  #touch(exchange: Exchange): void {
+    if (isNovel(exchange) || exchange.lockEffect === 'release') this.progressMs = performance.now();
+    if (exchange.request.effect === 'write') this.writeMs = performance.now();
+  }
+}
+
+function count(counts: Map<string, number>, key: string, change: number): number {
+  const value = (counts.get(key) ?? 0) + change;
+  counts.set(key, value);
+  return value;
+}

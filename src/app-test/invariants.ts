@@ -1,0 +1,122 @@
+/** Checks the invariants of an application file. */
+import { amount } from '../domain/amount.ts';
+import type { Violation } from '../domain/run/app-report.ts';
+import { FencepostError } from '../domain/errors.ts';
+import type { CustomCheckTime } from '../domain/run/scenario.ts';
+import { stringToText } from '../domain/text.ts';
+import { isExpectedResult, queryHttp } from '../chaos/run/custom-checks.ts';
+import { checkAtMostOnce } from './at-most-once.ts';
+import type { TestContext } from './context.ts';
+import type { Execution } from './execution.ts';
+import type { Invariant } from './file/schema.ts';
+import { expand } from './file/templates.ts';
+import { Inconclusive } from './inconclusive.ts';
+import { runCommand } from './instance/actions.ts';
+import type { Exchange } from './instance/trace.ts';
+
+type Spec<Kind extends keyof Invariant> = NonNullable<Invariant[Kind]>;
+
+const maxRows = 5;
+const maxValueChars = 200;
+
+/** Stops the instances, which must have finished, and checks every invariant. @throws {Inconclusive} */
+export async function checkFinalState(
+  context: TestContext,
+  execution: Execution,
+  faultFree: readonly Exchange[],
+): Promise<readonly Violation[]> {
+  const { tracker, instances } = execution;
+  await execution.stop();
+  await tracker.refresh();
+  for (const { name } of instances) tracker.checkExpiry(name, 'had finished');
+  const duplicates = context.file.invariants.flatMap(({ 'at-most-once': spec }) =>
+    spec === undefined ? [] : (checkAtMostOnce(spec, execution.exchanges, faultFree) ?? []),
+  );
+  return [...(await checkInvariants(context, 'after')), ...duplicates];
+}
+
+/** Checks the `sql`, `command` and `http` invariants that apply at this time. @throws {Inconclusive} */
+export async function checkInvariants(
+  context: TestContext,
+  time: CustomCheckTime,
+): Promise<readonly Violation[]> {
+  const results: (Violation | undefined)[] = [];
+  for (const { sql, command, http } of context.file.invariants) {
+    if (sql?.when.includes(time) === true) results.push(await checkSql(context, sql));
+    if (command?.when.includes(time) === true) results.push(await checkCommand(context, command));
+    if (http?.when.includes(time) === true) results.push(await checkHttp(context, http));
+  }
+  return results.filter((result) => result !== undefined);
+}
+
+function unchecked(name: string, cause: string): Inconclusive {
+  return new Inconclusive(
+    'invariant-unchecked',
+    `cannot check invariant ${name}: ${cause}`,
+    'Correct the query or command of the invariant, and check that its server is running.',
+  );
+}
+
+async function checkSql(
+  { environment, redact }: TestContext,
+  spec: Spec<'sql'>,
+): Promise<Violation | undefined> {
+  const found = await environment.services
+    .get(spec.on)
+    ?.sql?.query(spec.query ?? '')
+    .catch((error: unknown) => {
+      throw error instanceof FencepostError ? unchecked(spec.name, redact(error.message)) : error;
+    });
+  if (found === undefined) throw unchecked(spec.name, `"${spec.on}" is not a database`);
+  // The database may print a boolean as `t` or `f`.
+  const values = [spec.value, spec.value?.replace(/^(t)rue$|^(f)alse$/, '$1$2') ?? spec.value];
+  if (values.some((value) => isExpectedResult(found, spec.rows, value))) return undefined;
+  const safe = (text: string): string => stringToText(redact(text).slice(0, maxValueChars));
+  const rows = found
+    .slice(0, maxRows)
+    .map((row) =>
+      Object.fromEntries(
+        Object.entries(row).map(([column, value]) => [
+          safe(column),
+          value === null ? null : safe(value),
+        ]),
+      ),
+    );
+  const [first] = Object.values(rows[0] ?? {});
+  const actual =
+    spec.rows !== undefined || first === undefined ? amount(found.length, 'row') : String(first);
+  const expected = spec.rows ?? `the value ${String(spec.value)}`;
+  return {
+    invariant: spec.name,
+    kind: 'sql',
+    detail: `the query returned ${actual}, expected ${expected}`,
+    rows,
+  };
+}
+
+async function checkCommand(
+  context: TestContext,
+  { name, run, exit }: Spec<'command'>,
+): Promise<Violation | undefined> {
+  const { exitCode, summary } = await runCommand(
+    context,
+    run,
+    context.environment.variables,
+    context.file.app.timeout,
+  );
+  if (exitCode === undefined) throw unchecked(name, summary);
+  return exitCode === exit ? undefined : { invariant: name, kind: 'command', detail: summary };
+}
+
+async function checkHttp(
+  { environment, signal }: TestContext,
+  spec: Spec<'http'>,
+): Promise<Violation | undefined> {
+  const url = expand(spec.url, environment.variables);
+  if (!URL.canParse(url)) throw unchecked(spec.name, 'its url is not valid');
+  const answer = await queryHttp({ ...spec, kind: 'http', url }, { signal });
+  if (answer?.kind === 'unchecked') throw unchecked(spec.name, answer.note);
+  return answer === undefined
+    ? undefined
+    : { invariant: spec.name, kind: 'http', detail: answer.note };
+}

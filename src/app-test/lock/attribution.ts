@@ -1,0 +1,97 @@
+/** Compares two reads of a lock record: who owns each entry, and whether a request harmed another's. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { LockSession } from '../../proxy/wire.ts';
+import type { Exchange } from '../instance/trace.ts';
+import type { LockEntry } from '../services.ts';
+
+export interface OwnedEntry extends LockEntry {
+  /** Undefined if neither instance created it. */
+  readonly owner?: InstanceName | undefined;
+  /** The owner is shown by its session or token, and not only by the time of its request. */
+  readonly verified?: boolean | undefined;
+}
+
+export interface OwnedSession extends LockSession {
+  readonly owner: InstanceName;
+}
+
+export interface RecordChange {
+  readonly record: string;
+  readonly before: readonly OwnedEntry[];
+  readonly after: readonly LockEntry[];
+  /** From the start of the first read to the end of the second. */
+  readonly elapsedMs: number;
+  /** The write that the server executed between the reads. */
+  readonly cause: Exchange | undefined;
+}
+
+const clockToleranceMs = 5;
+
+function isSame(a: LockEntry, b: LockEntry): boolean {
+  return a.id === b.id && a.sessionId === b.sessionId;
+}
+
+function mayHaveExpired({ ttlMs = Infinity }: LockEntry, elapsedMs: number): boolean {
+  return ttlMs <= elapsedMs + clockToleranceMs;
+}
+
+/** Sessions are renewed by keepalives at any time, so their TTL is no evidence. */
+function isExtended(before: LockEntry, after: LockEntry): boolean {
+  if (before.sessionId !== undefined || after.minority === true) return false;
+  return (
+    (after.expiresAtMs ?? after.ttlMs ?? Infinity) >
+    (before.expiresAtMs ?? before.ttlMs ?? Infinity)
+  );
+}
+
+export function attribute(
+  { before, after, elapsedMs, cause }: RecordChange,
+  sessions: readonly OwnedSession[],
+): readonly OwnedEntry[] {
+  return after.map((entry) => {
+    const known = before.find((old) => isSame(old, entry));
+    // Locks with a constant value look the same after a change of owner.
+    if (known !== undefined && !(mayHaveExpired(known, elapsedMs) && isExtended(known, entry))) {
+      return { ...entry, owner: known.owner, verified: known.verified };
+    }
+    const session = sessions.find(({ id }) => id === entry.sessionId);
+    if (session !== undefined) return { ...entry, owner: session.owner, verified: true };
+    if (cause === undefined || cause.reply?.status === 'rejected') return entry;
+    if (entry.sessionId === undefined)
+      return { ...entry, owner: cause.instance, verified: carriesToken(cause, entry) };
+    // Leases from etcd's JSON gateway are not decoded. Otherwise the session is another client's.
+    return sessions.length === 0 ? { ...entry, owner: cause.instance } : entry;
+  });
+}
+
+/** Whether the transaction that a request committed contained all of these values. */
+export function sentValues({ committed = [] }: Exchange, values: readonly string[]): boolean {
+  const payloads = committed.flatMap(({ request }) => request.payloads ?? []);
+  return (
+    values.length > 0 && values.every((value) => payloads.some((bytes) => bytes.includes(value)))
+  );
+}
+
+function carriesToken(cause: Exchange, { id, values }: LockEntry): boolean {
+  if (values !== undefined) return sentValues(cause, values);
+  const { tokens } = cause.request;
+  return tokens?.some((token) => token === id || (token.length >= 8 && id.includes(token))) ?? true;
+}
+
+/** What the request did to the lock that `owner` held. */
+export function effectOn(
+  owner: InstanceName,
+  { record, before, after, elapsedMs, cause }: RecordChange,
+): 'release' | 'renew' | undefined {
+  const held = before.filter((entry) => entry.owner === owner && !entry.waiting);
+  const [first] = held;
+  if (first === undefined || cause === undefined) return undefined;
+  const kept = after.find(
+    (entry) => entry.minority !== true && held.some((old) => isSame(old, entry)),
+  );
+  const named = cause.request.records?.includes(record) === true;
+  const couldBeExpiry = first.ttlMs === undefined ? !named : mayHaveExpired(first, elapsedMs);
+  if (owner !== cause.instance && couldBeExpiry) return undefined;
+  if (kept === undefined) return 'release';
+  return isExtended(first, kept) ? 'renew' : undefined;
+}

@@ -1,0 +1,324 @@
+/**
+ * Follows who holds the lock during one execution. It reads the lock's records before it lets a
+ * request through and again before the reply is delivered, for one request at a time.
+ */
+import pLimit from 'p-limit';
+import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
+import { GuardRefused, TargetError } from '../../domain/errors.ts';
+import { untilAborted } from '../../domain/waiting.ts';
+import type { Exchange } from '../instance/trace.ts';
+import { serviceTimeoutMs, type LockStore } from '../services.ts';
+import {
+  attribute,
+  effectOn,
+  type OwnedEntry,
+  type OwnedSession,
+  type RecordChange,
+} from './attribution.ts';
+import { CommitLog, leaseWriteOf, stepsOf, waitBriefly } from './commits.ts';
+
+/** The time during which an instance held a record. */
+export interface Grant {
+  readonly record: string;
+  readonly owner: InstanceName;
+  readonly fromMs: number;
+  /** The request that created the owner's entry. */
+  readonly acquiredBy: Exchange | undefined;
+  toMs?: number;
+  releasedBy?: Exchange | undefined;
+  /** Undefined while it has no expiry. */
+  leaseMs?: number | undefined;
+}
+
+/** Selects the records to follow. */
+export interface LockScope {
+  /** Read around every request, because a script may use a key that it does not declare. */
+  readonly records: readonly string[];
+  includes(record: string): boolean;
+  /** Until the lock is identified, `includes` accepts everything and this is a guess. */
+  isLock(record: string, expires: boolean): boolean;
+}
+
+/** Records that are read although the request does not name them. */
+const maxFollowedRecords = 32;
+
+export function lockInUse(name: string): GuardRefused {
+  return new GuardRefused(`the lock ${name} is in use by another client`, {
+    code: 'lock-in-use',
+    hint: 'Stop the other client or use --lab. If fencepost detected the wrong lock, set lock.name in the application file.',
+  });
+}
+
+export class LockTracker {
+  readonly grants: Grant[] = [];
+  readonly violations: Violation[] = [];
+  readonly sessions: OwnedSession[] = [];
+  readonly #store: LockStore;
+  readonly #scope: LockScope;
+  readonly #live: boolean;
+  readonly #exclusive = pLimit(1);
+  readonly #records = new Map<
+    string,
+    { readonly entries: readonly OwnedEntry[]; readonly readMs: number }
+  >();
+  /** The request that created an entry, by owner and record. */
+  readonly #creators = new Map<string, Exchange>();
+  readonly #blocking = new Set<Exchange>();
+  readonly #commits: CommitLog | undefined;
+
+  constructor(store: LockStore, scope: LockScope, live: boolean) {
+    this.#store = store;
+    this.#scope = scope;
+    this.#live = live;
+    this.#commits = store.tables && new CommitLog(store.tables);
+  }
+
+  grantsOf(owner: InstanceName): readonly Grant[] {
+    return this.grants.filter(
+      (grant) =>
+        grant.owner === owner && this.#scope.isLock(grant.record, grant.leaseMs !== undefined),
+    );
+  }
+
+  heldBy(owner: InstanceName): readonly Grant[] {
+    return this.grantsOf(owner).filter(({ toMs }) => toMs === undefined);
+  }
+
+  /** Its entries as holder or waiter, at the last read. */
+  entriesOf(owner: InstanceName, record?: string): readonly OwnedEntry[] {
+    const records =
+      record === undefined ? [...this.#records.values()] : [this.#records.get(record)];
+    return records.flatMap((one) => one?.entries ?? []).filter((entry) => entry.owner === owner);
+  }
+
+  /**
+   * Calls `send` once the request may be forwarded. `send` resolves when `exchange.reply` is set.
+   * @throws {GuardRefused} without calling `send`, if another client holds the lock
+   */
+  async observe(exchange: Exchange, send: () => Promise<void>): Promise<void> {
+    if (this.#commits !== undefined) return this.#observeStatement(this.#commits, exchange, send);
+    const { records = [], blocking, effect } = exchange.request;
+    const named = records.filter((record) => this.#scope.includes(record));
+    if (blocking === true) {
+      await this.#exclusive(() => this.#readBefore(named));
+      this.#blocking.add(exchange);
+      await send();
+      await this.#exclusive(() => this.#read(named));
+      this.#blocking.delete(exchange);
+      return;
+    }
+    await this.#exclusive(async () => {
+      const read = await this.#readBefore(named);
+      await withinTimeout(send(), exchange);
+      await this.#read(read, effect === 'write' ? exchange : undefined);
+    });
+  }
+
+  /** Delays all reads and lock requests during `work`, when the servers may be unavailable. */
+  suspend<T>(work: () => Promise<T>): Promise<T> {
+    return this.#exclusive(work);
+  }
+
+  async refresh(): Promise<void> {
+    await this.#exclusive(() => this.#read([]));
+  }
+
+  /**
+   * Ends the leases of an instance on the server. On a live server, an entry must be verified.
+   * @returns whether there was one to end
+   */
+  endLeases(
+    owner: InstanceName,
+    selects: (entry: OwnedEntry, record: string) => boolean,
+  ): Promise<boolean> {
+    return this.#exclusive(async () => {
+      let ended = false;
+      for (const record of await this.#read([])) {
+        const entries = this.entriesOf(owner, record).filter((entry) => selects(entry, record));
+        if (!entries.some(({ verified }) => verified === true || !this.#live)) continue;
+        const sessions = this.sessions.filter(({ id }) =>
+          entries.some(({ sessionId }) => sessionId === id),
+        );
+        await this.#store.end(record, entries, sessions);
+        ended = true;
+      }
+      return ended;
+    });
+  }
+
+  /** Records a violation for each lock of `owner` that has no expiry. @returns whether there is one */
+  checkExpiry(owner: InstanceName, situation: string): boolean {
+    const grant = this.heldBy(owner).find(({ record }) =>
+      this.entriesOf(owner, record).some(({ expiry }) => expiry === 'never'),
+    );
+    if (grant === undefined) return false;
+    this.#violate(
+      'lock-expires',
+      `${this.#store.nameOf(grant.record)} had no expiry when ${owner} ${situation}`,
+    );
+    return true;
+  }
+
+  /** A statement may wait for another transaction, so it delays other requests only briefly. */
+  async #observeStatement(
+    log: CommitLog,
+    exchange: Exchange,
+    send: () => Promise<void>,
+  ): Promise<void> {
+    if (exchange.request.effect !== 'write') return log.follow(exchange, send());
+    const { replied } = await this.#exclusive(async () => {
+      await this.#readBefore([]);
+      const sent = { replied: log.follow(exchange, send()) };
+      await waitBriefly(sent.replied);
+      return sent;
+    });
+    await replied;
+    if (exchange.committed !== undefined) await this.refresh();
+  }
+
+  async #readBefore(named: readonly string[]): Promise<readonly string[]> {
+    const records = await this.#read(named);
+    const used = records.find((record) =>
+      this.#records
+        .get(record)
+        ?.entries.some(
+          ({ owner, expiry }) =>
+            owner === undefined && this.#scope.isLock(record, expiry !== 'never'),
+        ),
+    );
+    if (this.#live && used !== undefined) throw lockInUse(this.#store.nameOf(used));
+    return records;
+  }
+
+  /** @returns the records that were read */
+  async #read(named: readonly string[], cause?: Exchange): Promise<readonly string[]> {
+    if (this.#commits !== undefined) return this.#readRows(this.#commits);
+    const followed = [...this.#records]
+      .filter(([record, { entries }]) =>
+        entries.some(
+          ({ owner, expiry }) =>
+            owner !== undefined && this.#scope.isLock(record, expiry !== 'never'),
+        ),
+      )
+      .slice(0, maxFollowedRecords)
+      .map(([record]) => record);
+    const records = [...new Set([...named, ...this.#scope.records, ...followed])];
+    const readMs = performance.now();
+    const reads = await pLimit(8).map(records, async (record) => ({
+      record,
+      after: await this.#store.read(record),
+    }));
+    for (const { record, after } of reads) this.#apply({ record, after, cause }, readMs);
+    return records;
+  }
+
+  async #readRows(log: CommitLog): Promise<readonly string[]> {
+    const readMs = performance.now();
+    const { rows, commits } = await log.read();
+    const records = [...new Set([...this.#records.keys(), ...rows.keys()])].filter((record) =>
+      this.#scope.includes(record),
+    );
+    for (const record of records) {
+      const before = this.#records.get(record)?.entries ?? [];
+      for (const step of stepsOf({ before, after: rows.get(record) ?? [] }, commits))
+        this.#apply({ record, ...step }, readMs);
+    }
+    return records;
+  }
+
+  #apply(
+    { record, after, cause }: Pick<RecordChange, 'record' | 'after' | 'cause'>,
+    readMs: number,
+  ): void {
+    const last = this.#records.get(record) ?? { entries: [], readMs };
+    const change = {
+      record,
+      before: last.entries,
+      after,
+      elapsedMs: performance.now() - last.readMs,
+      cause,
+    };
+    const creator =
+      cause ?? [...this.#blocking].find(({ request }) => request.records?.includes(record));
+    const entries = attribute({ ...change, cause: creator }, this.sessions);
+    if (entries.length === 0) this.#records.delete(record);
+    else this.#records.set(record, { entries, readMs });
+    for (const owner of ['A', 'B'] as const) {
+      const isNew = !last.entries.some((entry) => entry.owner === owner);
+      if (isNew && creator?.instance === owner) this.#creators.set(owner + record, creator);
+      this.#updateGrant(owner, change);
+      this.#checkOwnership(owner, change);
+    }
+  }
+
+  #updateGrant(owner: InstanceName, change: RecordChange): void {
+    const { record } = change;
+    const own = operationOf(owner, change.cause);
+    const entry = this.entriesOf(owner, record).find(({ waiting }) => !waiting);
+    const grant = this.grants.findLast(
+      (one) => one.owner === owner && one.record === record && one.toMs === undefined,
+    );
+    if (grant === undefined) {
+      if (entry !== undefined) this.#beginGrant(owner, record, entry);
+    } else if (entry === undefined) {
+      grant.toMs = performance.now();
+      grant.releasedBy = leaseWriteOf(own) ?? own;
+      if (own !== undefined) own.lockEffect = 'release';
+    } else {
+      grant.leaseMs ??= this.#leaseMs(entry);
+      if (own !== undefined && effectOn(owner, change) === 'renew') own.lockEffect ??= 'renew';
+    }
+  }
+
+  #beginGrant(owner: InstanceName, record: string, entry: OwnedEntry): void {
+    const acquiredBy = operationOf(owner, this.#creators.get(owner + record));
+    if (acquiredBy !== undefined) acquiredBy.lockEffect = 'acquire';
+    this.grants.push({
+      record,
+      owner,
+      // Every COMMIT looks the same, so the statement that began the attempt identifies it.
+      acquiredBy: acquiredBy?.committed?.find(({ tableUse }) => tableUse?.namesLease) ?? acquiredBy,
+      fromMs: performance.now(),
+      leaseMs: this.#leaseMs(entry),
+    });
+  }
+
+  #leaseMs({ sessionId, ttlMs }: OwnedEntry): number | undefined {
+    return this.sessions.find(({ id }) => id === sessionId)?.timeoutMs ?? ttlMs;
+  }
+
+  #checkOwnership(owner: InstanceName, change: RecordChange): void {
+    const { cause, record } = change;
+    if (cause === undefined || cause.instance === owner) return;
+    const effect = effectOn(owner, change);
+    const lock = `${this.#store.nameOf(record)} with ${(leaseWriteOf(cause) ?? cause).request.text} while ${owner} held it`;
+    const hasEntry = this.entriesOf(cause.instance, record).length > 0;
+    if (effect === 'release')
+      this.#violate(
+        'no-foreign-release',
+        `${cause.instance} ${hasEntry ? 'overwrote' : 'deleted'} ${lock}`,
+      );
+    // The holders of a shared lock share its TTL.
+    if (effect === 'renew' && !hasEntry)
+      this.#violate('no-foreign-renewal', `${cause.instance} extended ${lock}`);
+  }
+
+  #violate(invariant: string, detail: string): void {
+    this.violations.push({ invariant, kind: 'lock', detail });
+  }
+}
+
+/** The exchange that represents a request, if `owner` sent it. */
+function operationOf(owner: InstanceName, exchange: Exchange | undefined): Exchange | undefined {
+  return exchange?.instance === owner ? (exchange.original ?? exchange) : undefined;
+}
+
+/** An unanswered request would block every later read. */
+async function withinTimeout(reply: Promise<void>, { request }: Exchange): Promise<void> {
+  await untilAborted(reply, AbortSignal.timeout(serviceTimeoutMs)).catch(() => {
+    throw new TargetError(`the lock service did not answer ${request.text}`, {
+      code: 'target-timeout',
+      hint: 'check that the lock service is running and reachable, then repeat the run',
+    });
+  });
+}

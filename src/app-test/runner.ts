@@ -1,0 +1,228 @@
+/** Runs an application test: prepare, find the pause points, run the trials, undo, and report. */
+import { amount } from '../domain/amount.ts';
+import {
+  builtInInvariants,
+  placeText,
+  type AppProblem,
+  type AppReport,
+  type Finding,
+  type TestOrigin,
+  type TrialReport,
+} from '../domain/run/app-report.ts';
+import { exitCodes, PermissionError, TargetError } from '../domain/errors.ts';
+import { signalTagged } from '../platform/processes/tagged-processes.ts';
+import { EarlyEnd } from '../chaos/run/early-end.ts';
+import { UndoJournal } from '../chaos/recovery/undo-journal.ts';
+import { Undoing } from '../chaos/recovery/undoing.ts';
+import { startWatchdog } from '../chaos/recovery/watchdog.ts';
+import { findBaseline, type Baseline } from './baseline.ts';
+import type { TestContext } from './context.ts';
+import { openEnvironment, type EnvironmentRequest } from './environment.ts';
+import type { FaultSelection } from './faults/registry.ts';
+import { invariantName } from './file/schema.ts';
+import { findingsOf } from './findings.ts';
+import { Inconclusive } from './inconclusive.ts';
+import { createRedactor } from './redactor.ts';
+import { planTrials, Sweep, type SweepOptions } from './sweep.ts';
+import type { Shard } from '../domain/run/shard.ts';
+import { untestedFaults } from '../domain/run/untested-faults.ts';
+
+export interface TestRequest
+  extends
+    Omit<EnvironmentRequest, 'minServers'>,
+    SweepOptions,
+    FaultSelection,
+    Pick<TestContext, 'runId' | 'folder' | 'signal'> {
+  /** Find the pause points and run no trial. */
+  readonly listOnly: boolean;
+  readonly deadlineMs: number | undefined;
+  /** The command line that repeats this test. */
+  readonly command: string;
+  readonly tool: string;
+  readonly origin: TestOrigin;
+  readonly shard: (Shard & { readonly fingerprint: string }) | undefined;
+}
+
+/** How far the test got. */
+interface TestState {
+  readonly startedAt: Date;
+  readonly problems: AppProblem[];
+  baseline?: Baseline;
+  sweep?: Sweep;
+}
+
+/** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
+export async function runAppTest(request: TestRequest): Promise<AppReport> {
+  const state: TestState = { startedAt: new Date(), problems: [] };
+  const journal = await UndoJournal.open(request.env, request.runId, request.folder);
+  const watchdog = startWatchdog(journal.file, { password: undefined, resourceUrl: undefined });
+  const end = new EarlyEnd(request.signal, request.deadlineMs);
+  const undoing = new Undoing(journal);
+  let undoFailures: readonly string[];
+  try {
+    const environment = await openEnvironment(request, undoing, end.signal);
+    const tag = `${request.runId}/`;
+    undoing.announce('processes of the program', { type: 'kill-tagged', tag }, () => {
+      signalTagged(tag, 'SIGKILL');
+      return Promise.resolve();
+    });
+    const context = {
+      ...request,
+      environment,
+      journal,
+      signal: end.signal,
+      redact: createRedactor(request.file, environment.variables),
+    };
+    state.baseline = await findBaseline(context);
+    if (!request.listOnly) {
+      state.sweep = new Sweep(context, state.baseline, request);
+      await state.sweep.run();
+    }
+  } catch (error) {
+    state.problems.push(problemOf(error, end, state));
+  } finally {
+    end.close();
+    undoFailures = await undoing.run();
+    if (journal.close()) watchdog.stop();
+  }
+  state.problems.push(
+    ...undoFailures.map((failure): AppProblem => ({
+      code: 'not-finished',
+      message: `cleanup failed: ${failure}`,
+      hint: 'Run: fencepost heal',
+    })),
+  );
+  const report = withShard(reportOf(request, state), request, state);
+  return undoFailures.length > 0 ? { ...report, exitCode: exitCodes.undo } : report;
+}
+
+/** Rethrows an error that is not a result of the test. */
+function problemOf(
+  error: unknown,
+  { result: earlyEnd }: EarlyEnd,
+  { baseline }: TestState,
+): AppProblem {
+  if (earlyEnd !== undefined) {
+    const cause = earlyEnd.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
+    return { code: 'not-finished', message: `the test ${cause}` };
+  }
+  if (error instanceof Inconclusive) return error.problem;
+  if (
+    baseline !== undefined &&
+    (error instanceof TargetError || error instanceof PermissionError)
+  ) {
+    return { code: 'service-failed', message: error.message, hint: error.hint };
+  }
+  throw error;
+}
+
+function reportOf(request: TestRequest, state: TestState): AppReport {
+  const { file, runId, tool } = request;
+  const { startedAt, baseline, sweep } = state;
+  const { trials, confirmations, notCovered } = sweep ?? {
+    trials: [],
+    confirmations: [],
+    notCovered: [],
+  };
+  const findings = findingsOf([...trials, ...confirmations], request.command);
+  const problems = problemsOf(request, state, findings);
+  const outcome = outcomeOf(request, findings, problems);
+  return {
+    schemaVersion: 1,
+    kind: 'application',
+    runId,
+    tool,
+    name: file.name,
+    origin: request.origin,
+    startedAt: startedAt.toISOString(),
+    tookMs: Date.now() - startedAt.getTime(),
+    outcome,
+    exitCode: { ...exitCodes, passed: exitCodes.ok, listed: exitCodes.ok }[outcome],
+    lock: {
+      system: request.lockSystem,
+      names: baseline?.lockNames ?? [],
+      leaseMs: baseline?.profile.leaseMs,
+    },
+    invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
+    ...scopeOf(request, baseline),
+    findings,
+    problems,
+    notCovered: [...(baseline?.notCovered ?? []), ...untested(trials), ...notCovered],
+    trials,
+    confirmations,
+  };
+}
+
+function withShard(report: AppReport, { shard }: TestRequest, { sweep }: TestState): AppReport {
+  if (shard === undefined) return report;
+  const isEmpty =
+    report.outcome === 'passed' && !report.trials.some(({ outcome }) => outcome === 'passed');
+  return {
+    ...report,
+    outcome: isEmpty ? 'empty' : report.outcome,
+    shard: { ...shard, planned: sweep?.expected ?? [] },
+  };
+}
+
+function scopeOf(
+  { faults, skippedFaults }: FaultSelection,
+  baseline: Baseline | undefined,
+): Pick<AppReport, 'faults' | 'skippedFaults' | 'points' | 'planned' | 'background'> {
+  return {
+    faults,
+    skippedFaults,
+    points: baseline?.points ?? [],
+    planned: baseline === undefined ? [] : planTrials(faults, baseline),
+    background: [...(baseline?.background.values() ?? [])],
+  };
+}
+
+function outcomeOf(
+  { signal, listOnly }: TestRequest,
+  findings: readonly Finding[],
+  problems: readonly AppProblem[],
+): Exclude<AppReport['outcome'], 'empty'> {
+  if (signal.aborted) return 'interrupted';
+  if (findings.some(({ confirmed }) => confirmed)) return 'violated';
+  if (problems.length > 0) return 'inconclusive';
+  return listOnly ? 'listed' : 'passed';
+}
+
+function problemsOf(
+  { faults, shard }: TestRequest,
+  { problems: earlier, baseline, sweep }: TestState,
+  findings: readonly Finding[],
+): readonly AppProblem[] {
+  const trials = sweep?.trials ?? [];
+  const unconfirmed = findings
+    .filter(({ confirmed }) => !confirmed)
+    .map(({ invariant }): AppProblem => ({
+      code: 'shortened-lease-only',
+      message: `${invariant} was violated only when fencepost ended the lease early`,
+      hint: 'This can be a false alarm if the program correctly stops at its own lease deadline. To find out, run the test with --natural-expiry.',
+    }));
+  const problems = [
+    ...earlier,
+    baseline?.problem,
+    ...trials.map(({ problem }) => problem),
+    ...unconfirmed,
+  ].filter((problem) => problem !== undefined);
+  // For shards, the merge checks this.
+  if (sweep !== undefined && shard === undefined && problems.length + findings.length === 0)
+    problems.push(...untestedFaults(faults, trials));
+  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}
+
+function untested(trials: readonly TrialReport[]): readonly string[] {
+  const pairs = trials.filter(({ pair, note }) => pair !== undefined && note !== undefined);
+  return [
+    ...trials.flatMap(({ fault, point, timing, pair, note }) =>
+      pair === undefined && note !== undefined
+        ? `${fault}, ${point.channel} ${placeText({ point, timing })}: ${note}.`
+        : [],
+    ),
+    ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(
+      (note) => `${amount(pairs.filter((one) => one.note === note).length, 'pair')}: ${note}.`,
+    ),
+  ];
+}

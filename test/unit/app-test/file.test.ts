@@ -1,0 +1,85 @@
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { format } from 'prettier';
+import { expect, it } from 'vitest';
+import { readAppFile } from '../../../src/app-test/file/read.ts';
+import { appJsonSchema } from '../../../src/app-test/file/schema.ts';
+import { expandCommand } from '../../../src/app-test/file/templates.ts';
+import { scratchFolder } from '../../e2e/app/harness.ts';
+import { appSystems } from '../../../src/systems/registry.ts';
+
+const systems = await appSystems();
+const valid = `version: 1
+name: orders
+app:
+  command: [node, job.js]
+  env: { URL: "\${db.url}" }
+lock: { system: redis }
+dependencies:
+  db: { type: postgres }
+invariants:
+  - sql: { name: stock, on: db, query: SELECT 1, rows: 0 }
+`;
+
+function read(text: string) {
+  const file = join(scratchFolder(), 'app.yaml');
+  writeFileSync(file, text);
+  return readAppFile(file, { env: {}, systems });
+}
+
+it.each([
+  ['db.url', 'bd.url', 5, 15],
+  ['"${db.url}"', '${db.url}', 5, 15],
+  ['db.url', 'lock.jdbcUrl', 5, 15],
+  ['db.url', 'container', 5, 15],
+  ['env: {', 'container: { pause: a, resume: b, stop: c, proxyAddress: 0.0.0.0 }\n  env: {', 5, 60],
+  ['db.url', 'env.UNSET', 5, 15],
+  ['env: { URL', 'trigger: { http', 5, 3],
+  ['redis', 'consul', 6, 17],
+  ['postgres }', 'postgres, uri: x }', 8, 25],
+  ['postgres }', 'postgres, url: "redis://example.com" }', 8, 30],
+  ['on: db', 'on: lock', 10, 29],
+  ['redis', 'redis, convention: {}', 6, 36],
+  ['redis', 'mysql, convention: { table: t, columns: { name: k, owner: o } }', 6, 57],
+  ['on: db', 'on: mail', 10, 29],
+  ['query: SELECT 1', 'file: missing.sql', 10, 39],
+  [', rows: 0', '', 10, 10],
+  ['name: stock', 'name: lock-expires', 10, 5],
+])('locates the error when %s becomes %s', (from, to, line, column) => {
+  expect(() => read(valid.replace(from, to))).toThrow(
+    expect.objectContaining({
+      code: 'bad-app-file',
+      position: expect.objectContaining({ line, column }) as object,
+    }),
+  );
+});
+
+it('accepts a byte order mark, CRLF, a quoted version and an empty section', () => {
+  const text = `\uFEFF${valid.replace('version: 1', 'version: "1"')}setup:\n`.replaceAll(
+    '\n',
+    '\r\n',
+  );
+  expect(read(text)).toMatchObject({ name: 'orders', setup: [] });
+});
+
+it('accepts any name, and escapes its control characters', () => {
+  expect(read(valid.replace('orders', '"订单 job\\e"')).name).toBe('订单 job\\x1b');
+});
+
+it.each(['${db.url}', '"${db.url}"', "'${db.url}'"])(
+  'passes %s to a shell line as text',
+  (word) => {
+    const value = `a  b; $(echo no) '"`;
+    const [file, ...args] = expandCommand(`printf %s ${word} $\${NONE:-!}`, { 'db.url': value });
+    expect(execFileSync(file, args, { encoding: 'utf8' })).toBe(`${value}!`);
+  },
+);
+
+it('ships the current JSON Schema', async () => {
+  const text = await format(JSON.stringify(appJsonSchema(systems)), {
+    parser: 'json',
+    printWidth: 100,
+  });
+  await expect(text).toMatchFileSnapshot('../../../../scenarios/apps/app.schema.json');
+});

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { InstanceGate } from '../../../src/app-test/instance/gate.ts';
+import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
+
+it('counts a lost request as delivered once the client has retried it', async () => {
+  const store = {
+    nameOf: String,
+    find: () => Promise.resolve([]),
+    read: () => Promise.resolve([]),
+    end: () => Promise.resolve(),
+  };
+  const tracker = new LockTracker(
+    store,
+    { records: [], includes: () => true, isLock: () => true },
+    false,
+  );
+  const gate = new InstanceGate('A', tracker, {
+    exceedsBound: () => false,
+    onError: () => expect.unreachable(),
+  });
+  const send = async (text: string, answered: boolean) => {
+    const complete = await gate.forChannel('db').admit({ text, effect: 'write' });
+    await complete?.(answered ? { text: 'ok', status: 'accepted' } : undefined);
+  };
+  await send('UPDATE', true);
+  await send('UPDATE', false);
+  gate.held = gate.trace.exchanges[1];
+  await send('ROLLBACK', true);
+  expect(gate.delivered).toBe(false);
+  await send('UPDATE', true);
+  expect(gate.delivered).toBe(true);
+});

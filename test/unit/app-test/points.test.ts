@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { Trace, type Exchange } from '../../../src/app-test/instance/trace.ts';
+import { selectPoints } from '../../../src/app-test/points.ts';
+
+type Request = string | readonly [text: string, changes: Partial<Exchange>];
+
+/** Requests are sent under the lock unless their changes set `occurrence` to 0. */
+function run(...requests: readonly Request[]) {
+  const trace = new Trace();
+  for (const request of requests) {
+    const [text, changes = {}] = typeof request === 'string' ? [request] : request;
+    const effect = text.startsWith('GET') ? 'read' : 'write';
+    Object.assign(trace.add('A', 'lock', { text, effect }, changes.occurrence !== 0), changes);
+  }
+  return trace.exchanges;
+}
+
+function select(...runs: (readonly Exchange[])[]) {
+  const { points, stable, background } = selectPoints(runs);
+  const requests = (isStable: boolean) =>
+    points.filter(({ id }) => stable.has(id) === isStable).map(({ request }) => request);
+  return {
+    stable: requests(true),
+    optional: requests(false),
+    background: [...background.values()],
+  };
+}
+
+test('a read whose count varies is background traffic, and such a write is an optional point', () => {
+  expect(
+    select(run('GET flags', 'SET order'), run('GET flags', 'SET beat', 'GET flags', 'SET order')),
+  ).toEqual({ stable: ['SET order'], optional: ['SET beat'], background: ['lock GET flags'] });
+});
+
+test('a write under the lock is required even if its count outside the lock varies', () => {
+  const outside = ['SET status', { occurrence: 0 }] as const;
+  expect(select(run(outside, 'SET status'), run(outside, outside, 'SET status'))).toEqual({
+    stable: ['SET status'],
+    optional: [],
+    background: [],
+  });
+});
+
+test('a renewal that had no effect in one run is optional, but a release by the same script is not', () => {
+  const [renewal, release] = [{ lockEffect: 'renew' }, { lockEffect: 'release' }] as const;
+  expect(select(run('EVAL a'), run(['EVAL a', renewal]))).toMatchObject({ optional: ['EVAL a'] });
+  const both = run(['EVAL a', renewal], ['EVAL a', release]);
+  expect(select(both, both)).toMatchObject({ stable: ['EVAL a'], optional: ['EVAL a'] });
+});

@@ -1,0 +1,72 @@
+import { expect, it } from 'vitest';
+import { Trace } from '../../../src/app-test/instance/trace.ts';
+import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
+import type { LockEntry } from '../../../src/app-test/services.ts';
+
+/** A tracker for a live server whose one record is `state.entries`. */
+function setUp() {
+  const state = { entries: [] as LockEntry[], ended: [] as string[] };
+  const tracker = new LockTracker(
+    {
+      nameOf: (record) => record,
+      find: () => Promise.resolve([]),
+      read: () => Promise.resolve(state.entries),
+      end: (_, entries) => Promise.resolve(void state.ended.push(...entries.map(({ id }) => id))),
+    },
+    { records: [], includes: () => true, isLock: () => true },
+    true,
+  );
+  const write = (instance: 'A' | 'B', after: LockEntry[]) => {
+    const request = {
+      text: 'write',
+      effect: 'write',
+      records: ['lock'],
+      tokens: [instance],
+    } as const;
+    const exchange = new Trace().add(instance, 'lock', request, false);
+    return tracker.observe(exchange, () => {
+      state.entries = after;
+      exchange.reply = { text: 'ok', status: 'accepted' };
+      return Promise.resolve();
+    });
+  };
+  return { state, tracker, write };
+}
+
+const entry = (id: string, more: Partial<LockEntry> = {}): LockEntry => ({
+  id,
+  waiting: false,
+  expiry: 'server',
+  ttlMs: 60_000,
+  ...more,
+});
+
+it('makes a waiter the holder without a request from it', async () => {
+  const { tracker, write } = setUp();
+  await write('A', [entry('A')]);
+  await write('B', [entry('A'), entry('B', { waiting: true })]);
+  expect(tracker.heldBy('B')).toEqual([]);
+  await write('A', [entry('B')]);
+  expect(tracker.heldBy('B')).toMatchObject([{ acquiredBy: { instance: 'B' } }]);
+  expect(tracker.violations).toEqual([]);
+});
+
+it.each([
+  [60_000, 1],
+  [1, 0],
+])('with %i ms left, a replaced lock gives %i violations', async (ttlMs, count) => {
+  const { tracker, write } = setUp();
+  await write('A', [entry('A', { ttlMs })]);
+  await write('B', [entry('B')]);
+  expect(tracker.violations).toHaveLength(count);
+});
+
+it.each([
+  ['A', ['A']],
+  ['stranger', []],
+])('if %s wins the lock during a request of A, it ends %j', async (winner, ended) => {
+  const { state, tracker, write } = setUp();
+  await write('A', [entry(winner)]);
+  await tracker.endLeases('A', () => true);
+  expect(state.ended).toEqual(ended);
+});
