@@ -31,6 +31,8 @@ export interface WireRequest {
   readonly awaitsReplicas?: boolean;
   /** Database: it only begins or ends a transaction, locks rows, or changes a setting. */
   readonly transactional?: boolean;
+  /** It prepares or checks the session: a setting, a catalog query or a health check. */
+  readonly setup?: boolean;
   /** Database: the server's ID of the connection. */
   readonly backendId?: number | undefined;
   /** Database: the bytes that contain the statement's values. Never stored. */
@@ -65,6 +67,8 @@ export interface WireReply {
   readonly status: 'accepted' | 'rejected' | 'resend';
   /** Database: the connection is still in a transaction. */
   readonly uncommitted?: boolean;
+  /** It is the error that the gate asked for with `fails`. The request was not executed. */
+  readonly injected?: boolean;
   /** The session that this reply granted. */
   readonly session?: LockSession;
 }
@@ -103,6 +107,8 @@ export type CompleteRequest = (reply: WireReply | undefined) => Promise<ReplyLos
 export interface RequestGate {
   /** Resolves when the request may be forwarded, or with `undefined` if it must be dropped. */
   admit(request: WireRequest): Promise<CompleteRequest | undefined>;
+  /** Called after `admit`. If true, the request is not executed, and its reply is an error. */
+  fails?(request: WireRequest): boolean;
   /** Resolves when the client may receive what the server has sent, or learn that it has closed. */
   untilReachable?(): Promise<void>;
   /** Reports a connection of the client, possibly more than once. */
