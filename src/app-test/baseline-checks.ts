@@ -1,11 +1,11 @@
 /** Evidence that fault-free runs must provide before a trial can mean anything. */
-import { lockChannel, type AppProblem } from '../domain/run/app-report.ts';
+import { lockChannel, type AppProblem, type Violation } from '../domain/run/app-report.ts';
+import type { TestContext } from './context.ts';
 import type { AppFile } from './file/read.ts';
 import { Inconclusive } from './inconclusive.ts';
 import type { Instance } from './instance/instance.ts';
 import type { Exchange } from './instance/trace.ts';
 import type { LockScope } from './lock/tracker.ts';
-import type { LockStore } from './services.ts';
 
 /** Whether a request is for the business, rather than for the lock. */
 export function isBusiness({ channel, request, tableUse }: Exchange, scope: LockScope): boolean {
@@ -40,10 +40,11 @@ export function crashed({ name, summary }: Instance): Inconclusive {
 /** @param otherNames records that the program used like a lock */
 export function lockNotTaken(
   instance: Instance,
-  { lock, app }: AppFile,
+  { file: { lock, app }, environment }: TestContext,
   otherNames: readonly string[],
-  { tables }: LockStore,
 ): Inconclusive {
+  if (environment.lock === undefined) return didNothing(instance, app);
+  const { tables } = environment.store;
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
   if (otherNames.length > 0) {
     return new Inconclusive(
@@ -60,7 +61,7 @@ export function lockNotTaken(
   if (hasCrashed(instance)) return crashed(instance);
   const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
   const hints = [
-    hintForIdle(instance, app),
+    hintForTrigger(instance) ?? hintForIdle(instance, app),
     ...(mayBeStarting ? ['If the program starts slowly, raise app.timeout.'] : []),
     ...(app.container
       ? ['Run the container in the foreground, and check app.container.proxyAddress.']
@@ -69,14 +70,26 @@ export function lockNotTaken(
   return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, hints.join(' '));
 }
 
-function hintForIdle(
-  { readiness, triggered, gate }: Instance,
-  { mode, trigger }: AppFile['app'],
-): string {
+function didNothing(instance: Instance, { mode, trigger }: AppFile['app']): Inconclusive {
+  if (hasCrashed(instance)) return crashed(instance);
+  const untriggered = mode === 'service' && trigger === undefined;
+  return new Inconclusive(
+    'no-work',
+    `the program sent no request to its dependencies (${instance.summary})`,
+    hintForTrigger(instance) ??
+      `Pass the address of each dependency in app.env${untriggered ? ', and set app.trigger if the service acts on request' : ''}.`,
+  );
+}
+
+function hintForTrigger({ readiness, triggered }: Instance): string | undefined {
   if (readiness?.ok === false)
     return 'Check that the service listens on ${port}, and the URLs in app.ready and app.trigger.';
-  if (triggered?.ok === false)
-    return 'Check the URL and method of app.trigger, and the output of the service.';
+  return triggered?.ok === false
+    ? 'Check the URL and method of app.trigger, and the output of the service.'
+    : undefined;
+}
+
+function hintForIdle({ gate }: Instance, { mode, trigger }: AppFile['app']): string {
   const untriggered =
     mode === 'service' && trigger === undefined
       ? 'If the service acts on request, set app.trigger. '
@@ -87,9 +100,14 @@ function hintForIdle(
 }
 
 /** @throws {Inconclusive} */
-export function requireDependenciesUsed({ dependencies }: AppFile, instance: Instance): void {
+export function requireDependenciesUsed(
+  { dependencies }: AppFile,
+  instance: Instance,
+  other: Instance | undefined,
+): void {
+  const exchanges = [instance, other].flatMap((one) => one?.gate.trace.exchanges ?? []);
   for (const name of Object.keys(dependencies)) {
-    const sent = instance.gate.trace.exchanges.filter(({ channel }) => channel === name);
+    const sent = exchanges.filter(({ channel }) => channel === name);
     if (sent.length === 0) {
       throw new Inconclusive(
         'dependency-unused',
@@ -131,10 +149,10 @@ export function requireRepeatable(
 /** Invariants over data that the program never changes would pass under any fault. */
 export function missingWork(
   { invariants }: AppFile,
+  exchanges: readonly Exchange[],
   instance: Instance,
-  scope: LockScope,
+  { scope, needsLock, hasLock }: { scope: LockScope; needsLock: boolean; hasLock: boolean },
 ): AppProblem | undefined {
-  const { exchanges } = instance.gate.trace;
   const writes = exchanges.filter(
     (one) =>
       (changedData(one, scope) &&
@@ -155,10 +173,26 @@ export function missingWork(
       hint,
     };
   }
-  if (invariants.length === 0 || writes.some(({ occurrence }) => occurrence > 0)) return undefined;
+  if (invariants.length === 0) {
+    const message =
+      'there is nothing to check: no lock was recognized, and no invariant is declared';
+    return hasLock ? undefined : { code: 'no-work', message, hint: 'Add one under "invariants".' };
+  }
+  if (writes.some(({ occurrence }) => occurrence > 0 || !needsLock)) return undefined;
   return {
     code: 'no-work',
-    message: `fencepost saw no data writes from the program while the program held the lock (${instance.summary})`,
+    message: `fencepost saw no data writes from the program${needsLock ? ' while the program held the lock' : ''} (${instance.summary})`,
     hint,
   };
+}
+
+/** @throws {Inconclusive} */
+export function requireNone([violation]: readonly Violation[], situation: string): void {
+  if (violation === undefined) return;
+  const rows = violation.rows?.[0] === undefined ? '' : ` (${JSON.stringify(violation.rows[0])})`;
+  throw new Inconclusive(
+    'baseline-violation',
+    `${violation.invariant} is violated ${situation}: ${violation.detail}${rows}`,
+    'Correct the invariant, the setup or the program.',
+  );
 }

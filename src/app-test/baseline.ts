@@ -1,4 +1,4 @@
-/** Runs the program without a fault, to find its lock and its pause points. */
+/** Runs the program without a fault, to find its lock and its points. */
 import { amount } from '../domain/amount.ts';
 import type { AppProblem, InstanceName, PausePoint, Violation } from '../domain/run/app-report.ts';
 import { displayEndpoint, type Endpoint } from '../domain/target.ts';
@@ -6,54 +6,62 @@ import { requireDetectable } from './at-most-once.ts';
 import {
   crashed,
   hasCrashed,
-  lockNotTaken,
   missingWork,
   requireDependenciesUsed,
+  requireNone,
   requireRepeatable,
 } from './baseline-checks.ts';
 import type { TestContext } from './context.ts';
-import { Execution, type ProgramModel } from './execution.ts';
+import { loopIterations } from './engine/completion.ts';
+import { Execution, type ProgramModel } from './engine/execution.ts';
+import type { FaultSelection } from './fault-selection.ts';
 import { Inconclusive } from './inconclusive.ts';
-import { directConnections, requireNoBypass } from './instance/bypass.ts';
-import { loopIterations } from './instance/completion.ts';
+import { requireNoBypass } from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
-import { profileOf, type Profile } from './instance/profile.ts';
-import { pointOf, type Exchange } from './instance/trace.ts';
+import { profileFor, type Profile } from './instance/profile.ts';
+import { anyPointOf, pointOf, signatureOf, type Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
-import { LockDiscovery } from './lock/discovery.ts';
+import { joinScopes } from './lock/no-locks.ts';
+import type { LockScope } from './lock/tracker.ts';
+import { missingLock } from './missing-lock.ts';
 import { requireEffectivePause } from './pause-check.ts';
-import { selectPoints, type PointSelection } from './points.ts';
+import { selectPoints } from './points.ts';
+import { strategies } from './strategies/registry.ts';
+import type { ProgramFacts } from './strategies/strategy.ts';
+import { startWatched, warmUp, type WarmUp } from './warm-up.ts';
 
-export interface Baseline extends ProgramModel, PointSelection {
-  readonly profile: Profile;
-  readonly lockNames: readonly string[];
-  /** The first request that took the lock. Only its reply comes under the lock. */
-  readonly acquirePoints: readonly PausePoint[];
-  /** The first renewal of an etcd lease or a ZooKeeper session. */
-  readonly keepalivePoints: readonly PausePoint[];
+export interface Baseline extends ProgramFacts, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
+  readonly scope: LockScope;
+  /** Session setup under the lock. It is tested only if `--only` names it. */
+  readonly setupPoints: readonly PausePoint[];
+  /** Reads that follow a timer: their descriptions, by signature. */
+  readonly background: ReadonlyMap<string, string>;
   /** The requests of A and B when they ran one after the other. */
   readonly faultFree: readonly Exchange[];
-  /** Prevents a pass, but trials can still find a violation. */
-  readonly problem: AppProblem | undefined;
+  /** Those of A's work, before B started. */
+  readonly work: readonly Exchange[];
+  readonly notCovered: readonly string[];
+  /** They prevent a pass, but trials can still find a violation. */
+  readonly problems: readonly AppProblem[];
 }
 
-interface WarmUp extends ProgramModel {
-  readonly profile: Profile;
-  readonly lockNames: readonly string[];
-  readonly otherLockNames: readonly string[];
-  readonly acquiresUnconditionally: boolean;
-  /** The requests that were sent under the lock. */
-  readonly section: readonly Exchange[];
+type Model = ProgramModel & { readonly profile: Profile };
+type Points = Pick<Baseline, 'points' | 'anyPoints' | 'stable' | 'setupPoints' | 'background'>;
+
+interface Sequence {
+  /** The requests of the first instance, before the second started. */
+  readonly first: readonly Exchange[];
+  readonly instance: Instance;
+  readonly faultFree: readonly Exchange[];
+  readonly violations: readonly Violation[];
 }
 
 /** The delay that the slow baseline spreads over the critical section. */
 const maxSlowdownMs = 400;
-/** A service that sends this many requests without a release is taken to keep its lock. */
-const maxWarmUpRequests = 5000;
 
 /** @throws {Inconclusive} */
-export function findBaseline(context: TestContext): Promise<Baseline> {
-  return new BaselineRuns(context).run();
+export function findBaseline(context: TestContext, selection: FaultSelection): Promise<Baseline> {
+  return new BaselineRuns(context).run(selection);
 }
 
 class BaselineRuns {
@@ -64,131 +72,105 @@ class BaselineRuns {
     this.#context = context;
   }
 
-  async run(): Promise<Baseline> {
+  async run(selection: FaultSelection): Promise<Baseline> {
     const { file } = this.#context;
-    const warmUp = await this.#warmUpVersions();
-    const { scope, profile, section, lockNames } = warmUp;
-    const { first, faultFree, violations } = await this.#inSequence(warmUp);
-    const slowdownMs = Math.min(maxSlowdownMs, (profile.leaseMs ?? Infinity) / 4);
-    const delayMs =
-      slowdownMs / Math.max(1, new Set(section.map(({ signature }) => signature)).size);
-    // The other name shows whether the content of a request depends on ${instance}.
-    const slowName = file.app.b === undefined ? 'B' : 'A';
-    const slow = await this.#execute(warmUp, 'slow', (execution) =>
-      this.#runAlone(execution, slowName, delayMs),
-    );
-    const runs = [first, slow].map(({ gate }) => gate.trace.exchanges);
-    requireRepeatable(section, runs.flat(), scope);
+    const a = await warmUp(this.#context, 'A', this.#direct);
+    const b = file.app.b && (await warmUp(this.#context, 'B', this.#direct));
+    const both = b === undefined ? [a] : [a, b];
+    const { faults, skippedFaults, problem } = missingLock(this.#context, selection, a, b);
+    requireDependenciesUsed(file, a.instance, b?.instance);
+    const scope = joinScopes(both.map((one) => one.scope));
+    const model = { scope, profile: { ...a.profile, ...(b && { b: b.profile }) } };
+    const { first, instance, faultFree, violations } = await this.#inSequence(model, 'A');
+    const slow = await this.#slowRun(model, a.section);
+    requireRepeatable(a.section, [...first, ...slow], scope);
     requireNone(violations, 'after two instances ran one after the other without a fault');
     for (const { 'at-most-once': spec } of file.invariants) {
-      if (spec !== undefined) requireDetectable(spec, faultFree, slow.gate.trace.exchanges);
+      if (spec !== undefined) requireDetectable(spec, faultFree, slow);
     }
-    const selection = selectPoints(runs);
-    await this.#checkPause(warmUp, selection);
-    const notCovered = [...this.#limits(warmUp), ...selection.notCovered];
+    // Otherwise an invariant that depends on the order would look like a race.
+    if (b !== undefined && faults.includes('overlap'))
+      requireNone(
+        (await this.#inSequence(model, 'B', faultFree)).violations,
+        'after B ran before A',
+      );
+    const { notCovered, ...points } = pointsOf([first, slow]);
+    if (faults.includes('pause')) await this.#checkPause(model, points);
+    const lockNames = [...new Set(both.flatMap((one) => one.lockNames))];
+    const needsLock = faults.some((fault) => strategies[fault].needsLock);
     return {
-      ...selection,
-      ...replyPoints(first),
-      scope,
-      profile,
+      ...{ faults, skippedFaults, faultFree },
+      ...model,
+      ...points,
+      ...replyPoints(first, instance),
+      ...this.#facts(),
       lockNames,
-      faultFree,
-      notCovered,
-      problem: missingWork(file, first, scope),
+      work: first.filter(({ ordinal }) => ordinal > 0),
+      notCovered: [...this.#limits(a, both), ...notCovered],
+      problems: [
+        problem ??
+          missingWork(file, faultFree, instance, {
+            scope,
+            needsLock,
+            hasLock: lockNames.length > 0,
+          }),
+      ].filter((one) => one !== undefined),
     };
   }
 
-  async #checkPause(warmUp: WarmUp, { points, stable }: PointSelection): Promise<void> {
-    const point = points.find(({ id }) => stable.has(id)) ?? points[0];
+  #facts(): Pick<Baseline, 'kind' | 'canShareProcess' | 'timeoutMs'> {
+    const { mode, trigger, b, timeout } = this.#context.file.app;
+    const isSameProgram = b?.command === undefined && Object.keys(b?.env ?? {}).length === 0;
+    return {
+      kind: mode === 'job' ? 'job' : trigger === undefined ? 'looping' : 'triggered',
+      canShareProcess: trigger !== undefined && isSameProgram,
+      timeoutMs: timeout,
+    };
+  }
+
+  async #checkPause(model: Model, { points, stable }: Points): Promise<void> {
+    const point = points.find((one) => stable.includes(one)) ?? points[0];
     if (this.#context.file.app.container === undefined || point === undefined) return;
-    await this.#execute(warmUp, 'pause-check', (execution) =>
-      requireEffectivePause(execution, point, warmUp.profile),
+    await this.#execute(model, 'pause-check', (execution) =>
+      requireEffectivePause(execution, point, model.profile),
     );
-  }
-
-  async #warmUpVersions(): Promise<WarmUp> {
-    const a = await this.#warmUp('A', 'warm-up');
-    if (this.#context.file.app.b === undefined) return a;
-    const b = await this.#warmUp('B', 'warm-up-b');
-    if (b.lockNames.some((name) => a.lockNames.includes(name)))
-      return { ...a, profile: { ...a.profile, b: b.profile } };
-    throw new Inconclusive(
-      'no-takeover',
-      `program instance A takes the lock ${a.lockNames.join(', ')}, but instance B takes ${b.lockNames.join(', ')}`,
-      'The two versions do not exclude each other. Make them use the same lock.',
-    );
-  }
-
-  /** Identifies the lock. It also loads the program's scripts into the server's cache. */
-  async #warmUp(name: InstanceName, label: string): Promise<WarmUp> {
-    const { file, environment, onProgress } = this.#context;
-    onProgress(`baseline: ${label}`);
-    const discovery = new LockDiscovery(environment.lock.store, file.lock.name);
-    const execution = new Execution(
-      this.#context,
-      { scope: await discovery.initialScope(), profile: undefined },
-      `baselines/${label}`,
-    );
-    try {
-      await execution.setUp();
-      requireNone(await checkInvariants(this.#context, 'before'), 'before the program started');
-      const instance = await this.#start(execution, name, 0);
-      const { exchanges } = instance.gate.trace;
-      const loops = file.app.mode === 'service' && file.app.trigger === undefined;
-      const finished = await execution.waitFor(
-        () =>
-          execution.completion.isFinished(instance) ||
-          (loops && exchanges.length > maxWarmUpRequests),
-      );
-      await requireNoBypass([...this.#direct, ...directConnections(instance)], environment);
-      const { scope, grants, otherNames } = discovery.identify(execution.tracker.grants);
-      if (grants.length === 0)
-        throw lockNotTaken(instance, file, otherNames, environment.lock.store);
-      if (!finished && !loops && instance.triggered === undefined)
-        throw execution.timedOut(instance);
-      requireDependenciesUsed(file, instance);
-      return {
-        scope,
-        profile: profileOf(instance, grants),
-        lockNames: discovery.namesOf(grants),
-        otherLockNames: otherNames,
-        acquiresUnconditionally: grants.some(
-          ({ acquiredBy }) => acquiredBy?.request.unconditional === true,
-        ),
-        section: exchanges.filter(({ arrivedMs }) =>
-          grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs),
-        ),
-      };
-    } finally {
-      await execution.close(discovery.identify(execution.tracker.grants).scope);
-    }
   }
 
   /** A trial runs two instances, so the invariants must hold when two run without a fault. */
-  #inSequence(model: ProgramModel): Promise<{
-    first: Instance;
-    faultFree: readonly Exchange[];
-    violations: readonly Violation[];
-  }> {
-    return this.#execute(model, 'sequence', async (execution) => {
-      const first = await this.#runAlone(execution, 'A', 0);
-      if (execution.tracker.heldBy('A').length === 0) {
-        const second = await this.#start(execution, 'B', 0);
+  #inSequence(model: Model, name: InstanceName, usual?: readonly Exchange[]): Promise<Sequence> {
+    return this.#execute(model, name === 'A' ? 'sequence' : 'sequence-b', async (execution) => {
+      const instance = await this.#runAlone(execution, model, name);
+      const first = [...instance.gate.trace.exchanges];
+      const other = name === 'A' ? 'B' : 'A';
+      if (execution.tracker.heldBy(name).length === 0) {
+        const second = await startWatched(execution, other, this.#direct);
         await execution.finish();
         // A job may exit with an error because it found no work.
         const looked =
           this.#context.file.app.mode === 'job' && second.gate.trace.exchanges.length > 0;
-        if (hasCrashed(second) && !looked && execution.tracker.grantsOf('B').length === 0)
+        if (hasCrashed(second) && !looked && execution.tracker.grantsOf(other).length === 0)
           throw crashed(second);
       }
       const faultFree = execution.exchanges;
-      const violations = await checkFinalState(this.#context, execution, faultFree);
-      return {
-        first,
-        faultFree,
-        violations: [...violations, ...(await checkInvariants(this.#context, 'during'))],
-      };
+      const after = await checkFinalState(this.#context, execution, usual ?? faultFree);
+      const during = await checkInvariants(this.#context, 'during');
+      return { first, instance, faultFree, violations: [...after, ...during] };
     });
+  }
+
+  /** Delays the requests of the critical section, so that timers send more than in the other run. */
+  async #slowRun(model: Model, section: readonly Exchange[]): Promise<readonly Exchange[]> {
+    const { leaseMs = Infinity, acquires } = model.profile;
+    const signatures = new Set(section.map(({ signature }) => signature));
+    const delayMs = Math.min(maxSlowdownMs, leaseMs / 4) / Math.max(1, signatures.size);
+    const delayOf = ({ occurrence, ordinal }: Exchange): number =>
+      (acquires.length > 0 ? occurrence : ordinal) === 1 ? delayMs : 0;
+    // The other name shows whether the content of a request depends on ${instance}.
+    const name = this.#context.file.app.b === undefined ? 'B' : 'A';
+    const { gate } = await this.#execute(model, 'slow', (execution) =>
+      this.#runAlone(execution, model, name, delayOf),
+    );
+    return gate.trace.exchanges;
   }
 
   async #execute<T>(
@@ -206,12 +188,18 @@ class BaselineRuns {
     }
   }
 
-  async #runAlone(execution: Execution, name: InstanceName, delayMs: number): Promise<Instance> {
-    const instance = await this.#start(execution, name, delayMs);
+  async #runAlone(
+    execution: Execution,
+    { profile }: Model,
+    name: InstanceName,
+    delayMs?: (exchange: Exchange) => number,
+  ): Promise<Instance> {
+    const instance = await startWatched(execution, name, this.#direct, delayMs);
     await execution.finish();
     await requireNoBypass(this.#direct, this.#context.environment);
     if (execution.tracker.grantsOf(name).length > 0) return instance;
     if (hasCrashed(instance)) throw crashed(instance);
+    if (!profileFor(profile, name).takesLock) return instance;
     throw new Inconclusive(
       'state-not-reset',
       `the program took the lock in its first run, but not in a later one (${instance.summary})`,
@@ -219,24 +207,16 @@ class BaselineRuns {
     );
   }
 
-  async #start(execution: Execution, name: InstanceName, delayMs: number): Promise<Instance> {
-    const instance: Instance = await execution.start(name, {
-      onPoint: () => {
-        this.#direct.push(...directConnections(instance));
-        return delayMs;
-      },
-    });
-    return instance;
-  }
-
-  *#limits({ profile, otherLockNames, acquiresUnconditionally }: WarmUp): Iterable<string> {
+  *#limits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
     const { app, invariants } = this.#context.file;
+    const tested = both.flatMap(({ lockNames }) => lockNames);
+    const others = a.otherLockNames.filter((name) => !tested.includes(name));
     if (invariants.length === 0)
       yield 'No business invariant is declared. Only the lock was checked.';
-    if (otherLockNames.length > 0)
-      yield `These locks were not tested: ${otherLockNames.join(', ')}. To test one of them, set lock.name.`;
-    if (acquiresUnconditionally)
-      yield 'The lock is written without NX, so two instances can take it at once. That race was not tested.';
+    if (tested.length === 0)
+      yield 'No lock was recognized, so leases and the ownership of locks were not checked.';
+    if (others.length > 0)
+      yield `These locks were not tested: ${others.join(', ')}. To test one of them, set lock.name.`;
     const direct = [...new Set(this.#direct.map(displayEndpoint))].slice(0, 5);
     if (direct.length > 0)
       yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
@@ -244,32 +224,46 @@ class BaselineRuns {
       yield 'Faults were injected only into instance A. To test the other version, swap app and app.b in the application file.';
     if (app.container !== undefined)
       yield 'Connections from the container that bypass the proxies cannot be detected.';
-    if (app.mode === 'job') return;
-    if (profile.loopStart !== undefined)
-      yield `The service never releases its lock, so fencepost stopped it after ${loopIterations} iterations of its loop.`;
-    else if (profile.releases.length === 0)
-      yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
-    else if (app.trigger === undefined)
-      yield `fencepost stopped the service after ${amount(app.rounds, 'critical section')} (app.rounds).`;
+    if (app.mode === 'service') yield* serviceLimits(a.profile, app);
   }
 }
 
-function replyPoints({
-  gate: { trace, keepalive },
-}: Instance): Pick<Baseline, 'acquirePoints' | 'keepalivePoints'> {
-  const acquire = trace.exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
+function* serviceLimits(
+  { loopStart, keepsLock, takesLock }: Profile,
+  { trigger, rounds }: TestContext['file']['app'],
+): Iterable<string> {
+  if (loopStart !== undefined)
+    yield `The service never releases a lock, so fencepost stopped it after ${loopIterations} iterations of its loop.`;
+  else if (keepsLock)
+    yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
+  else if (trigger === undefined && takesLock)
+    yield `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).`;
+}
+
+function pointsOf(runs: readonly (readonly Exchange[])[]): Points & Pick<Baseline, 'notCovered'> {
+  const underLock = selectPoints(runs.map((run) => run.map(pointOf)));
+  const anywhere = selectPoints(runs.map((run) => run.map(anyPointOf)));
+  const work = new Set(
+    runs.flat().flatMap(({ ordinal, signature }) => (ordinal > 0 ? signature : [])),
+  );
+  const background = new Map([...underLock.background, ...anywhere.background]);
+  return {
+    points: underLock.points.filter((point) => work.has(signatureOf(point))),
+    setupPoints: underLock.points.filter((point) => !work.has(signatureOf(point))),
+    anyPoints: anywhere.points.filter((point) => !underLock.background.has(signatureOf(point))),
+    stable: [...underLock.stable, ...anywhere.stable],
+    background,
+    notCovered: [...new Map([...anywhere.skipped, ...underLock.skipped]).values()],
+  };
+}
+
+function replyPoints(
+  exchanges: readonly Exchange[],
+  { gate: { keepalive } }: Instance,
+): Pick<Baseline, 'acquirePoints' | 'keepalivePoints'> {
+  const acquire = exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
   return {
     acquirePoints: acquire === undefined ? [] : [pointOf(acquire)],
     keepalivePoints: keepalive === undefined ? [] : [pointOf(keepalive)],
   };
-}
-
-function requireNone([violation]: readonly Violation[], situation: string): void {
-  if (violation === undefined) return;
-  const rows = violation.rows?.[0] === undefined ? '' : ` (${JSON.stringify(violation.rows[0])})`;
-  throw new Inconclusive(
-    'baseline-violation',
-    `${violation.invariant} is violated ${situation}: ${violation.detail}${rows}`,
-    'Correct the invariant, the setup or the program.',
-  );
 }

@@ -22,13 +22,22 @@ import {
   type Variables,
 } from './file/templates.ts';
 import { httpServer, httpStub } from './http-service.ts';
-import type { LockService, Service, AppSystem, AppSystems, ServerConnection } from './services.ts';
+import { emptyStore } from './lock/no-locks.ts';
+import type {
+  LockService,
+  LockStore,
+  Service,
+  AppSystem,
+  AppSystems,
+  ServerConnection,
+} from './services.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import { loadFeature } from '../domain/feature.ts';
 
 export interface EnvironmentRequest {
   readonly file: AppFile;
-  readonly lockSystem: string;
+  /** Undefined: the test has no lock service. */
+  readonly lockSystem: string | undefined;
   /** Undefined: the lab starts the lock service. */
   readonly target: Target | undefined;
   /** What the user permits on the servers of `target`. */
@@ -44,8 +53,9 @@ export interface EnvironmentRequest {
 }
 
 export interface AppEnvironment {
-  readonly lock: LockService;
-  readonly lockTarget: Target;
+  readonly lock: (LockService & { readonly target: Target }) | undefined;
+  /** That of the lock service, or else an empty one. */
+  readonly store: LockStore;
   /** The lock servers, if the lab started them. */
   readonly labServers: DeploymentServers | undefined;
   /** The lock service belongs to the user, and other clients may be using it. */
@@ -76,7 +86,7 @@ async function connect(
   undoing: Undoing,
   signal: AbortSignal,
 ): Promise<AppEnvironment> {
-  const { file, lockSystem, target, systems, parseTarget, env } = request;
+  const { file, lockSystem = '', target, systems, env } = request;
   const lockLab = labs.get(lockChannel);
   const services = new Map<string, Service>();
   const variables = { ...environmentVariables(env) };
@@ -85,13 +95,11 @@ async function connect(
     services.set(name, service);
     Object.assign(variables, addressVariables(name, service));
   };
-  const lockTarget = target ?? parseTarget(lockLab?.target ?? '');
-  const lock = await openService(
-    [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
-    ({ openLock }) => openLock?.(lockTarget, file.lock.convention),
-  );
-  Object.assign(variables, lockVariables(lockTarget));
-  add(lockChannel, lock);
+  const lock = await openLockService(request, lockLab);
+  if (lock !== undefined) {
+    Object.assign(variables, lockVariables(lock.target));
+    add(lockChannel, lock);
+  }
   for (const [name, dependency] of Object.entries(file.dependencies)) {
     const url =
       dependency.url === undefined
@@ -106,7 +114,7 @@ async function connect(
   });
   return {
     lock,
-    lockTarget,
+    store: lock?.store ?? emptyStore,
     labServers: lockLab && controlServers(lockLab, moved),
     live: target !== undefined,
     services,
@@ -118,6 +126,19 @@ async function connect(
         return work(await connect(request, new Map(labs).set(lockChannel, lab), scope, signal));
       }),
   };
+}
+
+async function openLockService(
+  { file, lockSystem, target: ownTarget, systems, parseTarget }: EnvironmentRequest,
+  lab: Lab | undefined,
+): Promise<AppEnvironment['lock']> {
+  if (lockSystem === undefined) return undefined;
+  const target = ownTarget ?? parseTarget(lab?.target ?? '');
+  const service = await openService(
+    [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
+    ({ openLock }) => openLock?.(target, file.lock.convention),
+  );
+  return { ...service, target };
 }
 
 /** @throws {UsageError} the lab cannot start `lock.members` servers */
@@ -161,7 +182,8 @@ export function labServers({
   lockSystem,
   target,
 }: EnvironmentRequest): ReadonlyMap<string, string> {
-  const systems = new Map(target === undefined ? [[lockChannel, lockSystem]] : []);
+  const systems = new Map<string, string>();
+  if (target === undefined && lockSystem !== undefined) systems.set(lockChannel, lockSystem);
   for (const [name, { type, url }] of Object.entries(file.dependencies)) {
     if (url === undefined && type !== 'http') systems.set(name, type);
   }

@@ -7,7 +7,7 @@ import { stringToText } from '../domain/text.ts';
 import { isExpectedResult, queryHttp } from '../chaos/run/custom-checks.ts';
 import { checkAtMostOnce } from './at-most-once.ts';
 import type { TestContext } from './context.ts';
-import type { Execution } from './execution.ts';
+import type { Execution } from './engine/execution.ts';
 import type { Invariant } from './file/schema.ts';
 import { expand } from './file/templates.ts';
 import { Inconclusive } from './inconclusive.ts';

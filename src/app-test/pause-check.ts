@@ -4,7 +4,7 @@
  * only after `resume`.
  */
 import type { PausePoint } from '../domain/run/app-report.ts';
-import type { Execution } from './execution.ts';
+import type { Execution } from './engine/execution.ts';
 import { Inconclusive } from './inconclusive.ts';
 import type { Profile } from './instance/profile.ts';
 
@@ -16,21 +16,19 @@ export async function requireEffectivePause(
   point: PausePoint,
   { sectionMs }: Profile,
 ): Promise<void> {
-  const instance = await execution.start('A', { holdAt: point.id });
+  const instance = await execution.start('A', { breakpoint: { point, at: 'request' } });
   const { gate, program } = instance;
-  await execution.waitFor(
-    () => gate.held !== undefined || execution.completion.isFinished(instance),
-  );
-  if (gate.held === undefined) throw notProven(`the program did not send ${point.request}`);
+  await execution.waitFor(() => gate.isHolding || execution.completion.isFinished(instance));
+  if (!gate.isHolding) throw notProven(`the program did not send ${point.request}`);
   const readEvidence = await program.pause();
   const activity = (): unknown[] => [
     program.container?.bytesSent,
     program.ended,
-    instance.triggered,
+    instance.triggers.get('A'),
   ];
   const before = activity();
   const hasReacted = (): boolean => activity().some((value, index) => value !== before[index]);
-  gate.release();
+  gate.proceed();
   const keptRunning = await execution.waitFor(hasReacted, minSilenceMs + 2 * sectionMs);
   const missing = (await readEvidence()).find(({ holds }) => !holds);
   if (missing !== undefined) throw notProven(missing.fact);

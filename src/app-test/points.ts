@@ -1,37 +1,39 @@
-/** Chooses pause points from the requests that fault-free runs sent while they held the lock. */
+/** Chooses the points of trials from the requests of fault-free runs. */
 import type { PausePoint } from '../domain/run/app-report.ts';
-import { pointOf, type Exchange } from './instance/trace.ts';
+import { signatureOf } from './instance/trace.ts';
 
 export interface PointSelection {
   readonly points: readonly PausePoint[];
-  /** IDs of the points that every run reached alike. A trial must reach them too. */
-  readonly stable: ReadonlySet<string>;
+  /** The points that every run reached alike. A trial must reach them too. */
+  readonly stable: readonly PausePoint[];
   /** Descriptions by signature. */
   readonly background: ReadonlyMap<string, string>;
-  readonly notCovered: readonly string[];
+  /** A note for each request of which some occurrences are left out, by signature. */
+  readonly skipped: ReadonlyMap<string, string>;
 }
 
 /**
  * The work sends the same requests in every run, whereas a timer sends more of them in a slower run.
- * So a read whose count varies is background traffic. A write is always kept. Of a loop, the first
- * two occurrences and the last are kept.
+ * So a repeated read whose count varies is background traffic. A write is always kept. Of a loop,
+ * the first two occurrences and the last are kept.
+ * @param runs each request as a point. Those with occurrence 0 are not candidates.
  */
-export function selectPoints(runs: readonly (readonly Exchange[])[]): PointSelection {
+export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSelection {
   const sections = runs.map((run) => run.filter(({ occurrence }) => occurrence > 0));
   const counts = sections.map(
-    (run) => new Map(run.map(({ signature, occurrence }) => [signature, occurrence])),
+    (run) => new Map(run.map((one) => [signatureOf(one), one.occurrence])),
   );
   const points = new Map<string, PausePoint>();
-  const stable = new Set<string>();
+  const stable: PausePoint[] = [];
   const background = new Map<string, string>();
   const skipped = new Map<string, string>();
-  for (const exchange of sections.flat()) {
-    const { signature, occurrence, channel, request, lockEffect } = exchange;
+  for (const point of sections.flat()) {
+    const { occurrence, channel, request, lockEffect } = point;
+    const signature = signatureOf(point);
     const perRun = counts.map((run) => run.get(signature) ?? 0);
     const [min, max] = [Math.min(...perRun), Math.max(...perRun)];
-    const point = pointOf(exchange);
     const kept = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
-    if (min < max && !point.writes) background.set(signature, `${channel} ${request.text}`);
+    if (min < max && max > 1 && !point.writes) background.set(signature, `${channel} ${request}`);
     else if (!kept.includes(occurrence)) {
       const tested = [...new Set(kept)]
         .filter(Boolean)
@@ -39,26 +41,28 @@ export function selectPoints(runs: readonly (readonly Exchange[])[]): PointSelec
         .join(', ');
       skipped.set(
         signature,
-        `${channel} ${request.text} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
+        `${channel} ${request} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);
-      if (min === max && !isRenewal(exchange, runs)) stable.add(point.id);
+      if (min === max && !isRenewal(point, runs)) stable.push(point);
     }
   }
-  return { points: [...points.values()], stable, background, notCovered: [...skipped.values()] };
+  return { points: [...points.values()], stable, background, skipped };
+}
+
+export function isSamePoint(a: PausePoint, b: PausePoint): boolean {
+  return a.id === b.id && a.anywhere === b.anywhere;
 }
 
 /**
  * A renewal timer can fire equally often in every run, by chance. Its request may have had no effect
  * in one run, so all runs are searched.
  */
-function isRenewal(
-  { signature, lockEffect }: Exchange,
-  runs: readonly (readonly Exchange[])[],
-): boolean {
-  if (lockEffect !== undefined) return lockEffect === 'renew';
-  return runs.flat().some((one) => one.signature === signature && one.lockEffect === 'renew');
+function isRenewal(point: PausePoint, runs: readonly (readonly PausePoint[])[]): boolean {
+  if (point.lockEffect !== undefined) return point.lockEffect === 'renew';
+  const signature = signatureOf(point);
+  return runs.flat().some((one) => one.lockEffect === 'renew' && signatureOf(one) === signature);
 }
 
 /** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones. */

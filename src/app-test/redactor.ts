@@ -16,6 +16,7 @@ export function createRedactor({ app }: AppFile, variables: Variables): (text: s
     app.b?.env ?? {},
     app.ready?.headers ?? {},
     app.trigger?.headers ?? {},
+    app.b?.trigger?.headers ?? {},
   ];
   const secrets = [variables, ...settings.map((map) => expandValues(map, variables))]
     .flatMap((map) => Object.entries(map))

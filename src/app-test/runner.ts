@@ -1,13 +1,9 @@
 /** Runs an application test: prepare, find the pause points, run the trials, undo, and report. */
-import { amount } from '../domain/amount.ts';
 import {
-  builtInInvariants,
-  placeText,
   type AppProblem,
   type AppReport,
   type Finding,
   type TestOrigin,
-  type TrialReport,
 } from '../domain/run/app-report.ts';
 import { exitCodes, PermissionError, TargetError } from '../domain/errors.ts';
 import { signalTagged } from '../platform/processes/tagged-processes.ts';
@@ -18,14 +14,21 @@ import { startWatchdog } from '../chaos/recovery/watchdog.ts';
 import { findBaseline, type Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import { openEnvironment, type EnvironmentRequest } from './environment.ts';
-import type { FaultSelection } from './faults/registry.ts';
-import { invariantName } from './file/schema.ts';
-import { findingsOf } from './findings.ts';
+import type { FaultSelection } from './fault-selection.ts';
+import { invariantsOf } from './file/schema.ts';
+import { findingsOf } from './explain/findings.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { createRedactor } from './redactor.ts';
-import { planTrials, Sweep, type SweepOptions } from './sweep.ts';
+import { planTrials } from './strategies/registry.ts';
+import { Sweep, type SweepOptions } from './sweep.ts';
 import type { Shard } from '../domain/run/shard.ts';
-import { untestedFaults } from '../domain/run/untested-faults.ts';
+import {
+  invariantVerdicts,
+  isAcceptable,
+  isFailure,
+  untestedFaults,
+} from '../domain/run/app-verdicts.ts';
+import { coverageGaps } from './coverage.ts';
 
 export interface TestRequest
   extends
@@ -73,10 +76,10 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       signal: end.signal,
       redact: createRedactor(request.file, environment.variables),
     };
-    state.baseline = await findBaseline(context);
+    state.baseline = await findBaseline(context, request);
     if (!request.listOnly) {
       state.sweep = new Sweep(context, state.baseline, request);
-      await state.sweep.run();
+      await state.sweep.run(state.baseline.faults);
     }
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
@@ -126,6 +129,7 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
   };
   const findings = findingsOf([...trials, ...confirmations], request.command);
   const problems = problemsOf(request, state, findings);
+  const invariants = invariantsOf(file);
   const outcome = outcomeOf(request, findings, problems);
   return {
     schemaVersion: 1,
@@ -138,16 +142,15 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
     tookMs: Date.now() - startedAt.getTime(),
     outcome,
     exitCode: { ...exitCodes, passed: exitCodes.ok, listed: exitCodes.ok }[outcome],
-    lock: {
-      system: request.lockSystem,
-      names: baseline?.lockNames ?? [],
-      leaseMs: baseline?.profile.leaseMs,
-    },
-    invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
+    invariants: invariants.map(({ invariant }) => invariant),
+    verdicts: invariantVerdicts(invariants, { trials, findings }),
     ...scopeOf(request, baseline),
     findings,
     problems,
-    notCovered: [...(baseline?.notCovered ?? []), ...untested(trials), ...notCovered],
+    notCovered: [
+      ...(baseline === undefined ? [] : coverageGaps(baseline, trials, request)),
+      ...notCovered,
+    ],
     trials,
     confirmations,
   };
@@ -155,8 +158,7 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
 
 function withShard(report: AppReport, { shard }: TestRequest, { sweep }: TestState): AppReport {
   if (shard === undefined) return report;
-  const isEmpty =
-    report.outcome === 'passed' && !report.trials.some(({ outcome }) => outcome === 'passed');
+  const isEmpty = report.outcome === 'passed' && !report.trials.some(isAcceptable);
   return {
     ...report,
     outcome: isEmpty ? 'empty' : report.outcome,
@@ -165,15 +167,27 @@ function withShard(report: AppReport, { shard }: TestRequest, { sweep }: TestSta
 }
 
 function scopeOf(
-  { faults, skippedFaults }: FaultSelection,
+  request: TestRequest,
   baseline: Baseline | undefined,
-): Pick<AppReport, 'faults' | 'skippedFaults' | 'points' | 'planned' | 'background'> {
+): Pick<AppReport, 'lock' | 'faults' | 'skippedFaults' | 'points' | 'planned' | 'background'> {
+  const { faults, skippedFaults } = baseline ?? request;
+  const system = request.lockSystem ?? 'none';
+  if (baseline === undefined)
+    return {
+      lock: { system, names: [] },
+      faults,
+      skippedFaults,
+      points: [],
+      planned: [],
+      background: [],
+    };
   return {
+    lock: { system, names: baseline.lockNames, leaseMs: baseline.profile.leaseMs },
     faults,
     skippedFaults,
-    points: baseline?.points ?? [],
-    planned: baseline === undefined ? [] : planTrials(faults, baseline),
-    background: [...(baseline?.background.values() ?? [])],
+    points: baseline.points,
+    planned: planTrials(faults, baseline),
+    background: [...baseline.background.values()],
   };
 }
 
@@ -183,46 +197,37 @@ function outcomeOf(
   problems: readonly AppProblem[],
 ): Exclude<AppReport['outcome'], 'empty'> {
   if (signal.aborted) return 'interrupted';
-  if (findings.some(({ confirmed }) => confirmed)) return 'violated';
+  if (findings.some(isFailure)) return 'violated';
   if (problems.length > 0) return 'inconclusive';
   return listOnly ? 'listed' : 'passed';
 }
 
 function problemsOf(
-  { faults, shard }: TestRequest,
+  { shard }: TestRequest,
   { problems: earlier, baseline, sweep }: TestState,
   findings: readonly Finding[],
 ): readonly AppProblem[] {
   const trials = sweep?.trials ?? [];
   const unconfirmed = findings
-    .filter(({ confirmed }) => !confirmed)
+    .filter(({ confirmed, tolerated }) => !confirmed && tolerated === undefined)
     .map(({ invariant }): AppProblem => ({
       code: 'shortened-lease-only',
-      message: `${invariant} was violated only when fencepost ended the lease early`,
+      message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed with natural expiry`,
       hint: 'This can be a false alarm if the program correctly stops at its own lease deadline. To find out, run the test with --natural-expiry.',
     }));
   const problems = [
     ...earlier,
-    baseline?.problem,
+    ...(baseline?.problems ?? []),
     ...trials.map(({ problem }) => problem),
     ...unconfirmed,
   ].filter((problem) => problem !== undefined);
   // For shards, the merge checks this.
-  if (sweep !== undefined && shard === undefined && problems.length + findings.length === 0)
-    problems.push(...untestedFaults(faults, trials));
+  if (
+    sweep !== undefined &&
+    shard === undefined &&
+    problems.length === 0 &&
+    !findings.some(isFailure)
+  )
+    problems.push(...untestedFaults(baseline?.faults ?? [], trials));
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
-}
-
-function untested(trials: readonly TrialReport[]): readonly string[] {
-  const pairs = trials.filter(({ pair, note }) => pair !== undefined && note !== undefined);
-  return [
-    ...trials.flatMap(({ fault, point, timing, pair, note }) =>
-      pair === undefined && note !== undefined
-        ? `${fault}, ${point.channel} ${placeText({ point, timing })}: ${note}.`
-        : [],
-    ),
-    ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(
-      (note) => `${amount(pairs.filter((one) => one.note === note).length, 'pair')}: ${note}.`,
-    ),
-  ];
 }

@@ -1,268 +1,142 @@
-/** One trial: the steps that all faults share, the check of their evidence, and the report. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  pointText,
-  trialId,
-  type Expiry,
-  type InstanceName,
-  type PausePoint,
-  type TrialEvent,
-  type TrialReport,
-  type TrialSpec,
-  type Violation,
-} from '../domain/run/app-report.ts';
-import type { Evidence } from '../domain/lock/evidence.ts';
+/** Runs one trial: applies the actions of a strategy to a world, and saves the record. */
+import { writeRunFile } from '../chaos/store/run-folder.ts';
+import { faultNeeds } from '../domain/run/app-faults.ts';
+import { trialId, type TrialReport, type Violation } from '../domain/run/app-report.ts';
+import { toJsonText } from '../platform/terminal/json.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
-import { Execution } from './execution.ts';
-import { Inconclusive, RowLocked } from './inconclusive.ts';
-import type { TrialRules } from './instance/gate.ts';
-import type { Instance } from './instance/instance.ts';
-import { checkFinalState, checkInvariants } from './invariants.ts';
-import { selectPoints } from './points.ts';
-import { trialEvents } from './trial-events.ts';
+import type { TrialRecord } from './engine/record.ts';
+import { Scene } from './engine/scene.ts';
+import { World } from './engine/world.ts';
+import { explain } from './explain/explain.ts';
+import { exercisedInvariants, leaseViolations } from './explain/lock-invariants.ts';
+import { timelineOf } from './explain/timeline.ts';
+import { invariantsOf } from './file/schema.ts';
+import { Inconclusive } from './inconclusive.ts';
+import { strategies } from './strategies/registry.ts';
+import { requireProof } from './strategies/steps.ts';
+import type { FinishedTrial, Outcome, TrialPlan } from './strategies/strategy.ts';
 
-export interface TrialPlan extends TrialSpec {
+export interface TrialOptions {
   readonly naturalExpiry: boolean;
-  /** Starts B together with A, and holds its traffic until the takeover. */
-  readonly standby?: boolean;
+  /** `lock.maxLease`, unless an earlier trial has already violated it. */
+  readonly maxLeaseMs: number | undefined;
 }
 
-export interface TrialResult {
-  readonly report: TrialReport;
-  /** The points that B reached between its takeover and A's resumption. */
-  readonly pointsOfB: readonly PausePoint[];
-}
-
-export type Verdict = Pick<TrialReport, 'outcome' | 'note' | 'problem'>;
-
-/** A program may compare the expiry of a lease row in whole seconds. */
-const rowPrecisionMs = 1000;
-
-/** A fault usually calls `startA`, `reach`, `runToPoint`, `endLease`, `takeOver` and `finish`. */
-export class Trial {
-  readonly context: TestContext;
-  readonly baseline: Baseline;
-  readonly plan: TrialPlan;
-  readonly execution: Execution;
-  /** Shows that the fault took effect. */
-  readonly evidence: Evidence[] = [];
-  /** The records that A held when it reached the point. */
-  records: readonly string[] = [];
-  /** B acquired one of them. */
-  takeover = false;
-  /** What B was waiting for at the end of `takeOver`. */
-  blocked: string | undefined;
-  /** A's lease could not be ended, because a transaction locked its row. */
-  rowLocked = false;
-  readonly #steps: TrialEvent[] = [];
-  readonly #violations: Violation[] = [];
-  #reached = false;
-  #expiry: Expiry = 'none';
-  #pointsOfB: readonly PausePoint[] = [];
-
-  constructor(context: TestContext, baseline: Baseline, plan: TrialPlan) {
-    this.context = context;
-    this.baseline = baseline;
-    this.plan = plan;
-    // CI artifact stores reject a colon in a file name.
-    const name = trialId(plan).replaceAll(':', '-');
-    this.execution = new Execution(
-      context,
-      baseline,
-      `trials/${name}${plan.naturalExpiry ? '-natural' : ''}`,
-    );
-  }
-
-  async run(inject: (trial: Trial) => Promise<Verdict>): Promise<TrialResult> {
-    const startedMs = performance.now();
-    try {
-      await this.execution.setUp();
-      const verdict = await this.#verdict(inject);
-      return { report: await this.#report(verdict, startedMs), pointsOfB: this.#pointsOfB };
-    } finally {
-      await this.execution.close(this.baseline.scope);
-    }
-  }
-
-  /** @param rules one of them calls `reach` */
-  startA(rules: TrialRules): Promise<Instance> {
-    return this.execution.start('A', rules);
-  }
-
-  get reached(): boolean {
-    return this.#reached;
-  }
-
-  /** Records that A has reached the point, with the event that describes it. */
-  reach(kind: TrialEvent['kind'], text: string): void {
-    this.#reached = true;
-    this.records = this.execution.tracker.heldBy('A').map(({ record }) => record);
-    this.step('A', kind, text);
-  }
-
-  /** @returns false if A finished without reaching the point */
-  async runToPoint(a: Instance): Promise<boolean> {
-    const { execution } = this;
-    if (this.plan.standby === true) await this.#startB();
-    if (await execution.waitFor(() => this.#reached || execution.completion.isFinished(a)))
-      return this.#reached;
-    throw execution.timedOut(a);
-  }
-
-  /**
-   * Ends A's lease, or waits until it expires.
-   * @param situation completes "the lock had no expiry when A"
-   * @returns false if it can never expire, which is a violation
-   */
-  async endLease(situation: string, natural = false): Promise<boolean> {
-    const { tracker } = this.execution;
-    await tracker.refresh();
-    if (tracker.checkExpiry('A', situation)) return false;
-    const shortened = !natural && (await this.shortenLease());
-    if (this.rowLocked) return true;
-    if (this.#expiry === 'none') this.#expiry = 'natural';
-    await this.execution.waitForExpiry('A', this.records);
-    if (!shortened && this.context.environment.lock.store.tables) await sleep(rowPrecisionMs);
-    this.step('A', 'expire', shortened ? 'shortened' : 'natural');
-    return true;
-  }
-
-  /** Ends A's lease on the server, if the plan allows it. @returns whether it did */
-  async shortenLease(): Promise<boolean> {
-    if (this.plan.naturalExpiry) return false;
-    // Deleting a lock that clients expire would skip the program's own takeover code.
-    const shortened = await this.execution.tracker
-      .endLeases('A', ({ expiry }) => expiry === 'server')
-      .catch((error: unknown) => {
-        if (!(error instanceof RowLocked)) throw error;
-        this.rowLocked = true;
-        return false;
-      });
-    if (shortened) this.#expiry = 'shortened';
-    return shortened;
-  }
-
-  /**
-   * Runs B until it has finished, is blocked or is held, and checks the `during` invariants.
-   * B proceeds only now, because a program that tries once would give up while A holds the lock.
-   */
-  async takeOver(a: Instance): Promise<Instance> {
-    const { pair } = this.plan;
-    const b = this.execution.instances[1] ?? (await this.#startB());
-    b.gate.activate();
-    this.blocked = await this.runUntilStuck(b, a, () => b.gate.held !== undefined);
-    if (pair !== undefined && b.gate.held !== undefined) this.step('B', 'hold', pointText(pair));
-    else b.gate.release();
-    this.#noteTakeover(b);
-    this.#violations.push(...(await checkInvariants(this.context, 'during')));
-    return b;
-  }
-
-  /** Waits until the instance has finished, is held or is blocked. @returns what blocks it */
-  async runUntilStuck(
-    instance: Instance,
-    other: Instance,
-    isHeld = (): boolean => false,
-  ): Promise<string | undefined> {
-    const { completion } = this.execution;
-    let blocked: string | undefined;
-    const stuck = await this.execution.waitFor(async () => {
-      if (isHeld() || completion.isFinished(instance)) return true;
-      blocked = await completion.blockedOn(instance, other);
-      return blocked !== undefined;
-    });
-    if (!stuck) throw this.execution.timedOut(instance);
-    if (blocked !== undefined) this.step(instance.name, 'blocked', blocked);
-    return blocked;
-  }
-
-  /** Resumes a held B once A can go no further, waits for both, and checks the invariants. */
-  async finish(): Promise<void> {
-    const { context, execution, baseline } = this;
-    const [a, b] = execution.instances;
-    if (a !== undefined && b?.gate.held !== undefined) {
-      await this.runUntilStuck(a, b);
-      this.step('B', 'resume', '');
-      b.gate.release();
-    }
-    await execution.finish();
-    this.#violations.push(...(await checkFinalState(context, execution, baseline.faultFree)));
-  }
-
-  step(instance: InstanceName, kind: TrialEvent['kind'], text: string): void {
-    this.#steps.push({ atMs: performance.now(), instance, kind, text });
-  }
-
-  /** @throws {Inconclusive} there is no evidence, or some of it does not hold */
-  requireProof(hint?: string): void {
-    const missing = this.evidence.find(({ holds }) => !holds);
-    if (missing === undefined && this.evidence.length > 0) return;
-    throw new Inconclusive(
-      'fault-not-proven',
-      `cannot confirm that the fault ${this.plan.fault} took effect: ${missing?.fact ?? 'there is no evidence'}`,
-      hint,
-    );
-  }
-
-  async #verdict(inject: (trial: Trial) => Promise<Verdict>): Promise<Verdict> {
-    try {
-      const verdict = await inject(this);
-      if (verdict.outcome === 'passed') this.requireProof();
-      return verdict;
-    } catch (error) {
-      if (!(error instanceof Inconclusive)) throw error;
-      return { outcome: 'inconclusive', problem: error.problem };
-    }
-  }
-
-  #startB(): Promise<Instance> {
-    return this.execution.start('B', { holdAt: this.plan.pair?.id, standby: true });
-  }
-
-  #noteTakeover(b: Instance): void {
-    const grant = this.execution.tracker
-      .grantsOf('B')
-      .find(({ record }) => this.records.includes(record));
-    if (grant === undefined) return;
-    this.takeover = true;
-    const section = b.gate.trace.exchanges.filter(
-      ({ arrivedMs, signature }) =>
-        arrivedMs >= grant.fromMs &&
-        arrivedMs <= (grant.toMs ?? Infinity) &&
-        !this.baseline.background.has(signature),
-    );
-    this.#pointsOfB = selectPoints([section]).points;
-  }
-
-  async #report(verdict: Verdict, startedMs: number): Promise<TrialReport> {
-    const { execution, plan } = this;
-    const { fault, point, timing, pair } = plan;
-    const all = [...this.#violations, ...execution.tracker.violations];
-    const violations = all.filter(
-      (one) => all.find(({ invariant }) => invariant === one.invariant) === one,
-    );
-    return {
+export async function runTrial(
+  context: TestContext,
+  baseline: Baseline,
+  plan: TrialPlan,
+  { naturalExpiry, maxLeaseMs }: TrialOptions,
+): Promise<FinishedTrial> {
+  const startedMs = performance.now();
+  // CI artifact stores reject a colon in a file name.
+  const folder = `trials/${trialId(plan).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}`;
+  const scene = new Scene(context, baseline, folder);
+  const world = new World(scene, naturalExpiry);
+  try {
+    await scene.execution.setUp();
+    const outcome = await play(world, plan, baseline);
+    const record = completed(world.record(), outcome, baseline, maxLeaseMs);
+    const originMs = scene.execution.instances[0]?.startedMs ?? startedMs;
+    const { fault, point, timing, variant, pair } = plan;
+    const report: TrialReport = {
       id: trialId(plan),
-      fault,
-      point,
-      timing,
-      pair,
-      ...(violations.length > 0 ? { outcome: 'violated' } : verdict),
-      expiry: this.#expiry,
-      takeover: this.takeover,
-      delivered: execution.instances[0]?.gate.delivered === true,
-      blocked: this.blocked,
-      violations,
-      evidence: this.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
-      events: trialEvents(
-        execution,
-        this.#steps,
-        this.baseline.background,
-        this.context.environment.lock.store,
-      ),
-      instances: await execution.stop(),
+      ...{ fault, point, timing, variant, pair },
+      ...resultOf(record, outcome, plan, context),
+      expiry: scene.expiry,
+      takeover: world.takeover,
+      delivered: scene.actors.get('A')?.gate.delivered === true,
+      blocked: world.blocked,
+      exercised: record.exercised,
+      record: `${folder}/record.json`,
+      evidence: record.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
+      ...timelineOf(record, originMs),
+      instances: await scene.execution.stop(),
       tookMs: Math.round(performance.now() - startedMs),
     };
+    saveRecord(context, report, record, originMs);
+    return { report, outcome };
+  } finally {
+    await world.close();
   }
+}
+
+async function play(world: World, plan: TrialPlan, baseline: Baseline): Promise<Outcome> {
+  try {
+    const script = strategies[plan.fault].run(plan, baseline);
+    let step = script.next();
+    while (step.done !== true) step = script.next(await world.apply(step.value));
+    const { outcome, evidence = [] } = step.value;
+    if (outcome === 'passed')
+      requireProof({ evidence: [...world.record().evidence, ...evidence] }, plan);
+    return step.value;
+  } catch (error) {
+    if (!(error instanceof Inconclusive)) throw error;
+    return { outcome: 'inconclusive', problem: error.problem };
+  }
+}
+
+/** Adds what the strategy established, and what the record shows about the lock. */
+function completed(
+  record: TrialRecord,
+  { outcome, violation, invalid, evidence = [], exercised = [] }: Outcome,
+  { profile }: Baseline,
+  maxLeaseMs: number | undefined,
+): TrialRecord {
+  const found = invalid === undefined ? [record.violations, violation ?? []].flat() : [];
+  const all = [...found, ...leaseViolations(record, maxLeaseMs)];
+  const violations = all.filter(
+    (one) => all.find(({ invariant }) => invariant === one.invariant) === one,
+  );
+  const tested = ['passed', 'violated'].includes(outcome)
+    ? [...exercised, ...exercisedInvariants(record, profile, maxLeaseMs)]
+    : [];
+  return {
+    ...record,
+    violations,
+    evidence: [...record.evidence, ...evidence],
+    exercised: [...new Set([...tested, ...violations.map(({ invariant }) => invariant)])],
+  };
+}
+
+function resultOf(
+  record: TrialRecord,
+  { outcome, note, problem, need }: Outcome,
+  { fault, variant }: TrialPlan,
+  { file }: TestContext,
+): Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'> {
+  if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
+  const { violations, steps } = explain(record, variant === 'same-process');
+  const reasonFor = ({ invariant }: Violation): string | undefined =>
+    file.tolerate.find((risk) => risk.invariant === invariant && risk.fault === fault)?.reason;
+  const reported = violations.map((one) => ({ ...one, tolerated: reasonFor(one) }));
+  // A risk that is accepted must not hide that the trial was incomplete.
+  const isAccepted = reported.every(({ tolerated }) => tolerated !== undefined);
+  return {
+    outcome: 'violated',
+    ...(isAccepted && { note: note ?? problem?.message, problem }),
+    violations: reported,
+    need: need ?? faultNeeds[fault],
+    steps,
+  };
+}
+
+function saveRecord(
+  { folder, file }: TestContext,
+  { id, outcome, violations, record: name = '' }: TrialReport,
+  { exercised, ...record }: TrialRecord,
+  originMs: number,
+): void {
+  const verdicts = invariantsOf(file).map(({ invariant }) => {
+    const held = exercised.includes(invariant) ? 'held' : 'not-exercised';
+    const isViolated = violations.some((one) => one.invariant === invariant);
+    return { invariant, verdict: isViolated ? 'violated' : held };
+  });
+  const times = /^(?:at|from|to|arrived|sent|committed|snapshot)Ms$/;
+  const whole = { schemaVersion: 1, id, outcome, verdicts, ...record, violations };
+  const relative: unknown = JSON.parse(toJsonText(whole), (key, value: unknown) =>
+    typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value,
+  );
+  writeRunFile(folder, name, `${toJsonText(relative)}\n`);
 }

@@ -1,9 +1,10 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { appFaultChoices } from '../../domain/run/app-faults.ts';
+import { appFaultChoices, appFaultNames } from '../../domain/run/app-faults.ts';
+import { builtInInvariants, type InvariantVerdict } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
-import { waitShape } from '../../platform/files/shapes.ts';
+import { durationShape, waitShape } from '../../platform/files/shapes.ts';
 import { type AppSystems, systemsFor } from '../services.ts';
 
 const name = z
@@ -155,9 +156,13 @@ const baseShape = z.strictObject({
       .describe('A job exits. A service runs until it is stopped.'),
     env: z.record(text, scalar).default({}).describe('Added to the inherited environment.'),
     b: z
-      .strictObject({ command: command.optional(), env: z.record(text, scalar).default({}) })
+      .strictObject({
+        command: command.optional(),
+        env: z.record(text, scalar).default({}),
+        trigger: action.optional(),
+      })
       .optional()
-      .describe('Another command, or additions to env, for instance B.'),
+      .describe('Another command or trigger, or additions to env, for instance B.'),
     container: container.optional().describe('Commands that control a program in a container.'),
     ready: action.optional().describe('Succeeds once a service can be triggered.'),
     trigger: action.optional().describe('Makes a service do its work once.'),
@@ -178,7 +183,7 @@ const baseShape = z.strictObject({
       system: text
         .optional()
         .describe(
-          'redis, redis-sentinel, redis-cluster, redlock, etcd, zookeeper, postgres or mysql. Required with --lab.',
+          'redis, redis-sentinel, redis-cluster, redlock, etcd, zookeeper, postgres or mysql.',
         ),
       members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
       name: text
@@ -186,6 +191,7 @@ const baseShape = z.strictObject({
         .describe(
           'A lock name or glob. By default, fencepost detects the lock in a run without faults.',
         ),
+      maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),
       convention: z
         .record(text, z.unknown())
         .optional()
@@ -197,8 +203,23 @@ const baseShape = z.strictObject({
       [z.array(z.enum(appFaultChoices)).min(1), z.enum(appFaultChoices).transform((one) => [one])],
       `write a list of: ${appFaultChoices.join(', ')}`,
     )
-    .default(['pause'])
-    .describe('The faults to inject, or "all". --fault overrides it.'),
+    .optional()
+    .describe('The faults to inject, or "all". Default: overlap and pause. --fault overrides it.'),
+  tolerate: z
+    .array(
+      z.strictObject({
+        invariant: name,
+        fault: z.enum(appFaultNames),
+        reason: z
+          .string()
+          .trim()
+          .min(1)
+          .max(500)
+          .transform((value): string => stringToText(value.replace(/\s+/g, ' '))),
+      }),
+    )
+    .default([])
+    .describe('Accepted risks. They are reported with their reason, and do not fail the test.'),
   dependencies: z.record(text, dependency).default({}),
   setup: z
     .array(oneOf(setupStep, 'sql', 'command'))
@@ -221,6 +242,17 @@ export function appShape(systems: AppSystems): z.ZodType<AppSpec> {
 
 export function invariantName(one: Invariant): string {
   return (one.sql ?? one.command ?? one.http ?? one['at-most-once'])?.name ?? '';
+}
+
+/** The declared invariants, then the built-in ones. */
+export function invariantsOf({
+  invariants,
+}: AppSpec): readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[] {
+  const declared = invariants.map(invariantName);
+  return [...new Set([...declared, ...builtInInvariants])].map((invariant) => ({
+    invariant,
+    builtIn: !declared.includes(invariant),
+  }));
 }
 
 export function appJsonSchema(systems: AppSystems): object {

@@ -1,9 +1,9 @@
 /** Checks the references within an application file: dependencies, templates and URLs. */
-import { builtInInvariants, lockChannel } from '../../domain/run/app-report.ts';
+import { lockChannel, reservedInvariants } from '../../domain/run/app-report.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
 import { unknownWord } from '../../platform/files/shapes.ts';
 import type { Path, Problem } from '../../platform/files/yaml-source.ts';
-import { invariantName, type AppSpec, type Dependency } from './schema.ts';
+import { invariantName, invariantsOf, type AppSpec, type Dependency } from './schema.ts';
 import {
   addressFields,
   environmentVariables,
@@ -52,6 +52,16 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
     yield* referenceProblems(spec, sql?.on, databases, ['setup', index, 'sql', 'on']);
   }
   yield* invariantProblems(spec, databases);
+  yield* toleranceProblems(spec);
+}
+
+function* toleranceProblems(spec: AppSpec): Iterable<Problem> {
+  const names = invariantsOf(spec).map(({ invariant }) => invariant);
+  for (const [index, { invariant }] of spec.tolerate.entries()) {
+    if (names.includes(invariant)) continue;
+    const path = ['tolerate', index, 'invariant'];
+    yield { path, ...unknownWord(invariant, names, 'there is no invariant named') };
+  }
 }
 
 function namesWithType({ lock, dependencies }: AppSpec, types: readonly string[]): string[] {
@@ -106,6 +116,15 @@ function* templateProblems(
 }
 
 function* actionProblems({ app }: AppSpec): Iterable<Problem> {
+  if (app.b?.trigger !== undefined && app.trigger === undefined) {
+    yield {
+      path: ['app', 'b', 'trigger'],
+      atKey: true,
+      message: 'instance B has a trigger, but instance A has none',
+      hint: 'add app.trigger',
+    };
+  }
+  yield* httpUrlProblems(app.b?.trigger?.http, ['app', 'b', 'trigger', 'http']);
   for (const key of ['ready', 'trigger'] as const) {
     const action = app[key];
     if (action !== undefined && app.mode === 'job') {
@@ -186,7 +205,7 @@ function* referenceProblems(
 }
 
 function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterable<Problem> {
-  const names = new Set<string>(builtInInvariants);
+  const names = new Set<string>(reservedInvariants);
   for (const [index, invariant] of spec.invariants.entries()) {
     const path = ['invariants', index];
     const name = invariantName(invariant);

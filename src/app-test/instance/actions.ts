@@ -1,11 +1,13 @@
 /** Runs the `ready` and `trigger` actions of a service, and other short commands. */
 import * as http from 'node:http';
 import * as https from 'node:https';
+import { connect } from 'node:net';
 import { systemCode } from '../../domain/errors.ts';
 import { untilTrue } from '../../chaos/faults/until-true.ts';
 import type { TestContext } from '../context.ts';
 import type { Action, CommandLine } from '../file/schema.ts';
 import { expand, expandValues, type Variables } from '../file/templates.ts';
+import { endpointOf } from '../services.ts';
 import { Program } from './program.ts';
 
 export interface CommandResult {
@@ -53,6 +55,30 @@ export async function runAction(
   } catch (error) {
     return { ok: false, text: systemCode(error, 'request failed') };
   }
+}
+
+/** Whether the server of an HTTP action accepts connections. It sends no request. */
+export function canConnect({ http: url }: Action, variables: Variables): Promise<ActionResult> {
+  const address = expand(url ?? '', variables);
+  if (!URL.canParse(address)) return Promise.resolve({ ok: true, text: 'not checked' });
+  const defaultPort = /^https/i.test(address) ? 443 : 80;
+  return new Promise((resolve) => {
+    const end = (text: string): void => {
+      socket.destroy();
+      // The action itself reports any other error.
+      resolve({ ok: text !== 'ECONNREFUSED', text });
+    };
+    const socket = connect({ ...endpointOf(new URL(address), defaultPort), timeout: 1000 })
+      .on('connect', () => {
+        end('connected');
+      })
+      .on('timeout', () => {
+        end('timeout');
+      })
+      .on('error', (error) => {
+        end(systemCode(error, 'request failed'));
+      });
+  });
 }
 
 function send(

@@ -8,11 +8,15 @@ import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import type { TestContext } from '../context.ts';
 import { addressVariables, type Variables } from '../file/templates.ts';
 import { topologyOf } from '../services.ts';
-import { runAction, type ActionResult } from './actions.ts';
+import { deferred } from '../deferred.ts';
+import type { InstanceGate } from '../engine/gate.ts';
+import type { Action } from '../file/schema.ts';
+import { canConnect, runAction, type ActionResult } from './actions.ts';
 import { Container } from './container.ts';
-import type { InstanceGate } from './gate.ts';
 import { Program } from './program.ts';
 import { contextOf } from './settings.ts';
+
+export type TriggerResult = ActionResult & { readonly atMs: number };
 
 export class Instance {
   readonly name: InstanceName;
@@ -22,11 +26,15 @@ export class Instance {
   readonly startedMs = performance.now();
   /** The latest result of `ready`. */
   readiness: ActionResult | undefined;
-  /** Set when the trigger has returned. */
-  triggered: (ActionResult & { readonly atMs: number }) | undefined;
+  /** The service can be triggered. */
+  isReady = false;
+  /** The result of each actor's trigger, or undefined until it has returned. */
+  readonly triggers = new Map<InstanceName, TriggerResult | undefined>();
   readonly #context: TestContext;
   readonly #stop = new AbortController();
-  readonly #actions: Promise<void>;
+  readonly #variables: Variables;
+  readonly #allowed = deferred<undefined>();
+  readonly #actions: Promise<void>[] = [];
 
   static async start(
     shared: TestContext,
@@ -68,9 +76,30 @@ export class Instance {
     this.gate = parts.gate;
     this.proxies = parts.proxies;
     this.program = new Program(context, context.file.app.command, variables, parts.container);
-    this.#actions = this.#runActions(variables).catch((error: unknown) => {
-      if (!this.#stop.signal.aborted) this.readiness = { ok: false, text: String(error) };
-    });
+    this.#variables = variables;
+    this.gate.trace.startingUp = context.file.app.trigger !== undefined;
+    this.triggers.set(this.name, undefined);
+    this.#track(this.#runActions());
+  }
+
+  /** Set when every trigger has returned. */
+  get triggered(): TriggerResult | undefined {
+    const results = [...this.triggers.values()];
+    if (results.includes(undefined)) return undefined;
+    return results.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0];
+  }
+
+  /** Lets a service be triggered as soon as it is ready. Idempotent. */
+  allowTrigger(): void {
+    this.#allowed.resolve(undefined);
+  }
+
+  /** Sends a second trigger to the same process. */
+  triggerAs(actor: InstanceName, trigger: Action): void {
+    this.gate.actor = actor;
+    this.gate.trace.progressMs = performance.now();
+    this.triggers.set(actor, undefined);
+    this.#track(this.#trigger(actor, trigger));
   }
 
   /** What is known about its state, for an error message. */
@@ -84,37 +113,60 @@ export class Instance {
   }
 
   /** Kills the program and saves its output. @param folder relative to the run folder */
-  async stop(folder: string): Promise<InstanceReport> {
+  async stop(folder: string, fileName: string = this.name): Promise<InstanceReport> {
     const ended = (this.program.ended ??= 'stopped by fencepost');
     this.gate.close();
     this.#stop.abort();
+    this.allowTrigger();
     try {
       await this.program.kill();
     } finally {
-      await this.#actions;
+      await Promise.all(this.#actions);
       await Promise.all(this.proxies.map((proxy) => proxy.close()));
     }
-    const log = `${folder}/${this.name}.log`;
+    const log = `${folder}/${fileName}.log`;
     writeRunFile(this.#context.folder, log, this.program.output);
     return { name: this.name, ended, log };
   }
 
-  async #runActions(variables: Variables): Promise<void> {
-    const context = this.#context;
-    const { ready, trigger } = context.file.app;
-    const retry = (attempt: () => Promise<boolean>): Promise<boolean> =>
-      untilTrue(attempt, Infinity, context.signal, 25);
-    if (ready !== undefined) {
-      await retry(async () => (this.readiness = await runAction(context, ready, variables)).ok);
-    }
+  #track(action: Promise<void>): void {
+    this.#actions.push(
+      action.catch((error: unknown) => {
+        if (!this.#stop.signal.aborted) this.readiness = { ok: false, text: String(error) };
+      }),
+    );
+  }
+
+  async #runActions(): Promise<void> {
+    const { ready, trigger } = this.#context.file.app;
+    if (ready !== undefined)
+      await this.#until(() => runAction(this.#context, ready, this.#variables));
     if (trigger === undefined) return;
-    await retry(async () => {
+    await this.#until(() => canConnect(trigger, this.#variables));
+    this.isReady = true;
+    await this.#allowed.promise;
+    this.#stop.signal.throwIfAborted();
+    this.gate.trace.startingUp = false;
+    this.gate.trace.progressMs = performance.now();
+    await this.#trigger(this.name, trigger);
+  }
+
+  #trigger(actor: InstanceName, trigger: Action): Promise<void> {
+    return this.#until(async () => {
       this.readiness = undefined;
-      const result = await runAction(context, trigger, variables);
+      const result = await runAction(this.#context, trigger, {
+        ...this.#variables,
+        instance: actor,
+      });
       // Only a refused connection shows that the service did not receive the request.
-      if (result.text === 'ECONNREFUSED') this.readiness = result;
-      else this.triggered = { ...result, atMs: performance.now() };
-      return this.triggered !== undefined;
+      if (result.text === 'ECONNREFUSED') return result;
+      this.triggers.set(actor, { ...result, atMs: performance.now() });
+      return { ...result, ok: true };
     });
+  }
+
+  async #until(attempt: () => Promise<ActionResult>): Promise<void> {
+    const succeeds = async (): Promise<boolean> => (this.readiness = await attempt()).ok;
+    await untilTrue(succeeds, Infinity, this.#stop.signal, 25);
   }
 }

@@ -1,31 +1,58 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Grant } from '../lock/tracker.ts';
 import type { Instance } from './instance.ts';
 import { isNovel, type Exchange } from './trace.ts';
 
 export interface Profile {
-  /** From the start of the process to the first grant. */
+  /** From the start of the process to the first grant or, without one, to the first work. */
   readonly startupMs: number;
-  /** From the first grant to the end of the work under the lock. */
+  /** From then to the end of the work. */
   readonly sectionMs: number;
+  /** From the first request of the work to its end. */
+  readonly workMs: number;
   /** From the first release to the last request that may have an effect. */
   readonly tailMs: number;
   readonly leaseMs: number | undefined;
-  /** Request signatures. `releases` is empty if the program keeps the lock. */
+  /** Request signatures. */
   readonly acquires: readonly string[];
+  readonly renewals: readonly string[];
   readonly releases: readonly string[];
+  readonly takesLock: boolean;
+  /** It never releases that lock. */
+  readonly keepsLock: boolean;
+  /** It still writes after its lease has expired. */
+  readonly outlivesLease: boolean;
+  /** It writes before it is triggered, so two instances must not start up together. */
+  readonly writesAtStartup: boolean;
   /** The trigger returns only after the release. */
   readonly triggerWaits: boolean;
-  /** For a service that loops while it keeps the lock: the signature that begins an iteration. */
+  /** For a service that loops and releases no lock: the signature that begins an iteration. */
   readonly loopStart: string | undefined;
-  /** Set if B has its own command or environment. */
+  /** The requests of its work, by signature. */
+  readonly requests: ReadonlyMap<string, UsualRequest>;
+  /** Set if B has its own command, environment or trigger. */
   readonly b?: Profile;
 }
 
-/** @param grants at least one, in order */
+export interface UsualRequest {
+  readonly count: number;
+  /** The text of the first reply. */
+  readonly reply: string | undefined;
+  /** The program takes a lock, and never sends this request afterwards. */
+  readonly beforeLock: boolean;
+}
+
+export function profileFor(profile: Profile, name: InstanceName): Profile {
+  return (name === 'B' ? profile.b : undefined) ?? profile;
+}
+
+/** @param grants in order */
 export function profileOf(instance: Instance, grants: readonly Grant[]): Profile {
   const { exchanges } = instance.gate.trace;
-  const acquiredMs = Math.min(...grants.map(({ fromMs }) => fromMs));
+  const work = exchanges.filter(({ ordinal }) => ordinal > 0);
+  const firstMs = work[0]?.arrivedMs ?? instance.startedMs;
+  const acquiredMs = grants[0]?.fromMs ?? firstMs;
   const releasesMs = grants.flatMap(({ releasedBy }) => releasedBy?.arrivedMs ?? []);
   const novel = exchanges.filter(
     (one) => isNovel(one) && one.sentMs !== undefined && one.lockEffect !== 'renew',
@@ -34,28 +61,72 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
     .map(({ arrivedMs }) => arrivedMs);
-  const leasesMs = grants.flatMap(({ leaseMs }) => leaseMs ?? []);
-  const keepsLock = releasesMs.length === 0;
+  const releases = releasesMs.length > 0;
   return {
     startupMs: acquiredMs - instance.startedMs,
     sectionMs: lastMs - acquiredMs,
+    workMs: lastMs - firstMs,
     tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - Math.min(...releasesMs)),
-    // The TTL is read a moment after it was set.
-    leaseMs: leasesMs.length === 0 ? undefined : Math.ceil(Math.max(...leasesMs) / 100) * 100,
-    acquires: [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))],
-    releases: [...new Set(grants.flatMap(({ releasedBy }) => releasedBy?.signature ?? []))],
-    triggerWaits: (instance.triggered?.atMs ?? 0) > (keepsLock ? lastMs : Math.max(...releasesMs)),
-    loopStart:
-      keepsLock && instance.program.ended === undefined ? findLoopStart(exchanges) : undefined,
+    takesLock: grants.length > 0,
+    ...lockUse(grants, effectsMs),
+    renewals: [
+      ...new Set(exchanges.flatMap((one) => (one.lockEffect === 'renew' ? one.signature : []))),
+    ],
+    writesAtStartup: exchanges.some(
+      (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
+    ),
+    triggerWaits: (instance.triggered?.atMs ?? 0) > (releases ? Math.max(...releasesMs) : lastMs),
+    loopStart: releases ? undefined : findLoopStart(instance, grants),
+    requests: usualRequests(work, grants[0]?.fromMs ?? 0),
   };
 }
 
-/** The first request that repeats as often as the first repeated write. */
-function findLoopStart(exchanges: readonly Exchange[]): string | undefined {
-  const work = exchanges.filter(
-    ({ occurrence, lockEffect }) => occurrence > 0 && lockEffect !== 'renew',
+function isSetup({ request }: Exchange): boolean {
+  return request.setup === true || request.transactional === true;
+}
+
+function lockUse(
+  grants: readonly Grant[],
+  effectsMs: readonly number[],
+): Pick<Profile, 'leaseMs' | 'acquires' | 'releases' | 'keepsLock' | 'outlivesLease'> {
+  const leasesMs = grants.flatMap(({ leaseMs }) => leaseMs ?? []);
+  const releases = [...new Set(grants.flatMap(({ releasedBy }) => releasedBy?.signature ?? []))];
+  const outlivesLease = grants.some(
+    ({ fromMs, leaseMs = Infinity, releasedBy, toMs }) =>
+      toMs !== undefined &&
+      releasedBy === undefined &&
+      effectsMs.some((atMs) => atMs > fromMs + leaseMs),
   );
-  const counts = new Map(work.map(({ signature, occurrence }) => [signature, occurrence]));
+  return {
+    // The TTL is read a moment after it was set.
+    leaseMs: leasesMs.length === 0 ? undefined : Math.ceil(Math.max(...leasesMs) / 100) * 100,
+    acquires: [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))],
+    releases,
+    keepsLock: grants.length > 0 && releases.length === 0 && !outlivesLease,
+    outlivesLease,
+  };
+}
+
+function usualRequests(work: readonly Exchange[], acquiredMs: number): Profile['requests'] {
+  const requests = new Map<string, UsualRequest>();
+  for (const { signature, ordinal, reply, arrivedMs } of work) {
+    requests.set(signature, {
+      count: ordinal,
+      reply: requests.get(signature)?.reply ?? reply?.text,
+      beforeLock: arrivedMs < acquiredMs,
+    });
+  }
+  return requests;
+}
+
+/** The first request that repeats as often as the first repeated write. */
+function findLoopStart({ gate, program }: Instance, grants: readonly Grant[]): string | undefined {
+  if (program.ended !== undefined) return undefined;
+  const numberOf = (one: Exchange): number => (grants.length > 0 ? one.occurrence : one.ordinal);
+  const work = gate.trace.exchanges.filter(
+    (one) => numberOf(one) > 0 && one.lockEffect !== 'renew',
+  );
+  const counts = new Map(work.map((one) => [one.signature, numberOf(one)]));
   const countOf = ({ signature }: Exchange): number => counts.get(signature) ?? 0;
   const write = work.find((one) => one.request.effect === 'write' && countOf(one) > 2);
   if (write === undefined) return undefined;

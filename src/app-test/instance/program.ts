@@ -29,6 +29,8 @@ export class Program {
   /** How the first process ended, such as `exit code 1`. Undefined while it runs. */
   ended: string | undefined;
   exitCode: number | undefined;
+  /** From `performance.now()`. */
+  endedMs: number | undefined;
   /** No descendant has its output open any more. */
   closed = false;
   /** Set if the command only launches the program. */
@@ -74,6 +76,7 @@ export class Program {
       .on('error', (error) => (this.ended = `cannot start "${executable}": ${systemReason(error)}`))
       .on('exit', (code, signal) => {
         this.exitCode = code ?? undefined;
+        this.endedMs = performance.now();
         this.ended ??= code === null ? `signal ${signal ?? ''}` : `exit code ${code}`;
       })
       .on('close', () => (this.closed = true));
@@ -109,7 +112,10 @@ export class Program {
     const before = await waitUntilStopped([...pids].map((pid) => ({ pid })));
     return async () => {
       // A program may exit without waiting for the reply to its last request.
-      if (before.length === 0 && this.ended !== undefined) return [];
+      if (before.length === 0 && this.ended !== undefined) {
+        const fact = `the program had ended (${this.ended})`;
+        return [{ source: 'process', fact, proves: 'it could not act', holds: true }];
+      }
       const after = await readProcesses(before);
       return [stoppedEvidence('the program', after), idleEvidence('the program', before, after)];
     };
@@ -119,6 +125,14 @@ export class Program {
   async resume(): Promise<void> {
     if (this.container === undefined) this.#signal('SIGCONT');
     else await this.container.resume();
+  }
+
+  /** Sends SIGTERM once, to the process group. @returns whether the program was running */
+  terminate(): boolean {
+    const { pid } = this.#child;
+    if (pid === undefined || this.closed) return false;
+    sendSignal(-pid, 'SIGTERM');
+    return true;
   }
 
   /** Idempotent. @throws {UndoFailed} the container is still running */

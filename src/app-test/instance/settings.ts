@@ -15,6 +15,7 @@ export async function contextOf(shared: TestContext, name: InstanceName): Promis
     ...file.app,
     command: own?.command ?? file.app.command,
     env: { ...file.app.env, ...own?.env },
+    trigger: own?.trigger ?? file.app.trigger,
   };
   const context = { ...shared, file: { ...file, app } };
   if (!/caFile|sslmode/i.test(JSON.stringify(app)) && env['PGSSLMODE'] === undefined)

@@ -6,7 +6,10 @@ import type { TableUse } from '../services.ts';
 
 /** A request and its reply. */
 export interface Exchange {
+  /** The process that sent it. */
   readonly instance: InstanceName;
+  /** On whose behalf: B, if it followed a second trigger to the process of A. */
+  actor: InstanceName;
   readonly channel: string;
   readonly request: WireRequest;
   /** The channel and a digest of the text, such as `db:3fa2c1`. */
@@ -18,9 +21,14 @@ export interface Exchange {
   readonly repetition: number;
   /** Counted from 1 while the instance holds the lock; otherwise 0. */
   occurrence: number;
+  /** Counted from 1 since the start or the trigger. It is 0 for start-up and session setup. */
+  ordinal: number;
   sentMs?: number;
+  repliedMs?: number;
   reply?: WireReply | undefined;
   lockEffect?: LockEffect;
+  /** The record of a lock that it addressed while the other actor held it. */
+  busyRecord?: string | undefined;
   /** Set if the lock is a row in the database that received this request. */
   tableUse?: TableUse;
   /** There, the writes of the transaction that this request committed, including itself. */
@@ -52,7 +60,22 @@ export function pointOf({
   };
 }
 
+/** The request as a point that does not depend on a lock. */
+export function anyPointOf(exchange: Exchange): PausePoint {
+  return { ...pointOf({ ...exchange, occurrence: exchange.ordinal }), anywhere: true };
+}
+
+export function isAtPoint({ id, anywhere }: PausePoint, exchange: Exchange): boolean {
+  return (anywhere === true ? anyPointOf : pointOf)(exchange).id === id;
+}
+
+export function signatureOf({ id }: PausePoint): string {
+  return id.replace(/\.\d+$/, '');
+}
+
 export class Trace {
+  /** A service that has not been triggered yet is starting up. */
+  startingUp = false;
   /** In order of arrival, without control requests. */
   readonly exchanges: Exchange[] = [];
   /** Forwarded and not yet answered. */
@@ -62,21 +85,25 @@ export class Trace {
   /** The same for any write. */
   writeMs = performance.now();
   readonly #occurrences = new Map<string, number>();
+  readonly #ordinals = new Map<string, number>();
   readonly #repetitions = new Map<string, number>();
 
   add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
     const signature = `${channel}:${createHash('sha256').update(request.text).digest('hex').slice(0, 6)}`;
     const original =
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
+    const isWork = original === undefined && !this.startingUp && request.setup !== true;
     const exchange = {
       original,
       instance,
+      actor: instance,
       channel,
       request,
       signature,
       arrivedMs: performance.now(),
       repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
       occurrence: holdsLock && original === undefined ? count(this.#occurrences, signature, 1) : 0,
+      ordinal: isWork ? count(this.#ordinals, signature, 1) : 0,
     };
     this.exchanges.push(exchange);
     this.#touch(exchange);
@@ -86,17 +113,16 @@ export class Trace {
   complete(exchange: Exchange): void {
     this.inFlight.delete(exchange);
     this.#touch(exchange);
-    if (exchange.reply?.status === 'resend' && exchange.occurrence > 0) {
-      count(this.#occurrences, exchange.signature, -1);
-      exchange.occurrence = 0;
-    }
+    if (exchange.reply?.status !== 'resend') return;
+    if (exchange.occurrence > 0) count(this.#occurrences, exchange.signature, -1);
+    if (exchange.ordinal > 0) count(this.#ordinals, exchange.signature, -1);
+    exchange.occurrence = exchange.ordinal = 0;
   }
 
-  /** Restarts the count of repetitions. @param held the request at which the instance resumes */
-  resume(held: Exchange): void {
+  /** @param held the request at which the instance resumes */
+  restartRepetitions(held: Exchange): void {
     this.#repetitions.clear();
     this.#repetitions.set(held.signature, 1);
-    this.progressMs = performance.now();
   }
 
   /** How often any of these requests was sent since the instance started or resumed. */

@@ -3,9 +3,10 @@
  * request through and again before the reply is delivered, for one request at a time.
  */
 import pLimit from 'p-limit';
-import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type { BuiltInInvariant, Cause, InstanceName } from '../../domain/run/app-report.ts';
 import { GuardRefused, TargetError } from '../../domain/errors.ts';
 import { untilAborted } from '../../domain/waiting.ts';
+import type { RecordedViolation } from '../engine/record.ts';
 import type { Exchange } from '../instance/trace.ts';
 import { serviceTimeoutMs, type LockStore } from '../services.ts';
 import {
@@ -15,6 +16,7 @@ import {
   type OwnedSession,
   type RecordChange,
 } from './attribution.ts';
+import { foreignWrite } from './foreign-write.ts';
 import { CommitLog, leaseWriteOf, stepsOf, waitBriefly } from './commits.ts';
 
 /** The time during which an instance held a record. */
@@ -26,8 +28,12 @@ export interface Grant {
   readonly acquiredBy: Exchange | undefined;
   toMs?: number;
   releasedBy?: Exchange | undefined;
+  /** A request of the other instance removed or replaced it. */
+  taken?: true;
   /** Undefined while it has no expiry. */
   leaseMs?: number | undefined;
+  /** The longest time to live that a renewal gave it. */
+  renewedMs?: number;
 }
 
 /** Selects the records to follow. */
@@ -51,7 +57,8 @@ export function lockInUse(name: string): GuardRefused {
 
 export class LockTracker {
   readonly grants: Grant[] = [];
-  readonly violations: Violation[] = [];
+  /** With times from `performance.now()`. */
+  readonly violations: RecordedViolation[] = [];
   readonly sessions: OwnedSession[] = [];
   readonly #store: LockStore;
   readonly #scope: LockScope;
@@ -84,6 +91,11 @@ export class LockTracker {
     return this.grantsOf(owner).filter(({ toMs }) => toMs === undefined);
   }
 
+  /** The grants to an actor, who may share a process with the other. */
+  grantsToActor(actor: InstanceName): readonly Grant[] {
+    return [...this.grantsOf('A'), ...this.grantsOf('B')].filter((one) => actorOf(one) === actor);
+  }
+
   /** Its entries as holder or waiter, at the last read. */
   entriesOf(owner: InstanceName, record?: string): readonly OwnedEntry[] {
     const records =
@@ -101,6 +113,7 @@ export class LockTracker {
     const named = records.filter((record) => this.#scope.includes(record));
     if (blocking === true) {
       await this.#exclusive(() => this.#readBefore(named));
+      this.#markBusy(exchange, (record) => named.includes(record));
       this.#blocking.add(exchange);
       await send();
       await this.#exclusive(() => this.#read(named));
@@ -109,6 +122,7 @@ export class LockTracker {
     }
     await this.#exclusive(async () => {
       const read = await this.#readBefore(named);
+      this.#markBusy(exchange, (record) => named.includes(record));
       await withinTimeout(send(), exchange);
       await this.#read(read, effect === 'write' ? exchange : undefined);
     });
@@ -152,10 +166,11 @@ export class LockTracker {
       this.entriesOf(owner, record).some(({ expiry }) => expiry === 'never'),
     );
     if (grant === undefined) return false;
-    this.#violate(
-      'lock-expires',
-      `${this.#store.nameOf(grant.record)} had no expiry when ${owner} ${situation}`,
-    );
+    const name = this.#store.nameOf(grant.record);
+    this.#violate('lock-expires', `${name} had no expiry when ${owner} ${situation}`, {
+      code: 'no-expiry',
+      text: `${owner} held ${name} without an expiry, so the lock remains if ${owner} dies.`,
+    });
     return true;
   }
 
@@ -165,15 +180,30 @@ export class LockTracker {
     exchange: Exchange,
     send: () => Promise<void>,
   ): Promise<void> {
-    if (exchange.request.effect !== 'write') return log.follow(exchange, send());
+    const follow = (): Promise<void> => {
+      const replied = log.follow(exchange, send());
+      // A statement does not name its row, so it may be for the holder's own lock.
+      const isFree = this.heldBy(exchange.instance).every((one) => actorOf(one) !== exchange.actor);
+      this.#markBusy(exchange, () => isFree && exchange.tableUse?.namesLease === true);
+      return replied;
+    };
+    if (exchange.request.effect !== 'write') return follow();
     const { replied } = await this.#exclusive(async () => {
       await this.#readBefore([]);
-      const sent = { replied: log.follow(exchange, send()) };
+      const sent = { replied: follow() };
       await waitBriefly(sent.replied);
       return sent;
     });
     await replied;
     if (exchange.committed !== undefined) await this.refresh();
+  }
+
+  #markBusy(exchange: Exchange, addresses: (record: string) => boolean): void {
+    const held = [...this.heldBy('A'), ...this.heldBy('B')];
+    const own = held.filter((one) => actorOf(one) === exchange.actor).map(({ record }) => record);
+    exchange.busyRecord = held.find(
+      ({ record }) => addresses(record) && !own.includes(record),
+    )?.record;
   }
 
   async #readBefore(named: readonly string[]): Promise<readonly string[]> {
@@ -264,8 +294,10 @@ export class LockTracker {
       grant.toMs = performance.now();
       grant.releasedBy = leaseWriteOf(own) ?? own;
       if (own !== undefined) own.lockEffect = 'release';
+      else if (effectOn(owner, change) === 'release') grant.taken = true;
     } else {
       grant.leaseMs ??= this.#leaseMs(entry);
+      grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
       if (own !== undefined && effectOn(owner, change) === 'renew') own.lockEffect ??= 'renew';
     }
   }
@@ -291,21 +323,21 @@ export class LockTracker {
     const { cause, record } = change;
     if (cause === undefined || cause.instance === owner) return;
     const effect = effectOn(owner, change);
-    const lock = `${this.#store.nameOf(record)} with ${(leaseWriteOf(cause) ?? cause).request.text} while ${owner} held it`;
     const hasEntry = this.entriesOf(cause.instance, record).length > 0;
-    if (effect === 'release')
-      this.#violate(
-        'no-foreign-release',
-        `${cause.instance} ${hasEntry ? 'overwrote' : 'deleted'} ${lock}`,
-      );
     // The holders of a shared lock share its TTL.
-    if (effect === 'renew' && !hasEntry)
-      this.#violate('no-foreign-renewal', `${cause.instance} extended ${lock}`);
+    if (effect === undefined || (effect === 'renew' && hasEntry)) return;
+    const request = leaseWriteOf(cause) ?? cause;
+    const lock = this.#store.nameOf(record);
+    this.violations.push(foreignWrite({ request, owner, lock, effect, hasEntry }));
   }
 
-  #violate(invariant: string, detail: string): void {
-    this.violations.push({ invariant, kind: 'lock', detail });
+  #violate(invariant: BuiltInInvariant, detail: string, cause: Cause): void {
+    this.violations.push({ invariant, kind: 'lock', detail, cause });
   }
+}
+
+function actorOf({ owner, acquiredBy }: Grant): InstanceName {
+  return acquiredBy?.actor ?? owner;
 }
 
 /** The exchange that represents a request, if `owner` sent it. */

@@ -8,7 +8,12 @@ import {
 } from '../../domain/run/app-report.ts';
 import { shardName } from '../../domain/run/shard.ts';
 import { isInShard } from './shard-share.ts';
-import { untestedFaults } from '../../domain/run/untested-faults.ts';
+import {
+  bestFindings,
+  invariantVerdicts,
+  isFailure,
+  untestedFaults,
+} from '../../domain/run/app-verdicts.ts';
 import { mergedHeader, type NonEmpty, type ShardReport } from './shard-set.ts';
 
 export type TrialShard = AppReport & ShardReport<string>;
@@ -19,20 +24,14 @@ function unique<T>(items: readonly T[], keyOf: (item: T) => string = String): re
 
 export function mergeTrialShards(shards: NonEmpty<TrialShard>): AppReport {
   const header = mergedHeader(shards);
-  const first = shards.find(({ lock }) => lock.names.length > 0) ?? shards[0];
+  const first = shards.find(({ planned }) => planned.length > 0) ?? shards[0];
   const trials = shards.flatMap((shard) => shard.trials);
-  // Of equal findings the last is kept, so the confirmed ones go last.
-  const findings = unique(
-    shards
-      .flatMap((shard) => shard.findings)
-      .sort((a, b) => Number(a.confirmed) - Number(b.confirmed)),
-    ({ fault, invariant }) => `${fault} ${invariant}`,
-  );
+  const findings = bestFindings(shards.flatMap((shard) => shard.findings));
   const problems: AppProblem[] = [
     ...header.merged.problems,
     ...shards.flatMap((shard) => shard.problems),
   ];
-  if (problems.length + findings.length === 0)
+  if (problems.length === 0 && !findings.some(isFailure))
     problems.push(...lostTrials(shards), ...untestedFaults(first.faults, trials));
   const outcome = outcomeOf(shards, problems);
   const undoFailed = shards.some(({ exitCode }) => exitCode === exitCodes.undo);
@@ -42,6 +41,7 @@ export function mergeTrialShards(shards: NonEmpty<TrialShard>): AppReport {
     outcome,
     exitCode: undoFailed ? exitCodes.undo : { ...exitCodes, passed: exitCodes.ok }[outcome],
     ...coverageOf(shards),
+    verdicts: first.verdicts && invariantVerdicts(first.verdicts, { trials, findings }),
     findings,
     problems: unique(problems, ({ message }) => message),
     trials,
@@ -53,7 +53,7 @@ function outcomeOf(
   shards: readonly TrialShard[],
   problems: readonly AppProblem[],
 ): 'passed' | 'violated' | 'inconclusive' {
-  if (shards.some(({ findings }) => findings.some(({ confirmed }) => confirmed))) return 'violated';
+  if (shards.some(({ findings }) => findings.some(isFailure))) return 'violated';
   const finished = shards.every(({ outcome }) => outcome === 'passed' || outcome === 'empty');
   return finished && problems.length === 0 ? 'passed' : 'inconclusive';
 }

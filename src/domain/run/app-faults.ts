@@ -1,9 +1,12 @@
-/** The faults of `fencepost test`, and how reports name them. `app-test/faults` implements them. */
+/** The faults of `fencepost test`, and how reports name them. `app-test/strategies` implements them. */
 
 /** In the order in which they run. */
 export const appFaultNames = [
+  'overlap',
+  'error',
   'pause',
   'crash',
+  'stop',
   'lose-reply',
   'cut',
   'lose-primary',
@@ -11,20 +14,41 @@ export const appFaultNames = [
 ] as const;
 export type AppFaultName = (typeof appFaultNames)[number];
 
+export const defaultAppFaults: readonly AppFaultName[] = ['overlap', 'pause'];
+
 /** The values of `--fault` and `faults:`. */
 export const appFaultChoices = [...appFaultNames, 'all'] as const;
 
 /** Each is followed by a request. */
 export const faultHeadings: Readonly<Record<AppFaultName, string>> = {
+  overlap: 'B runs while A is held before',
+  error: 'A received an error for',
   pause: 'A paused before',
   crash: 'A killed',
+  stop: 'A stopped at',
   'lose-reply': 'A lost the reply to',
   cut: 'A cut off at',
   'lose-primary': 'Primary lost before',
   'change-leader': 'Leader changed before',
 };
 
-/** A fault that `all` includes, but that does not apply to the test. */
+/** What must go wrong for a violation to occur. A team should fix them in this order. */
+export const needs = ['no-fault', 'failed-request', 'crash', 'lost-lease', 'failover'] as const;
+export type Need = (typeof needs)[number];
+
+export const faultNeeds: Readonly<Record<AppFaultName, Need>> = {
+  overlap: 'no-fault',
+  error: 'failed-request',
+  'lose-reply': 'failed-request',
+  crash: 'crash',
+  stop: 'crash',
+  pause: 'lost-lease',
+  cut: 'lost-lease',
+  'lose-primary': 'failover',
+  'change-leader': 'failover',
+};
+
+/** A fault that `all` or the default includes, but that does not apply to the test. */
 export interface SkippedFault {
   readonly fault: AppFaultName;
   readonly reason: string;

@@ -1,5 +1,5 @@
 /** The result of `fencepost test`, as stored in `run.json`. It holds no request values. */
-import type { AppFaultName, SkippedFault } from './app-faults.ts';
+import type { AppFaultName, Need, SkippedFault } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
 
 export type InstanceName = 'A' | 'B';
@@ -7,12 +7,19 @@ export type InstanceName = 'A' | 'B';
 /** The channel of the lock service. Every other channel has the name of its dependency. */
 export const lockChannel = 'lock';
 
-/** Checked in every trial. */
-export const builtInInvariants = [
+/** An application file cannot declare an invariant with one of these names. */
+export const reservedInvariants = [
   'no-foreign-release',
   'no-foreign-renewal',
   'lock-expires',
 ] as const;
+
+export const builtInInvariants = [...reservedInvariants, 'no-deadlock', 'lock-released'] as const;
+export type BuiltInInvariant = (typeof builtInInvariants)[number];
+
+export function otherInstance(name: InstanceName): InstanceName {
+  return name === 'A' ? 'B' : 'A';
+}
 
 /** Why a test or a trial is inconclusive. */
 export type ProblemCode =
@@ -54,8 +61,10 @@ export interface PausePoint {
   readonly id: string;
   readonly channel: string;
   readonly request: string;
-  /** Counted from 1 while the lock is held. */
+  /** Counted from 1 while the lock is held or, with `anywhere`, from the start of the work. */
   readonly occurrence: number;
+  /** The point does not depend on a lock. */
+  readonly anywhere?: true;
   readonly writes: boolean;
   readonly lockEffect?: LockEffect | undefined;
 }
@@ -89,6 +98,53 @@ export interface Violation {
   readonly detail: string;
   /** The first rows that an SQL invariant returned. */
   readonly rows?: readonly Readonly<Record<string, string | null>>[];
+  /** Set if the record of the trial shows it. */
+  readonly cause?: Cause | undefined;
+  /** The reason under `tolerate` in the application file. */
+  readonly tolerated?: string | undefined;
+}
+
+export type CauseCode =
+  | 'commit-after-release'
+  | 'read-before-acquire'
+  | 'ignored-failed-acquire'
+  | 'continued-after-error'
+  | 'write-outside-lock'
+  | 'no-lock'
+  | 'different-locks'
+  | 'shared-owner'
+  | 'acquire-not-atomic'
+  | 'write-after-lease'
+  | 'not-excluded'
+  | 'unchecked-release'
+  | 'unchecked-renewal'
+  | 'lock-order'
+  | 'release-skipped'
+  | 'no-expiry'
+  | 'lease-too-long';
+
+export interface Cause {
+  readonly code: CauseCode;
+  /** A sentence about this trial. */
+  readonly text: string;
+}
+
+/** One line of a schedule. */
+export interface Step {
+  readonly instance: InstanceName;
+  readonly text: string;
+  /** It is one of the steps that together cause the violation. */
+  readonly conflict?: true;
+  /** The line stands for this many requests. */
+  readonly folded?: number;
+}
+
+export interface InvariantVerdict {
+  readonly invariant: string;
+  readonly builtIn: boolean;
+  readonly verdict: 'held' | 'violated' | 'not-exercised';
+  /** The number of trials that exercised it. */
+  readonly trials: number;
 }
 
 export interface InstanceReport {
@@ -102,13 +158,22 @@ export interface InstanceReport {
 /** `none`: the trial did not end a lease. */
 export type Expiry = 'shortened' | 'natural' | 'none';
 
+export const trialVariants = ['same-process', 'gives-up', 'expired'] as const;
+export type TrialVariant = (typeof trialVariants)[number];
+
 /** A fault, and where it is injected. */
 export interface TrialSpec {
   readonly fault: AppFaultName;
   readonly point: PausePoint;
   /** Set by a fault that can be injected on either side of a request. */
   readonly timing?: 'before' | 'after' | undefined;
-  /** In a pair: where B is held while A resumes. */
+  /**
+   * - `same-process`: B is a second trigger to the process of A
+   * - `gives-up`: A is held until B gives up waiting
+   * - `expired`: A has lost its lease to B
+   */
+  readonly variant?: TrialVariant | undefined;
+  /** In a pair: where B is held while A resumes. Under `error`: where A is held while B runs. */
   readonly pair?: PausePoint | undefined;
 }
 
@@ -126,12 +191,21 @@ export interface TrialReport extends TrialSpec {
   /** What B was waiting for when A resumed. */
   readonly blocked?: string | undefined;
   readonly violations: readonly Violation[];
+  /** The invariants that the trial could have violated. Absent in older reports. */
+  readonly exercised?: readonly string[];
+  /** Set if there are violations: what they needed, and the schedule that led to them. */
+  readonly need?: Need | undefined;
+  readonly steps?: readonly Step[] | undefined;
+  /** The file with all actions and requests of the trial, relative to the run folder. */
+  readonly record?: string;
   readonly evidence: readonly {
     readonly source: string;
     readonly fact: string;
     readonly holds: boolean;
   }[];
   readonly events: readonly TrialEvent[];
+  /** The requests that only the record has: setup, timers and repetitions. */
+  readonly omittedRequests?: number;
   readonly instances: readonly InstanceReport[];
   readonly tookMs: number;
 }
@@ -143,6 +217,10 @@ export interface Finding extends Violation {
   readonly expiry: Expiry;
   /** False if it was seen only with a shortened lease. */
   readonly confirmed: boolean;
+  /** These two are absent in older reports. */
+  readonly need?: Need | undefined;
+  readonly steps?: readonly Step[] | undefined;
+  /** The steps as sentences. */
   readonly interleaving: readonly string[];
   readonly fix: string;
   readonly replay: string;
@@ -176,9 +254,12 @@ export interface AppReport extends Sharded<string> {
     readonly leaseMs?: number | undefined;
   };
   readonly invariants: readonly string[];
+  /** Absent in older reports. */
+  readonly verdicts?: readonly InvariantVerdict[] | undefined;
   /** The faults that were selected and apply. */
   readonly faults: readonly AppFaultName[];
   readonly skippedFaults: readonly SkippedFault[];
+  /** The requests under the lock. */
   readonly points: readonly PausePoint[];
   /** The trials of those faults, without pairs and before any limit. */
   readonly planned: readonly TrialSpec[];
@@ -192,13 +273,28 @@ export interface AppReport extends Sharded<string> {
   readonly notCovered: readonly string[];
 }
 
-export function trialId({ fault, point, timing, pair }: TrialSpec): string {
-  return `${fault}:${point.id}${timing === 'after' ? ':after' : ''}${pair === undefined ? '' : `+${pair.id}`}`;
+export function trialId({ fault, point, timing, variant, pair }: TrialSpec): string {
+  const place = [fault, point.id, timing === 'after' ? timing : [], variant ?? []].flat().join(':');
+  return pair === undefined ? place : `${place}+${pair.id}`;
 }
 
+/** The ID of the planned trial whose result led to this one, or else its own. */
+export function plannedId(id: string): string {
+  return id.replace(/:gives-up$|\+.*/, '');
+}
+
+export const variantTexts: Readonly<Record<TrialVariant, string>> = {
+  'same-process': 'in one process',
+  'gives-up': 'until B gives up',
+  expired: 'after its lease',
+};
+
 /** Describes where a fault is injected. */
-export function placeText({ point, timing }: Pick<TrialSpec, 'point' | 'timing'>): string {
-  return timing === undefined ? pointText(point) : `${timing} ${pointText(point)}`;
+export function placeText({ fault, point, timing, variant }: TrialSpec): string {
+  const side = fault === 'pause' ? timing && `(idle) ${timing}` : timing;
+  return [variant && `(${variantTexts[variant]})`, side, pointText(point)]
+    .filter(Boolean)
+    .join(' ');
 }
 
 /** Describes the request of a point. */

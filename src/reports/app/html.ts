@@ -1,10 +1,17 @@
 /** An application report as one HTML page: the violations first, then every trial. */
-import type { AppReport, Finding, TrialReport } from '../../domain/run/app-report.ts';
+import type { AppReport, Step, TrialReport } from '../../domain/run/app-report.ts';
 import { element, htmlPage, table, timelineHtml } from '../html-page.ts';
+import {
+  adviceLines,
+  conflictLegend,
+  needGroups,
+  stepText,
+  verdictRows,
+  type Exhibit,
+} from './findings.ts';
 import { trialPicture } from './picture.ts';
 import {
   coverageLines,
-  expiryNote,
   faultTables,
   headline,
   problemText,
@@ -38,7 +45,18 @@ export function renderAppHtml(report: AppReport): string {
       'faint',
     ),
     ...report.problems.map((problem) => element('p', problemText(problem), 'warn')),
-    ...report.findings.map((finding) => findingHtml(finding, report)),
+    ...needGroups(report).flatMap(({ title, result, tone, exhibits }) => [
+      element('h2', `${title}: ${result}`, tone),
+      ...exhibits.map((exhibit) => exhibitHtml(exhibit, report)),
+    ]),
+    table(
+      'Invariants',
+      ['invariant', 'verdict'],
+      verdictRows(report).map(
+        ({ invariant, result, tone }) =>
+          `<tr>${element('td', invariant)}${element('td', result, tone)}</tr>`,
+      ),
+    ),
     ...faultTables(report).map(tableHtml),
     coverage.length === 0 ? '' : element('h3', 'Not covered') + list('ul', coverage),
     trials.length === 0 ? '' : element('h2', 'Trials'),
@@ -54,18 +72,34 @@ function tableHtml({ fault, heading, rows }: FaultTable): string {
   return table(`Fault: ${fault}`, ['service', heading, 'result'], lines);
 }
 
-function findingHtml(finding: Finding, { trials, confirmations }: AppReport): string {
-  const trial = [...trials, ...confirmations].find(
-    ({ id, expiry }) => id === finding.trial && expiry === finding.expiry,
+function exhibitHtml({ findings, steps, lines, replay }: Exhibit, report: AppReport): string {
+  const [first] = findings;
+  const trial = [...report.trials, ...report.confirmations].find(
+    ({ id, expiry }) => id === first?.trial && expiry === first.expiry,
   );
+  const legend = conflictLegend(steps);
   return [
-    element('h2', violationTitle(finding), finding.confirmed ? 'bad' : 'warn'),
-    ...rowLines(finding).map((row) => `<p>${element('code', row)}</p>`),
-    list('ol', finding.interleaving),
-    trial === undefined ? '' : timeline(trial),
-    element('p', `${expiryNote(finding)} Fix: ${finding.fix}`),
-    `<p>Replay: ${element('code', finding.replay)}</p>`,
+    ...findings.flatMap((finding) => [
+      element('h3', violationTitle(finding)),
+      ...rowLines(finding).map((row) => `<p>${element('code', row)}</p>`),
+    ]),
+    steps.length === 0 ? list('ol', lines) : scheduleHtml(steps),
+    legend === undefined ? '' : element('p', legend, 'faint'),
+    ...[...new Set(findings.flatMap(adviceLines))].map((line) => element('p', line)),
+    `<p>Replay: ${element('code', replay)}</p>`,
+    trial === undefined ? '' : `<details><summary>Timeline</summary>${timeline(trial)}</details>`,
   ].join('\n');
+}
+
+function scheduleHtml(steps: readonly Step[]): string {
+  const rows = steps.map((step, index) => {
+    const className =
+      step.conflict === true ? 'conflict' : step.folded === undefined ? undefined : 'faint';
+    const cells = [element('td', stepText(step), className), '<td></td>'];
+    const number = element('td', `${index + 1}${step.conflict === true ? ' !' : ''}`);
+    return `<tr>${number}${(step.instance === 'A' ? cells : cells.reverse()).join('')}</tr>`;
+  });
+  return `<div class="schedule">${table('', ['step', 'A', 'B'], rows)}</div>`;
 }
 
 function trialHtml(trial: TrialReport, report: AppReport): string {
@@ -75,6 +109,7 @@ function trialHtml(trial: TrialReport, report: AppReport): string {
     ...trial.violations.flatMap((violation) => [violationTitle(violation), ...rowLines(violation)]),
     ...[trial.note, trial.problem?.message].filter((text) => text !== undefined),
     ...trial.evidence.map(({ source, fact }) => `${source}: ${fact}`),
+    ...(trial.record === undefined ? [] : [`all actions and requests: ${trial.record}`]),
     ...trial.instances.map(({ name, ended, log }) => `${name}: ${ended}; output in ${log}`),
   ];
   return `<details><summary>${element('span', result, tone)} ${element('span', trialTitle(trial))}</summary>${timeline(trial)}${list('ul', facts)}</details>`;

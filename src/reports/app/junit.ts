@@ -1,6 +1,7 @@
 /** An application report as JUnit XML: one case per trial, and one for the evidence as a whole. */
 import type { AppReport, TrialReport } from '../../domain/run/app-report.ts';
 import { junitDocument, type Case } from '../run/junit.ts';
+import { adviceLines } from './findings.ts';
 import { problemText, resultOf, rowLines, trialTitle, violationTitle } from './text.ts';
 
 export function renderAppJunit(report: AppReport): string {
@@ -29,15 +30,21 @@ function caseOf(trial: TrialReport, suffix: string, report: AppReport): Case {
     };
   }
   if (trial.outcome !== 'violated') return { name, problem: undefined, skipped: trial.note };
+  if (trial.violations.every(({ tolerated }) => tolerated !== undefined)) {
+    const risks = trial.violations.map(
+      ({ invariant, tolerated = '' }) => `${invariant}: ${tolerated}`,
+    );
+    return { name, problem: undefined, skipped: `accepted risk, ${risks.join('; ')}` };
+  }
   const { result, tone } = resultOf([trial], report);
   const lines = [
     ...trial.violations.flatMap((violation) => [violationTitle(violation), ...rowLines(violation)]),
     ...report.findings
       .filter((finding) => finding.trial === trial.id)
-      .flatMap(({ interleaving, fix, replay }) => [
-        ...interleaving,
-        `Fix: ${fix}`,
-        `Replay: ${replay}`,
+      .flatMap((finding) => [
+        ...finding.interleaving,
+        ...adviceLines(finding),
+        `Replay: ${finding.replay}`,
       ]),
   ];
   return {

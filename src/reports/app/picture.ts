@@ -1,5 +1,6 @@
 /** Draws the timeline of a trial: a lane for each instance and for each service. */
 import { lockChannel, type TrialEvent, type TrialReport } from '../../domain/run/app-report.ts';
+import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type {
   PictureBand,
@@ -17,7 +18,11 @@ const stepMarks: Partial<Record<TrialEvent['kind'], Pick<PictureMark, 'tone' | '
 };
 
 /** Requests are milliseconds apart and a lease lasts seconds, so events are evenly spaced. */
-export function trialPicture({ events }: TrialReport): RunPicture {
+export function trialPicture({
+  events,
+  omittedRequests = 0,
+  record = '',
+}: TrialReport): RunPicture {
   const channels = [...new Set(events.flatMap(({ channel }) => channel ?? []))];
   const lanes: PictureLane[] = [
     { kind: 'worker', title: 'A' },
@@ -67,7 +72,12 @@ export function trialPicture({ events }: TrialReport): RunPicture {
     links,
     marks,
     arrows: [],
-    leftOut: [],
+    leftOut:
+      omittedRequests === 0
+        ? []
+        : [
+            `Not drawn: ${amount(omittedRequests, 'request')} of setup, timers and loops. See ${record}.`,
+          ],
   };
 }
 

@@ -1,11 +1,18 @@
 /** An application report for a terminal. */
-import type { AppReport, Finding } from '../../domain/run/app-report.ts';
+import type { AppReport, Step } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
 import {
+  adviceLines,
+  conflictLegend,
+  needGroups,
+  stepText,
+  verdictRows,
+  type Exhibit,
+} from './findings.ts';
+import {
   coverageLines,
-  expiryNote,
   faultTables,
   headline,
   problemText,
@@ -19,6 +26,7 @@ import {
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 110;
 const minRequestCells = 36;
+const maxColumnOffset = 48;
 
 export function renderAppTerminal(
   report: AppReport,
@@ -27,23 +35,30 @@ export function renderAppTerminal(
 ): string {
   const wrap = (line: string, indent = 2): string =>
     hang(printable(line), indent, columns).join('\n');
-  const findingLines = (finding: Finding, at: number): readonly string[] => [
-    paint[finding.confirmed ? 'bad' : 'warn'](wrap(violationTitle(finding))),
-    ...rowLines(finding).map((row) => wrap(`    ${row}`, 6)),
-    ...(report.findings[at - 1]?.trial === finding.trial
-      ? ['  Same order of events as above.']
-      : finding.interleaving.map((step, index) => wrap(`  ${index + 1}. ${step}`, 5))),
-    expiryNote(finding),
-    wrap(`Fix: ${finding.fix}`),
-    `Replay: ${printable(finding.replay)}`,
+  const exhibitLines = ({ findings, steps, lines, replay }: Exhibit): readonly string[] => [
+    ...findings.flatMap((finding) => [
+      paint.heading(wrap(`  ${violationTitle(finding)}`, 4)),
+      ...rowLines(finding).map((row) => wrap(`    ${row}`, 6)),
+    ]),
+    '',
+    ...lines.map((line, index) => wrap(`  ${index + 1}. ${line}`, 5)),
+    ...scheduleLines(steps, paint, columns ?? defaultColumns),
+    '',
+    ...[...new Set(findings.flatMap(adviceLines))].map((line) => wrap(`  ${line}`, 4)),
+    `  Replay: ${printable(replay)}`,
   ];
+  const groups = needGroups(report).flatMap(({ title, result, tone, exhibits }) => {
+    const [first = [], ...others] = exhibits.map(exhibitLines);
+    return [[paint[tone](wrap(`${title}: ${result}`)), ...first], ...others];
+  });
   const coverage = coverageLines(report).map((line) => wrap(`  - ${line}`, 4));
   const blocks = [
     [paint.heading(wrap(headline(report)))],
     ...faultTables(report).map((table) =>
       pointTable(table, report, paint, columns ?? defaultColumns),
     ),
-    ...report.findings.map(findingLines),
+    ...groups,
+    verdictLines(report, paint),
     report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
     coverage.length === 0 ? [] : ['Not covered:', ...coverage],
     [paint[tones[report.outcome]](wrap(summary(report)))],
@@ -52,6 +67,38 @@ export function renderAppTerminal(
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n')}\n`;
+}
+
+/** One step per line. Each instance has a column, and a step may run into the empty one beside it. */
+function scheduleLines(steps: readonly Step[], paint: Paint, columns: number): readonly string[] {
+  if (steps.length === 0) return [];
+  const margin = 8;
+  const width = Math.max(30, columns - margin);
+  const offset = Math.min(maxColumnOffset, Math.floor(width * 0.4));
+  const lines = steps.map((step, index) => {
+    const indent = step.instance === 'A' ? 0 : offset;
+    const text = fitCells(printable(stepText(step)), width - offset);
+    const mark = step.conflict === true ? '!' : ' ';
+    const line = `  ${mark}${String(index + 1).padStart(3)}  ${' '.repeat(indent)}${text}`;
+    if (step.conflict === true) return paint.bad(line);
+    return step.folded === undefined ? line : paint.faint(line);
+  });
+  const legend = conflictLegend(steps);
+  return [
+    paint.faint(`${' '.repeat(margin)}${'A'.padEnd(offset)}B`),
+    ...lines,
+    ...(legend === undefined ? [] : [paint.faint(`  ${legend}`)]),
+  ];
+}
+
+function verdictLines(report: AppReport, paint: Paint): readonly string[] {
+  const rows = verdictRows(report);
+  const cells = Math.max(0, ...rows.map(({ invariant }) => displayWidth(printable(invariant))));
+  const lines = rows.map(
+    ({ invariant, result, tone }) =>
+      `  ${padCells(printable(invariant), cells)}  ${paint[tone](result)}`,
+  );
+  return lines.length === 0 ? [] : ['Invariants:', ...lines];
 }
 
 function pointTable(

@@ -2,15 +2,17 @@
 import { amount } from '../../domain/amount.ts';
 import {
   placeText,
+  plannedId,
   pointText,
   trialId,
+  variantTexts,
   type AppProblem,
   type AppReport,
-  type Finding,
   type TrialReport,
   type Violation,
 } from '../../domain/run/app-report.ts';
 import { faultHeadings, type AppFaultName } from '../../domain/run/app-faults.ts';
+import { isFailure } from '../../domain/run/app-verdicts.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
 
@@ -27,16 +29,25 @@ export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'
   'not-delivered': 'faint',
 };
 
-export function headline({ name, lock, points }: AppReport): string {
-  if (lock.names.length === 0) return `${name}: the initial run without faults did not complete`;
+export function headline({ name, lock, planned }: AppReport): string {
+  const points = amount(
+    new Set(planned.map(({ point }) => point.id.split('.')[0])).size,
+    'distinct request',
+  );
+  if (lock.names.length === 0) {
+    return planned.length === 0
+      ? `${name}: the initial run without faults did not complete`
+      : `${name}: no recognized lock, ${points}`;
+  }
   const lease = lock.leaseMs === undefined ? 'no expiry' : `${formatDuration(lock.leaseMs)} lease`;
-  return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease}), ${amount(points.length, 'pause point')}`;
+  return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease}), ${points}`;
 }
 
 export function summary(report: AppReport): string {
   const { outcome, findings, trials, tookMs } = report;
   if (outcome === 'listed') return 'No trial was run. To run one, pass its ID to --only.';
-  const violated = findings.filter(({ confirmed }) => confirmed).map(({ invariant }) => invariant);
+  const violated = findings.filter(isFailure).map(({ invariant }) => invariant);
+  const risks = findings.filter(({ tolerated }) => tolerated !== undefined).length;
   const tested = trials.filter(
     (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
   );
@@ -44,6 +55,7 @@ export function summary(report: AppReport): string {
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
     `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
+    ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),
     ...shardSummary(report),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(expiries.has('shortened') ? ['shortened leases'] : []),
@@ -77,7 +89,7 @@ export function faultTables(report: AppReport): readonly FaultTable[] {
         const id = trialId(spec);
         const row = { channel: spec.point.channel, request: placeText(spec) };
         if (report.outcome === 'listed') return { ...row, result: id, tone: 'faint' };
-        const trials = report.trials.filter((trial) => trial.id.split('+')[0] === id);
+        const trials = report.trials.filter((trial) => plannedId(trial.id) === id);
         return { ...row, ...resultOf(trials, report) };
       });
     return rows.length === 0 ? [] : { fault, heading: faultHeadings[fault], rows };
@@ -88,17 +100,17 @@ export function resultOf(
   trials: readonly TrialReport[],
   { findings }: AppReport,
 ): Pick<PointRow, 'result' | 'tone'> {
-  const names = [
-    ...new Set(trials.flatMap(({ violations }) => violations.map(({ invariant }) => invariant))),
-  ];
-  if (names.length > 0) {
+  const violations = trials.flatMap((trial) => trial.violations);
+  const open = violations.filter(({ tolerated }) => tolerated === undefined);
+  const names = [...new Set((open.length > 0 ? open : violations).map((one) => one.invariant))];
+  if (open.length > 0) {
     return findings.some(
-      ({ fault, invariant, confirmed }) =>
-        confirmed && fault === trials[0]?.fault && names.includes(invariant),
+      (one) => isFailure(one) && one.fault === trials[0]?.fault && names.includes(one.invariant),
     )
       ? { result: `VIOLATED ${names.join(', ')}`, tone: 'bad' }
       : { result: `unconfirmed ${names.join(', ')}`, tone: 'warn' };
   }
+  if (names.length > 0) return { result: `tolerated ${names.join(', ')}`, tone: 'warn' };
   const trial = trials.find(({ outcome }) => outcome === 'inconclusive') ?? trials[0];
   if (trial === undefined) return { result: 'not run', tone: 'faint' };
   return {
@@ -107,11 +119,13 @@ export function resultOf(
   };
 }
 
-export function trialTitle({ fault, point, timing, pair }: TrialReport): string {
-  const held = pair === undefined ? '' : `, B held before ${pair.channel} ${pointText(pair)}`;
-  return (
-    [faultHeadings[fault], timing ?? [], point.channel, pointText(point)].flat().join(' ') + held
-  );
+export function trialTitle(trial: TrialReport): string {
+  const { fault, point, timing, variant, pair } = trial;
+  const second = fault === 'error' ? 'then A' : 'B';
+  const held = pair && `, ${second} held before ${pair.channel} ${pointText(pair)}`;
+  const heading = fault === 'pause' && timing !== undefined ? 'A paused' : faultHeadings[fault];
+  const place = [heading, timing ?? [], point.channel, pointText(point)].flat().join(' ');
+  return `${place}${variant === undefined ? '' : ` (${variantTexts[variant]})`}${held ?? ''}`;
 }
 
 export function violationTitle({ invariant, detail }: Violation): string {
@@ -124,14 +138,6 @@ export function rowLines({ rows = [] }: Violation): readonly string[] {
       .map(([column, value]) => `${column}=${value ?? 'NULL'}`)
       .join(' '),
   );
-}
-
-export function expiryNote({ expiry }: Finding): string {
-  return {
-    natural: 'Confirmed: the violation also occurs when the lease expires on its own.',
-    shortened: 'Inconclusive: the violation occurred only when fencepost ended the lease early.',
-    none: 'Confirmed: the violation does not depend on fencepost ending the lease early.',
-  }[expiry];
 }
 
 export function problemText({ code, message, hint = '' }: AppProblem): string {

@@ -1,6 +1,6 @@
 /** Selected trials. test/soak/app-sql.test.ts runs whole sweeps. */
 import { expect, it } from 'vitest';
-import { databaseLock } from '../../../src/app-test/instance/completion.ts';
+import { databaseLock } from '../../../src/app-test/engine/waiting.ts';
 import { allSavedText, expectExit } from './harness.ts';
 import { pauseBefore, payer } from './sql-apps.ts';
 

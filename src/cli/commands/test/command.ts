@@ -1,6 +1,7 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { appFaultChoices, appFaultNames } from '../../../domain/run/app-faults.ts';
+import { trialVariants } from '../../../domain/run/app-report.ts';
 import {
   choiceListValue,
   countValue,
@@ -18,13 +19,14 @@ const details = `
 Examples:
   fencepost test init -- python3 close_orders.py
   fencepost test --lab
+  fencepost test --lab --fault overlap
   fencepost test --lab --fault all
   fencepost test orders.yaml --lab --junit locks.xml --deadline 10m
   fencepost test --context staging --allow-writes db
 
-For each request that the program sends while it holds its lock, instance A is
-paused before the request, its lease ends, instance B takes over, and A resumes.
-The other faults are injected at the same requests (docs/app-test-method.md).
+overlap holds instance A before each of its requests while instance B runs.
+Nothing fails, so fix these violations first. pause stops A until its lease ends
+and B has taken over. For the other faults, see docs/app-test-method.md.
 Exit codes: 0 passed, 1 violated, 2 bad input, 3 inconclusive.`;
 
 const initDetails = `
@@ -34,7 +36,10 @@ Examples:
 
 function trialValue(text: string): string {
   const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?`;
-  const id = new RegExp(`^(?:${appFaultNames.join('|')}):${point}(?::after)?(?:\\+${point})?$`);
+  const variant = ['after', ...trialVariants].join('|');
+  const id = new RegExp(
+    `^(?:${appFaultNames.join('|')}):${point}(?::(?:${variant}))?(?:\\+${point})?$`,
+  );
   if (text.split(',').every((one) => id.test(one))) return text;
   throw new InvalidArgumentError(
     'write a trial ID from a report or from --list, such as pause:db:3fa2c1',
@@ -58,7 +63,9 @@ function shardOption(): Option {
 export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
-    .description('Inject faults while your program holds its lock, and check your invariants.')
+    .description(
+      'Interleave two instances of your program, inject faults, and check your invariants.',
+    )
     .argument('[file]', 'application file', defaultAppFile);
   addTestOptions(command);
   addTargetOptions(addOutputOption(command, runFormats))
@@ -83,7 +90,7 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
 
 function addTestOptions(command: Command): void {
   command
-    .option('--lab', 'start a temporary lock service')
+    .option('--lab', 'start temporary servers')
     .option(
       '--list',
       'run the program without faults and list the fault trials that a test would run',
@@ -101,7 +108,10 @@ function addTestOptions(command: Command): void {
       wordsValue,
     )
     .addOption(
-      new Option('--fault <list>', 'faults to inject (default: "faults" in the file, or pause)')
+      new Option(
+        '--fault <list>',
+        'faults to inject (default: "faults" in the file, or overlap,pause)',
+      )
         .choices(appFaultChoices)
         .argParser(faultsValue),
     )

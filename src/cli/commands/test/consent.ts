@@ -16,7 +16,7 @@ import type { TestOptions } from './options.ts';
 import { parseTarget } from '../../../systems/registry.ts';
 
 export interface ChosenLockService {
-  readonly lockSystem: string;
+  readonly lockSystem: string | undefined;
   readonly target: Target | undefined;
   readonly means: LiveMeans | undefined;
 }
@@ -27,11 +27,12 @@ function usage(code: string, message: string, hint: string): UsageError {
 
 /** @throws {UsageError} */
 export async function chooseLockService(
-  { lock: { system } }: AppFile,
+  file: AppFile,
   supported: readonly string[],
   options: TestOptions,
   io: Io,
 ): Promise<ChosenLockService> {
+  const { system } = file.lock;
   const named = options.target !== undefined || options.context !== undefined;
   const choices = `Use one of: ${supported.join(', ')}.`;
   if (options.lab === true) {
@@ -41,7 +42,7 @@ export async function chooseLockService(
         '--lab cannot be used with --target or --context',
         'Remove one of them.',
       );
-    if (system === undefined)
+    if (system === undefined && usesLockService(file))
       throw usage('no-target', '--lab requires lock.system in the application file', choices);
     refuseLiveOptions(options);
     return { lockSystem: system, target: undefined, means: undefined };
@@ -67,6 +68,16 @@ export async function chooseLockService(
   }
   const means = await meansOf({ faultNames: appFaultNames }, chosen, options, io);
   return { lockSystem: kind, target: chosen.target, means };
+}
+
+/** Without one, the test observes only the dependencies. */
+function usesLockService({ lock, app, dependencies, setup, invariants }: AppFile): boolean {
+  const templates = variablesIn(JSON.stringify([app, dependencies, setup, invariants]));
+  return (
+    Object.keys(lock).length > 0 ||
+    Object.keys(dependencies).length === 0 ||
+    templates.some((name) => name.startsWith(`${lockChannel}.`))
+  );
 }
 
 function refuseLiveOptions({ allow, override }: TestOptions): void {

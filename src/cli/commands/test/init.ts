@@ -60,9 +60,10 @@ app:
   # For a service that acts on request:
   # ready: { http: "http://127.0.0.1:\${port}/health" }
   # trigger: { http: "http://127.0.0.1:\${port}/close", method: POST }
-lock:
+lock: # Without this section, the faults that need no lock still run.
   system: redis # redis, etcd, zookeeper, postgres or mysql
   # name: lock:order:* # By default, fencepost finds the lock.
+  # maxLease: 1m # A longer lease is a violation.
 
 # Every other server that the program uses. Without a url, a temporary one is started.
 dependencies:

@@ -1,12 +1,15 @@
 /** Implements `test`: read the file, check consent, run, and write the reports. */
 import { labServers, labSpecOf, type EnvironmentRequest } from '../../../app-test/environment.ts';
-import { appFaults, selectFaults, type FaultSelection } from '../../../app-test/faults/registry.ts';
+import {
+  selectFaults,
+  serverFaults,
+  type FaultSelection,
+} from '../../../app-test/fault-selection.ts';
 import { readAppFile } from '../../../app-test/file/read.ts';
-import { invariantName } from '../../../app-test/file/schema.ts';
+import { invariantsOf } from '../../../app-test/file/schema.ts';
 import { runAppTest } from '../../../app-test/runner.ts';
 import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
-import { builtInInvariants } from '../../../domain/run/app-report.ts';
 import type { ExitCode } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
@@ -115,7 +118,7 @@ async function checkServers(
   io: Io,
 ): Promise<Permitted | undefined> {
   for (const entry of labServers(request)) await labSpecOf(request, entry);
-  const faults = request.faults.filter((fault) => appFaults[fault].minServers !== undefined);
+  const faults = request.faults.filter((fault) => serverFaults.includes(fault));
   return requirePermission(request.chaos, request, faults, overridesOf(override), io);
 }
 
@@ -141,9 +144,9 @@ function planOf(
       ...request.faults,
       ...request.skippedFaults.map(({ fault, reason }) => `${fault} is skipped: ${reason}`),
     ],
-    invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
+    invariants: invariantsOf(file).map(({ invariant }) => invariant),
     steps: [
-      `Run the ${file.app.mode} without faults to find the requests at which it can be paused.`,
+      `Run the ${file.app.mode} without faults to find the requests at which it can be held.`,
       `Test up to ${maxPoints} points and ${maxPairs} pairs per fault, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
     ],
     cleanup: [

@@ -1,7 +1,7 @@
-/** Records the requests of one instance on all its proxies, and holds them when a trial requires it. */
+/** Records the requests of one process on all its proxies, and holds them when a trial requires it. */
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import { lockChannel, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
 import type {
   CompleteRequest,
   ReplyLoss,
@@ -9,34 +9,29 @@ import type {
   WireReply,
   WireRequest,
 } from '../../proxy/wire.ts';
-import { Inconclusive } from '../inconclusive.ts';
-import type { LockTracker } from '../lock/tracker.ts';
 import { deferred } from '../deferred.ts';
-import { Partition } from './partition.ts';
-import { pointOf, Trace, type Exchange } from './trace.ts';
+import { Inconclusive } from '../inconclusive.ts';
+import { Partition } from '../instance/partition.ts';
+import { isAtPoint, Trace, type Exchange } from '../instance/trace.ts';
+import type { LockTracker } from '../lock/tracker.ts';
+import type { Breakpoint, Suspension } from './action.ts';
 
 export interface GateRules {
-  /** The ID of the pause point at which to hold a request. */
-  readonly holdAt?: string | undefined;
-  /** Called when that request arrives. If it is set, all later requests are held too. */
-  readonly onHold?: (() => void) | undefined;
-  /** Exempts control requests from that, so that the instance can find a new primary and reconnect. */
-  readonly reconnects?: boolean;
-  /** Called when a request arrives, before it is held or forwarded. */
-  readonly onRequest?: (exchange: Exchange) => void;
-  /** Called when the server has answered or closed the connection. The reply waits for the result. */
-  readonly onReply?: (exchange: Exchange) => Promise<ReplyLoss | undefined> | undefined;
-  /** Holds all traffic, without recording it, until `activate` is called. */
-  readonly standby?: boolean;
   /** Whether the request begins work beyond what a trial runs. It is never forwarded. */
   readonly exceedsBound: (exchange: Exchange) => boolean;
-  /** Called at the first occurrence of each request under the lock. @returns a delay for it */
-  readonly onPoint?: (() => number) | undefined;
+  /** Whether the request may be needed to keep a lease. */
+  readonly mayRenew: (exchange: Exchange) => boolean;
+  /** Called before a request is forwarded. @returns a delay for it */
+  readonly delayMs?: ((exchange: Exchange) => number) | undefined;
   readonly onError: (error: unknown) => void;
 }
 
-/** The rules that a baseline or a trial chooses. */
-export type TrialRules = Omit<GateRules, 'exceedsBound' | 'onError'>;
+/** A request or reply at a breakpoint. */
+export interface Hold extends Breakpoint {
+  readonly exchange: Exchange;
+  readonly fromMs: number;
+  toMs?: number;
+}
 
 /** Bounds the memory of a trace. */
 const maxRequests = 20_000;
@@ -44,37 +39,40 @@ const maxRequests = 20_000;
 export class InstanceGate {
   readonly trace = new Trace();
   readonly partition = new Partition();
+  /** On whose behalf the process works. It differs from its name for a second trigger. */
+  actor: InstanceName;
+  breakpoint: Breakpoint | undefined;
+  /** The latest one. */
+  hold: Hold | undefined;
   /** The first keepalive under the lock. It is not part of the trace. */
   keepalive: Exchange | undefined;
-  /** The request at the pause point, once it has arrived. */
-  held: Exchange | undefined;
   /** A request exceeded the bound. */
   parked = false;
   readonly #name: InstanceName;
   readonly #tracker: LockTracker;
   readonly #rules: GateRules;
-  readonly #active = deferred<undefined>();
-  readonly #released = deferred<undefined>();
   readonly #closed = deferred<undefined>();
   readonly #connections = new Set<Socket>();
-  #armed = true;
+  readonly #suspended: (() => void)[] = [];
+  #suspension: Suspension | undefined;
+  #endHold: ((loss?: ReplyLoss) => void) | undefined;
+  #failing: WireRequest | undefined;
   #open = true;
 
   constructor(name: InstanceName, tracker: LockTracker, rules: GateRules) {
     this.#name = name;
+    this.actor = name;
     this.#tracker = tracker;
     this.#rules = rules;
-    if (rules.standby !== true) this.activate();
   }
 
   forChannel(channel: string): RequestGate {
     return {
-      admit: async (request) => {
-        await this.#active.promise;
-        return request.effect === 'control'
+      admit: (request) =>
+        request.effect === 'control'
           ? this.#admitControl(channel, request)
-          : this.#admit(channel, request);
-      },
+          : this.#admit(channel, request),
+      fails: (request) => request === this.#failing,
       untilReachable: async () => {
         // The tracker is waiting for the replies to requests from before the partition.
         const draining = [...this.trace.inFlight].some(
@@ -96,36 +94,52 @@ export class InstanceGate {
     };
   }
 
-  activate(): void {
-    this.trace.progressMs = performance.now();
-    this.#active.resolve(undefined);
+  get isHolding(): boolean {
+    return this.#endHold !== undefined;
   }
 
-  /** Forwards the held requests, and holds no others. */
-  release(): void {
-    this.#armed = false;
-    if (this.held !== undefined) this.trace.resume(this.held);
-    this.#released.resolve(undefined);
+  get hasSuspendedRequests(): boolean {
+    return this.#suspended.length > 0;
+  }
+
+  suspend(what: Suspension | undefined): void {
+    this.#suspension = what;
+    if (what === undefined) for (const resume of this.#suspended.splice(0)) resume();
+  }
+
+  /** Ends the hold and the suspension. @param outcome for the held request or reply */
+  proceed(outcome?: 'fail' | ReplyLoss): void {
+    const { hold } = this;
+    if (hold !== undefined && this.isHolding) {
+      hold.toMs = performance.now();
+      if (outcome === 'fail') this.#failing = hold.exchange.request;
+      if (hold.point.anywhere !== true) this.trace.restartRepetitions(hold.exchange);
+    }
+    if (this.isHolding || this.hasSuspendedRequests) this.trace.progressMs = performance.now();
+    this.#endHold?.(outcome === 'fail' ? undefined : outcome);
+    this.#endHold = undefined;
+    this.suspend(undefined);
   }
 
   /** Drops the held requests and all later ones. */
   close(): void {
     this.#open = false;
+    this.breakpoint = undefined;
     this.partition.heal();
-    this.#active.resolve(undefined);
-    this.#released.resolve(undefined);
+    this.proceed();
     this.#closed.resolve(undefined);
   }
 
   /** Whether the server answered the held request, or the client's retry on a new connection. */
   get delivered(): boolean {
-    const { held, trace } = this;
-    if (held === undefined) return false;
+    if (this.hold === undefined) return false;
+    const { exchange: held, suspends } = this.hold;
+    const { exchanges } = this.trace;
     const reconnectedByMs =
-      this.#rules.reconnects === true && held.channel === lockChannel ? (held.sentMs ?? 0) : 0;
+      suspends === 'requests' && held.channel === lockChannel ? (held.sentMs ?? 0) : 0;
     // After a new grant, the same request is new work and not a retry.
-    const retries = trace.exchanges
-      .slice(trace.exchanges.indexOf(held))
+    const retries = exchanges
+      .slice(exchanges.indexOf(held))
       .filter(
         (one) =>
           one.signature === held.signature &&
@@ -138,19 +152,15 @@ export class InstanceGate {
     return [...this.#connections].filter(({ destroyed }) => !destroyed).length;
   }
 
-  get #frozen(): boolean {
-    return this.held !== undefined && this.#rules.onHold !== undefined;
-  }
-
   async #admitControl(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
-    if (this.#frozen && this.#rules.reconnects !== true) await this.#released.promise;
+    if (this.#suspension === 'all') await this.#untilResumed();
     await this.partition.holdRequest(channel);
     if (!this.#open) return undefined;
     const keepalive = this.#recordKeepalive(channel, request);
     return async (reply) => {
       if (reply?.session !== undefined)
         this.#tracker.sessions.push({ ...reply.session, owner: this.#name });
-      return keepalive && this.#rules.onReply?.({ ...keepalive, reply });
+      return keepalive && this.#breakAt('reply', { ...keepalive, reply });
     };
   }
 
@@ -175,31 +185,39 @@ export class InstanceGate {
       );
       return undefined;
     }
-    const exchange = this.trace.add(
-      this.#name,
-      channel,
-      request,
-      this.#tracker.heldBy(this.#name).length > 0,
-    );
-    await this.#hold(exchange);
+    const holdsLock = this.#tracker.heldBy(this.#name).length > 0;
+    const exchange = this.trace.add(this.#name, channel, request, holdsLock);
+    exchange.actor = this.actor;
+    if (this.#rules.exceedsBound(exchange)) {
+      this.parked = true;
+      exchange.occurrence = exchange.ordinal = 0;
+      await this.#closed.promise;
+    }
+    while (this.#isSuspended(exchange)) await this.#untilResumed();
+    await this.#breakAt('request', exchange);
+    const delayMs = this.#rules.delayMs?.(exchange) ?? 0;
+    if (delayMs > 0) await sleep(delayMs);
     await this.partition.holdRequest(channel);
     return this.#open ? this.#forward(exchange) : undefined;
   }
 
-  async #hold(exchange: Exchange): Promise<void> {
-    const { holdAt, onHold, exceedsBound, onPoint } = this.#rules;
-    if (exceedsBound(exchange)) {
-      this.parked = true;
-      exchange.occurrence = 0;
-      return this.#closed.promise;
-    }
-    this.#rules.onRequest?.(exchange);
-    if (this.#armed && pointOf(exchange).id === holdAt) {
-      this.held = exchange;
-      onHold?.();
-    }
-    if (this.held === exchange || this.#frozen) await this.#released.promise;
-    if (exchange.occurrence === 1 && onPoint !== undefined) await sleep(onPoint());
+  #isSuspended(exchange: Exchange): boolean {
+    if (this.#suspension !== 'work') return this.#suspension !== undefined;
+    return (exchange.original ?? exchange).ordinal > 0 && !this.#rules.mayRenew(exchange);
+  }
+
+  #untilResumed(): Promise<void> {
+    return new Promise((resolve) => this.#suspended.push(resolve));
+  }
+
+  #breakAt(at: Breakpoint['at'], exchange: Exchange): Promise<ReplyLoss | undefined> | undefined {
+    const { breakpoint } = this;
+    const isAt = at === 'request' ? isAtPoint : isReplyAt;
+    if (breakpoint?.at !== at || !isAt(breakpoint.point, exchange)) return undefined;
+    this.breakpoint = undefined;
+    this.hold = { ...breakpoint, exchange, fromMs: performance.now() };
+    this.#suspension = breakpoint.suspends;
+    return new Promise((resolve) => (this.#endHold = resolve));
   }
 
   async #forward(exchange: Exchange): Promise<CompleteRequest | undefined> {
@@ -209,6 +227,7 @@ export class InstanceGate {
       admitted.resolve(true);
       exchange.sentMs = performance.now();
       exchange.reply = await replied.promise;
+      exchange.repliedMs = performance.now();
     };
     this.trace.inFlight.add(exchange);
     const finished = (
@@ -223,7 +242,15 @@ export class InstanceGate {
     return async (reply) => {
       replied.resolve(reply);
       await finished;
-      return this.#rules.onReply?.(exchange);
+      return this.#breakAt('reply', exchange);
     };
   }
+}
+
+/** On several servers, this is the reply that completes the majority of an acquire or a release. */
+function isReplyAt(point: PausePoint, exchange: Exchange): boolean {
+  const operation = exchange.original ?? exchange;
+  const { lockEffect } = point;
+  if (!isAtPoint(point, operation)) return false;
+  return lockEffect === undefined || lockEffect === 'renew' || operation.lockEffect === lockEffect;
 }

@@ -1,11 +1,10 @@
-/** Decides whether an instance has finished its work, or is waiting for the other instance. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { formatDuration } from '../../domain/duration.ts';
+/** Decides whether an instance has finished its work. */
+import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { TestContext } from '../context.ts';
 import type { LockTracker } from '../lock/tracker.ts';
-import type { Instance } from './instance.ts';
-import type { Profile } from './profile.ts';
-import type { Exchange } from './trace.ts';
+import type { Instance } from '../instance/instance.ts';
+import { profileFor, type Profile } from '../instance/profile.ts';
+import type { Exchange } from '../instance/trace.ts';
 
 /** Iterations that a service which keeps its lock runs after it starts, and after it resumes. */
 export const loopIterations = 2;
@@ -14,8 +13,8 @@ const firstDrainMs = 1000;
 const minDrainMs = 100;
 /** Silence that ends the work when no request marks its end. */
 const minIdleMs = 2000;
-export const databaseLock = "the other instance's database lock";
-const failedAcquiresOfWaiter = 3;
+/** The same in the first execution, for a triggered service that has written without a lock. */
+const firstIdleMs = 4000;
 
 export class Completion {
   readonly #context: TestContext;
@@ -55,56 +54,83 @@ export class Completion {
     return this.#isServiceFinished(instance);
   }
 
-  /** @returns what `instance` is waiting for, if it cannot continue before `other` does */
-  async blockedOn(instance: Instance, other: Instance): Promise<string | undefined> {
-    const { trace } = instance.gate;
-    if (!this.#holds(instance.name) && this.#holds(other.name)) {
-      const queued = this.#tracker.entriesOf(instance.name).length > 0;
-      if (
-        queued ||
-        trace.repetitions(this.#profileOf(instance.name)?.acquires ?? []) >= failedAcquiresOfWaiter
-      )
-        return 'the lock';
-    }
-    if (await this.#waitsInDatabase(instance, other)) return databaseLock;
+  /** Whether a second trigger to a process has been handled, while the first is held. */
+  isSecondFinished(instance: Instance): boolean {
+    const { triggers, gate } = instance;
+    const answeredMs = triggers.get('B')?.atMs;
+    if (answeredMs === undefined || gate.trace.inFlight.size > 0) return false;
+    const waits = this.#profileOf('B')?.triggerWaits === true;
+    return this.#isQuiet(instance, waits ? minDrainMs : this.#idleMs(instance), answeredMs);
+  }
+
+  /** @returns for how long it has made no progress, if that shows that it is waiting */
+  silenceMs(instance: Instance): number | undefined {
     const idleMs = this.#idleMs(instance);
-    if (!this.#isQuiet(instance, idleMs) || this.isFinished(instance)) return undefined;
-    return `an unknown cause (no progress for ${formatDuration(idleMs)})`;
+    return this.#isQuiet(instance, idleMs) ? idleMs : undefined;
+  }
+
+  /** Whether the request may be needed to keep a lease. A release is not. */
+  mayRenew({ instance, channel, signature, request, occurrence }: Exchange): boolean {
+    if (channel !== lockChannel || occurrence === 0) return false;
+    if (this.#profileOf(instance)?.renewals.includes(signature) === true) return true;
+    if (this.#profileOf(instance)?.requests.has(signature) === true) return false;
+    const held = this.#tracker.heldBy(instance).map(({ record }) => record);
+    const { tables } = this.#context.environment.store;
+    return (
+      tables?.useOf(request.text).writesLease ??
+      (request.records ?? []).some((record) => held.includes(record))
+    );
   }
 
   #profileOf(name: InstanceName): Profile | undefined {
-    return (name === 'B' ? this.#profile?.b : undefined) ?? this.#profile;
+    return this.#profile && profileFor(this.#profile, name);
   }
 
   #isServiceFinished(instance: Instance): boolean {
     const profile = this.#profileOf(instance.name);
     const drainMs = profile === undefined ? firstDrainMs : minDrainMs + 2 * profile.tailMs;
     if (instance.gate.parked) return this.#isQuiet(instance, drainMs);
-    if (this.#holds(instance.name) && profile?.releases.length !== 0) return false;
+    if (this.#holds(instance.name) && profile?.releases.length !== 0) {
+      // A trigger that waits for the work has returned, so the lock was left behind.
+      return profile?.triggerWaits === true && this.#isQuiet(instance, minIdleMs);
+    }
     return this.#isQuiet(instance, this.#hasEndedWork(instance) ? drainMs : this.#idleMs(instance));
   }
 
-  #hasEndedWork({ name, gate, triggered }: Instance): boolean {
+  #hasEndedWork({ name, gate, triggered, triggers }: Instance): boolean {
     const { rounds } = this.#context.file.app;
     const profile = this.#profileOf(name);
     if (profile === undefined)
       return this.#released(name).length >= rounds || triggered?.ok === false;
-    return profile.triggerWaits || gate.trace.repetitions(profile.releases) >= rounds;
+    return (
+      profile.triggerWaits || gate.trace.repetitions(profile.releases) >= rounds * triggers.size
+    );
   }
 
   #idleMs({ name, gate, triggered }: Instance): number {
     const started = gate.trace.exchanges.length > 0 || triggered !== undefined;
     const profile = this.#profileOf(name);
-    if (profile === undefined || !started) return Infinity;
+    if (!started) return Infinity;
+    if (profile === undefined) {
+      const wrote = gate.trace.exchanges.some(
+        ({ ordinal, request }) => ordinal > 0 && request.effect === 'write',
+      );
+      const mayLackLock = name === 'B' || this.#context.environment.lock === undefined;
+      return triggered !== undefined && wrote && mayLackLock ? firstIdleMs : Infinity;
+    }
     const { startupMs, sectionMs } = profile;
     const acquired = this.#tracker.grantsOf(name).length > 0;
     return minIdleMs + 2 * (sectionMs + (acquired ? 0 : startupMs));
   }
 
   /** Repeated writes extend the wait, but only up to a limit: they may be a heartbeat. */
-  #isQuiet({ gate: { trace }, triggered }: Instance, forMs: number): boolean {
+  #isQuiet(
+    { gate: { trace }, triggered }: Instance,
+    forMs: number,
+    sinceMs = triggered?.atMs ?? 0,
+  ): boolean {
     const nowMs = performance.now();
-    const silentMs = nowMs - Math.max(trace.progressMs, triggered?.atMs ?? 0);
+    const silentMs = nowMs - Math.max(trace.progressMs, sinceMs);
     return silentMs >= forMs && (nowMs - trace.writeMs >= forMs || silentMs >= forMs + minIdleMs);
   }
 
@@ -124,23 +150,5 @@ export class Completion {
         fromMs <= firstReleased.fromMs ||
         acquiredBy?.signature === firstReleased.acquiredBy?.signature,
     );
-  }
-
-  async #waitsInDatabase(instance: Instance, other: Instance): Promise<boolean> {
-    const slow = [...instance.gate.trace.inFlight].filter(
-      ({ arrivedMs }) => performance.now() - arrivedMs > 20,
-    );
-    for (const [name, { sql }] of this.#context.environment.services) {
-      const waiting = slow.flatMap(({ channel, request }) =>
-        channel === name ? (request.backendId ?? []) : [],
-      );
-      if (sql === undefined || waiting.length === 0) continue;
-      const blockers = await sql.blockers(waiting);
-      if (
-        other.gate.trace.exchanges.some(({ request }) => blockers.includes(request.backendId ?? 0))
-      )
-        return true;
-    }
-    return false;
   }
 }

@@ -1,23 +1,30 @@
 /** One run of the program, as a baseline or a trial: setup, instances, waiting and cleanup. */
-import type { InstanceName, InstanceReport } from '../domain/run/app-report.ts';
-import { formatDuration } from '../domain/duration.ts';
-import { FencepostError } from '../domain/errors.ts';
-import { untilAborted } from '../domain/waiting.ts';
-import { untilTrue } from '../chaos/faults/until-true.ts';
-import type { TestContext } from './context.ts';
-import { Inconclusive } from './inconclusive.ts';
-import { runCommand } from './instance/actions.ts';
-import { Completion } from './instance/completion.ts';
-import { InstanceGate, type TrialRules } from './instance/gate.ts';
-import { Instance } from './instance/instance.ts';
-import type { Profile } from './instance/profile.ts';
-import type { Exchange } from './instance/trace.ts';
-import { LockTracker, type LockScope } from './lock/tracker.ts';
+import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import { FencepostError } from '../../domain/errors.ts';
+import { untilAborted } from '../../domain/waiting.ts';
+import { untilTrue } from '../../chaos/faults/until-true.ts';
+import type { TestContext } from '../context.ts';
+import { Inconclusive } from '../inconclusive.ts';
+import { runCommand } from '../instance/actions.ts';
+import { Completion } from './completion.ts';
+import type { Breakpoint } from './action.ts';
+import { InstanceGate, type GateRules } from './gate.ts';
+import { Instance } from '../instance/instance.ts';
+import type { Profile } from '../instance/profile.ts';
+import type { Exchange } from '../instance/trace.ts';
+import { LockTracker, type LockScope } from '../lock/tracker.ts';
 
 /** What earlier executions found out about the program. */
 export interface ProgramModel {
   readonly scope: LockScope;
   readonly profile: Profile | undefined;
+}
+
+export interface StartOptions extends Pick<GateRules, 'delayMs'> {
+  readonly breakpoint?: Breakpoint | undefined;
+  /** It is not triggered, and its work is suspended. */
+  readonly standby?: boolean | undefined;
 }
 
 /** Servers notice an expired lease or session a little late. */
@@ -30,14 +37,14 @@ export class Execution {
   readonly #context: TestContext;
   readonly #folder: string;
   readonly #failure = new AbortController();
-  #stopped: Promise<readonly InstanceReport[]> | undefined;
+  readonly #stopped: Promise<InstanceReport>[] = [];
 
   /** @param folder for the output of the instances, relative to the run folder */
   constructor(context: TestContext, { scope, profile }: ProgramModel, folder: string) {
-    const { lock, live } = context.environment;
+    const { store, live } = context.environment;
     this.#context = context;
     this.#folder = folder;
-    this.tracker = new LockTracker(lock.store, scope, live);
+    this.tracker = new LockTracker(store, scope, live);
     this.completion = new Completion(context, this.tracker, profile);
   }
 
@@ -61,18 +68,22 @@ export class Execution {
         'Setup runs before every trial, so it must be repeatable.',
       );
     }
-    await environment.lock.store.tables?.discover();
+    await environment.store.tables?.discover();
   }
 
-  async start(name: InstanceName, rules: TrialRules = {}): Promise<Instance> {
+  async start(name: InstanceName, options: StartOptions = {}): Promise<Instance> {
     const gate = new InstanceGate(name, this.tracker, {
-      ...rules,
+      delayMs: options.delayMs,
+      mayRenew: (exchange) => this.completion.mayRenew(exchange),
       exceedsBound: (exchange) => this.completion.exceedsBound(exchange),
       onError: (error) => {
         this.#failure.abort(error);
       },
     });
+    gate.breakpoint = options.breakpoint;
+    if (options.standby === true) gate.suspend('work');
     const instance = await Instance.start(this.#context, name, gate);
+    if (options.standby !== true) instance.allowTrigger();
     this.instances.push(instance);
     return instance;
   }
@@ -132,8 +143,11 @@ export class Execution {
 
   /** Kills the instances. Idempotent. */
   stop(): Promise<readonly InstanceReport[]> {
-    this.#stopped ??= Promise.all(this.instances.map((instance) => instance.stop(this.#folder)));
-    return this.#stopped;
+    for (const instance of this.instances.slice(this.#stopped.length)) {
+      const isRerun = this.instances.find(({ name }) => name === instance.name) !== instance;
+      this.#stopped.push(instance.stop(this.#folder, `${instance.name}${isRerun ? '-again' : ''}`));
+    }
+    return Promise.all(this.#stopped);
   }
 
   /** Kills the instances, and removes the locks that they left on a live server. */

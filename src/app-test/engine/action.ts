@@ -1,0 +1,101 @@
+/** What a strategy can do to a trial. Actions are plain data, and are saved in its record. */
+import type { InstanceName, PausePoint, TrialEvent } from '../../domain/run/app-report.ts';
+
+/**
+ * Which requests of an instance wait in its proxies.
+ * - `all`
+ * - `requests`: connection setup passes, so that the instance can find a new primary
+ * - `work`: session setup and renewals pass too, so that the instance keeps its lease
+ */
+export type Suspension = 'all' | 'requests' | 'work';
+
+/** Where a proxy stops an instance: before it forwards a request, or before it returns the reply. */
+export interface Breakpoint {
+  readonly point: PausePoint;
+  readonly at: 'request' | 'reply';
+  /** Applies from then on. By default, other requests pass. */
+  readonly suspends?: Suspension;
+}
+
+/**
+ * What to wait for.
+ * - `ready`: an instance on standby could begin its work, or has finished
+ * - `point`: it is at its breakpoint, or has finished
+ * - `stuck`: the same, or it is blocked
+ * - `turn`: the same while the other instance is held and keeps its lease. It ends before that
+ *   lease does, and one failed acquire counts as blocked.
+ * - `gives-up`: as `turn`, but waiting for a lock does not count as blocked
+ * - `quiet`: it has exited, or has made no progress for `quietMs`
+ * - `works`: it has sent work under its lock, has lost the lock, or has exited
+ * - `unlocked`: it holds no lock, or has exited
+ * - `finished`
+ * - `end`: all instances have finished, or can never finish
+ */
+export type Condition =
+  | 'ready'
+  | 'point'
+  | 'stuck'
+  | 'turn'
+  | 'gives-up'
+  | 'quiet'
+  | 'works'
+  | 'unlocked'
+  | 'finished'
+  | 'end';
+
+export type ServerFaultName =
+  'hold-replication' | 'lose-primary' | 'restore-replication' | 'change-leader';
+
+interface InstanceActions {
+  readonly start: {
+    readonly breakpoint?: Breakpoint | undefined;
+    /** It starts up, but does not begin its work until `deliver`. */
+    readonly standby?: boolean;
+    /** No process is started. The trigger is sent to the other instance again. */
+    readonly sameProcess?: boolean;
+  };
+  readonly wait: {
+    readonly until: Condition;
+    /** Without a limit, the trial is inconclusive after `app.timeout`. */
+    readonly withinMs?: number;
+    readonly quietMs?: number;
+  };
+  readonly suspend: { readonly what: Suspension };
+  /** Forwards whatever is held or suspended, and sets the next breakpoint. */
+  readonly deliver: { readonly breakpoint?: Breakpoint | undefined };
+  /** The same, but the held request gets an error instead of being executed. */
+  readonly fail: { readonly breakpoint?: Breakpoint | undefined };
+  /** Closes the connection instead of delivering the held reply. */
+  readonly 'lose-reply': unknown;
+  /** SIGSTOP. */
+  readonly pause: unknown;
+  /** SIGCONT. A held request is delivered first; a held reply is not. */
+  readonly resume: unknown;
+  /** SIGKILL. */
+  readonly crash: unknown;
+  /** SIGTERM. */
+  readonly stop: unknown;
+  /** Ends its leases. */
+  readonly expire: {
+    /** Completes "the lock had no expiry when A". */
+    readonly situation: string;
+    /** `wait` does not shorten the lease, and `shorten` does not wait for it. By default, both. */
+    readonly only?: 'wait' | 'shorten';
+  };
+  /** Holds its traffic to and from the lock service. */
+  readonly cut: unknown;
+  readonly heal: unknown;
+  readonly server: { readonly fault: ServerFaultName };
+  /** Adds an event to the record. */
+  readonly note: Pick<TrialEvent, 'kind' | 'text'>;
+  /** Checks the invariants. `after` stops the instances first. */
+  readonly check: { readonly when: 'during' | 'after' };
+  /** Removes the locks of the stopped instances, and runs this one again, alone. */
+  readonly rerun: unknown;
+}
+
+export type ActionType = keyof InstanceActions;
+
+export type Action<Type extends ActionType = ActionType> = {
+  [One in Type]: { readonly type: One; readonly instance: InstanceName } & InstanceActions[One];
+}[Type];

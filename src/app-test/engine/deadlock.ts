@@ -1,0 +1,66 @@
+/** The `no-deadlock` invariant: the instances must not wait for each other's locks. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { RecordedViolation } from './record.ts';
+import type { Scene } from './scene.ts';
+import type { Waiting } from './waiting.ts';
+
+/** A shorter wait may end with a back-off. PostgreSQL ends a deadlock itself after one second. */
+const deadlockMs = 500;
+/** The codes with which PostgreSQL and MySQL reject the victim of a deadlock. */
+const deadlockError = /^error (?:40P01|1213)$/;
+
+export class DeadlockWatch {
+  /** Set once both instances have waited long enough. */
+  found: RecordedViolation | undefined;
+  readonly #scene: Scene;
+  readonly #waiting: Waiting;
+  #mutual: { readonly detail: string; readonly sinceMs: number } | undefined;
+
+  constructor(scene: Scene, waiting: Waiting) {
+    this.#scene = scene;
+    this.#waiting = waiting;
+  }
+
+  /** Call it repeatedly while both instances run. @returns whether they are deadlocked */
+  async check(): Promise<boolean> {
+    const [a, b] = [await this.#awaitedBy('A'), await this.#awaitedBy('B')];
+    if (a === undefined || b === undefined) {
+      this.#mutual = undefined;
+      return false;
+    }
+    const detail = `A waits for ${a}, which B holds, and B waits for ${b}, which A holds`;
+    if (this.#mutual?.detail !== detail) this.#mutual = { detail, sinceMs: performance.now() };
+    if (performance.now() - this.#mutual.sinceMs < deadlockMs) return false;
+    this.found = violation(detail, undefined);
+    return true;
+  }
+
+  /** The deadlock that was watched, or one that a database reported. */
+  get violations(): readonly RecordedViolation[] {
+    if (this.found !== undefined) return [this.found];
+    const victim = this.#scene.execution.exchanges.find(
+      ({ reply }) => reply?.injected !== true && deadlockError.test(reply?.text ?? ''),
+    );
+    if (victim === undefined) return [];
+    const { channel, request, actor, repliedMs } = victim;
+    const detail = `"${channel}" ended a deadlock by rejecting ${actor}'s ${request.text}`;
+    return [violation(detail, repliedMs)];
+  }
+
+  async #awaitedBy(name: InstanceName): Promise<string | undefined> {
+    const record = this.#waiting.lockAwaitedBy(name, true);
+    if (record !== undefined) return this.#scene.context.environment.store.nameOf(record);
+    const statement = await this.#waiting.blockedStatement(name);
+    return statement && `a lock in "${statement.channel}"`;
+  }
+}
+
+function violation(detail: string, atMs: number | undefined): RecordedViolation {
+  return {
+    invariant: 'no-deadlock',
+    kind: 'lock',
+    detail,
+    atMs,
+    cause: { code: 'lock-order', text: 'A and B took their locks in different orders.' },
+  };
+}

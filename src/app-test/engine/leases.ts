@@ -1,0 +1,107 @@
+/** Ends leases, and notices those that ended although no action ended them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import { RowLocked } from '../inconclusive.ts';
+import type { Exchange } from '../instance/trace.ts';
+import type { Action } from './action.ts';
+import type { Hold } from './gate.ts';
+import type { Scene } from './scene.ts';
+import type { WorldState } from './state.ts';
+
+/** A program may compare the expiry of a lease row in whole seconds. */
+const rowPrecisionMs = 1000;
+/** A program that moves on sooner than this did not wait for its held request. */
+const minTimeoutMs = 400;
+
+/** Ends the leases of an instance, or waits until they expire. A lock without expiry is a violation. */
+export async function expire(
+  scene: Scene,
+  { instance, situation, only }: Action<'expire'>,
+  mayShorten: boolean,
+): Promise<WorldState['unexpired']> {
+  const { tracker } = scene.execution;
+  await tracker.refresh();
+  scene.checked.add('lock-expires');
+  if (tracker.checkExpiry(instance, situation)) return 'no-expiry';
+  const held = tracker.heldBy(instance).map(({ record }) => record);
+  if (held.length > 0) scene.contested = held;
+  const shortened = mayShorten && only !== 'wait' && (await shorten(scene, instance));
+  if (shortened === 'row-locked') return shortened;
+  if (shortened) scene.expiry = 'shortened';
+  else if (only === 'shorten') return undefined;
+  if (scene.expiry === 'none') scene.expiry = 'natural';
+  if (only !== 'shorten') await scene.execution.waitForExpiry(instance, scene.contested);
+  if (!shortened && scene.context.environment.store.tables) await sleep(rowPrecisionMs);
+  scene.addEvent(instance, 'expire', shortened ? 'shortened' : 'natural');
+  return undefined;
+}
+
+/** Deleting a lock that clients expire would skip the program's own takeover code. */
+async function shorten(scene: Scene, instance: InstanceName): Promise<boolean | 'row-locked'> {
+  try {
+    return await scene.execution.tracker.endLeases(instance, ({ expiry }) => expiry === 'server');
+  } catch (error) {
+    if (error instanceof RowLocked) return 'row-locked';
+    throw error;
+  }
+}
+
+/** Whether holding an instance may have become a fault. @returns the reason */
+export function disturbanceOf(scene: Scene): string | undefined {
+  for (const [name, instance] of scene.actors) {
+    const { hold } = instance.gate;
+    if (hasLapsed(scene, name)) return `the lease of ${name} expired while it was working`;
+    if (hold === undefined || instance.name !== name) continue;
+    if (hasTimedOut(scene, name, hold)) return `${name} stopped waiting for its held request`;
+    if (retrySucceeded(scene.exchangesOf(otherInstance(name)), hold))
+      return `a lock that fencepost does not follow may have expired while ${name} was held`;
+  }
+  return undefined;
+}
+
+function hasLapsed(scene: Scene, name: InstanceName): boolean {
+  const work = scene
+    .exchangesOf(name)
+    .filter((one) => one.ordinal > 0 && !scene.baseline.background.has(one.signature));
+  return scene.execution.tracker
+    .grantsToActor(name)
+    .filter(({ releasedBy, taken }) => releasedBy === undefined && taken === undefined)
+    .some(({ toMs = Infinity }) => work.some(({ sentMs = 0 }) => sentMs > toMs));
+}
+
+function hasTimedOut(scene: Scene, name: InstanceName, hold: Hold): boolean {
+  const { triggers, program } = scene.instance(name);
+  const { exchange, fromMs, toMs = Infinity } = hold;
+  const movesMs = scene
+    .exchangesOf(name)
+    .filter(
+      ({ signature, lockEffect }) => signature === exchange.signature || lockEffect === 'release',
+    )
+    .filter((one) => one !== exchange)
+    .map(({ arrivedMs }) => arrivedMs);
+  const [firstMs = 0] = [...movesMs, triggers.get(name)?.atMs ?? 0, program.endedMs ?? 0]
+    .filter((atMs) => atMs > fromMs)
+    .sort((a, b) => a - b);
+  return firstMs > fromMs + minTimeoutMs && firstMs < toMs;
+}
+
+/** A write that is retried and then gets another answer, while its rival is held, saw a timer fire. */
+function retrySucceeded(
+  exchanges: readonly Exchange[],
+  { fromMs, toMs = Infinity }: Hold,
+): boolean {
+  const previous = new Map<string, Exchange>();
+  const writes = exchanges.filter(
+    ({ ordinal, request, repliedMs = Infinity }) =>
+      ordinal > 0 && request.effect === 'write' && !request.transactional && repliedMs < toMs,
+  );
+  return writes.some((one, index) => {
+    const key = [one.signature, one.request.records].join();
+    const before = previous.get(key);
+    previous.set(key, one);
+    const isRetry = before !== undefined && before === writes[index - 1];
+    const pauseMs = one.arrivedMs - (before?.repliedMs ?? Infinity);
+    const isLate = pauseMs > 5 && one.arrivedMs > fromMs + minTimeoutMs;
+    return isRetry && isLate && before.reply?.text !== one.reply?.text;
+  });
+}

@@ -1,0 +1,74 @@
+/** The actions on the processes of an instance, with their evidence. */
+import { amount } from '../../domain/amount.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import { heldPlace } from './proxy-faults.ts';
+import type { Scene } from './scene.ts';
+
+/** Requests that were sent just before SIGSTOP may still be in a socket buffer. */
+const lateRequestMs = 1000;
+/** How long an instance stays stopped for the reply to its held request, so that it cannot cancel it. */
+const deliveryMs = 200;
+/** The operating system closes the connections of a killed process within this time. */
+const disconnectMs = 3000;
+
+/** @returns a function that ends the pause */
+export async function pause(scene: Scene, name: InstanceName): Promise<() => Promise<void>> {
+  const { program, gate } = scene.instance(name);
+  const beforeRequest = gate.isHolding && gate.hold?.at === 'request';
+  if (beforeRequest) scene.addFault(name, 'pause', heldPlace(gate));
+  else scene.addFault(name, 'pause', 'its next step');
+  const readEvidence = await program.pause();
+  const stoppedMs = performance.now();
+  return async () => {
+    const { hold, trace } = gate;
+    const late = trace.exchanges.filter(({ arrivedMs }) => arrivedMs > stoppedMs + lateRequestMs);
+    scene.evidence.push(...(await readEvidence()), ...escapeEvidence(late.length));
+    scene.addEvent(name, 'resume', '');
+    if (beforeRequest || !gate.isHolding) gate.proceed();
+    else gate.suspend(undefined);
+    await scene.execution.waitFor(
+      () => hold?.exchange.sentMs !== undefined && !trace.inFlight.has(hold.exchange),
+      deliveryMs,
+    );
+    await program.resume();
+    // The time that a container takes to resume is not idle time.
+    trace.progressMs = performance.now();
+  };
+}
+
+/** Silence proves nothing, because most pauses are too short. A request shows an escaped process. */
+function escapeEvidence(lateRequests: number): readonly Evidence[] {
+  if (lateRequests === 0) return [];
+  const fact = `${amount(lateRequests, 'request')} during the pause`;
+  return [{ source: 'proxies', fact, proves: 'A was silent', holds: false }];
+}
+
+export async function crash(scene: Scene, name: InstanceName): Promise<void> {
+  const { program, gate } = scene.instance(name);
+  const side = gate.hold?.at === 'reply' ? 'after' : 'before';
+  scene.addFault(name, 'fault', `was killed${gate.isHolding ? ` ${side} ${heldPlace(gate)}` : ''}`);
+  await program.kill();
+  const isDead = (): boolean => program.closed && gate.openConnections === 0;
+  await scene.execution.waitFor(isDead, disconnectMs);
+  scene.evidence.push({
+    source: 'proxies',
+    fact: `${amount(gate.openConnections, 'connection')} open after the kill (${program.ended ?? 'still running'})`,
+    proves: `${name} is dead`,
+    holds: isDead(),
+  });
+  gate.close();
+}
+
+export function stop(scene: Scene, name: InstanceName): void {
+  const { program, gate } = scene.instance(name);
+  const holds = program.terminate();
+  scene.addFault(name, 'fault', 'received SIGTERM');
+  gate.trace.progressMs = performance.now();
+  scene.evidence.push({
+    source: 'process',
+    fact: holds ? 'SIGTERM was sent to the running program' : 'the program had already ended',
+    proves: `${name} was asked to stop`,
+    holds,
+  });
+}

@@ -1,0 +1,83 @@
+/**
+ * Everything that happened in a trial, without values. Reports and explanations are made from it.
+ * Times are from `performance.now()` and, once saved, from the start of the trial.
+ */
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type {
+  InstanceName,
+  LockEffect,
+  PausePoint,
+  TrialEvent,
+  Violation,
+} from '../../domain/run/app-report.ts';
+import type { WireReply } from '../../proxy/wire.ts';
+import type { Action } from './action.ts';
+
+/**
+ * - `setup`: start-up and session setup
+ * - `timer`: a background read
+ * - `lock`: it concerns only a recognized lock
+ * - `transaction`: BEGIN, COMMIT and the like
+ * - `data`: anything else
+ */
+export type RequestRole = 'setup' | 'timer' | 'lock' | 'transaction' | 'data';
+
+export interface RecordedRequest {
+  readonly instance: InstanceName;
+  readonly channel: string;
+  readonly text: string;
+  readonly signature: string;
+  readonly role: RequestRole;
+  /** It may change data. A read that locks rows does not. */
+  readonly writes: boolean;
+  /** The tables or masked keys that it names. Empty if they are unknown. */
+  readonly objects: readonly string[];
+  /** Its names as a point: under the lock, and anywhere in the work. */
+  readonly point?: PausePoint | undefined;
+  readonly anyPoint?: PausePoint | undefined;
+  readonly arrivedMs: number;
+  /** Absent if it was never forwarded. */
+  readonly sentMs?: number | undefined;
+  /** When the server answered, or else when the request was sent or arrived. */
+  readonly atMs: number;
+  readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
+  /** When its write became visible. Absent if it had no effect, or was rolled back. */
+  readonly committedMs?: number | undefined;
+  /** When the first statement of its transaction read or wrote data. */
+  readonly snapshotMs?: number | undefined;
+  readonly lockEffect?: LockEffect | undefined;
+  /** The lock that it addressed while the other instance held it. */
+  readonly busyLock?: string | undefined;
+  /** It names the record of a lock that A held when the fault began, or writes a lease table. */
+  readonly contests?: boolean;
+  readonly awaitsReplicas?: boolean | undefined;
+  /** It belongs to a run after the others had stopped. */
+  readonly rerun?: boolean;
+}
+
+export interface RecordedGrant {
+  readonly instance: InstanceName;
+  readonly name: string;
+  readonly fromMs: number;
+  readonly toMs?: number | undefined;
+  /** `taken`: a request of the other instance removed or replaced it. */
+  readonly end?: 'released' | 'taken' | 'expired' | undefined;
+  /** The longest that it had. Absent if it had no expiry. */
+  readonly leaseMs?: number | undefined;
+}
+
+/** A violation of a built-in invariant has the time of the request that caused it. */
+export type RecordedViolation = Violation & { readonly atMs?: number | undefined };
+
+export interface TrialRecord {
+  readonly schedule: readonly Action[];
+  /** In the order of `atMs`. */
+  readonly requests: readonly RecordedRequest[];
+  readonly grants: readonly RecordedGrant[];
+  /** What the actions did. */
+  readonly events: readonly TrialEvent[];
+  readonly evidence: readonly Evidence[];
+  readonly violations: readonly RecordedViolation[];
+  /** The invariants that the trial could have violated. */
+  readonly exercised: readonly string[];
+}

@@ -1,0 +1,126 @@
+/** Turns the exchanges and grants of a trial into plain data without values. */
+import { maskName } from '../../proxy/mask.ts';
+import { anyPointOf, pointOf, type Exchange } from '../instance/trace.ts';
+import type { RecordedGrant, RecordedRequest, RequestRole } from './record.ts';
+import type { Scene } from './scene.ts';
+
+const tableName =
+  /\b(?:from|join|(?<!(?:for|key|do) )update|into|truncate) (?:only |ignore )?([^ (),;]+)/g;
+const commit = /(?:^|; ?)(?:commit|end)\b/i;
+const transactionControl =
+  /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate)\b[^;]*$/i;
+
+type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;
+
+/** Times are from `performance.now()`. */
+export function recordedRequests(scene: Scene): readonly RecordedRequest[] {
+  const firstRuns = new Set(scene.actors.values());
+  return scene.execution.instances
+    .flatMap((instance) => {
+      const exchanges = instance.gate.trace.exchanges.filter(
+        ({ original, reply }) => original === undefined && reply?.status !== 'resend',
+      );
+      const visibility = visibilityOf(exchanges);
+      return exchanges.map((exchange) => ({
+        ...recorded(scene, exchange),
+        ...visibility.get(exchange),
+        ...(!firstRuns.has(instance) && { rerun: true }),
+      }));
+    })
+    .sort((a, b) => a.atMs - b.atMs);
+}
+
+export function recordedGrants({ execution, context }: Scene): readonly RecordedGrant[] {
+  const { store } = context.environment;
+  return (['A', 'B'] as const).flatMap((instance) =>
+    execution.tracker.grantsToActor(instance).map((grant) => {
+      const { record, fromMs, toMs, releasedBy, taken } = grant;
+      const leaseMs = grant.leaseMs && Math.max(grant.leaseMs, grant.renewedMs ?? 0);
+      const ended = taken === true || releasedBy?.busyRecord === record ? 'taken' : 'expired';
+      const end = releasedBy?.actor === instance ? 'released' : ended;
+      const name = store.nameOf(record);
+      return { instance, name, fromMs, toMs, leaseMs, end: toMs === undefined ? undefined : end };
+    }),
+  );
+}
+
+function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
+  const { actor, channel, request, signature, reply, arrivedMs, sentMs, repliedMs } = exchange;
+  const { busyRecord, lockEffect, tableUse } = exchange;
+  return {
+    instance: actor,
+    channel,
+    text: request.text,
+    signature,
+    role: roleOf(scene, exchange),
+    writes: request.effect === 'write' && request.transactional !== true,
+    objects: objectsOf(scene, exchange),
+    point: exchange.occurrence > 0 ? pointOf(exchange) : undefined,
+    anyPoint: exchange.ordinal > 0 ? anyPointOf(exchange) : undefined,
+    arrivedMs,
+    sentMs,
+    atMs: repliedMs ?? sentMs ?? arrivedMs,
+    reply: reply && { text: reply.text, status: reply.status, injected: reply.injected === true },
+    lockEffect,
+    busyLock: busyRecord && scene.context.environment.store.nameOf(busyRecord),
+    contests: tableUse?.writesLease ?? namesContested(scene, exchange),
+    awaitsReplicas: request.awaitsReplicas,
+  };
+}
+
+function namesContested({ contested }: Scene, { request }: Exchange): boolean {
+  return request.records?.some((record) => contested.includes(record)) === true;
+}
+
+function roleOf(scene: Scene, exchange: Exchange): RequestRole {
+  const { ordinal, signature, request } = exchange;
+  if (ordinal === 0) return 'setup';
+  if (scene.baseline.background.has(signature)) return 'timer';
+  if (request.transactional === true && transactionControl.test(request.text)) return 'transaction';
+  return scene.isData(exchange) ? 'data' : 'lock';
+}
+
+function objectsOf(
+  { context, baseline }: Scene,
+  { channel, request }: Exchange,
+): readonly string[] {
+  if (context.environment.services.get(channel)?.sql !== undefined) {
+    const text = request.text.toLowerCase().replace(/["`]/g, '');
+    return [
+      ...new Set([...text.matchAll(tableName)].map(([, name = '']) => name.replace(/.*\./, ''))),
+    ];
+  }
+  const records = (request.records ?? []).filter((record) => !baseline.scope.includes(record));
+  // A script that declares no keys has its arguments as records, and they may be values.
+  return [...new Set(records.map((record) => maskName(record.replace(/^\d+:/, ''))))].filter(
+    (name) => request.text.includes(name),
+  );
+}
+
+/** Follows the transactions of each connection. */
+function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Visibility> {
+  const result = new Map<Exchange, Visibility>();
+  const open = new Map<string, Exchange[]>();
+  for (const exchange of exchanges.filter(({ sentMs }) => sentMs !== undefined)) {
+    const { channel, request, reply, repliedMs, sentMs } = exchange;
+    const connection = `${channel} ${request.backendId ?? ''}`;
+    const statements = [...(open.get(connection) ?? []), exchange];
+    const first = statements.find((one) => !transactionControl.test(one.request.text));
+    const snapshotMs = first?.repliedMs;
+    result.set(exchange, { snapshotMs });
+    if (reply?.uncommitted === true && !commit.test(request.text)) {
+      open.set(connection, statements);
+      continue;
+    }
+    open.delete(connection);
+    if (reply?.status === 'rejected') continue;
+    for (const one of statements.filter(hadEffect))
+      result.set(one, { ...result.get(one), committedMs: repliedMs ?? sentMs });
+  }
+  return result;
+}
+
+/** A write without a reply may have had one. */
+function hadEffect({ request, reply }: Exchange): boolean {
+  return request.effect === 'write' && reply?.status !== 'rejected';
+}

@@ -1,0 +1,95 @@
+/** What the parts of a `World` share: the instances of one trial, and what its actions have recorded. */
+import { InternalError } from '../../domain/errors.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Expiry, InstanceName, TrialEvent } from '../../domain/run/app-report.ts';
+import { isBusiness } from '../baseline-checks.ts';
+import type { Baseline } from '../baseline.ts';
+import type { TestContext } from '../context.ts';
+import type { Instance } from '../instance/instance.ts';
+import { profileFor } from '../instance/profile.ts';
+import type { Exchange } from '../instance/trace.ts';
+import type { Grant } from '../lock/tracker.ts';
+import { Execution } from './execution.ts';
+
+export class Scene {
+  readonly context: TestContext;
+  readonly baseline: Baseline;
+  readonly execution: Execution;
+  /** With times from `performance.now()`. */
+  readonly events: TrialEvent[] = [];
+  /** Shows that the fault took effect. */
+  readonly evidence: Evidence[] = [];
+  /** The built-in invariants that an action has put to the test. */
+  readonly checked = new Set<string>();
+  /** The process of each actor. Both may have the same one. */
+  readonly actors = new Map<InstanceName, Instance>();
+  /** The records that A held when the fault began. */
+  contested: readonly string[] = [];
+  expiry: Expiry = 'none';
+
+  /** @param folder for the output of the instances, relative to the run folder */
+  constructor(context: TestContext, baseline: Baseline, folder: string) {
+    this.context = context;
+    this.baseline = baseline;
+    this.execution = new Execution(context, baseline, folder);
+  }
+
+  instance(name: InstanceName): Instance {
+    const instance = this.actors.get(name);
+    if (instance !== undefined) return instance;
+    throw new InternalError(`instance ${name} was not started`, { code: 'bug' });
+  }
+
+  get sharesProcess(): boolean {
+    return this.actors.get('B')?.name === 'A';
+  }
+
+  isHeld(name: InstanceName): boolean {
+    const instance = this.actors.get(name);
+    return instance?.name === name && instance.gate.isHolding;
+  }
+
+  isFinished(name: InstanceName): boolean {
+    const instance = this.actors.get(name);
+    if (instance === undefined || this.isHeld(name)) return false;
+    const { completion } = this.execution;
+    return instance.gate.isHolding && !instance.program.closed
+      ? completion.isSecondFinished(instance)
+      : completion.isFinished(instance);
+  }
+
+  exchangesOf(name: InstanceName): readonly Exchange[] {
+    return this.actors.get(name)?.gate.trace.exchanges.filter(({ actor }) => actor === name) ?? [];
+  }
+
+  heldBy(name: InstanceName): readonly Grant[] {
+    return this.execution.tracker.grantsToActor(name).filter(({ toMs }) => toMs === undefined);
+  }
+
+  /** Whether a request concerns more than a recognized lock. */
+  isData(exchange: Exchange): boolean {
+    const { signature, lockEffect, tableUse, actor } = exchange;
+    const { scope, profile, lockNames } = this.baseline;
+    // The row of a job can be both its lease and its data.
+    if (tableUse !== undefined)
+      return tableUse.writesLease ? tableUse.business : !tableUse.namesLease;
+    const { acquires, releases } = profileFor(profile, actor);
+    if (lockEffect !== undefined || [...acquires, ...releases].includes(signature)) return false;
+    return lockNames.length === 0 || isBusiness(exchange, scope);
+  }
+
+  addEvent(instance: InstanceName, kind: TrialEvent['kind'], text: string): void {
+    this.events.push({ atMs: performance.now(), instance, kind, text });
+  }
+
+  lastEvent(instance: InstanceName): TrialEvent | undefined {
+    return this.events.findLast((event) => event.instance === instance);
+  }
+
+  /** A fault at a breakpoint takes the place of the hold in the record. */
+  addFault(instance: InstanceName, kind: TrialEvent['kind'], text: string): void {
+    const last = this.lastEvent(instance);
+    if (last?.kind === 'hold') this.events.splice(this.events.indexOf(last), 1);
+    this.addEvent(instance, kind, text);
+  }
+}

@@ -1,0 +1,63 @@
+/** What a strategy sees of a trial after each action. It is plain data. */
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type { LockEntry } from '../services.ts';
+import type { RecordedRequest } from './record.ts';
+
+/** What an instance is waiting for. */
+export interface Obstacle {
+  /**
+   * - `lock`, `database`: the other instance holds what it needs
+   * - `polling`, `silence`: it makes no progress, for an unknown reason
+   * - `lease`: it was still running when the lease of the held instance was about to end
+   */
+  readonly kind: 'lock' | 'database' | 'polling' | 'silence' | 'lease';
+  readonly text: string;
+}
+
+export interface HeldLock extends Pick<LockEntry, 'expiry'> {
+  readonly name: string;
+  /** The time left, or the timeout of its session. */
+  readonly leftMs: number | undefined;
+  readonly inSession: boolean;
+}
+
+export interface InstanceState {
+  readonly started: boolean;
+  /** It is at a breakpoint now. */
+  readonly held: boolean;
+  /** The request at its latest breakpoint, and whether the server has answered it or its retry. */
+  readonly lastHeld?:
+    (Pick<RecordedRequest, 'channel' | 'text'> & { readonly delivered: boolean }) | undefined;
+  readonly finished: boolean;
+  readonly exited: boolean;
+  /** Its trigger has returned. */
+  readonly answered: boolean;
+  /** It exited with an error, or its trigger failed. */
+  readonly failed: boolean;
+  /** As of the latest wait for this instance. */
+  readonly blockedBy?: Obstacle | undefined;
+  readonly locks: readonly HeldLock[];
+  readonly requests: readonly RecordedRequest[];
+  /** How it ended, for a message. */
+  readonly summary: string;
+}
+
+export interface WorldState extends Readonly<Record<InstanceName, InstanceState>> {
+  /** The latest wait reached its limit. */
+  readonly timedOut: boolean;
+  /** The records that A held when the fault began. */
+  readonly contested: readonly string[];
+  /** B had acquired one of them at the `during` check. */
+  readonly takeover: boolean;
+  /** Why the latest `expire` did not end the lease. */
+  readonly unexpired?: 'no-expiry' | 'row-locked' | undefined;
+  /** Why a lease may have ended, or a request timed out, although no action caused it. */
+  readonly disturbance?: string | undefined;
+  readonly deadlocked: boolean;
+  /** The lock service has sessions, whose end closes a connection. */
+  readonly hasSessions: boolean;
+  readonly evidence: readonly Evidence[];
+  /** The declared invariants that the latest `after` check found violated. */
+  readonly violated: readonly Violation[];
+}

@@ -1,0 +1,125 @@
+/** Recognizes what an instance is waiting for. */
+import { formatDuration } from '../../domain/duration.ts';
+import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import { profileFor } from '../instance/profile.ts';
+import type { Exchange } from '../instance/trace.ts';
+import { isApparentLock } from '../lock/apparent-locks.ts';
+import type { Scene } from './scene.ts';
+import type { Obstacle } from './state.ts';
+
+export const databaseLock = "the other instance's database lock";
+
+/** A request that is repeated this often is a retry loop. */
+const attemptsOfWaiter = 3;
+/** After one failed acquire, this much silence suggests that it waits for a notification. */
+const subscriberMs = 300;
+/** The database is asked about a statement that takes longer. */
+const slowStatementMs = 20;
+/** A database may refresh its list of waits only this often. */
+const waitValidMs = 300;
+
+export class Waiting {
+  readonly #scene: Scene;
+  /** When the database last reported that a statement waits for the other actor. */
+  readonly #blockedMs = new WeakMap<Exchange, number>();
+
+  constructor(scene: Scene) {
+    this.#scene = scene;
+  }
+
+  /** @param eager accepts weaker signs, where a mistake only ends a turn early */
+  async obstacleOf(name: InstanceName, eager: boolean): Promise<Obstacle | undefined> {
+    if (this.lockAwaitedBy(name, eager) !== undefined) return { kind: 'lock', text: 'the lock' };
+    if ((await this.blockedStatement(name)) !== undefined)
+      return { kind: 'database', text: databaseLock };
+    if (eager && this.#isPolling(name))
+      return { kind: 'polling', text: 'a request that it keeps repeating' };
+    const { execution } = this.#scene;
+    const silenceMs = execution.completion.silenceMs(this.#scene.instance(name));
+    if (silenceMs === undefined || this.#scene.isFinished(name)) return undefined;
+    const text = `an unknown cause (no progress for ${formatDuration(silenceMs)})`;
+    return { kind: 'silence', text };
+  }
+
+  /** The record that it waits for, and that the other actor holds. */
+  lockAwaitedBy(name: InstanceName, eager: boolean): string | undefined {
+    const { tracker } = this.#scene.execution;
+    const held = this.#scene.heldBy(otherInstance(name)).map(({ record }) => record);
+    const queued = held.find((record) => tracker.entriesOf(name, record).some((e) => e.waiting));
+    if (queued !== undefined || held.length === 0) return queued;
+    const attempts = this.#latestAttempts(name);
+    const [last] = attempts;
+    if (last === undefined) return undefined;
+    const isSilent = eager && performance.now() - last.arrivedMs > subscriberMs;
+    if (attempts.length < attemptsOfWaiter && !isSilent) return undefined;
+    return held.find((record) => record === (last.busyRecord ?? record));
+  }
+
+  /** Its statement that waits for a database lock of the other actor. */
+  async blockedStatement(name: InstanceName): Promise<Exchange | undefined> {
+    const scene = this.#scene;
+    const slow = [...scene.instance(name).gate.trace.inFlight].filter(
+      ({ actor, sentMs = Infinity }) =>
+        actor === name && performance.now() - sentMs > slowStatementMs,
+    );
+    for (const exchange of slow) {
+      const { channel, request } = exchange;
+      if (performance.now() - (this.#blockedMs.get(exchange) ?? -Infinity) < waitValidMs)
+        return exchange;
+      const { sql } = scene.context.environment.services.get(channel) ?? {};
+      if (sql === undefined || request.backendId === undefined) continue;
+      const blockers = await sql.blockers([request.backendId]);
+      const isBlocker = (one: Exchange): boolean =>
+        one.channel === channel && blockers.includes(one.request.backendId ?? 0);
+      if (!scene.exchangesOf(otherInstance(name)).some(isBlocker)) continue;
+      this.#blockedMs.set(exchange, performance.now());
+      return exchange;
+    }
+    return undefined;
+  }
+
+  /** Whether a statement that waits in the database is itself an acquire, which may time out. */
+  async waitsForSessionLock(name: InstanceName): Promise<boolean> {
+    const statement = await this.blockedStatement(name);
+    return statement !== undefined && isApparentLock(statement.request.text);
+  }
+
+  /** The failed acquires since it last did anything else, newest first. */
+  #latestAttempts(name: InstanceName): readonly Exchange[] {
+    const { acquires, releases } = profileFor(this.#scene.baseline.profile, name);
+    const attempts: Exchange[] = [];
+    for (const one of this.#work(name)) {
+      const isAttempt = one.busyRecord !== undefined || acquires.includes(one.signature);
+      if (one.lockEffect !== undefined || releases.includes(one.signature)) break;
+      if (isAttempt) attempts.push(one);
+      else if (one.channel !== lockChannel || this.#scene.isData(one)) break;
+      if (attempts.length > attemptsOfWaiter) break;
+    }
+    // The latest one may yet succeed.
+    return attempts.filter(({ reply, request }) => reply !== undefined || request.blocking);
+  }
+
+  /** Its latest requests are more than it sends when it runs alone, and are not new. */
+  #isPolling(name: InstanceName): boolean {
+    const { requests } = profileFor(this.#scene.baseline.profile, name);
+    const latest = this.#work(name).slice(0, attemptsOfWaiter - 1);
+    return (
+      latest.length > 0 &&
+      latest.every(
+        ({ signature, ordinal }) => ordinal > Math.max(1, requests.get(signature)?.count ?? 0),
+      ) &&
+      latest.some(({ ordinal }) => ordinal >= attemptsOfWaiter)
+    );
+  }
+
+  /** Its latest requests, newest first, without those of its timers. */
+  #work(name: InstanceName): readonly Exchange[] {
+    const { background } = this.#scene.baseline;
+    return this.#scene
+      .exchangesOf(name)
+      .slice(-200)
+      .filter((one) => one.ordinal > 0 && one.sentMs !== undefined)
+      .filter((one) => one.lockEffect !== 'renew' && !background.has(one.signature))
+      .reverse();
+  }
+}

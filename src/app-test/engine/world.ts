@@ -1,0 +1,261 @@
+/** Applies actions to the real instances and servers of one trial, and reports their state. */
+import { otherInstance, type InstanceName, type Violation } from '../../domain/run/app-report.ts';
+import { invariantName } from '../file/schema.ts';
+import { checkFinalState, checkInvariants } from '../invariants.ts';
+import type { Action, ActionType } from './action.ts';
+import type { Hold } from './gate.ts';
+import { disturbanceOf, expire } from './leases.ts';
+import { crash, pause, stop } from './process-faults.ts';
+import { cut, deliver, fail, loseReply, noteHold } from './proxy-faults.ts';
+import type { RecordedRequest, RecordedViolation, TrialRecord } from './record.ts';
+import { recordedGrants, recordedRequests } from './recorder.ts';
+import { secondTriggerViolations, separateTriggers } from './same-process.ts';
+import type { Scene } from './scene.ts';
+import { ServerFaults } from './server-faults.ts';
+import { Settler } from './settle.ts';
+import type { InstanceState, Obstacle, WorldState } from './state.ts';
+
+type Handlers = { readonly [Type in ActionType]: (action: Action<Type>) => unknown };
+
+export class World {
+  /** What B was waiting for at the `during` check. */
+  blocked: string | undefined;
+  takeover = false;
+  readonly #scene: Scene;
+  readonly #naturalExpiry: boolean;
+  readonly #settler: Settler;
+  readonly #servers: ServerFaults;
+  readonly #schedule: Action[] = [];
+  readonly #obstacles = new Map<InstanceName, Obstacle | undefined>();
+  readonly #notedHolds = new Set<Hold>();
+  readonly #violations = { during: [] as readonly Violation[], after: [] as readonly Violation[] };
+  readonly #undo = new Map<ActionType, () => Promise<void>>();
+  #timedOut = false;
+  #unexpired: WorldState['unexpired'];
+  #disturbance: string | undefined;
+
+  readonly #handlers: Handlers = {
+    start: (action) => this.#start(action),
+    wait: (action) => this.#wait(action),
+    suspend: ({ instance, what }) => {
+      if (!this.#scene.sharesProcess) this.#scene.instance(instance).gate.suspend(what);
+    },
+    deliver: (action) => {
+      deliver(this.#scene, action);
+    },
+    fail: (action) => fail(this.#scene, action),
+    'lose-reply': ({ instance }) => loseReply(this.#scene, instance),
+    pause: async ({ instance }) => this.#undo.set('pause', await pause(this.#scene, instance)),
+    resume: () => this.#undo.get('pause')?.(),
+    crash: ({ instance }) => crash(this.#scene, instance),
+    stop: ({ instance }) => {
+      stop(this.#scene, instance);
+    },
+    expire: async (action) =>
+      (this.#unexpired = await expire(this.#scene, action, !this.#naturalExpiry)),
+    cut: ({ instance }) => this.#undo.set('cut', cut(this.#scene, instance)),
+    heal: () => this.#undo.get('cut')?.(),
+    server: async ({ fault }) => {
+      await this.#servers.apply(fault);
+      if (fault !== 'hold-replication') await this.#scene.execution.tracker.refresh();
+    },
+    note: ({ instance, kind, text }) => {
+      this.#scene.addEvent(instance, kind, text);
+    },
+    check: ({ when }) => (when === 'during' ? this.#checkDuring() : this.#checkAfter()),
+    rerun: ({ instance }) => this.#rerun(instance),
+  };
+
+  constructor(scene: Scene, naturalExpiry: boolean) {
+    this.#scene = scene;
+    this.#naturalExpiry = naturalExpiry;
+    this.#settler = new Settler(scene);
+    this.#servers = new ServerFaults(scene);
+  }
+
+  /** @throws {Inconclusive} */
+  async apply<Type extends ActionType>(action: Action<Type>): Promise<WorldState> {
+    this.#schedule.push(action as Action);
+    await this.#handlers[action.type](action);
+    return this.#state();
+  }
+
+  /** Times are from `performance.now()`. */
+  record(): TrialRecord {
+    const scene = this.#scene;
+    return {
+      schedule: this.#schedule,
+      requests: recordedRequests(scene),
+      grants: recordedGrants(scene),
+      events: scene.events,
+      evidence: scene.evidence,
+      violations: this.#allViolations(),
+      exercised: [...scene.checked],
+    };
+  }
+
+  async close(): Promise<void> {
+    try {
+      await this.#servers.restoreReplication();
+    } finally {
+      await this.#scene.execution.close(this.#scene.baseline.scope);
+    }
+  }
+
+  async #start({ instance, breakpoint, standby, sameProcess }: Action<'start'>): Promise<void> {
+    const { actors, execution, context } = this.#scene;
+    const { trigger, b } = context.file.app;
+    if (sameProcess === true && trigger !== undefined) {
+      const shared = this.#scene.instance(otherInstance(instance));
+      actors.set(instance, shared);
+      shared.triggerAs(instance, b?.trigger ?? trigger);
+    } else actors.set(instance, await execution.start(instance, { breakpoint, standby }));
+  }
+
+  async #wait(action: Action<'wait'>): Promise<void> {
+    const scene = this.#scene;
+    const { instance: name, until } = action;
+    const { timedOut, blockedBy } = await this.#settler.settle(action);
+    this.#timedOut = timedOut;
+    this.#obstacles.set(name, blockedBy);
+    if (blockedBy !== undefined && until !== 'ready')
+      scene.addEvent(name, 'blocked', blockedBy.text);
+    const { hold } = scene.instance(name).gate;
+    if (hold === undefined || !scene.isHeld(name) || this.#notedHolds.has(hold)) return;
+    if (this.#notedHolds.size === 0) {
+      // At the reply to a release, the lock is already free.
+      const isFree = hold.at === 'reply' && hold.exchange.lockEffect === 'release';
+      const held = scene.heldBy(name);
+      const grants = isFree && held.length === 0 ? scene.execution.tracker.grantsOf(name) : held;
+      scene.contested = grants.map(({ record }) => record);
+    }
+    this.#notedHolds.add(hold);
+    noteHold(scene, name, hold);
+  }
+
+  async #checkDuring(): Promise<void> {
+    const { context, execution, contested } = this.#scene;
+    this.takeover = execution.tracker
+      .grantsOf('B')
+      .some(({ record }) => contested.includes(record));
+    this.blocked = this.#obstacles.get('B')?.text;
+    this.#violations.during = await checkInvariants(context, 'during');
+    this.#markChecked('during');
+  }
+
+  async #checkAfter(): Promise<void> {
+    const { context, execution, baseline } = this.#scene;
+    if (!this.#schedule.some(({ type }) => type === 'rerun')) {
+      this.#disturbance = disturbanceOf(this.#scene);
+      separateTriggers(this.#scene);
+    }
+    this.#violations.after = await checkFinalState(context, execution, baseline.faultFree);
+    this.#markChecked('after');
+  }
+
+  #markChecked(time: 'during' | 'after'): void {
+    for (const invariant of this.#scene.context.file.invariants) {
+      const { when = ['after'] } = invariant.sql ?? invariant.command ?? invariant.http ?? {};
+      if (when.includes(time)) this.#scene.checked.add(invariantName(invariant));
+    }
+  }
+
+  async #rerun(name: InstanceName): Promise<void> {
+    const { execution, baseline, context } = this.#scene;
+    await execution.stop();
+    this.#violations.after = [];
+    for (const owner of ['A', 'B'] as const) {
+      const records = execution.tracker.heldBy(owner).map(({ record }) => record);
+      if (records.length === 0) continue;
+      await execution.tracker.endLeases(owner, (_, record) => baseline.scope.includes(record));
+      await execution.waitForExpiry(owner, records);
+    }
+    this.#scene.addEvent(name, 'fault', 'had written nothing, and ran once more');
+    const instance = await execution.start(name);
+    const finished = await execution.waitFor(
+      () => execution.completion.isFinished(instance),
+      context.file.app.timeout,
+    );
+    if (!finished) throw execution.timedOut(instance);
+  }
+
+  #allViolations(): readonly RecordedViolation[] {
+    return [
+      ...this.#violations.during,
+      ...this.#violations.after,
+      ...this.#scene.execution.tracker.violations,
+      ...secondTriggerViolations(this.#scene),
+      ...this.#settler.deadlock.violations,
+    ];
+  }
+
+  #state(): WorldState {
+    const scene = this.#scene;
+    const requests = recordedRequests(scene);
+    return {
+      A: this.#instanceState('A', requests),
+      B: this.#instanceState('B', requests),
+      timedOut: this.#timedOut,
+      contested: scene.contested,
+      takeover: this.takeover,
+      unexpired: this.#unexpired,
+      disturbance: this.#disturbance,
+      deadlocked: this.#settler.deadlock.found !== undefined,
+      hasSessions: scene.execution.tracker.sessions.length > 0,
+      evidence: [...scene.evidence],
+      violated: this.#violations.after,
+    };
+  }
+
+  #instanceState(name: InstanceName, requests: readonly RecordedRequest[]): InstanceState {
+    const scene = this.#scene;
+    const instance = scene.actors.get(name);
+    if (instance === undefined) return notStarted;
+    const { gate, program, triggers } = instance;
+    const { exchange } = (instance.name === name ? gate.hold : undefined) ?? {};
+    return {
+      started: true,
+      held: scene.isHeld(name),
+      lastHeld: exchange && {
+        channel: exchange.channel,
+        text: exchange.request.text,
+        delivered: gate.delivered,
+      },
+      finished: scene.isFinished(name),
+      exited: program.closed,
+      answered: triggers.get(name) !== undefined,
+      failed: triggers.get(name)?.ok === false || (program.exitCode ?? 0) !== 0,
+      blockedBy: this.#obstacles.get(name),
+      locks: this.#locksOf(name),
+      requests: requests.filter((request) => request.instance === name),
+      summary: instance.summary,
+    };
+  }
+
+  #locksOf(name: InstanceName): InstanceState['locks'] {
+    const { execution, context } = this.#scene;
+    return this.#scene.heldBy(name).flatMap(({ owner, record, leaseMs }) =>
+      execution.tracker
+        .entriesOf(owner, record)
+        .slice(0, 1)
+        .map(({ expiry, ttlMs, sessionId }) => ({
+          name: context.environment.store.nameOf(record),
+          expiry,
+          leftMs: ttlMs ?? leaseMs,
+          inSession: sessionId !== undefined,
+        })),
+    );
+  }
+}
+
+const notStarted: InstanceState = {
+  started: false,
+  held: false,
+  finished: false,
+  exited: false,
+  answered: false,
+  failed: false,
+  locks: [],
+  requests: [],
+  summary: 'not started',
+};

@@ -1,0 +1,195 @@
+/** Names the cause of a race from where its requests lie relative to the lock. */
+import type { Cause, CauseCode } from '../../domain/run/app-report.ts';
+import type { TrialRecord } from '../engine/record.ts';
+import { findRaces, type Race, type Write } from './races.ts';
+import { heldAt, isLockWrite, sectionsOf, type Section } from './sections.ts';
+
+export interface Diagnosis {
+  readonly cause: Cause;
+  /** The times of the steps that conflict. */
+  readonly stepsMs: readonly (number | undefined)[];
+}
+
+interface Case {
+  readonly record: TrialRecord;
+  readonly race: Race;
+  readonly sameProcess: boolean;
+}
+
+type WriteRule = (write: Write, sections: readonly Section[], found: Case) => Diagnosis | undefined;
+type Rule = (found: Case) => Diagnosis | undefined;
+
+/** The more specific come first. */
+const rules: readonly Rule[] = [
+  eitherWrite(afterLease),
+  brokenLock,
+  eitherWrite(commitAfterRelease),
+  eitherWrite(afterRefusal),
+  differentLocks,
+  readBeforeAcquire,
+  eitherWrite(withoutLock),
+  heldTogether,
+];
+
+export function diagnose(record: TrialRecord, sameProcess: boolean): Diagnosis | undefined {
+  const races = findRaces(record);
+  for (const rank of [...new Set(races.map((race) => race.rank))].sort()) {
+    for (const rule of rules) {
+      for (const race of races.filter((one) => one.rank === rank)) {
+        const diagnosis = rule({ record, race, sameProcess });
+        if (diagnosis === undefined) continue;
+        const { read, theirs, own } = race;
+        const stepsMs = [read?.atMs, theirs.atMs, theirs.committedMs, own.atMs];
+        return { ...diagnosis, stepsMs: [...stepsMs, ...diagnosis.stepsMs] };
+      }
+    }
+  }
+  return undefined;
+}
+
+function found(code: CauseCode, text: string, ...stepsMs: (number | undefined)[]): Diagnosis {
+  return { cause: { code, text }, stepsMs };
+}
+
+function eitherWrite(rule: WriteRule): Rule {
+  return (one) =>
+    [one.race.own, one.race.theirs]
+      .map((write) => rule(write, sectionsOf(one.record, write.instance), one))
+      .find((diagnosis) => diagnosis !== undefined);
+}
+
+function afterLease(
+  write: Write,
+  sections: readonly Section[],
+  { record }: Case,
+): Diagnosis | undefined {
+  const { instance, sentMs, committedMs } = write;
+  const lost = sections.findLast(({ end, toMs = 0 }) => end === 'expired' && toMs < committedMs);
+  if (
+    lost === undefined ||
+    heldAt(sections, sentMs).some((one) => one !== lost && one.name === lost.name)
+  )
+    return undefined;
+  const expiry = record.events.find((one) => one.instance === instance && one.kind === 'expire');
+  const text = `${instance} wrote after its lease on ${lost.name} had ended.`;
+  return found('write-after-lease', text, expiry?.atMs, committedMs);
+}
+
+/** The lock did not exclude anyone, because a request replaced or removed it. */
+function brokenLock({ record, race }: Case): Diagnosis | undefined {
+  const { cause, atMs } =
+    record.violations.find(
+      (one) =>
+        ['acquire-not-atomic', 'unchecked-release'].includes(one.cause?.code ?? '') &&
+        (one.atMs ?? Infinity) < race.own.committedMs,
+    ) ?? {};
+  return cause && { cause, stepsMs: [atMs] };
+}
+
+function commitAfterRelease(write: Write, sections: readonly Section[]): Diagnosis | undefined {
+  const { instance, sentMs, committedMs } = write;
+  const released = heldAt(sections, sentMs).find(
+    ({ end, toMs = Infinity }) => end === 'released' && toMs < committedMs,
+  );
+  if (released === undefined) return undefined;
+  const text = `The COMMIT follows the release: ${instance} released ${released.name} while its write was not yet visible.`;
+  return found('commit-after-release', text, released.toMs, committedMs);
+}
+
+/** The instance asked for the lock, did not get it, and wrote anyway. */
+function afterRefusal(
+  { instance, sentMs }: Write,
+  sections: readonly Section[],
+  { record, sameProcess }: Case,
+): Diagnosis | undefined {
+  const attempt = record.requests.findLast(
+    (one) =>
+      one.instance === instance &&
+      one.atMs < sentMs &&
+      (isLockWrite(one) || one.role === 'lock') &&
+      (one.busyLock !== undefined || one.reply?.status !== 'accepted'),
+  );
+  if (attempt === undefined) return undefined;
+  const { busyLock, reply, atMs } = attempt;
+  const isObtained = ({ name, fromMs }: Section): boolean =>
+    fromMs < sentMs && (busyLock === undefined || (name === busyLock && fromMs > atMs));
+  if (sections.some(isObtained)) return undefined;
+  if (reply === undefined || reply.injected === true) {
+    const text = `${instance} wrote without the lock: it continued after its acquire ended in an error.`;
+    return found('continued-after-error', text, atMs);
+  }
+  if (sameProcess && busyLock !== undefined) {
+    const text = `A second request to the process entered ${busyLock} while the first held it. The lock does not tell them apart.`;
+    return found('shared-owner', text, atMs);
+  }
+  const text = `${instance} wrote without the lock: it ignored a failed acquire.`;
+  return found('ignored-failed-acquire', text, atMs);
+}
+
+function locksOf(record: TrialRecord, write: Write): readonly Section[] {
+  return heldAt(sectionsOf(record, write.instance), write.sentMs);
+}
+
+function differentLocks({ record, race: { own, theirs } }: Case): Diagnosis | undefined {
+  const [first, second] = [locksOf(record, own), locksOf(record, theirs)];
+  const shares = first.some(({ name }) => second.some((other) => other.name === name));
+  if (shares || first.length === 0 || second.length === 0) return undefined;
+  const names = (held: readonly Section[]): string => held.map(({ name }) => name).join(' and ');
+  const text = `The instances held different locks for the same data: ${own.instance} held ${names(first)}, and ${theirs.instance} held ${names(second)}.`;
+  return found('different-locks', text, ...[...first, ...second].map(({ fromMs }) => fromMs));
+}
+
+function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
+  const { read, own, theirs, bySnapshot } = race;
+  const readMs = (bySnapshot ? read?.snapshotMs : read?.atMs) ?? Infinity;
+  const names = locksOf(record, theirs).map(({ name }) => name);
+  const lock = locksOf(record, own).find(
+    ({ name, fromMs }) => names.includes(name) && readMs < fromMs,
+  );
+  if (lock === undefined) return undefined;
+  const what = bySnapshot ? "The transaction's snapshot" : 'The read';
+  const text = `${what} precedes the acquire: ${theirs.instance} changed the data before ${own.instance} took ${lock.name}.`;
+  return found('read-before-acquire', text, readMs, lock.fromMs);
+}
+
+function withoutLock(
+  write: Write,
+  sections: readonly Section[],
+  { record }: Case,
+): Diagnosis | undefined {
+  const { instance, sentMs } = write;
+  if (heldAt(sections, sentMs).length > 0) return undefined;
+  const earlier = sections.findLast(({ fromMs }) => fromMs < sentMs);
+  const [first] = sections;
+  if (earlier !== undefined) {
+    const text = `${instance} wrote without the lock: it had already released ${earlier.name}.`;
+    return found('write-outside-lock', text, earlier.toMs);
+  }
+  if (first !== undefined) {
+    const text = `${instance} wrote without the lock: it took ${first.name} only afterwards.`;
+    return found('write-outside-lock', text, first.fromMs);
+  }
+  return found(
+    'no-lock',
+    record.grants.length > 0
+      ? `${instance} wrote without the lock: it never asked for it.`
+      : `${instance} wrote without asking for a lock that fencepost recognizes.`,
+  );
+}
+
+function heldTogether({ record, race: { own, theirs } }: Case): Diagnosis | undefined {
+  const others = sectionsOf(record, theirs.instance);
+  const overlaps = (a: Section, b: Section): boolean =>
+    a.name === b.name && a.fromMs < (b.toMs ?? Infinity) && b.fromMs < (a.toMs ?? Infinity);
+  for (const lock of locksOf(record, own)) {
+    const other = others.find((one) => overlaps(one, lock));
+    if (other === undefined) continue;
+    const stepsMs = [lock.fromMs, other.fromMs];
+    if (lock.apparent === undefined)
+      return found('acquire-not-atomic', `A and B held ${lock.name} at the same time.`, ...stepsMs);
+    const text =
+      'Both instances asked for a lock that fencepost does not follow, and it did not keep them apart.';
+    return found('not-excluded', text, ...stepsMs);
+  }
+  return undefined;
+}

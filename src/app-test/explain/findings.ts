@@ -1,0 +1,30 @@
+/** The best evidence for each violated invariant: its shortest schedule, its fix, and how to repeat it. */
+import type { Finding, TrialReport, Violation } from '../../domain/run/app-report.ts';
+import { bestFindings } from '../../domain/run/app-verdicts.ts';
+import { fixFor } from './fixes.ts';
+
+/** A shortened lease does not advance A's clock, so it can defeat a correct deadline check. */
+export function isConfirmed({ expiry }: TrialReport, { cause }: Violation): boolean {
+  return expiry !== 'shortened' || cause?.code === 'lease-too-long';
+}
+
+/** @param command the `fencepost test` command line, without `--only` */
+export function findingsOf(trials: readonly TrialReport[], command: string): readonly Finding[] {
+  return bestFindings(
+    trials.flatMap((trial) => {
+      const { id, fault, expiry, need, steps = [] } = trial;
+      return trial.violations.map((violation) => ({
+        ...violation,
+        fault,
+        need,
+        trial: id,
+        expiry,
+        confirmed: isConfirmed(trial, violation),
+        steps,
+        interleaving: steps.map(({ instance, text }) => `${instance}: ${text}`),
+        fix: fixFor(violation, fault),
+        replay: `${command} --only ${id}`,
+      }));
+    }),
+  );
+}

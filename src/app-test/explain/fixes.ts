@@ -1,0 +1,89 @@
+/** The fix for each cause. Each has a section in docs/fixing-violations.md. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { CauseCode, Violation } from '../../domain/run/app-report.ts';
+import { strategies } from '../strategies/registry.ts';
+
+type Fix = readonly [section: string, text: string];
+
+const withoutLock = 'write-without-the-lock';
+const ownerToken = 'Use a unique owner token, and compare it in the same atomic step that';
+
+export const fixes: Readonly<Record<CauseCode, Fix>> = {
+  'commit-after-release': [
+    'commit-after-the-release',
+    'Put the lock around the transaction, so that the COMMIT comes before the release',
+  ],
+  'read-before-acquire': [
+    'read-before-the-acquire',
+    'Take the lock first. Then begin the transaction and read the data again',
+  ],
+  'ignored-failed-acquire': [
+    withoutLock,
+    'Check the result of the acquire, and stop or retry if the lock is busy',
+  ],
+  'continued-after-error': [
+    withoutLock,
+    'Treat an error of the acquire like a busy lock, and stop',
+  ],
+  'write-outside-lock': [
+    withoutLock,
+    'Move the write, and the read that it depends on, under the lock',
+  ],
+  'no-lock': [
+    withoutLock,
+    'Take the same lock in every writer, or make the write conditional on the state that was read',
+  ],
+  'different-locks': [
+    'different-locks',
+    'Name the lock after the data that is written, and lock all of it',
+  ],
+  'not-excluded': [
+    'different-locks',
+    'Check that both instances use the same key, check the result of the acquire, and hold the lock until the COMMIT',
+  ],
+  'shared-owner': [
+    'shared-owner-token',
+    'Create a new owner token for every acquire, not one per process',
+  ],
+  'acquire-not-atomic': [
+    'acquire-that-is-not-atomic',
+    'Check and take the lock in one exclusive request, such as SET with NX',
+  ],
+  'write-after-lease': [
+    'write-after-the-lease',
+    'Make the write conditional on a fencing token, or on the state that was read',
+  ],
+  'unchecked-release': ['unchecked-release-or-renewal', `${ownerToken} deletes the lock`],
+  'unchecked-renewal': ['unchecked-release-or-renewal', `${ownerToken} extends the lock`],
+  'lock-order': ['deadlock', 'Take locks in the same order everywhere, for example sorted by name'],
+  'release-skipped': ['lock-left-behind', 'Release the lock in a finally block'],
+  'no-expiry': ['missing-or-long-expiry', 'Set the expiry in the request that creates the lock'],
+  'lease-too-long': [
+    'missing-or-long-expiry',
+    'Check the unit of the lease. For long work, renew a short lease',
+  ],
+};
+
+export function fixFor(violation: Violation, fault: AppFaultName): string {
+  const [section, text] = specificFix(violation, fault) ?? ['', strategies[fault].fix];
+  return `${text} (docs/fixing-violations.md${section && `#${section}`}).`;
+}
+
+function specificFix({ kind, invariant, cause }: Violation, fault: AppFaultName): Fix | undefined {
+  if (fault === 'lose-reply' && invariant === 'lock-expires') {
+    return [
+      'lost-replies',
+      'Create the lock with its expiry, and look for your own lock before you retry an acquire',
+    ];
+  }
+  // Another service cannot check a fencing token, and does not take part in a transaction.
+  if (kind === 'at-most-once' && (cause === undefined || cause.code === 'write-after-lease')) {
+    return [
+      'idempotency-key',
+      'Send the same idempotency key and body in every attempt, or claim the work with a conditional write first',
+    ];
+  }
+  if (cause?.code === 'write-after-lease' && fault !== 'pause' && fault !== 'overlap')
+    return undefined;
+  return cause && fixes[cause.code];
+}

@@ -1,0 +1,50 @@
+/** What the record of a trial shows about the built-in invariants. */
+import { formatDuration } from '../../domain/duration.ts';
+import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
+import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
+import { databaseLock } from '../engine/waiting.ts';
+import type { Profile } from '../instance/profile.ts';
+
+/** A deadline in the value of a lock is rounded up. */
+const leaseTolerance = 1.02;
+
+/** @param maxLeaseMs `lock.maxLease` */
+export function leaseViolations(
+  { grants }: TrialRecord,
+  maxLeaseMs = Infinity,
+): readonly RecordedViolation[] {
+  const grant = grants.find(({ leaseMs = Infinity }) => leaseMs > maxLeaseMs * leaseTolerance);
+  if (grant === undefined) return [];
+  const { instance, name, leaseMs, fromMs } = grant;
+  // The time to live is read a moment after it was set.
+  const lease = leaseMs && `a lease of ${formatDuration(Math.ceil(leaseMs / 100) * 100)}`;
+  const text = `If ${instance} dies, no other instance can take the lock until its lease ends.`;
+  return [
+    {
+      invariant: 'lock-expires',
+      kind: 'lock',
+      detail: `${name} had ${lease ?? 'no expiry'}, but lock.maxLease is ${formatDuration(maxLeaseMs)}`,
+      atMs: fromMs,
+      cause: { code: 'lease-too-long', text },
+    },
+  ];
+}
+
+/** The invariants that a trial which ran to its end could have violated. */
+export function exercisedInvariants(
+  { requests, grants, events, exercised }: TrialRecord,
+  { renewals }: Profile,
+  maxLeaseMs: number | undefined,
+): readonly string[] {
+  const busy = requests.filter(({ busyLock, sentMs }) => busyLock && sentMs !== undefined);
+  const waited = events.some(
+    ({ kind, text }) => kind === 'blocked' && ['the lock', databaseLock].includes(text),
+  );
+  const builtIn: Partial<Record<BuiltInInvariant, boolean>> = {
+    'no-foreign-release': busy.some(({ writes }) => writes),
+    'no-foreign-renewal': busy.some(({ signature }) => renewals.includes(signature)),
+    'lock-expires': maxLeaseMs !== undefined && grants.length > 0,
+    'no-deadlock': waited || busy.length > 0,
+  };
+  return [...exercised, ...Object.entries(builtIn).flatMap(([name, is]) => (is ? name : []))];
+}

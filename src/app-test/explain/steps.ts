@@ -1,0 +1,90 @@
+/** The schedule of a trial, one step per line, with the requests that do not matter folded. */
+import { amount } from '../../domain/amount.ts';
+import type { Step, TrialEvent } from '../../domain/run/app-report.ts';
+import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
+import { maxTextChars } from './timeline.ts';
+
+interface Line extends Step {
+  readonly atMs: number;
+  /** It is shown even among other requests. */
+  readonly matters: boolean;
+}
+
+/** Later grants, such as those of a batch, are folded unless they conflict. */
+const maxGrants = 6;
+
+/** @param conflictsMs the times of the steps to mark */
+export function stepsOf(record: TrialRecord, conflictsMs: ReadonlySet<number>): readonly Step[] {
+  const requests = record.requests.filter(
+    (one) => conflictsMs.has(one.atMs) || (one.sentMs !== undefined && isOwnStep(one, record)),
+  );
+  const showsWrites = !requests.some(({ atMs }) => conflictsMs.has(atMs));
+  const lines: Line[] = [
+    ...requests.map((request) => requestLine(request, showsWrites)),
+    ...record.grants
+      .toSorted((a, b) => a.fromMs - b.fromMs)
+      .flatMap(({ instance, name, fromMs, toMs = 0, end }, index) => {
+        const line = { instance, matters: index < maxGrants };
+        const release = { ...line, atMs: toMs, text: `released ${name}` };
+        return [
+          { ...line, atMs: fromMs, text: `acquired ${name}` },
+          end === 'released' ? release : [],
+        ].flat();
+      }),
+    ...record.events.map((event) => ({ ...event, text: phrase(event), matters: true })),
+  ];
+  const marked = lines
+    .sort((a, b) => a.atMs - b.atMs)
+    .map((line): Line =>
+      conflictsMs.has(line.atMs) ? { ...line, conflict: true, matters: true } : line,
+    );
+  return fold(marked);
+}
+
+/** Grants and faults stand for their requests, and setup and timers are only in the record. */
+function isOwnStep({ role, lockEffect, reply }: RecordedRequest, { grants }: TrialRecord): boolean {
+  const isGrant = grants.length > 0 && (lockEffect === 'acquire' || lockEffect === 'release');
+  return role !== 'setup' && role !== 'timer' && !isGrant && reply?.injected !== true;
+}
+
+function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
+  const { instance, atMs, channel, text, reply, role, writes, anyPoint, rerun } = request;
+  const answer = reply?.text ?? 'no reply';
+  const isWrite = (role === 'data' && writes) || /^(?:commit|rollback)/i.test(text);
+  return {
+    instance,
+    atMs,
+    text: `${channel}: ${text.slice(0, maxTextChars)}${answer === 'ok' ? '' : ` (${answer})`}`,
+    matters: showsWrites && isWrite && rerun !== true && (anyPoint?.occurrence ?? 0) <= 2,
+  };
+}
+
+function phrase({ kind, text }: TrialEvent): string {
+  const short = text.slice(0, maxTextChars);
+  const phrases: Partial<Record<TrialEvent['kind'], string>> = {
+    pause: `was paused before ${short}`,
+    expire: `lost the lock: ${text === 'natural' ? 'its lease expired' : 'fencepost ended its lease early'}`,
+    hold: `was held before ${short}`,
+    blocked: `waited for ${text}`,
+    resume: 'resumed',
+  };
+  return phrases[kind] ?? short;
+}
+
+/** Replaces two or more consecutive lines that do not matter with one for each instance. */
+function fold(lines: readonly Line[]): readonly Step[] {
+  const groups: Line[][] = [];
+  for (const line of lines) {
+    const group = groups.at(-1);
+    if (!line.matters && group?.[0]?.matters === false) group.push(line);
+    else groups.push([line]);
+  }
+  return groups.flatMap((group) =>
+    [...new Set(group.map(({ instance }) => instance))].map((instance): Step => {
+      const own = group.filter((line) => line.instance === instance);
+      const [{ text, conflict } = { text: '' }] = own;
+      if (own.length === 1) return { instance, text, ...(conflict && { conflict }) };
+      return { instance, text: `sent ${amount(own.length, 'other request')}`, folded: own.length };
+    }),
+  );
+}

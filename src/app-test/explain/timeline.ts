@@ -1,0 +1,69 @@
+/** The bounded list of events that a report keeps of each trial. */
+import type { TrialEvent, TrialReport } from '../../domain/run/app-report.ts';
+import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
+
+const maxRequestsPerInstance = 100;
+/** Of one request, before and after each event of its instance. */
+const maxRepetitions = 2;
+const maxGrants = 40;
+export const maxTextChars = 500;
+
+export function timelineOf(
+  record: TrialRecord,
+  originMs: number,
+): Pick<TrialReport, 'events' | 'omittedRequests'> {
+  const sent = record.requests.filter(
+    ({ sentMs, lockEffect }) =>
+      sentMs !== undefined && lockEffect !== 'acquire' && lockEffect !== 'release',
+  );
+  const shown = (['A', 'B'] as const).flatMap((name) =>
+    withoutRepetitions(
+      sent.filter(
+        ({ instance, role }) => instance === name && role !== 'setup' && role !== 'timer',
+      ),
+      record.events.filter(({ instance }) => instance === name),
+    ).slice(0, maxRequestsPerInstance),
+  );
+  const grants = record.grants
+    .slice(0, maxGrants)
+    .flatMap(({ instance, name, fromMs, toMs = 0, end }): readonly TrialEvent[] => {
+      const acquire = { atMs: fromMs, instance, kind: 'acquire', text: name } as const;
+      return end === 'released'
+        ? [acquire, { ...acquire, atMs: toMs, kind: 'release' }]
+        : [acquire];
+    });
+  const events = [...shown.map(requestEvent), ...grants, ...record.events]
+    .sort((a, b) => a.atMs - b.atMs)
+    .map((event) => ({
+      ...event,
+      text: event.text.slice(0, maxTextChars),
+      atMs: Math.round(event.atMs - originMs),
+    }));
+  return { events, omittedRequests: sent.length - shown.length };
+}
+
+function withoutRepetitions(
+  requests: readonly RecordedRequest[],
+  events: readonly TrialEvent[],
+): readonly RecordedRequest[] {
+  const counts = new Map<string, number>();
+  return requests.filter(({ signature, sentMs = 0 }) => {
+    const key = `${signature} ${events.filter(({ atMs }) => atMs < sentMs).length}`;
+    counts.set(key, (counts.get(key) ?? 0) + 1);
+    return (counts.get(key) ?? 0) <= maxRepetitions;
+  });
+}
+
+function requestEvent(request: RecordedRequest): TrialEvent {
+  const { sentMs = 0, instance, channel, text, reply, lockEffect, anyPoint } = request;
+  return {
+    atMs: sentMs,
+    instance,
+    kind: 'request',
+    channel,
+    text: lockEffect === 'renew' ? `a renewal, ${text}` : text,
+    writes: anyPoint?.writes === true,
+    reply: reply?.text,
+    rejected: reply?.status === 'rejected',
+  };
+}

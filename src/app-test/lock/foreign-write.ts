@@ -1,0 +1,41 @@
+/** Describes a request that changed the lock of another instance. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { RecordedViolation } from '../engine/record.ts';
+import type { Exchange } from '../instance/trace.ts';
+
+export interface ForeignWrite {
+  readonly request: Exchange;
+  readonly owner: InstanceName;
+  readonly lock: string;
+  readonly effect: 'release' | 'renew';
+  /** The sender has its own entry in the lock afterwards. */
+  readonly hasEntry: boolean;
+}
+
+export function foreignWrite({
+  request: { actor, request, repliedMs },
+  owner,
+  lock,
+  effect,
+  hasEntry,
+}: ForeignWrite): RecordedViolation {
+  const verb = effect === 'renew' ? 'extended' : hasEntry ? 'overwrote' : 'deleted';
+  const act = `${request.text} ${verb} ${lock} without checking`;
+  // Overwriting a lock with the same value looks like a renewal.
+  const acquires = hasEntry || request.unconditional === true;
+  return {
+    invariant: effect === 'renew' ? 'no-foreign-renewal' : 'no-foreign-release',
+    kind: 'lock',
+    detail: `${actor} ${verb} ${lock} with ${request.text} while ${owner} held it`,
+    atMs: repliedMs,
+    cause: acquires
+      ? {
+          code: 'acquire-not-atomic',
+          text: `The acquire is not atomic: ${act}, in the same step, that it was free.`,
+        }
+      : {
+          code: effect === 'renew' ? 'unchecked-renewal' : 'unchecked-release',
+          text: `${act} that ${actor} owned it.`,
+        },
+  };
+}

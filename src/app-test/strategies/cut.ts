@@ -1,0 +1,53 @@
+/**
+ * `cut`: A loses the lock service at a request and keeps running. The reply to that request is
+ * delayed, so that A is still in its critical section when its lease ends and B takes over.
+ */
+import { lockChannel } from '../../domain/run/app-report.ts';
+import {
+  neverExpires,
+  noTakeover,
+  pairNotReached,
+  passed,
+  pointNotReached,
+  undelivered,
+} from './outcomes.ts';
+import { pairsOf, pointsAfterTakeover } from './pairs.ts';
+import { delayedReply, finish, runTo, takeOver } from './steps.ts';
+import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+
+/** A program notices a cut by its timers, so a lease of up to this length is never shortened. */
+const maxNaturalLeaseMs = 10_000;
+/** Silence, beyond the length of the critical section, after which A is taken to be waiting. */
+const waitingMs = 200;
+
+export const cut: Strategy = {
+  needsLock: true,
+  plan: ({ points }) => points.map((point) => ({ point })),
+  followUps: pairsOf,
+  run,
+  fix: 'Stop when the lock is lost, and make the write conditional on a fencing token or on the state that was read',
+};
+
+function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const { point, pair } = plan;
+  const { leaseMs = 0, sectionMs } = program.profile;
+  const held = yield* runTo({ point, at: 'request', suspends: 'all' }, plan);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  yield { type: 'cut', instance: 'A' };
+  yield { type: 'deliver', instance: 'A', breakpoint: { point, at: 'reply' } };
+  const natural = leaseMs <= maxNaturalLeaseMs && ({ only: 'wait' } as const);
+  const expired = yield { type: 'expire', instance: 'A', situation: 'was cut off', ...natural };
+  if (expired.unexpired === 'no-expiry') return neverExpires;
+  const taken = yield* takeOver(expired, pair);
+  yield { type: 'deliver', instance: 'A' };
+  if (point.channel !== lockChannel) {
+    yield delayedReply(point);
+    const quietMs = waitingMs + sectionMs;
+    yield { type: 'wait', instance: 'A', until: 'quiet', quietMs, withinMs: program.timeoutMs };
+  }
+  const end = yield* finish(yield { type: 'heal', instance: 'A' }, program);
+  if (!taken.takeover) return noTakeover(taken, end);
+  const outcome = pairNotReached(plan, end) ?? undelivered(end, ['B']) ?? passed;
+  // Each pair waits for a whole lease. One shows what A does to a lock that B holds.
+  return { ...outcome, pairs: pointsAfterTakeover(taken).slice(0, 1) };
+}

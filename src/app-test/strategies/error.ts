@@ -1,0 +1,116 @@
+/** `error`: one request of A fails without effect. B runs afterwards, or between A's later writes. */
+import { formatDuration } from '../../domain/duration.ts';
+import { pointText } from '../../domain/run/app-report.ts';
+import type { RecordedRequest } from '../engine/record.ts';
+import type { HeldLock, InstanceState, WorldState } from '../engine/state.ts';
+import { neverExpires, notReached, passed, pointNotReached, shutOut } from './outcomes.ts';
+import { anyPointsOf, pairsOf } from './pairs.ts';
+import { before, beginB, conclude, recover, requireProof, runTo, succeed, wait } from './steps.ts';
+import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
+
+/** `lock-released` allows a lock to stay behind for this long. */
+const maxLeftBehindMs = 60_000;
+
+export const error: Strategy = {
+  needsLock: false,
+  plan: ({ anyPoints }) => anyPoints.map((point) => ({ point })),
+  followUps: pairsOf,
+  run: (plan, program) => (plan.pair === undefined ? thenB : betweenWrites)(plan, program),
+  fix: 'Stop at the first error, make related writes in one transaction, and make the work safe to repeat',
+};
+
+function* thenB(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const held = yield* runTo({ point: plan.point, at: 'request' }, plan);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  const failed = yield { type: 'fail', instance: 'A' };
+  requireProof(failed, plan);
+  const mustRelease = held.A.locks.length > 0 && mustReleaseAfter(failed.A, plan, program);
+  const { state, leaked } = yield* watchLock(mustRelease, program);
+  const exercised = mustRelease ? ['lock-released'] : [];
+  const found = { exercised, pairs: anyPointsOf(laterWrites(state.A)) };
+  if (leaked !== undefined) return { ...found, ...leak(leaked, plan, state) };
+  const isLeader =
+    program.profile.keepsLock && state.A.locks.length > 0 && !hasQuit(state, program);
+  if (!isLeader && (yield* succeed(state)).unexpired === 'no-expiry') return neverExpires;
+  return { ...found, ...(shutOut(yield* conclude(program), program) ?? passed) };
+}
+
+function* betweenWrites(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const held = yield* runBothTo({ point: plan.point, at: 'request' }, program);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  requireProof(yield { type: 'fail', instance: 'A', breakpoint: before(plan.pair) }, plan);
+  const again = yield wait('A', 'point');
+  if (!again.A.held) return notReached('instance A did not send the later write after the error');
+  yield* beginB(again);
+  yield wait('B', 'turn');
+  const turn = yield { type: 'check', instance: 'B', when: 'during' };
+  const end = yield* takeTurns(turn, program);
+  const overlapped = { ...passed, evidence: ranMeanwhile(turn) };
+  return notInterleaved(turn, end, program) ?? shutOut(end, program) ?? overlapped;
+}
+
+/** A program cannot be expected to release a lock if the request that failed was the release. */
+function mustReleaseAfter(
+  { requests }: InstanceState,
+  { point }: TrialPlan,
+  { profile }: ProgramFacts,
+): boolean {
+  const concernsLock = requests.find(isFailure)?.role === 'lock' || point.lockEffect !== undefined;
+  return profile.releases.length > 0 && !concernsLock;
+}
+
+/** Waits for A to recover. A running program may renew a lock for ever, so that is watched. */
+function* watchLock(
+  mustRelease: boolean,
+  program: ProgramFacts,
+): Script<{ state: WorldState; leaked?: HeldLock | undefined }> {
+  let state = yield wait('A', 'stuck');
+  if (mustRelease && !(state.A.finished && longLived(state) !== undefined)) {
+    state = yield wait('A', 'unlocked', maxLeftBehindMs);
+    if (state.timedOut) return { state, leaked: state.A.locks[0] };
+  }
+  if (!state.A.finished) state = yield* recover(program);
+  return { state, leaked: mustRelease ? longLived(state) : undefined };
+}
+
+function longLived({ A }: WorldState): HeldLock | undefined {
+  return A.locks.find(({ leftMs = Infinity }) => leftMs > maxLeftBehindMs);
+}
+
+function leak({ name, leftMs }: HeldLock, { point }: TrialPlan, state: WorldState): Outcome {
+  const left = leftMs === undefined ? 'without an expiry' : `for ${formatDuration(leftMs)}`;
+  const detail = state.timedOut
+    ? `A still held ${name} ${formatDuration(maxLeftBehindMs)} after the error`
+    : `A left ${name} behind ${left}`;
+  const text = `A did not release the lock after ${pointText(point)} failed.`;
+  return {
+    outcome: 'violated',
+    note: 'the trial ended early, because A left its lock behind',
+    violation: {
+      invariant: 'lock-released',
+      kind: 'lock',
+      detail,
+      cause: { code: 'release-skipped', text },
+    },
+  };
+}
+
+function hasQuit({ A }: WorldState, { kind }: ProgramFacts): boolean {
+  return A.exited && (A.failed || kind !== 'job');
+}
+
+function isFailure({ reply }: RecordedRequest): boolean {
+  return reply?.injected === true;
+}
+
+/** The writes to data that A made after the error, and the requests that committed them. */
+function laterWrites({ requests }: InstanceState): readonly RecordedRequest[] {
+  const later = requests.slice(requests.findIndex(isFailure) + 1);
+  const writes = later.filter(
+    ({ role, writes, committedMs }) => role === 'data' && writes && committedMs !== undefined,
+  );
+  return later.filter((one) =>
+    writes.some((write) => write === one || write.committedMs === one.atMs),
+  );
+}

@@ -1,0 +1,81 @@
+/** `lose-reply`: the server executes a request, and A's connection closes before the reply. */
+import { formatDuration } from '../../domain/duration.ts';
+import type { WorldState } from '../engine/state.ts';
+import { neverExpires, pairNotReached, passed, pointNotReached, shutOut } from './outcomes.ts';
+import { pairsOf, pointsAfterTakeover } from './pairs.ts';
+import {
+  conclude,
+  finish,
+  recover,
+  requireProof,
+  runTo,
+  succeed,
+  takeOver,
+  wait,
+} from './steps.ts';
+import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+
+/** Servers notice an expired session a little late. */
+const sessionGraceMs = 4000;
+
+export const loseReply: Strategy = {
+  needsLock: false,
+  plan({ acquirePoints, keepalivePoints, points, anyPoints }) {
+    const underLock = [...acquirePoints, ...keepalivePoints, ...points];
+    return (underLock.length > 0 ? underLock : anyPoints).map((point) => ({ point }));
+  },
+  followUps: pairsOf,
+  run,
+  fix: 'A request that failed may have taken effect. Make it safe to repeat, or read its result before you retry or undo it',
+};
+
+function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const { point } = plan;
+  const held = yield* runTo({ point, at: 'reply' }, plan);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  requireProof(held, plan);
+  if (point.lockEffect === 'release' && held.A.locks.length === 0)
+    return yield* afterRelease(held, plan, program);
+  requireProof(yield { type: 'lose-reply', instance: 'A' }, plan);
+  const stuck = yield wait('A', 'stuck', program.timeoutMs);
+  const kept = point.lockEffect === 'acquire' ? yield* endOrphan(stuck, program) : undefined;
+  if (kept !== undefined) return kept;
+  const state = yield* recover(program);
+  // The baseline did not run B after a program that keeps its lock either.
+  const isLeader = program.profile.keepsLock && state.A.locks.length > 0;
+  if (!isLeader && (yield* succeed(state)).unexpired === 'no-expiry') return neverExpires;
+  return shutOut(yield* conclude(program), program) ?? passed;
+}
+
+/** B takes the lock before A can retry. One pair shows whether the retry deletes the lock of B. */
+function* afterRelease(held: WorldState, plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const taken = yield* takeOver(held, plan.pair);
+  const lost = yield { type: 'lose-reply', instance: 'A' };
+  requireProof(lost, plan);
+  const end = yield* finish(lost, program);
+  return {
+    ...(pairNotReached(plan, end) ?? passed),
+    pairs: pointsAfterTakeover(taken).slice(0, 1),
+  };
+}
+
+/**
+ * A may wait for the lock from its lost acquire. A TTL runs out, but a session lasts as long as A.
+ * @returns the outcome, if that lock never ends
+ */
+function* endOrphan({ A }: WorldState, program: ProgramFacts): Script<Outcome | undefined> {
+  if (A.exited || !(yield wait('A', 'works', 0)).timedOut) return undefined;
+  yield { type: 'note', instance: 'A', kind: 'blocked', text: 'its own lock' };
+  if (!A.locks.some(({ inSession }) => inSession)) {
+    const situation = 'lost the reply';
+    const { unexpired } = yield { type: 'expire', instance: 'A', situation, only: 'shorten' };
+    if (unexpired === 'no-expiry') return neverExpires;
+  }
+  const waitMs = Math.max(program.timeoutMs, (program.profile.leaseMs ?? 0) + sessionGraceMs);
+  if (!(yield wait('A', 'works', waitMs)).timedOut) {
+    yield { type: 'deliver', instance: 'A' };
+    return undefined;
+  }
+  const detail = `A kept ${program.lockNames.join(', ')} alive for ${formatDuration(waitMs)} after the lost reply, and neither used nor released it`;
+  return { ...neverExpires, violation: { invariant: 'lock-expires', kind: 'lock', detail } };
+}

@@ -1,0 +1,92 @@
+/** The outcomes of a trial in which the planned schedule did not take place. */
+import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-report.ts';
+import type { WorldState } from '../engine/state.ts';
+import { Inconclusive } from '../inconclusive.ts';
+import { isSamePoint } from '../points.ts';
+import { isShutOut } from './gave-up.ts';
+import type { Outcome, ProgramFacts, TrialPlan } from './strategy.ts';
+
+export const passed: Outcome = { outcome: 'passed' };
+
+/** A lock without expiry is a violation, and nothing can follow it. */
+export const neverExpires: Outcome = {
+  outcome: 'violated',
+  note: 'the trial ended early, because the lock never expires',
+};
+
+export function notReached(note: string): Outcome {
+  return { outcome: 'not-reached', note };
+}
+
+/** @throws {Inconclusive} every baseline sent the request */
+export function pointNotReached(
+  { point }: TrialPlan,
+  { stable }: ProgramFacts,
+  { A }: WorldState,
+): Outcome {
+  const isStable = stable.some((one) => isSamePoint(one, point));
+  if (point.writes && (isStable || point.lockEffect === 'acquire')) {
+    throw new Inconclusive(
+      'point-not-reached',
+      `the fault was not injected, because the program finished without sending ${pointText(point)} (${A.summary})`,
+      'The program must do the same work after every "setup".',
+    );
+  }
+  return notReached('instance A did not send the request that triggers the fault');
+}
+
+/**
+ * A program may check for work before it takes the lock, and find none.
+ * @param state at the `during` check
+ * @throws {Inconclusive}
+ */
+export function noTakeover({ unexpired, B }: WorldState, end: WorldState): Outcome {
+  const { requests, summary } = end.B;
+  if (unexpired === 'row-locked') {
+    return notReached(
+      'the second instance could not take over the lock, because an open transaction locked the lease row',
+    );
+  }
+  if (B.blockedBy?.kind === 'database')
+    return notReached('a database lock blocked instance B before it took the lock under test');
+  if (requests.length > 0 && !requests.some(({ contests }) => contests === true))
+    return notReached(`the second instance, B, did not request the lock (${summary})`);
+  throw new Inconclusive(
+    'no-takeover',
+    `no takeover: the second program instance (B) did not acquire the lock after the first instance's lease ended (${summary})`,
+    'Two instances must be able to run at once, and use the same lock name.',
+  );
+}
+
+export function pairNotReached({ pair }: TrialPlan, { B }: WorldState): Outcome | undefined {
+  if (pair === undefined || B.lastHeld !== undefined) return undefined;
+  return notReached('instance B never sent the request at which this trial pauses it');
+}
+
+/** Checks that the servers answered the held requests of these instances. @throws {Inconclusive} */
+export function undelivered(
+  state: WorldState,
+  names: readonly InstanceName[],
+): Outcome | undefined {
+  const lost = names.map((name) => state[name].lastHeld).find((held) => held?.delivered === false);
+  if (lost === undefined) return undefined;
+  // ZooKeeper always closes the connection of an expired session.
+  if (lost.channel === lockChannel && state.hasSessions) {
+    return {
+      outcome: 'not-delivered',
+      note: 'the server closed the connection when the session expired',
+    };
+  }
+  throw new Inconclusive(
+    'not-delivered',
+    `${lost.text} was not delivered: "${lost.channel}" closed the connection while fencepost delayed the request`,
+    'Raise the idle timeouts of that server for the test.',
+  );
+}
+
+/** After A was interrupted, the work may only be waiting for a lease that fencepost cannot see. */
+export function shutOut(end: WorldState, program: ProgramFacts): Outcome | undefined {
+  if (end.violated.length === 0 || !isShutOut(end, program)) return undefined;
+  const note = 'A seems to have left a lock that fencepost does not follow, so B could not run';
+  return { ...notReached(note), invalid: 'unknown-lock' };
+}

@@ -1,0 +1,125 @@
+/** `overlap`: nothing fails. B runs while A is held before a request and keeps its lease. */
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import type { InstanceState, WorldState } from '../engine/state.ts';
+import { isApparentLock } from '../lock/apparent-locks.ts';
+import { priority } from '../points.ts';
+import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
+import { anyPointsOf, pairsOf } from './pairs.ts';
+import { beginB, conclude, runTo, wait } from './steps.ts';
+import type {
+  FinishedTrial,
+  Outcome,
+  ProgramFacts,
+  Script,
+  Strategy,
+  TrialPlan,
+} from './strategy.ts';
+import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
+
+export const overlap: Strategy = {
+  needsLock: false,
+  plan({ anyPoints, canShareProcess }) {
+    // Holding a renewal would be a pause.
+    const points = anyPoints.filter(({ lockEffect }) => lockEffect !== 'renew');
+    // Before its first request, A has done nothing that a second request could share.
+    const shared = canShareProcess ? points.slice(1) : [];
+    return [
+      ...points.map((point) => ({ point })),
+      ...shared.map((point) => ({ point, variant: 'same-process' }) as const),
+    ];
+  },
+  followUps(finished, program) {
+    const ran = finished.filter(({ report }) => report.variant === 'gives-up');
+    const pending = untilGivingUp(finished).slice(ran.length);
+    // Each one waits for B's timeout. The others are worth that only if B then uses the data.
+    if (ran.length === 0 && pending.length > 0) return pending.slice(0, 1);
+    if (pending.length > 0 && ran[0]?.outcome.busy === 'used-data') return pending;
+    return pairsOf(finished, program);
+  },
+  run: (plan, program) =>
+    plan.variant === 'same-process' ? inOneProcess(plan, program) : inTwoProcesses(plan, program),
+  fix: 'Read and write the data under one lock that every writer takes, or make the write conditional on the state that was read',
+};
+
+/** The trials in which B was still waiting when A resumed, most promising first. */
+function untilGivingUp(finished: readonly FinishedTrial[]): readonly TrialPlan[] {
+  return finished
+    .filter(({ report, outcome }) => outcome.busy === 'waited' && !report.pair && !report.variant)
+    .map(({ report: { fault, point } }) => ({ fault, point, variant: 'gives-up' }) as const)
+    .sort((a, b) => rank(a) - rank(b));
+}
+
+function rank({ point }: TrialPlan): number {
+  return priority(point) + (point.lockEffect === undefined ? 0 : 4);
+}
+
+function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const { point, pair, variant } = plan;
+  const held = yield* runBothTo({ point, at: 'request' }, program);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  yield* beginB(held, pair);
+  const patienceMs = program.timeoutMs / 2;
+  const { timedOut } = yield variant === 'gives-up'
+    ? wait('B', 'gives-up', patienceMs)
+    : wait('B', 'turn');
+  const turn = yield { type: 'check', instance: 'B', when: 'during' };
+  const end = yield* takeTurns(turn, program);
+  const isFirst = point.id === program.anyPoints[0]?.id;
+  // With equal instances, the pairs of the first point are the single trials with A and B swapped.
+  const pairs = isFirst && !program.profile.b ? [] : anyPointsOf(turn.B.requests).slice(1);
+  const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
+  const outcome = notInterleaved(turn, end, program) ??
+    (timedOut ? notReached(impatient) : pairNotReached(plan, end)) ?? {
+      outcome: 'passed',
+      evidence: [...ranMeanwhile(turn), ...leaseKept(held)],
+    };
+  return { ...outcome, pairs, busy: busyOutcome(turn.B) };
+}
+
+function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const held = yield* runTo({ point: plan.point, at: 'request' }, plan);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  yield { type: 'start', instance: 'B', sameProcess: true };
+  yield wait('B', 'turn');
+  const turn = yield { type: 'check', instance: 'B', when: 'during' };
+  yield { type: 'deliver', instance: 'A' };
+  const end = yield* conclude(program);
+  // The process may handle one request at a time, so B need not have sent anything.
+  const answered = {
+    source: 'trigger',
+    fact: `a second trigger was sent while A was held, and was ${end.B.answered ? '' : 'not '}answered`,
+    proves: 'the requests overlapped',
+    holds: end.B.answered,
+  };
+  const evidence = [answered, ...leaseKept(held)];
+  return notInterleaved(turn, end, program) ?? { outcome: 'passed', evidence };
+}
+
+/** Call it only if the trial was not disturbed. */
+function leaseKept({ A }: WorldState): readonly Evidence[] {
+  return A.locks.map(({ name }) => ({
+    source: 'lock service',
+    fact: `the lease of A on ${name} did not expire while A was working`,
+    proves: 'holding A was not a pause',
+    holds: true,
+  }));
+}
+
+function busyOutcome({ blockedBy, requests }: InstanceState): Outcome['busy'] {
+  // A wait for a row lock has no timeout worth testing, but a wait for a session lock may.
+  const waitsForRow =
+    blockedBy?.kind === 'database' && !isApparentLock(requests.at(-1)?.text ?? '');
+  if (blockedBy !== undefined && !waitsForRow) return 'waited';
+  const attempt = requests.findIndex(
+    ({ busyLock, text, anyPoint }) =>
+      busyLock !== undefined || isApparentLock(text) || anyPoint?.occurrence === 2,
+  );
+  const usedData = requests
+    .slice(attempt + 1)
+    .some(
+      ({ role, text, signature }) =>
+        role === 'data' && !isApparentLock(text) && signature !== requests[attempt]?.signature,
+    );
+  return usedData ? 'used-data' : 'left';
+}

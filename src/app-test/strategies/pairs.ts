@@ -1,0 +1,53 @@
+/** Pairs: a trial is repeated with a second hold, at a request that the first run showed. */
+import type { PausePoint, TrialReport } from '../../domain/run/app-report.ts';
+import type { RecordedRequest } from '../engine/record.ts';
+import type { WorldState } from '../engine/state.ts';
+import { selectPoints } from '../points.ts';
+import type { FinishedTrial, ProgramFacts, TrialPlan } from './strategy.ts';
+
+/** A longer wait could trigger B's connection timeouts. */
+const maxStandbyMs = 500;
+
+/** The points that B reached under the lock that it took over. @param state at the `during` check */
+export function pointsAfterTakeover({ takeover, B }: WorldState): readonly PausePoint[] {
+  const work = B.requests.filter(({ role }) => role !== 'timer' && role !== 'setup');
+  return takeover ? selectPoints([inOrder(work).flatMap(({ point }) => point ?? [])]).points : [];
+}
+
+/** Renewals are not held, and retries of a busy lock are all alike. */
+export function anyPointsOf(requests: readonly RecordedRequest[]): readonly PausePoint[] {
+  const work = inOrder(requests).filter(
+    ({ role, lockEffect, busyLock, anyPoint }) =>
+      role !== 'timer' &&
+      lockEffect !== 'renew' &&
+      (busyLock === undefined || anyPoint?.occurrence === 1),
+  );
+  return selectPoints([work.flatMap(({ anyPoint }) => anyPoint ?? [])]).points;
+}
+
+function inOrder(requests: readonly RecordedRequest[]): readonly RecordedRequest[] {
+  return requests.toSorted((a, b) => a.arrivedMs - b.arrivedMs);
+}
+
+export function pairsOf(
+  finished: readonly FinishedTrial[],
+  { profile }: ProgramFacts,
+): readonly TrialPlan[] {
+  return finished
+    .filter(({ report }) => report.pair === undefined && report.variant === undefined)
+    .flatMap(({ report, outcome: { pairs = [] } }) => {
+      const { fault, point, timing } = report;
+      const standby = !profile.writesAtStartup && point.anywhere !== true && isBrief(report);
+      return pairs.map((pair) => ({ fault, point, timing, pair, standby }));
+    });
+}
+
+/** Most of a trial is the start-up of two processes, which can overlap if B need not wait long. */
+function isBrief({ expiry, events }: TrialReport): boolean {
+  const [acquired, expired] = ['acquire', 'expire'].map((wanted) =>
+    events.find(({ kind }) => kind === wanted),
+  );
+  return (
+    expiry === 'shortened' && (expired?.atMs ?? Infinity) - (acquired?.atMs ?? 0) < maxStandbyMs
+  );
+}

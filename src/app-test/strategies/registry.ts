@@ -1,0 +1,35 @@
+/** The strategy of each fault. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
+import { changeLeader } from './change-leader.ts';
+import { crash } from './crash.ts';
+import { cut } from './cut.ts';
+import { error } from './error.ts';
+import { losePrimary } from './lose-primary.ts';
+import { loseReply } from './lose-reply.ts';
+import { overlap } from './overlap.ts';
+import { pause } from './pause.ts';
+import { stop } from './stop.ts';
+import type { ProgramFacts, Strategy } from './strategy.ts';
+
+export const strategies: Readonly<Record<AppFaultName, Strategy>> = {
+  overlap,
+  error,
+  pause,
+  crash,
+  stop,
+  'lose-reply': loseReply,
+  cut,
+  'lose-primary': losePrimary,
+  'change-leader': changeLeader,
+};
+
+/** The trials of these faults, without those that depend on the results of others. */
+export function planTrials(
+  faults: readonly AppFaultName[],
+  program: ProgramFacts,
+): readonly TrialSpec[] {
+  return faults.flatMap((fault) =>
+    strategies[fault].plan(program).map((place) => ({ fault, ...place })),
+  );
+}

@@ -1,0 +1,103 @@
+/** The parts of a schedule that strategies share. */
+import { pointText, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
+import type { Action, Breakpoint, Condition } from '../engine/action.ts';
+import type { WorldState } from '../engine/state.ts';
+import { Inconclusive } from '../inconclusive.ts';
+import { gaveUp } from './gave-up.ts';
+import type { ProgramFacts, Script, TrialPlan } from './strategy.ts';
+
+export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action {
+  return { type: 'wait', instance, until, ...(withinMs !== undefined && { withinMs }) };
+}
+
+export function before(point: PausePoint | undefined): Breakpoint | undefined {
+  return point && { point, at: 'request' };
+}
+
+/** Starts A, and waits until it is at the breakpoint or has finished. */
+export function* runTo(breakpoint: Breakpoint, { standby }: TrialPlan): Script {
+  yield { type: 'start', instance: 'A', breakpoint };
+  if (standby === true) yield { type: 'start', instance: 'B', standby };
+  return yield wait('A', 'point');
+}
+
+/** Lets B begin its work. */
+export function* beginB({ B }: WorldState, holdAt?: PausePoint): Script {
+  return yield { type: B.started ? 'deliver' : 'start', instance: 'B', breakpoint: before(holdAt) };
+}
+
+/**
+ * Runs B until it has finished, is blocked or is held, and checks the `during` invariants.
+ * B begins only now, because a program that tries once would give up while A holds the lock.
+ */
+export function* takeOver(state: WorldState, holdAt?: PausePoint): Script {
+  yield* beginB(state, holdAt);
+  const { B } = yield wait('B', 'stuck');
+  if (holdAt !== undefined && !B.held) yield { type: 'deliver', instance: 'B' };
+  return yield { type: 'check', instance: 'B', when: 'during' };
+}
+
+/** Resumes a held B once A can go no further, waits for both, and checks the invariants. */
+export function* finish({ B }: WorldState, program: ProgramFacts): Script {
+  if (B.held) {
+    yield wait('A', 'stuck');
+    yield { type: 'deliver', instance: 'B' };
+  }
+  return yield* conclude(program);
+}
+
+/**
+ * Waits for the instances, and checks the invariants. If one fails and an instance gave up without
+ * writing, that instance runs once more, as its caller would make it: the work may only be undone.
+ */
+export function* conclude(program: ProgramFacts): Script {
+  const ended = yield wait('A', 'end');
+  if (ended.deadlocked) return ended;
+  let state = yield { type: 'check', instance: 'A', when: 'after' };
+  const started = (['A', 'B'] as const).filter((name) => state[name].started);
+  const idle = started.filter((name) => gaveUp(name, state[name], program));
+  // A lock that is kept on purpose shuts out the second run.
+  const isKept = started.some((name) => state[name].locks.length > 0 && !idle.includes(name));
+  for (const instance of program.profile.keepsLock && isKept ? [] : idle) {
+    if (state.violated.every(({ kind }) => kind === 'at-most-once')) break;
+    yield { type: 'rerun', instance };
+    state = yield { type: 'check', instance, when: 'after' };
+  }
+  return state;
+}
+
+/** Waits while A recovers from a failed request. It may be about to retry, so its lease is left alone. */
+export function* recover({ kind, timeoutMs }: ProgramFacts): Script {
+  // A service counts as busy while it holds a lock.
+  return yield wait('A', 'finished', kind === 'job' ? undefined : timeoutMs);
+}
+
+/** Ends the lease of a lock that A left behind, and runs B. */
+export function* succeed(state: WorldState): Script {
+  if (state.A.locks.length > 0) {
+    yield { type: 'note', instance: 'A', kind: 'fault', text: 'left its lock behind' };
+    const expired = yield { type: 'expire', instance: 'A', situation: 'had finished' };
+    if (expired.unexpired === 'no-expiry') return expired;
+  }
+  return yield* takeOver(state);
+}
+
+/** @throws {Inconclusive} some evidence does not hold */
+export function requireProof(
+  { evidence }: Pick<WorldState, 'evidence'>,
+  { fault }: TrialPlan,
+  hint?: string,
+): void {
+  const missing = evidence.find(({ holds }) => !holds);
+  if (missing === undefined && evidence.length > 0) return;
+  throw new Inconclusive(
+    'fault-not-proven',
+    `cannot confirm that the fault ${fault} took effect: ${missing?.fact ?? 'there is no evidence'}`,
+    hint,
+  );
+}
+
+export function delayedReply(point: PausePoint): Action {
+  const text = `received the delayed reply to ${pointText(point)}`;
+  return { type: 'note', instance: 'A', kind: 'fault', text };
+}

@@ -1,0 +1,79 @@
+/**
+ * `stop`: A gets SIGTERM while it waits for a reply, with or without its lease. The server has
+ * executed the request, so only the shutdown code can do harm.
+ */
+import type { WorldState } from '../engine/state.ts';
+import {
+  neverExpires,
+  noTakeover,
+  notReached,
+  passed,
+  pointNotReached,
+  shutOut,
+} from './outcomes.ts';
+import { conclude, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
+import type { Outcome, Place, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+
+/** Silence after which the signal handler has done what it can do without the reply. */
+const handlerMs = 300;
+/** Silence after its work, after which a program that is still running is killed. */
+const shutdownMs = 1000;
+
+export const stop: Strategy = {
+  needsLock: false,
+  plan: (program) => [...program.anyPoints.map((point) => ({ point })), ...afterLease(program)],
+  run: (plan, program) => (plan.variant === 'expired' ? withoutLease : withLease)(plan, program),
+  fix: 'On shutdown, finish or abandon the work before you release the lock, and make the work safe to repeat',
+};
+
+/** After its last request, A has no work left that would make this a pause. */
+function afterLease({ acquirePoints, points }: ProgramFacts): readonly Place[] {
+  const work = points.filter(({ lockEffect }) => lockEffect === undefined);
+  return [...acquirePoints, ...work].slice(-1).map((point) => ({ point, variant: 'expired' }));
+}
+
+function* withLease(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const held = yield* runTo({ point: plan.point, at: 'reply' }, plan);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  requireProof(yield { type: 'stop', instance: 'A' }, plan);
+  const handled = yield* handleSignal();
+  const releasedEarly = held.A.locks.length > handled.A.locks.length && !handled.A.exited;
+  if (releasedEarly) yield* takeOver(handled);
+  const stopped = yield* shutDown(program);
+  if (!releasedEarly && (yield* succeed(stopped)).unexpired === 'no-expiry') return neverExpires;
+  return shutOut(yield* conclude(program), program) ?? passed;
+}
+
+function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+  const held = yield* runTo({ point: plan.point, at: 'reply', suspends: 'all' }, plan);
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  yield { type: 'pause', instance: 'A' };
+  const expired = yield { type: 'expire', instance: 'A', situation: 'was paused' };
+  if (expired.unexpired === 'no-expiry') return neverExpires;
+  const taken = yield* takeOver(expired, program.profile.keepsLock ? undefined : program.points[0]);
+  yield { type: 'stop', instance: 'A' };
+  yield { type: 'resume', instance: 'A' };
+  yield* handleSignal();
+  yield* shutDown(program);
+  yield { type: 'deliver', instance: 'B' };
+  const end = yield* conclude(program);
+  return { ...takenOver(taken, end), need: 'lost-lease' };
+}
+
+function takenOver(taken: WorldState, end: WorldState): Outcome {
+  if (!taken.takeover) return noTakeover(taken, end);
+  return taken.B.locks.length > 0 ? passed : notReached('B had released the lock before A stopped');
+}
+
+function* handleSignal(): Script {
+  return yield { type: 'wait', instance: 'A', until: 'quiet', quietMs: handlerMs };
+}
+
+/** Delivers the reply, and kills A if it does not exit once it has nothing more to do. */
+function* shutDown({ timeoutMs }: ProgramFacts): Script {
+  yield { type: 'deliver', instance: 'A' };
+  yield wait('A', 'stuck', timeoutMs);
+  const state = yield { type: 'wait', instance: 'A', until: 'quiet', quietMs: shutdownMs };
+  if (!state.A.exited) yield { type: 'crash', instance: 'A' };
+  return yield wait('A', 'unlocked', 0);
+}

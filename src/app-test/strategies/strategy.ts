@@ -1,0 +1,71 @@
+/** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Need } from '../../domain/run/app-faults.ts';
+import type { PausePoint, TrialReport, TrialSpec, Violation } from '../../domain/run/app-report.ts';
+import type { Action } from '../engine/action.ts';
+import type { WorldState } from '../engine/state.ts';
+import type { Profile } from '../instance/profile.ts';
+
+export type Script<Result = WorldState> = Generator<Action, Result, WorldState>;
+
+/** What the baselines found out about the program. */
+export interface ProgramFacts {
+  readonly profile: Profile;
+  /** Empty if no lock was recognized. */
+  readonly lockNames: readonly string[];
+  /** The requests under the lock. */
+  readonly points: readonly PausePoint[];
+  /** All requests of the work. */
+  readonly anyPoints: readonly PausePoint[];
+  /** The points of both kinds that every run reached alike. A trial must reach them too. */
+  readonly stable: readonly PausePoint[];
+  /** The first request that took the lock. Only its reply comes under the lock. */
+  readonly acquirePoints: readonly PausePoint[];
+  /** The first renewal of an etcd lease or a ZooKeeper session. */
+  readonly keepalivePoints: readonly PausePoint[];
+  readonly kind: 'job' | 'triggered' | 'looping';
+  /** One process can do the work of both instances. */
+  readonly canShareProcess: boolean;
+  readonly timeoutMs: number;
+}
+
+export interface TrialPlan extends TrialSpec {
+  /** Starts B together with A, to save time. */
+  readonly standby?: boolean;
+}
+
+export type Place = Omit<TrialSpec, 'fault'>;
+
+export interface Outcome extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
+  /** In addition to that of the actions. A trial passes only with evidence, all of which holds. */
+  readonly evidence?: readonly Evidence[];
+  /** One that the strategy itself has established. */
+  readonly violation?: Violation;
+  readonly exercised?: readonly string[];
+  /** If it is not the usual one of the fault. */
+  readonly need?: Need;
+  /** Something else than the fault may have caused the violations, so they do not count. */
+  readonly invalid?: 'disturbed' | 'unknown-lock';
+  /** The points at which a pair could hold the instance that ran second. */
+  readonly pairs?: readonly PausePoint[];
+  /** B met a busy lock. It was still waiting, or gave up and then did or did not use any data. */
+  readonly busy?: 'waited' | 'used-data' | 'left' | undefined;
+}
+
+export interface FinishedTrial {
+  readonly report: TrialReport;
+  readonly outcome: Outcome;
+}
+
+export interface Strategy {
+  /** B must be able to take over a recognized lock. */
+  readonly needsLock: boolean;
+  /** Each item is one trial. */
+  plan(program: ProgramFacts): readonly Place[];
+  /** The trials that the results so far call for. It is asked until it returns no new ones. */
+  followUps?(finished: readonly FinishedTrial[], program: ProgramFacts): readonly TrialPlan[];
+  /** @throws {Inconclusive} */
+  run(plan: TrialPlan, program: ProgramFacts): Script<Outcome>;
+  /** For a violation whose cause the record does not show, without a final period. */
+  readonly fix: string;
+}

@@ -1,0 +1,66 @@
+/** Runs the instances in turns while both keep their leases, so that a schedule can be repeated. */
+import { amount } from '../../domain/amount.ts';
+import type { Breakpoint } from '../engine/action.ts';
+import type { WorldState } from '../engine/state.ts';
+import { notReached, undelivered } from './outcomes.ts';
+import { conclude, wait } from './steps.ts';
+import type { Outcome, ProgramFacts, Script } from './strategy.ts';
+
+/** A longer wait at its first request could trigger B's timeouts. */
+const maxStandbyMs = 3000;
+
+/** Lets B start up first if it can, so that its start does not use up the lease of A. */
+export function* runBothTo(breakpoint: Breakpoint, { kind, profile }: ProgramFacts): Script {
+  if (kind === 'triggered' || profile.workMs < Math.max(maxStandbyMs, profile.startupMs)) {
+    yield { type: 'start', instance: 'A', standby: true };
+    if (profile.writesAtStartup) yield wait('A', 'ready');
+    yield { type: 'start', instance: 'B', standby: true };
+    yield wait('A', 'ready');
+    yield wait('B', 'ready');
+    yield { type: 'deliver', instance: 'A', breakpoint };
+  } else yield { type: 'start', instance: 'A', breakpoint };
+  return yield wait('A', 'point');
+}
+
+/** Gives the held A its turn, then B, then lets both finish. @param state at the end of B's turn */
+export function* takeTurns({ B }: WorldState, program: ProgramFacts): Script {
+  if (!B.held) yield { type: 'suspend', instance: 'B', what: 'work' };
+  yield { type: 'deliver', instance: 'A' };
+  const { A } = yield wait('A', 'turn');
+  if (A.blockedBy !== undefined && B.held) {
+    yield { type: 'suspend', instance: 'A', what: 'work' };
+    yield { type: 'deliver', instance: 'B' };
+    yield wait('B', 'turn');
+    yield { type: 'deliver', instance: 'A' };
+  } else if (A.finished && A.locks.length > 0 && !B.finished && !program.profile.keepsLock) {
+    yield { type: 'note', instance: 'A', kind: 'fault', text: 'left its lock behind' };
+    yield { type: 'expire', instance: 'A', situation: 'had finished' };
+  }
+  yield { type: 'deliver', instance: 'B' };
+  return yield* conclude(program);
+}
+
+/**
+ * The outcome, if the trial was more or less than an interleaving.
+ * @param turn the state at the end of B's turn
+ */
+export function notInterleaved(
+  turn: WorldState,
+  end: WorldState,
+  { profile }: ProgramFacts,
+): Outcome | undefined {
+  if (end.deadlocked) return { outcome: 'violated' };
+  if (end.disturbance !== undefined) {
+    if (!profile.outlivesLease) return { ...notReached(end.disturbance), invalid: 'disturbed' };
+    return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
+  }
+  if (turn.B.blockedBy?.kind === 'lease')
+    return notReached('the lease of A was too short for B to finish, wait or give up');
+  return undelivered(end, ['A', 'B']);
+}
+
+export function ranMeanwhile({ B }: WorldState): NonNullable<Outcome['evidence']> {
+  const sent = B.requests.filter(({ role }) => role !== 'setup').length;
+  const fact = `B sent ${amount(sent, 'request')} while A was held${sent > 0 ? '' : ` (${B.summary})`}`;
+  return [{ source: 'proxies', fact, proves: 'the instances overlapped', holds: sent > 0 }];
+}

@@ -1,0 +1,93 @@
+/** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
+import type { InstanceName } from '../domain/run/app-report.ts';
+import type { Endpoint } from '../domain/target.ts';
+import { hasCrashed, lockNotTaken, requireNone } from './baseline-checks.ts';
+import type { TestContext } from './context.ts';
+import { Execution } from './engine/execution.ts';
+import type { Inconclusive } from './inconclusive.ts';
+import { directConnections, requireNoBypass } from './instance/bypass.ts';
+import type { Instance } from './instance/instance.ts';
+import { profileOf, type Profile } from './instance/profile.ts';
+import type { Exchange } from './instance/trace.ts';
+import { checkInvariants } from './invariants.ts';
+import { LockDiscovery } from './lock/discovery.ts';
+import type { LockScope } from './lock/tracker.ts';
+
+export interface WarmUp {
+  readonly instance: Instance;
+  readonly scope: LockScope;
+  readonly profile: Profile;
+  /** Empty if it took no lock that fencepost recognizes. */
+  readonly lockNames: readonly string[];
+  readonly otherLockNames: readonly string[];
+  /** Set if it took none. */
+  readonly noLock: Inconclusive | undefined;
+  /** The requests that were sent under the lock or, without one, all of its work. */
+  readonly section: readonly Exchange[];
+}
+
+/** A service that sends this many requests without a release is taken to keep its lock. */
+const maxRequests = 5000;
+
+/**
+ * @param direct receives the connections that bypass the proxies
+ * @throws {Inconclusive}
+ */
+export async function warmUp(
+  context: TestContext,
+  name: InstanceName,
+  direct: Endpoint[],
+): Promise<WarmUp> {
+  const { file, environment, onProgress } = context;
+  const label = name === 'A' ? 'warm-up' : 'warm-up-b';
+  onProgress(`baseline: ${label}`);
+  const discovery = new LockDiscovery(environment.store, file.lock.name);
+  const model = { scope: await discovery.initialScope(), profile: undefined };
+  const execution = new Execution(context, model, `baselines/${label}`);
+  try {
+    await execution.setUp();
+    requireNone(await checkInvariants(context, 'before'), 'before the program started');
+    const instance = await startWatched(execution, name, direct);
+    const { exchanges } = instance.gate.trace;
+    const loops = file.app.mode === 'service' && file.app.trigger === undefined;
+    const finished = await execution.waitFor(
+      () => execution.completion.isFinished(instance) || (loops && exchanges.length > maxRequests),
+    );
+    await requireNoBypass([...direct, ...directConnections(instance)], environment);
+    const { scope, grants, otherNames } = discovery.identify(execution.tracker.grants);
+    const work = exchanges.filter(({ ordinal }) => ordinal > 0);
+    const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, context, otherNames);
+    if (noLock !== undefined && (work.length === 0 || hasCrashed(instance))) throw noLock;
+    if (!finished && !loops && instance.triggered === undefined) throw execution.timedOut(instance);
+    const isLocked = ({ arrivedMs }: Exchange): boolean =>
+      grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs);
+    return {
+      instance,
+      scope,
+      profile: profileOf(instance, grants),
+      lockNames: discovery.namesOf(grants),
+      otherLockNames: otherNames,
+      noLock,
+      section: noLock === undefined ? work.filter(isLocked) : work,
+    };
+  } finally {
+    await execution.close(discovery.identify(execution.tracker.grants).scope);
+  }
+}
+
+/** Samples the direct connections of the instance at each new request. */
+export async function startWatched(
+  execution: Execution,
+  name: InstanceName,
+  direct: Endpoint[],
+  delayMs: (exchange: Exchange) => number = () => 0,
+): Promise<Instance> {
+  const instance: Instance = await execution.start(name, {
+    delayMs: (exchange) => {
+      if (exchange.ordinal === 1 || exchange.occurrence === 1)
+        direct.push(...directConnections(instance));
+      return delayMs(exchange);
+    },
+  });
+  return instance;
+}

@@ -1,0 +1,83 @@
+/** What the trials of a test, or of all its shards, show together. */
+import { faultNeeds, needs, type Need } from './app-faults.ts';
+import type {
+  AppProblem,
+  AppReport,
+  Finding,
+  InvariantVerdict,
+  TrialReport,
+} from './app-report.ts';
+
+/** Whether a finding causes exit code 1. */
+export function isFailure({ confirmed, tolerated }: Finding): boolean {
+  return confirmed && tolerated === undefined;
+}
+
+export function needOf({ need, fault }: Pick<Finding, 'need' | 'fault'>): Need {
+  return need ?? faultNeeds[fault];
+}
+
+/** The best finding for each need, fault and invariant, in the order in which to fix them. */
+export function bestFindings(findings: readonly Finding[]): readonly Finding[] {
+  const keyOf = (one: Finding): string => `${needOf(one)} ${one.fault} ${one.invariant}`;
+  const ranked = findings.toSorted(
+    (a, b) => Number(b.confirmed) - Number(a.confirmed) || complexity(a) - complexity(b),
+  );
+  return findings
+    .filter((one) => ranked.find((best) => keyOf(best) === keyOf(one)) === one)
+    .sort((a, b) => needs.indexOf(needOf(a)) - needs.indexOf(needOf(b)));
+}
+
+/** Two requests in one process are the hardest to replay, because a proxy cannot separate them. */
+function complexity({ trial, cause, steps = [] }: Finding): number {
+  const penalties = [trial.includes(':same-process'), cause === undefined, trial.includes('+')];
+  return penalties.reduce((sum, has) => 2 * sum + Number(has), 0) * 1000 + steps.length;
+}
+
+export function invariantVerdicts(
+  invariants: readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[],
+  { trials, findings }: Pick<AppReport, 'trials' | 'findings'>,
+): readonly InvariantVerdict[] {
+  return invariants.map(({ invariant, builtIn }) => {
+    const count = trials.filter(({ exercised }) => exercised?.includes(invariant)).length;
+    const own = findings.filter((finding) => finding.invariant === invariant);
+    const violated = own.some(({ confirmed, tolerated }) => confirmed || tolerated !== undefined);
+    // An unconfirmed violation is no evidence either way.
+    const held = count > 0 && own.length === 0;
+    const verdict = violated ? 'violated' : held ? 'held' : 'not-exercised';
+    return { invariant, builtIn, verdict, trials: count };
+  });
+}
+
+/** Whether a trial ran to its end and violated nothing but accepted risks. */
+export function isAcceptable({ outcome, violations, note }: TrialReport): boolean {
+  if (outcome !== 'violated') return outcome === 'passed';
+  return note === undefined && violations.every(({ tolerated }) => tolerated !== undefined);
+}
+
+/** A test passes only if each of its faults has an acceptable trial. */
+export function untestedFaults(
+  faults: readonly string[],
+  trials: readonly TrialReport[],
+): readonly AppProblem[] {
+  return faults
+    .map((fault) => trials.filter((trial) => trial.fault === fault))
+    .filter((own) => !own.some(isAcceptable))
+    .map(nothingTested);
+}
+
+function nothingTested(trials: readonly TrialReport[]): AppProblem {
+  const [first] = trials;
+  if (first === undefined)
+    return { code: 'no-work', message: 'the program sent no request while it held the lock' };
+  const takesOver = first.point.anywhere !== true && first.outcome !== 'violated';
+  if (takesOver && !trials.some(({ takeover }) => takeover))
+    return {
+      code: 'no-takeover',
+      message: `no other instance took over the lock in any ${first.fault} trial: ${first.note ?? ''}`,
+    };
+  return {
+    code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
+    message: `no ${first.fault} trial was conclusive: ${first.note ?? ''}`,
+  };
+}

@@ -1,0 +1,118 @@
+/** The violations and verdicts of an application report, as every format shows them. */
+import { amount } from '../../domain/amount.ts';
+import { faultNeeds, needs, type Need } from '../../domain/run/app-faults.ts';
+import type { AppReport, Finding, Step, TrialReport } from '../../domain/run/app-report.ts';
+import { isFailure, needOf } from '../../domain/run/app-verdicts.ts';
+import type { Tone } from './text.ts';
+
+const needTitles: Readonly<Record<Need, string>> = {
+  'no-fault': 'With no fault',
+  'failed-request': 'After a failed request',
+  crash: 'After a crash or stop',
+  'lost-lease': 'After a lost lease',
+  failover: 'After a failover',
+};
+
+/** The findings that one schedule shows. */
+export interface Exhibit {
+  readonly findings: readonly Finding[];
+  readonly steps: readonly Step[];
+  /** Older reports have sentences instead of steps. */
+  readonly lines: readonly string[];
+  readonly replay: string;
+}
+
+export interface NeedGroup {
+  readonly title: string;
+  readonly result: string;
+  readonly tone: Tone;
+  readonly exhibits: readonly Exhibit[];
+}
+
+/** In the order in which to fix them. A group that was tested is shown even without a violation. */
+export function needGroups({ findings, trials }: AppReport): readonly NeedGroup[] {
+  return needs.flatMap((need) => {
+    const own = findings.filter((finding) => needOf(finding) === need);
+    const tried = trials.filter((trial) => (trial.need ?? faultNeeds[trial.fault]) === need);
+    if (own.length + tried.length === 0) return [];
+    return { title: needTitles[need], ...groupResult(own, tried), exhibits: exhibitsOf(own) };
+  });
+}
+
+function groupResult(
+  findings: readonly Finding[],
+  trials: readonly TrialReport[],
+): Pick<NeedGroup, 'result' | 'tone'> {
+  const names = (some: readonly Finding[]): string =>
+    [...new Set(some.map(({ invariant }) => invariant))].join(', ');
+  const failures = findings.filter(isFailure);
+  if (failures.length > 0) return { result: `VIOLATED ${names(failures)}`, tone: 'bad' };
+  const open = findings.filter(({ tolerated }) => tolerated === undefined);
+  if (open.length > 0) return { result: `unconfirmed ${names(open)}`, tone: 'warn' };
+  if (findings.length > 0) return { result: `tolerated ${names(findings)}`, tone: 'warn' };
+  const passed = trials.filter(({ outcome }) => outcome === 'passed').length;
+  if (passed === 0 || trials.some(({ outcome }) => outcome === 'inconclusive'))
+    return { result: 'inconclusive', tone: 'warn' };
+  return { result: `no violation in ${amount(passed, 'trial')}`, tone: 'good' };
+}
+
+function exhibitsOf(findings: readonly Finding[]): readonly Exhibit[] {
+  const isSame = (a: Finding, b: Finding): boolean => a.trial === b.trial && a.expiry === b.expiry;
+  return findings
+    .filter((finding) => findings.find((other) => isSame(finding, other)) === finding)
+    .map((first) => ({
+      findings: findings.filter((other) => isSame(first, other)),
+      steps: first.steps ?? [],
+      lines: first.steps === undefined ? first.interleaving : [],
+      replay: first.replay,
+    }));
+}
+
+export function stepText({ text, folded }: Step): string {
+  return folded === undefined ? text : `… ${text}`;
+}
+
+export function conflictLegend(steps: readonly Step[]): string | undefined {
+  return steps.some(({ conflict }) => conflict) ? '! marks the steps that conflict.' : undefined;
+}
+
+export function adviceLines(finding: Finding): readonly string[] {
+  const { cause, fix, tolerated } = finding;
+  return [
+    ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
+    `Fix: ${fix}`,
+    ...(tolerated === undefined ? expiryNote(finding) : [`Accepted risk: ${tolerated}`]),
+  ];
+}
+
+function expiryNote({ expiry, confirmed }: Finding): readonly string[] {
+  if (!confirmed)
+    return [
+      'Not confirmed: fencepost ended the lease early, and did not see this with natural expiry.',
+    ];
+  return expiry === 'natural' ? ['Confirmed: the lease expired on its own.'] : [];
+}
+
+export interface VerdictRow {
+  readonly invariant: string;
+  readonly result: string;
+  readonly tone: Tone;
+}
+
+export function verdictRows({ verdicts = [], findings, trials }: AppReport): readonly VerdictRow[] {
+  return (trials.length === 0 ? [] : verdicts).map(({ invariant, verdict, trials: count }) => {
+    if (verdict === 'held')
+      return { invariant, result: `held in ${amount(count, 'trial')}`, tone: 'good' };
+    const own = findings.filter((finding) => finding.invariant === invariant);
+    if (own.length === 0) return { invariant, result: 'not exercised', tone: 'faint' };
+    const [first] = own.filter(isFailure);
+    if (first !== undefined)
+      return {
+        invariant,
+        result: `VIOLATED ${needTitles[needOf(first)].toLowerCase()}`,
+        tone: 'bad',
+      };
+    const result = verdict === 'violated' ? 'violated, an accepted risk' : 'unconfirmed violation';
+    return { invariant, result, tone: 'warn' };
+  });
+}
