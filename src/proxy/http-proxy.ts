@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import type { ConnectionOptions } from 'node:tls';
 import { systemCode } from '../domain/errors.ts';
 import { endToEnd } from './headers.ts';
+import { injectedMessage, injectedReply } from './injected-error.ts';
 import { listenOnLoopback, type Listener } from './listen.ts';
 import { maskName } from './mask.ts';
 import type { CompleteRequest, ReplyLoss, RequestGate, WireReply, WireRequest } from './wire.ts';
@@ -25,6 +26,16 @@ export interface HttpProxyOptions {
   /** For an API that is carried over HTTP. By default, the method and path describe a request. */
   readonly describe?: (path: string, body: Buffer) => WireRequest;
 }
+
+/** The body has the form of an error from etcd's gateway, where 14 means UNAVAILABLE. */
+const injectedResponse: StubResponse = {
+  status: 503,
+  headers: { 'content-type': 'application/json' },
+  body: JSON.stringify({ error: injectedMessage, code: 14, message: injectedMessage }),
+};
+
+const healthPath =
+  /\/_?(?:health(?:z|[-_]?check)?|(?:live|ready)z?|(?:live|readi)ness|ping)(?:\/(?:live|ready|liveness|readiness))?\/?$|^\/(?:status|up|version)\/?$/i;
 
 export async function startHttpProxy(options: HttpProxyOptions): Promise<Listener> {
   const aborts = new Set<AbortController>();
@@ -64,14 +75,24 @@ async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
   const { upstream, gate, describe, tls } = options;
   gate.connected?.(request.socket);
   const body = await buffer(request);
-  const complete = await gate.admit(describe?.(request.url ?? '/', body) ?? decode(request, body));
+  const decoded = describe?.(request.url ?? '/', body) ?? decode(request, body);
+  const complete = await gate.admit(decoded);
   if (complete === undefined) response.destroy();
+  else if (gate.fails?.(decoded) === true)
+    answer(response, injectedResponse, await complete(injectedReply));
   else if (upstream instanceof URL) await forward(call, body, { upstream, tls }, complete);
-  else if (!dropReply(await complete(replyOf(upstream.status)), response)) {
-    response.statusCode = upstream.status;
-    for (const [name, value] of Object.entries(upstream.headers)) response.setHeader(name, value);
-    response.end(upstream.body);
-  }
+  else answer(response, upstream, await complete(replyOf(upstream.status)));
+}
+
+function answer(
+  response: http.ServerResponse,
+  { status, headers, body }: StubResponse,
+  loss: ReplyLoss | undefined,
+): void {
+  if (dropReply(loss, response)) return;
+  response.statusCode = status;
+  for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
+  response.end(body);
 }
 
 async function forward(
@@ -120,6 +141,7 @@ function decode(request: http.IncomingMessage, body: Buffer): WireRequest {
   return {
     text: `${method} ${maskName(path)}`,
     effect: ['GET', 'HEAD', 'OPTIONS'].includes(method) ? 'read' : 'write',
+    setup: ['GET', 'HEAD'].includes(method) && healthPath.test(path),
     http: { method, path, digest, headers },
   };
 }

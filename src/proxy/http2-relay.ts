@@ -20,6 +20,7 @@ import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { displayEndpoint } from '../domain/target.ts';
 import { endToEnd } from './headers.ts';
+import { injectedMessage } from './injected-error.ts';
 import { listenOnLoopback } from './listen.ts';
 import type { Tap, TapOutput } from './tap.ts';
 import { grpcSplitter, type RequestFrame } from './framing.ts';
@@ -183,6 +184,8 @@ function afterDelay(delayMs: number, act: () => void): void {
 }
 
 const grpcError = { text: 'error', status: 'rejected' } as const;
+/** UNAVAILABLE. */
+const injectedStatus = { 'grpc-status': '14', 'grpc-message': injectedMessage };
 
 /** Relays the messages of one gRPC call in order, and applies faults to each. */
 class RelayCall {
@@ -214,7 +217,14 @@ class RelayCall {
     this.#session = session;
     const writeTo = (stream: Writable) => (bytes: Buffer) => stream.writable && stream.write(bytes);
     this.#tap = options.tap?.(
-      { client: session.client, toServer: writeTo(server), toClient: writeTo(worker) },
+      {
+        client: session.client,
+        toServer: writeTo(server),
+        toClient: writeTo(worker),
+        failCall: () => {
+          this.#fail();
+        },
+      },
       path,
     );
     server.on('error', () => undefined);
@@ -264,6 +274,21 @@ class RelayCall {
     });
   }
 
+  /** Cancels the call on the server, and ends it with an error for the worker. */
+  #fail(): void {
+    this.#toWorker(0, () => {
+      this.#trailers = injectedStatus;
+      if (this.#worker.headersSent) this.#worker.end();
+      else
+        this.#worker.respond(
+          { 'content-type': 'application/grpc', ...injectedStatus },
+          { endStream: true },
+        );
+    });
+    this.#mute = true;
+    this.#server.close(constants.NGHTTP2_CANCEL);
+  }
+
   #takeReplies(): void {
     const splitter = grpcSplitter();
     this.#server.on('response', (headers, flags) => {
@@ -276,7 +301,7 @@ class RelayCall {
         });
     });
     this.#server.on('trailers', (trailers: IncomingHttpHeaders) => {
-      this.#trailers = trailers;
+      if (!this.#mute) this.#trailers = trailers;
     });
     this.#server.on('data', (chunk: Buffer) => {
       const messages = splitter.push(chunk);

@@ -64,8 +64,10 @@ function broadcastGates(gate: RequestGate): () => RequestGate {
   const originals = new Map<string, { request: WireRequest; admitted: Promise<unknown> }>();
   return () => {
     const counts = new Map<string, number>();
+    const copies = new WeakMap<WireRequest, WireRequest>();
     return {
       ...gate,
+      fails: (request) => gate.fails?.(copies.get(request) ?? request) === true,
       async admit(request, ...rest) {
         if (request.effect === 'control') return gate.admit(request, ...rest);
         const content = JSON.stringify([request.text, request.records, request.tokens]);
@@ -74,7 +76,9 @@ function broadcastGates(gate: RequestGate): () => RequestGate {
         const original = originals.get(`${count}${content}`);
         if (original !== undefined) {
           await original.admitted;
-          return gate.admit({ ...request, copyOf: original.request }, ...rest);
+          const copy = { ...request, copyOf: original.request };
+          copies.set(request, copy);
+          return gate.admit(copy, ...rest);
         }
         const admitted = gate.admit(request, ...rest);
         originals.set(`${count}${content}`, { request, admitted });

@@ -1,6 +1,14 @@
 /** Passes the traffic of one proxied connection through a codec and a gate. */
 import type { Socket } from 'node:net';
-import type { CompleteRequest, RequestGate, WireCodec, WireReply, WireRequest } from './wire.ts';
+import { injectedReply } from './injected-error.ts';
+import type {
+  ClientFrame,
+  CompleteRequest,
+  RequestGate,
+  WireCodec,
+  WireReply,
+  WireRequest,
+} from './wire.ts';
 
 /** The proxy's side of a tap. */
 export interface TapOutput {
@@ -8,6 +16,8 @@ export interface TapOutput {
   readonly client: Socket;
   toServer(bytes: Buffer): void;
   toClient(bytes: Buffer): void;
+  /** For a transport that reports errors itself: ends the call with the injected error. */
+  failCall?(): void;
 }
 
 /** The proxy calls each direction in order, and waits for a call before it makes the next. */
@@ -16,6 +26,7 @@ export class Tap {
   readonly #gate: RequestGate;
   readonly #output: TapOutput;
   readonly #inFlight = new Map<WireRequest, CompleteRequest>();
+  readonly #failed = new WeakSet<WireRequest>();
   #onIdle: (() => void) | undefined;
   #serverClosed = false;
   #dropping = false;
@@ -28,9 +39,8 @@ export class Tap {
   }
 
   async fromClient(chunk: Buffer): Promise<void> {
-    const frames = this.#decode(() => this.#codec.fromClient(chunk));
-    for (const { bytes, request } of frames) {
-      if (request !== undefined) await this.#admit(request);
+    for (const frame of this.#decode(() => this.#codec.fromClient(chunk))) {
+      const bytes = await this.#admit(frame);
       if (this.#dropping) return;
       this.#output.toServer(bytes);
     }
@@ -51,18 +61,37 @@ export class Tap {
     await this.#gate.untilReachable?.();
   }
 
-  async #admit(request: WireRequest): Promise<void> {
+  /** @returns the bytes to forward */
+  async #admit({ bytes, request, fail }: ClientFrame): Promise<Buffer> {
+    if (request === undefined) return bytes;
     if (this.#codec.serial && this.#inFlight.size > 0) {
       await new Promise<void>((resolve) => (this.#onIdle = resolve));
     }
     const complete = await this.#gate.admit(request);
-    if (complete === undefined) this.#dropping = true;
-    else if (this.#serverClosed) await complete(undefined);
-    else this.#inFlight.set(request, complete);
+    if (complete === undefined) {
+      this.#dropping = true;
+      return bytes;
+    }
+    this.#inFlight.set(request, complete);
+    const fails = this.#gate.fails?.(request) === true;
+    if (this.#serverClosed) await this.#complete(request, undefined);
+    else if (fails && this.#output.failCall !== undefined) {
+      this.#dropping = true;
+      await this.#complete(request, injectedReply);
+      await this.#gate.untilReachable?.();
+      this.#output.failCall();
+    } else if (fails && fail !== undefined && request.effect !== 'control') {
+      this.#failed.add(request);
+      return fail();
+    }
+    return bytes;
   }
 
   async #complete(request: WireRequest, reply: WireReply | undefined): Promise<void> {
-    const loss = await this.#inFlight.get(request)?.(reply);
+    const failed = reply !== undefined && this.#failed.has(request);
+    const loss = await this.#inFlight.get(request)?.(
+      failed ? { ...reply, ...injectedReply } : reply,
+    );
     if (loss !== undefined) {
       this.#output.client.destroy();
       loss.onClosed();
@@ -71,14 +100,13 @@ export class Tap {
     if (this.#inFlight.size === 0) this.#onIdle?.();
   }
 
-  #decode<T>(decode: () => readonly T[]): readonly T[] {
-    if (this.#dropping) return [];
+  *#decode<T>(decode: () => Iterable<T>): Iterable<T> {
+    if (this.#dropping) return;
     try {
-      return decode();
+      yield* decode();
     } catch (error) {
       this.#dropping = true;
       this.#gate.undecodable(error instanceof Error ? error.message : String(error));
-      return [];
     }
   }
 }

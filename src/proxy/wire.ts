@@ -78,6 +78,11 @@ export interface ClientFrame {
   readonly bytes: Buffer;
   /** Absent if the frame has no reply of its own. */
   readonly request?: WireRequest;
+  /**
+   * Returns bytes to send instead, which do not execute the request. The codec turns their reply into
+   * the injected error. Absent if the request cannot fail on a connection that stays usable.
+   */
+  readonly fail?: (() => Buffer) | undefined;
 }
 
 /** Bytes from the server, and the requests that they complete. */
@@ -90,7 +95,8 @@ export interface ServerFrame {
 export interface WireCodec {
   /** The server executes the requests of a connection one by one, and always replies. */
   readonly serial: boolean;
-  fromClient(chunk: Buffer): readonly ClientFrame[];
+  /** Decodes each frame when it is taken, because the failure of one can change the next. */
+  fromClient(chunk: Buffer): Iterable<ClientFrame>;
   fromServer(chunk: Buffer): readonly ServerFrame[];
 }
 
@@ -107,7 +113,10 @@ export type CompleteRequest = (reply: WireReply | undefined) => Promise<ReplyLos
 export interface RequestGate {
   /** Resolves when the request may be forwarded, or with `undefined` if it must be dropped. */
   admit(request: WireRequest): Promise<CompleteRequest | undefined>;
-  /** Called after `admit`. If true, the request is not executed, and its reply is an error. */
+  /**
+   * Called after `admit`. If true, the request is not executed, and its reply is an error. Only etcd
+   * can fail a control request. The other proxies execute it, and its reply is not `injected`.
+   */
   fails?(request: WireRequest): boolean;
   /** Resolves when the client may receive what the server has sent, or learn that it has closed. */
   untilReachable?(): Promise<void>;

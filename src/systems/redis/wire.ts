@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { exists, getKeyIndexes, hasFlag } from '@ioredis/commands';
 import { bytesToText } from '../../domain/text.ts';
+import { injectedMessage } from '../../proxy/injected-error.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {
   ClientFrame,
@@ -12,13 +13,14 @@ import type {
   WireRequest,
 } from '../../proxy/wire.ts';
 import { redirection, rewriteAddresses } from './app/rewrite-addresses.ts';
+import { Subscriptions, subscriptionOf, type Subscription } from './app/subscriptions.ts';
 import { respFraming } from './framing.ts';
 import { tcpWireProxy } from '../../proxy/tcp-proxy.ts';
 
 const controlCommands =
   /^(?:auth|hello|info|client|select|ping|quit|reset|script|command|multi|discard|unwatch|cluster|sentinel|role|asking|readonly|readwrite)$/;
-const subscription = /^[ps]?(?:un)?subscribe$/;
-const pushMessage = /^\*\d\r\n\$\d+\r\n[ps]?(?:message|(?:un)?subscribe)\r\n/;
+/** A command and its first argument. */
+const setupCommand = /^(?:config get|function (?:load|list)|module list|acl whoami|echo .*)$/s;
 const scriptCall = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
 const tlsHandshake = 0x16;
 /** Keys and arguments beyond this number are not examined. */
@@ -26,14 +28,21 @@ const maxArguments = 64;
 /** Longer owner tokens are compared by this prefix. */
 export const maxTokenBytes = 512;
 
+interface Pending {
+  readonly request: WireRequest;
+  /** The options of a SET command, in lower case. */
+  readonly setOptions: readonly string[];
+  failed?: boolean;
+}
+
 export class RedisCodec implements WireCodec {
   readonly serial = true;
   readonly #requests = respFraming.splitter();
   readonly #replies = respFraming.splitter();
-  readonly #pending: WireRequest[] = [];
+  readonly #pending: (Pending | Subscription)[] = [];
+  readonly #subscriptions = new Subscriptions();
   #database = 0;
   #started = false;
-  #subscribed = false;
   /** The commands since MULTI. */
   #queued: WireRequest[] | undefined;
   readonly #routes: ProxyRoutes | undefined;
@@ -49,27 +58,53 @@ export class RedisCodec implements WireCodec {
       const [name, ...args] = argumentsOf(bytes);
       const command = name?.toString('latin1').toLowerCase();
       if (command === undefined) return { bytes };
-      if (subscription.test(command)) {
-        this.#subscribed = true;
+      const subscription = subscriptionOf(command, args.length);
+      if (subscription !== undefined) {
+        this.#pending.push(subscription);
         return { bytes };
       }
-      const request = this.#decode(command, args);
-      this.#pending.push(request);
-      return { bytes, request };
+      if (command === 'client' && /^reply (?:off|skip)$/i.test(args.join(' ')))
+        throw new Error('it turns replies off with CLIENT REPLY');
+      const pending: Pending = {
+        request: this.#decode(command, args),
+        setOptions:
+          command === 'set' ? args.slice(2).map((arg) => arg.toString('latin1').toLowerCase()) : [],
+      };
+      this.#pending.push(pending);
+      const fail = (): Buffer => {
+        pending.failed = true;
+        // Like a failed EXEC, DISCARD drops the queue and the watched keys.
+        const harmless = command === 'exec' ? 'DISCARD' : 'PING';
+        return Buffer.from(`*1\r\n$${harmless.length}\r\n${harmless}\r\n`);
+      };
+      return { bytes, request: pending.request, fail };
     });
   }
 
   fromServer(chunk: Buffer): readonly ServerFrame[] {
-    return this.#replies.push(chunk).map((bytes) => {
-      const head = bytes.toString('latin1', 0, 40);
-      const pushed = head.startsWith('>') || (this.#subscribed && pushMessage.test(head));
-      const request = pushed ? undefined : this.#pending.shift();
+    return this.#replies.push(chunk).map((frame) => {
+      const pending = this.#answeredBy(frame);
+      const bytes = pending?.failed === true ? Buffer.from(`-ERR ${injectedMessage}\r\n`) : frame;
       return {
         bytes:
-          this.#routes === undefined ? bytes : rewriteAddresses(bytes, request?.text, this.#routes),
-        completed: request === undefined ? [] : [[request, replyOf(head, request)]],
+          this.#routes === undefined
+            ? bytes
+            : rewriteAddresses(bytes, pending?.request.text, this.#routes),
+        completed: pending === undefined ? [] : [[pending.request, replyOf(bytes, pending)]],
       };
     });
+  }
+
+  #answeredBy(frame: Buffer): Pending | undefined {
+    const [oldest] = this.#pending;
+    if (oldest !== undefined && 'kind' in oldest) {
+      if (this.#subscriptions.completes(oldest, frame)) this.#pending.shift();
+      return undefined;
+    }
+    if (this.#subscriptions.takePush(frame)) return undefined;
+    if (oldest?.request.text === 'RESET') this.#subscriptions.clear();
+    this.#pending.shift();
+    return oldest;
   }
 
   #decode(command: string, args: readonly Buffer[]): WireRequest {
@@ -111,6 +146,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   return {
     text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
     effect: known && isRead(command) ? 'read' : 'write',
+    setup: setupCommand.test(`${command} ${words[0]?.toLowerCase() ?? ''}`),
     records: named.map((key) => `${database}:${key}`),
     tokens,
     unconditional:
@@ -150,21 +186,32 @@ function argumentsOf(frame: Buffer): readonly Buffer[] {
   return args;
 }
 
-function replyOf(head: string, { text }: WireRequest): WireReply {
+function replyOf(frame: Buffer, { request: { text }, setOptions }: Pending): WireReply {
+  const head = frame.toString('latin1', 0, 40);
   const [, error] = /^-([A-Z]*)/.exec(head) ?? [];
   if (error !== undefined) {
     const resend = error === 'NOSCRIPT' || redirection.test(head);
     return { text: `error ${error}`, status: resend ? 'resend' : 'rejected' };
   }
-  if (/^(?:[$*]-1|_)/.test(head)) {
-    return { text: 'nil', status: /^(?:SET|EXEC) /.test(text) ? 'rejected' : 'accepted' };
-  }
+  const isNil = /^(?:[$*]-1|_)/.test(head);
+  if (text.startsWith('SET '))
+    return {
+      text: isNil ? 'nil' : 'ok',
+      status: wasSet(setOptions, isNil) ? 'accepted' : 'rejected',
+    };
+  if (isNil) return { text: 'nil', status: text.startsWith('EXEC ') ? 'rejected' : 'accepted' };
   const [, flag] = /^:([01])\r/.exec(head) ?? [];
   const rejected = flag === '0' && /^(?:[HM]?SETNX|DEL|P?EXPIRE) /.test(text);
   return {
     text: flag === undefined ? 'ok' : `returned ${flag}`,
     status: rejected ? 'rejected' : 'accepted',
   };
+}
+
+/** With GET, the reply is the previous value. */
+function wasSet(options: readonly string[], isNil: boolean): boolean {
+  if (!options.includes('get') || options.includes('xx')) return !isNil;
+  return isNil || !options.includes('nx');
 }
 
 export const openProxy = tcpWireProxy((routes) => new RedisCodec(routes));

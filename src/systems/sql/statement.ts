@@ -15,11 +15,14 @@ const postgresTokens = new RegExp(
   'gis',
 );
 
-/** Has the same groups. Double quotes enclose a string, and backticks (\x60) a name. */
+/**
+ * Has the same groups. Double quotes enclose a string, and backticks (\x60) a name. The server runs
+ * the content of a comment that begins with `/*!`, so only its delimiters count as comments.
+ */
 function mysqlTokens(escapeAlternative: string): RegExp {
   return new RegExp(
     [
-      String.raw`(?<comment>(?:#|--(?=\s))[^\n]*|/\*.*?(?:\*/|$))`,
+      String.raw`(?<comment>(?:#|--(?=\s))[^\n]*|/\*M?!\d*|\*/(?!\*)|/\*.*?(?:\*/|$))`,
       String.raw`(?:(?<tag>['"])(?:${escapeAlternative}(?!\k<tag>).)*(?:\k<tag>|$))+`,
       String.raw`\b(?:true|false)\b`,
       String.raw`(?<name>\x60[^\x60]*\x60|[a-z_][\w$]*)`,
@@ -38,14 +41,30 @@ const tokens = {
 /** Longer statements are named by their beginning, and count as writes. */
 const maxChars = 20_000;
 
-/** `UPDATE t SET n = 5 WHERE id IN ($1, $2)` becomes `UPDATE t SET n = ? WHERE id IN (?)`. */
-export function normalizeStatement(sql: string, syntax: keyof typeof tokens = 'postgres'): string {
+type Syntax = keyof typeof tokens;
+
+/**
+ * `UPDATE t SET n = 5 WHERE id IN ($1, $2)` becomes `UPDATE t SET n = ? WHERE id IN (?)`. MySQL's
+ * executable comments are kept only if there is nothing else.
+ */
+export function normalizeStatement(sql: string, syntax: Syntax = 'postgres'): string {
+  return normalize(sql, syntax, false) || normalize(sql, syntax, true);
+}
+
+/** A normalized statement with everything that MySQL may execute. */
+export function withExecutableComments(sql: string, syntax: Syntax): string {
+  return normalize(sql, syntax, true);
+}
+
+function normalize(sql: string, syntax: Syntax, keepsExecutable: boolean): string {
   const text = sql
     .slice(0, maxChars)
     .replace(tokens[syntax], (_token, comment?: string, _tag?: string, name?: string) => {
-      if (comment !== undefined) return ' ';
-      return name?.replace(/(?=[a-f-]*\d)[\da-f-]{8,}|\d{4,}/gi, '*') ?? '?';
+      if (comment === undefined)
+        return name?.replace(/(?=[a-f-]*\d)[\da-f-]{8,}|\d{4,}/gi, '*') ?? '?';
+      return /^(?:\/\*M?!\d*|\*\/)$/.test(comment) && !keepsExecutable ? comment : ' ';
     })
+    .replace(/\/\*M?!.*?(?:\*\/|$)/gs, ' ')
     .replace(/\s+/g, ' ')
     .replace(/\b(SAVEPOINT|DEALLOCATE) [^ ;]+/gi, '$1 ?')
     .replace(/([=(,] ?)-\?/g, '$1?')
@@ -57,14 +76,40 @@ export function normalizeStatement(sql: string, syntax: keyof typeof tokens = 'p
 
 /** Keywords and built-in functions that precede a parenthesis and change nothing. */
 const harmlessCall =
-  /^(?:select|from|join|where|and|or|not|in|on|as|any|all|exists|over|using|cast|count|sum|min|max|avg|coalesce|now|version|pg_sleep|sleep|ifnull|database|utc_timestamp|unix_timestamp|clock_timestamp)$/i;
+  /^(?:select|from|join|where|and|or|not|in|on|as|any|all|exists|over|using|cast|count|sum|min|max|avg|coalesce|now|version|pg_sleep|sleep|loread|lo_tell(?:64)?|lo_lseek(?:64)?|lo_close|ifnull|database|utc_timestamp|unix_timestamp|clock_timestamp)$/i;
 
 /** Whether a normalized statement certainly changes nothing. An unknown function may write. */
 export function isReadOnly(statement: string): boolean {
   if (!/^(?:select|show|values|table|with)\b/i.test(statement)) return false;
   if (/;|\b(?:insert|update|delete|merge|into|share)\b/i.test(statement)) return false;
-  return [...statement.matchAll(/([\w"`]+) ?\(/g)].every(([, name = '']) =>
-    harmlessCall.test(name),
+  return callsIn(statement).every((name) => harmlessCall.test(name));
+}
+
+/**
+ * The word before each opening parenthesis, with its schema unless that is `pg_catalog`. A name may
+ * contain any character but an operator, including the `*` and `?` that replace its digits.
+ */
+export function callsIn(statement: string): readonly string[] {
+  return statement
+    .replace(/ ?\. ?/g, '.')
+    .split('(')
+    .slice(0, -1)
+    .map(
+      (before) =>
+        before
+          .replace(/ [*?] $/, ',')
+          .trimEnd()
+          .split(/[\s),;:=<>+/|%&^~![\]-]/)
+          .at(-1) ?? '',
+    )
+    .filter((name) => name !== '')
+    .map((name) => name.replace(/^pg_catalog\./i, ''));
+}
+
+/** Whether a normalized statement begins by committing or rolling back the whole transaction. */
+export function endsTransaction(statement: string): boolean {
+  return /^(?:commit|end|rollback|abort|prepare transaction)\b(?![^;]*\b(?:to|prepared)\b)/i.test(
+    statement,
   );
 }
 

@@ -34,7 +34,7 @@ const pathOperations: Readonly<Record<number, string>> = {
   19: 'create',
   21: 'create',
 };
-const opcodes = { multi: 14, createWithTtl: 21, closeSession: -11 } as const;
+const opcodes = { exists: 3, multi: 14, createWithTtl: 21, closeSession: -11 } as const;
 const sequentialModes = [2, 3, 6];
 const errorNames = new Map([
   [-101, 'NONODE'],
@@ -43,6 +43,9 @@ const errorNames = new Map([
   [-111, 'NOTEMPTY'],
   [-112, 'SESSIONEXPIRED'],
 ]);
+
+/** OPERATIONTIMEOUT. A ZooKeeper error has no message. */
+const injectedCode = -7;
 
 const readConfig = 'getData /zookeeper/config';
 
@@ -53,6 +56,7 @@ export class ZooKeeperCodec implements WireCodec {
   readonly #requests = new JuteFrames();
   readonly #replies = new JuteFrames();
   readonly #pending: WireRequest[] = [];
+  readonly #failed = new WeakSet<WireRequest>();
   #connect: WireRequest | undefined;
   readonly #routes: ProxyRoutes | undefined;
 
@@ -68,17 +72,23 @@ export class ZooKeeperCodec implements WireCodec {
           : decodeRequest(new JuteReader(bytes));
       this.#connect ??= request;
       this.#pending.push(request);
-      return { bytes, request };
+      const fail = (): Buffer => {
+        this.#failed.add(request);
+        return harmlessRequest(bytes);
+      };
+      return { bytes, request, fail };
     });
   }
 
   /** Requests are forwarded one at a time, so every frame but a watch event answers the oldest. */
   fromServer(chunk: Buffer): readonly ServerFrame[] {
-    return this.#replies.push(chunk).map((bytes) => {
-      const reader = new JuteReader(bytes);
-      const isWatchEvent = reader.int() === -1;
+    return this.#replies.push(chunk).map((frame) => {
+      const isWatchEvent = new JuteReader(frame).int() === -1;
       const request = isWatchEvent ? undefined : this.#pending.shift();
-      if (request === undefined) return { bytes, completed: [] };
+      if (request === undefined) return { bytes: frame, completed: [] };
+      const bytes = this.#failed.has(request) ? injectedError(frame) : frame;
+      const reader = new JuteReader(bytes);
+      reader.int(); // xid, or protocol version
       const reply = request === this.#connect ? connectReply(reader) : decodeReply(reader, request);
       const isConfig = request.text === readConfig && reply.status === 'accepted';
       return {
@@ -87,6 +97,25 @@ export class ZooKeeperCodec implements WireCodec {
       };
     });
   }
+}
+
+/** `exists /` without a watch, with the xid of `frame`. Its reply keeps the order and has a current zxid. */
+function harmlessRequest(frame: Buffer): Buffer {
+  const request = Buffer.alloc(18);
+  request.writeInt32BE(request.length - 4, 0);
+  frame.copy(request, 4, 4, 8);
+  request.writeInt32BE(opcodes.exists, 8);
+  request.writeInt32BE(1, 12);
+  request.write('/', 16);
+  return request;
+}
+
+/** An error is the frame length, xid, zxid and error code. */
+function injectedError(frame: Buffer): Buffer {
+  const reply = Buffer.from(frame.subarray(0, 20));
+  reply.writeInt32BE(reply.length - 4, 0);
+  reply.writeInt32BE(injectedCode, 16);
+  return reply;
 }
 
 /**
@@ -146,6 +175,7 @@ function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
     text: `${name} ${maskName(stringToText(record))}${inQueue ? '*' : ''}`,
     effect: /^(?:create|delete|set)/.test(name) ? 'write' : 'read',
     records: [record],
+    setup: name.startsWith('get') && path === '/zookeeper/config',
   };
 }
 

@@ -128,7 +128,7 @@ function decode({ open, splitter, client, server }: Conversation, size: number) 
     const frames = splitter?.();
     return chunks(stream, size).flatMap((chunk) => frames?.push(chunk) ?? [chunk]);
   };
-  const sent = input(client).flatMap((chunk) => codec.fromClient(chunk));
+  const sent = input(client).flatMap((chunk) => [...codec.fromClient(chunk)]);
   const received = input(server).flatMap((chunk) => codec.fromServer(chunk));
   return {
     client: Buffer.concat(sent.map((frame) => frame.bytes)),

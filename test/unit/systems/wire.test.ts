@@ -23,9 +23,9 @@ describe('PostgreSQL', () => {
     ]);
     for (let at = 0; at < bytes.length; at += 1) {
       const codec = new PostgresCodec();
-      const frames = [bytes.subarray(0, at), bytes.subarray(at)].flatMap((chunk) =>
-        codec.fromClient(chunk),
-      );
+      const frames = [bytes.subarray(0, at), bytes.subarray(at)].flatMap((chunk) => [
+        ...codec.fromClient(chunk),
+      ]);
       expect(Buffer.concat(frames.map((frame) => frame.bytes))).toEqual(bytes);
       expect(frames.map(({ request }) => request?.text)).toEqual([
         undefined,

@@ -1,6 +1,7 @@
 /** Decodes a MySQL client's connection. One request is a query, or a prepared statement's execution. */
 import { amount } from '../../../domain/amount.ts';
 import { splitterBy } from '../../../proxy/framing.ts';
+import { injectedMessage } from '../../../proxy/injected-error.ts';
 import type {
   ClientFrame,
   ServerFrame,
@@ -8,62 +9,121 @@ import type {
   WireReply,
   WireRequest,
 } from '../../../proxy/wire.ts';
-import { isReadOnly, isTransactional, normalizeStatement } from '../statement.ts';
+import { describeStatements } from '../request.ts';
+import { endsTransaction, normalizeStatement, withExecutableComments } from '../statement.ts';
 import {
   capability,
   headerBytes,
+  maxPayloadBytes,
   packetEnd,
+  packetOf,
   parseGreeting,
   protocolVersion,
   skipAttributes,
 } from './app/packets.ts';
+import { PreparedStatement } from './app/prepared-statement.ts';
 import { Responses, serverStatus, type ResponseParser } from './app/responses.ts';
 
 const command = {
   quit: 0x01,
   query: 0x03,
   fieldList: 0x04,
+  ping: 0x0e,
   changeUser: 0x11,
   prepare: 0x16,
   execute: 0x17,
   longData: 0x18,
   close: 0x19,
+  resetStatement: 0x1a,
   fetch: 0x1c,
   bulkExecute: 0xfa,
 };
 const errorMarker = 0xff;
-const deadlock = 1213;
+/** It rolls back the transaction. */
+const deadlock = { code: 1213, sqlState: '40001' };
+/** It rolls back only the statement. */
+const lockWaitTimeout = { code: 1205, sqlState: 'HY000' };
 /** MariaDB sends progress reports as errors with this code. */
 const progressReport = 0xffff;
 /** In MariaDB, the ID of the statement that was prepared last. */
 const lastPrepared = 0xffffffff;
+
+interface Pending {
+  readonly request: WireRequest;
+  readonly parser: ResponseParser;
+  /** The packet that the client receives instead of the response. */
+  injectedError?: Buffer;
+}
 
 export class MysqlCodec implements WireCodec {
   readonly serial = false;
   readonly #clientPackets = splitterBy(packetEnd);
   readonly #serverPackets = splitterBy(packetEnd);
   readonly #responses = new Responses();
-  readonly #statements = new Map<number, Buffer>();
-  readonly #pending: { readonly request: WireRequest; readonly parser: ResponseParser }[] = [];
+  readonly #statements = new Map<number, PreparedStatement>();
+  readonly #pending: Pending[] = [];
   #greeting: ReturnType<typeof parseGreeting> | undefined;
   /** Those that both sides have. Undefined before the login. */
   #capabilities: number | undefined;
 
-  fromClient(chunk: Buffer): readonly ClientFrame[] {
-    return this.#clientPackets.push(chunk).map((bytes) => {
-      const request = this.#clientPacket(bytes.readUInt8(3), bytes.subarray(headerBytes));
-      return request === undefined ? { bytes } : { bytes, request };
-    });
+  *fromClient(chunk: Buffer): Iterable<ClientFrame> {
+    for (const packet of this.#clientPackets.push(chunk)) {
+      const payload = packet.subarray(headerBytes);
+      const pending = this.#clientPacket(packet.readUInt8(3), payload);
+      if (pending === undefined) yield { bytes: packet };
+      else {
+        const bytes = this.#executedBy(payload)?.withTypes(packet) ?? packet;
+        yield { bytes, request: pending.request, fail: () => this.#fail(pending, bytes) };
+      }
+    }
   }
 
-  fromServer(bytes: Buffer): readonly ServerFrame[] {
-    const completed = this.#serverPackets
-      .push(bytes)
-      .flatMap((packet) => this.#serverPacket(packet.subarray(headerBytes)));
-    return [{ bytes, completed }];
+  fromServer(chunk: Buffer): readonly ServerFrame[] {
+    const frames = this.#serverPackets.push(chunk).map((packet) => ({
+      bytes: this.#pending[0]?.injectedError ?? packet,
+      completed: this.#serverPacket(packet.subarray(headerBytes)),
+    }));
+    return [
+      {
+        bytes: Buffer.concat(frames.map(({ bytes }) => bytes)),
+        completed: frames.flatMap(({ completed }) => completed),
+      },
+    ];
   }
 
-  #clientPacket(sequence: number, payload: Buffer): WireRequest | undefined {
+  get #hasAttributes(): boolean {
+    return ((this.#capabilities ?? 0) & capability.queryAttributes) !== 0;
+  }
+
+  #executedBy(payload: Buffer): PreparedStatement | undefined {
+    return payload[0] === command.execute
+      ? this.#statements.get(payload.readUInt32LE(1))
+      : undefined;
+  }
+
+  /** @returns a command that the server answers with one packet */
+  #fail(pending: Pending, packet: Buffer): Buffer {
+    const payload = packet.subarray(headerBytes);
+    const rollsBack = endsTransaction(pending.request.text);
+    const { code, sqlState } = rollsBack ? deadlock : lockWaitTimeout;
+    pending.injectedError = packetOf(
+      Math.floor(packet.length / (headerBytes + maxPayloadBytes)) + 1,
+      Buffer.concat([
+        Buffer.of(errorMarker, code, code >> 8),
+        Buffer.from(`#${sqlState}${injectedMessage}`),
+      ]),
+    );
+    if (rollsBack) {
+      const noAttributes = this.#hasAttributes ? [0, 1] : [];
+      return packetOf(0, Buffer.of(command.query, ...noAttributes, ...Buffer.from('ROLLBACK')));
+    }
+    if (payload[0] === command.query) return packetOf(0, Buffer.of(command.ping));
+    this.#executedBy(payload)?.keepTypes(packet);
+    // Like a failed execution, this discards the long data that was sent for it.
+    return packetOf(0, Buffer.of(command.resetStatement, ...payload.subarray(1, 5)));
+  }
+
+  #clientPacket(sequence: number, payload: Buffer): Pending | undefined {
     const responses = this.#responses;
     if (this.#capabilities === undefined) {
       this.#capabilities = payload.readUInt32LE(0) & (this.#greeting?.capabilities ?? -1);
@@ -76,23 +136,28 @@ export class MysqlCodec implements WireCodec {
       responses.uploading = payload.length > 0;
       return undefined;
     }
-    return sequence === 0 ? this.#command(payload, this.#capabilities) : undefined;
+    return sequence === 0 ? this.#command(payload) : undefined;
   }
 
-  #command(payload: Buffer, capabilities: number): WireRequest | undefined {
+  #command(payload: Buffer): Pending | undefined {
     const code = payload.readUInt8(0);
     const responses = this.#responses;
     if (code === command.query) {
-      const start = capabilities & capability.queryAttributes ? skipAttributes(payload) : 1;
+      const start = this.#hasAttributes ? skipAttributes(payload) : 1;
       return this.#expect(responses.results(), [payload.subarray(start)]);
     }
     if (code === command.prepare) {
-      const sql = payload.subarray(1);
-      this.#statements.set(lastPrepared, sql);
-      return this.#expect(responses.prepared((id) => this.#statements.set(id, sql)));
+      const statement = new PreparedStatement(payload.subarray(1), this.#hasAttributes);
+      this.#statements.set(lastPrepared, statement);
+      return this.#expect(
+        responses.prepared((id, parameters) => {
+          statement.parameters = parameters;
+          this.#statements.set(id, statement);
+        }),
+      );
     }
     if ([command.execute, command.bulkExecute].includes(code)) {
-      const sql = this.#statements.get(payload.readUInt32LE(1));
+      const sql = this.#statements.get(payload.readUInt32LE(1))?.sql;
       return this.#expect(responses.results(), [sql ?? Buffer.from('prepared statement'), payload]);
     }
     if (code === command.close) this.#statements.delete(payload.readUInt32LE(1));
@@ -102,22 +167,20 @@ export class MysqlCodec implements WireCodec {
   }
 
   /** @param payloads the statement and its parameters; none for a control request */
-  #expect(parser: ResponseParser, payloads: readonly Buffer[] = []): WireRequest {
-    const text = normalizeStatement(
-      payloads[0]?.toString() ?? '',
-      this.#responses.status & serverStatus.noBackslashEscapes ? 'mysqlWithoutEscapes' : 'mysql',
-    );
-    const effect = isReadOnly(text) ? 'read' : 'write';
+  #expect(parser: ResponseParser, payloads: readonly Buffer[] = []): Pending {
+    const sql = payloads[0]?.toString() ?? '';
+    const syntax =
+      this.#responses.status & serverStatus.noBackslashEscapes ? 'mysqlWithoutEscapes' : 'mysql';
     const request: WireRequest = {
-      text,
-      effect: text === '' ? 'control' : effect,
-      transactional: isTransactional(text),
+      ...describeStatements([withExecutableComments(sql, syntax)]),
+      text: normalizeStatement(sql, syntax),
       backendId: this.#greeting?.id,
       payloads,
     };
     parser.next();
-    this.#pending.push({ request, parser });
-    return request;
+    const pending = { request, parser };
+    this.#pending.push(pending);
+    return pending;
   }
 
   #serverPacket(payload: Buffer): ServerFrame['completed'] {
@@ -140,7 +203,7 @@ export class MysqlCodec implements WireCodec {
   }
 
   #error(code: number): WireReply | undefined {
-    if (code === deadlock) this.#responses.status &= ~serverStatus.inTransaction;
+    if (code === deadlock.code) this.#responses.status &= ~serverStatus.inTransaction;
     return code === progressReport ? undefined : { text: `error ${code}`, status: 'rejected' };
   }
 }

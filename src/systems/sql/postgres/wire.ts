@@ -1,157 +1,140 @@
 /**
- * Decodes a PostgreSQL client's connection. One request is a simple query, or the extended-protocol
- * messages up to a Sync or Flush. pg-protocol parses the server's side; it has no parser for the
- * client's.
+ * Decodes a PostgreSQL client's connection. One request is a simple query, a function call, or the
+ * extended-protocol messages up to a Sync or Flush.
  * @see https://www.postgresql.org/docs/current/protocol-flow.html
  */
-import {
-  CommandCompleteMessage,
-  BackendKeyDataMessage,
-  DatabaseError,
-  ReadyForQueryMessage,
-  type BackendMessage,
-} from 'pg-protocol/dist/messages.js';
-import { Parser } from 'pg-protocol/dist/parser.js';
+import { serialize } from 'pg-protocol';
 import { splitterBy } from '../../../proxy/framing.ts';
-import { amount } from '../../../domain/amount.ts';
-import type {
-  ClientFrame,
-  ServerFrame,
-  WireCodec,
-  WireReply,
-  WireRequest,
-} from '../../../proxy/wire.ts';
-import { isReadOnly, isTransactional, normalizeStatement } from '../statement.ts';
+import { injectedMessage } from '../../../proxy/injected-error.ts';
+import type { ClientFrame, ServerFrame, WireCodec, WireRequest } from '../../../proxy/wire.ts';
+import { describeStatements } from '../request.ts';
+import { endsTransaction, normalizeStatement } from '../statement.ts';
+import {
+  clientMessageEnd,
+  functionCallStatement,
+  serverMessageEnd,
+  stringsOf,
+  typeOf,
+} from './app/messages.ts';
+import { Replies, type Pending } from './app/replies.ts';
 
-const clientMessageTypes = 'BCDEFHPQSXcdfp';
-
-interface Pending {
-  readonly request: WireRequest;
-  /** Results still expected after a Flush. Infinity if ReadyForQuery ends the request. */
-  resultsLeft: number;
-  reply: WireReply;
-  rows: number;
+interface Message {
+  readonly bytes: Buffer;
+  /** The normalized statement that it executes. */
+  readonly statement: string | undefined;
 }
 
-/** Startup messages have no type byte, so they begin with the zero byte of their length. */
-function messageEnd(bytes: Buffer): number | undefined {
-  if (bytes.length < 5) return undefined;
-  const offset = bytes[0] === 0 ? 0 : 1;
-  const length = bytes.readInt32BE(offset);
-  if (
-    length < 4 ||
-    (offset === 1 && !clientMessageTypes.includes(bytes.toString('latin1', 0, 1)))
-  ) {
-    throw new Error('it is not the unencrypted PostgreSQL protocol');
-  }
-  return offset + length <= bytes.length ? offset + length : undefined;
-}
+/** Drivers send these in the same request as the program's statement. */
+const preamble = /^(?:begin|start|savepoint|set|discard|deallocate)\b[^;]*$/i;
 
 export class PostgresCodec implements WireCodec {
   readonly serial = false;
-  readonly #splitter = splitterBy(messageEnd);
-  readonly #parser = new Parser();
+  readonly #clientMessages = splitterBy(clientMessageEnd);
+  readonly #serverMessages = splitterBy(serverMessageEnd);
+  readonly #replies = new Replies();
   readonly #statements = new Map<string, string>();
   readonly #portals = new Map<string, string>();
-  readonly #pending: Pending[] = [];
-  readonly #batch: Buffer[] = [];
-  readonly #executed: string[] = [];
-  #backendId: number | undefined;
+  readonly #batch: Message[] = [];
   #previousType = '';
+  /** A write was sent with a Flush. The next Sync commits it, unless a transaction is open. */
+  #syncCommits = false;
+  /** A COMMIT was failed, and the server accepts the ROLLBACK only after the next Sync. */
+  #owesRollback = false;
 
-  fromClient(chunk: Buffer): readonly ClientFrame[] {
-    return this.#splitter.push(chunk).flatMap((message) => this.#clientMessage(message) ?? []);
+  *fromClient(chunk: Buffer): Iterable<ClientFrame> {
+    for (const message of this.#clientMessages.push(chunk)) {
+      const frame = this.#clientMessage(message);
+      if (frame !== undefined) yield frame;
+    }
   }
 
-  fromServer(bytes: Buffer): readonly ServerFrame[] {
-    const finished: Pending[] = [];
-    this.#parser.parse(Buffer.from(bytes), (message) => {
-      finished.push(...this.#serverMessage(message));
-    });
-    return [{ bytes, completed: finished.map(({ request, reply }) => [request, reply]) }];
+  fromServer(chunk: Buffer): readonly ServerFrame[] {
+    const frames = this.#serverMessages.push(chunk).map((message) => this.#replies.take(message));
+    return [
+      {
+        bytes: Buffer.concat(frames.map(({ bytes }) => bytes)),
+        completed: frames.flatMap(({ completed }) => completed),
+      },
+    ];
   }
 
   #clientMessage(bytes: Buffer): ClientFrame | undefined {
-    if (bytes[0] === 0) return { bytes, request: this.#expect([], Infinity) };
-    const type = bytes.toString('latin1', 0, 1);
+    if (bytes[0] === 0)
+      return { bytes, request: this.#replies.expect(describeStatements([]), Infinity).request };
+    const type = typeOf(bytes);
     // The server ignores a Sync during COPY. The Sync after the data takes its place.
-    const endsCopy = type === 'S' && /[cf]/.test(this.#previousType);
+    const syncs = 'QSF'.includes(type) && !(type === 'S' && /[cf]/.test(this.#previousType));
     this.#previousType = type;
-    this.#batch.push(bytes);
-    if ('PBEQ'.includes(type)) this.#track(type, bytes);
-    if ('PBEDC'.includes(type)) return undefined;
-    const frame = { bytes: Buffer.concat(this.#batch.splice(0)) };
-    const statements = this.#executed.splice(0);
-    if ('QSF'.includes(type) && !endsCopy) {
-      return { ...frame, request: this.#expect(statements, Infinity, [frame.bytes]) };
-    }
-    return statements.length === 0
-      ? frame
-      : { ...frame, request: this.#expect(statements, statements.length, [frame.bytes]) };
+    this.#batch.push({ bytes, statement: this.#track(type, bytes) });
+    return 'PBEDC'.includes(type) ? undefined : this.#frame(this.#batch.splice(0), syncs);
   }
 
-  /** Follows a statement from Parse through Bind to Execute. */
-  #track(type: string, message: Buffer): void {
-    const [first = '', second = ''] = message.toString('utf8', 5).split('\0', 2);
+  /** Follows a statement from Parse through Bind to Execute. @returns the one that is executed */
+  #track(type: string, message: Buffer): string | undefined {
+    if (type === 'F') return functionCallStatement(message);
+    if (!'PBEQ'.includes(type)) return undefined;
+    const [first = '', second = ''] = stringsOf(message, 2);
     const unknown = 'prepared statement';
+    if (type === 'E') return this.#portals.get(first) ?? unknown;
+    if (type === 'Q') return normalizeStatement(first);
     if (type === 'P') this.#statements.set(first, normalizeStatement(second));
-    else if (type === 'B') this.#portals.set(first, this.#statements.get(second) ?? unknown);
-    else if (type === 'E') this.#executed.push(this.#portals.get(first) ?? unknown);
-    else this.#executed.push(normalizeStatement(first));
+    else this.#portals.set(first, this.#statements.get(second) ?? unknown);
+    return undefined;
   }
 
-  #expect(
-    statements: readonly string[],
-    resultsLeft: number,
-    payloads: readonly Buffer[] = [],
-  ): WireRequest {
-    const text = [...new Set(statements)].join('; ');
-    const effect = statements.every(isReadOnly) ? 'read' : 'write';
+  #frame(batch: readonly Message[], syncs: boolean): ClientFrame {
+    const bytes = Buffer.concat(batch.map((message) => message.bytes));
+    const statements = batch.flatMap(({ statement }) => statement ?? []);
+    if (!syncs && statements.length === 0) return { bytes };
     const request: WireRequest = {
-      text,
-      effect: text === '' ? 'control' : effect,
-      transactional: statements.every(isTransactional),
-      backendId: this.#backendId,
-      payloads,
+      ...this.#describe(statements, syncs),
+      backendId: this.#replies.backendId,
+      payloads: [bytes],
     };
-    this.#pending.push({
+    const pending = this.#replies.expect(request, syncs ? Infinity : statements.length);
+    return {
+      bytes: this.#withRollback(bytes, pending),
       request,
-      resultsLeft,
-      reply: { text: 'ok', status: 'accepted' },
-      rows: 0,
-    });
-    return request;
+      fail: () => this.#fail(batch, pending),
+    };
   }
 
-  #serverMessage(message: BackendMessage): readonly Pending[] {
-    if (message instanceof BackendKeyDataMessage) this.#backendId = message.processID;
-    const [current] = this.#pending;
-    if (current === undefined) return [];
-    if (message instanceof ReadyForQueryMessage) {
-      if (message.status !== 'I') current.reply = { ...current.reply, uncommitted: true };
-      const last = this.#pending.findIndex(({ resultsLeft }) => resultsLeft === Infinity);
-      return this.#pending.splice(0, last + 1);
-    }
-    if (message instanceof DatabaseError) {
-      current.reply = { text: `error ${message.code ?? ''}`, status: 'rejected' };
-      return current.resultsLeft === Infinity ? [] : this.#pending.splice(0, 1);
-    }
-    if (message instanceof CommandCompleteMessage) addResult(current, message.text);
-    if (['commandComplete', 'portalSuspended', 'emptyQuery'].includes(message.name)) {
-      current.resultsLeft -= 1;
-    }
-    return current.resultsLeft === 0 ? this.#pending.splice(0, 1) : [];
+  #describe(statements: readonly string[], syncs: boolean): WireRequest {
+    const request = describeStatements(statements);
+    const commits = syncs && this.#syncCommits;
+    const ended = syncs || endsTransaction(statements.at(-1) ?? '');
+    this.#syncCommits = !ended && (this.#syncCommits || request.transactional === false);
+    if (!commits) return request;
+    return {
+      text: request.text || 'Sync',
+      effect: 'write',
+      transactional: request.transactional ?? true,
+    };
   }
-}
 
-/** @param tag such as `UPDATE 1` */
-function addResult(pending: Pending, tag: string): void {
-  if (tag === 'ROLLBACK') pending.reply = { text: 'rolled back', status: 'rejected' };
-  const [count] = /\d+$/.exec(tag) ?? [];
-  if (count === undefined) return;
-  pending.rows += Number(count);
-  pending.reply = {
-    text: amount(pending.rows, 'row'),
-    status: pending.rows > 0 ? 'accepted' : 'rejected',
-  };
+  /**
+   * Executes a portal that does not exist in place of the statement. As after any error, the server
+   * keeps the statements that it has parsed, aborts the transaction, and skips to the next Sync.
+   */
+  #fail(batch: readonly Message[], pending: Pending): Buffer {
+    const executions = batch.filter(({ statement }) => statement !== undefined);
+    const failed =
+      executions.find(({ statement = '' }) => !preamble.test(statement)) ?? executions.at(-1);
+    pending.failed = true;
+    this.#owesRollback ||=
+      pending.rollback !== undefined || endsTransaction(failed?.statement ?? '');
+    const bytes = Buffer.concat([
+      ...batch.slice(0, failed === undefined ? -1 : batch.indexOf(failed)).map((one) => one.bytes),
+      serialize.execute({ portal: injectedMessage }),
+      pending.resultsLeft === Infinity ? serialize.sync() : serialize.flush(),
+    ]);
+    return this.#withRollback(bytes, pending);
+  }
+
+  #withRollback(bytes: Buffer, pending: Pending): Buffer {
+    if (!this.#owesRollback || pending.resultsLeft !== Infinity) return bytes;
+    this.#owesRollback = false;
+    pending.rollback = 'sent';
+    return Buffer.concat([bytes, serialize.query('ROLLBACK')]);
+  }
 }

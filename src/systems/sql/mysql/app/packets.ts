@@ -25,6 +25,13 @@ export function packetEnd(bytes: Buffer): number | undefined {
   return undefined;
 }
 
+/** @param payload shorter than `maxPayloadBytes` */
+export function packetOf(sequence: number, payload: Buffer): Buffer {
+  const header = Buffer.of(0, 0, 0, sequence);
+  header.writeUIntLE(payload.length, 0, 3);
+  return Buffer.concat([header, payload]);
+}
+
 /** Positions in a greeting, whose first field is the server's version. */
 function offsetsIn(greeting: Buffer): Record<'id' | 'low' | 'high' | 'mariaDb', number> {
   const id = greeting.indexOf(0) + 1;

@@ -31,9 +31,9 @@ export class Responses {
     return payload[0] === marker.ok ? this.#readOk(payload) : 0;
   }
 
-  *prepared(onId: (id: number) => void): ResponseParser {
+  *prepared(onId: (id: number, parameters: number) => void): ResponseParser {
     const payload = yield;
-    onId(payload.readUInt32LE(1));
+    onId(payload.readUInt32LE(1), payload.readUInt16LE(7));
     for (const definitions of [payload.readUInt16LE(5), payload.readUInt16LE(7)]) {
       for (let left = definitions; left > 0; left -= 1) yield;
       if (definitions > 0 && !this.deprecateEof) yield;

@@ -1,0 +1,10 @@
+/** What every protocol reports when a gate fails a request. */
+import type { WireReply } from './wire.ts';
+
+export const injectedMessage = 'fencepost injected this error';
+
+export const injectedReply: WireReply = {
+  text: 'injected error',
+  status: 'rejected',
+  injected: true,
+};

@@ -1,0 +1,67 @@
+/**
+ * The messages of the PostgreSQL protocol. pg-protocol has no parser for the client's side, and its
+ * parser for the server's side does not return the bytes of a message.
+ * @see https://www.postgresql.org/docs/current/protocol-message-formats.html
+ */
+export const headerBytes = 5;
+const clientMessageTypes = 'BCDEFHPQSXcdfp';
+
+export function typeOf(message: Buffer): string {
+  return message.toString('latin1', 0, 1);
+}
+
+/** Startup messages have no type byte, so they begin with the zero byte of their length. */
+export function clientMessageEnd(bytes: Buffer): number | undefined {
+  if (bytes.length < headerBytes) return undefined;
+  const isStartup = bytes[0] === 0;
+  if (!isStartup && !clientMessageTypes.includes(typeOf(bytes))) throw notPostgres();
+  return endAfter(bytes, isStartup ? 0 : 1);
+}
+
+export function serverMessageEnd(bytes: Buffer): number | undefined {
+  return bytes.length < headerBytes ? undefined : endAfter(bytes, 1);
+}
+
+function endAfter(bytes: Buffer, lengthOffset: number): number | undefined {
+  const length = bytes.readInt32BE(lengthOffset);
+  if (length < 4) throw notPostgres();
+  return lengthOffset + length <= bytes.length ? lengthOffset + length : undefined;
+}
+
+function notPostgres(): Error {
+  return new Error('it is not the unencrypted PostgreSQL protocol');
+}
+
+/** The first `count` strings of a message. */
+export function stringsOf(message: Buffer, count?: number): readonly string[] {
+  return message.toString('utf8', headerBytes).split('\0', count);
+}
+
+export function errorResponse(sqlState: string, text: string): Buffer {
+  const message = Buffer.from(`E\0\0\0\0SERROR\0VERROR\0C${sqlState}\0M${text}\0\0`);
+  message.writeInt32BE(message.length - 1, 1);
+  return message;
+}
+
+/** The OIDs of built-in functions never change. */
+const largeObjectFunctions: Readonly<Record<number, string>> = {
+  715: 'lo_create',
+  952: 'lo_open',
+  953: 'lo_close',
+  954: 'loread',
+  955: 'lowrite',
+  956: 'lo_lseek',
+  957: 'lo_creat',
+  958: 'lo_tell',
+  964: 'lo_unlink',
+  1004: 'lo_truncate',
+  3170: 'lo_lseek64',
+  3171: 'lo_tell64',
+  3172: 'lo_truncate64',
+};
+
+/** Writes a FunctionCall message as a normalized statement. */
+export function functionCallStatement(message: Buffer): string {
+  const name = largeObjectFunctions[message.readUInt32BE(headerBytes)];
+  return name === undefined ? 'function call' : `SELECT ${name}(?)`;
+}

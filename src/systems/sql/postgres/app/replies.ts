@@ -1,0 +1,113 @@
+/** Pairs the messages of a PostgreSQL server with the requests that they answer. */
+import { amount } from '../../../../domain/amount.ts';
+import { injectedMessage } from '../../../../proxy/injected-error.ts';
+import type { ServerFrame, WireReply, WireRequest } from '../../../../proxy/wire.ts';
+import { errorResponse, headerBytes, stringsOf, typeOf } from './messages.ts';
+
+export interface Pending {
+  readonly request: WireRequest;
+  /** Results still expected after a Flush. Infinity if ReadyForQuery ends the request. */
+  resultsLeft: number;
+  reply: WireReply;
+  rows: number;
+  /** The client receives the injected error instead of the server's. */
+  failed?: boolean;
+  /** The proxy sent a ROLLBACK after the request. The client must not see its response. */
+  rollback?: 'sent' | 'running';
+}
+
+/** serialization_failure */
+const injectedError = errorResponse('40001', injectedMessage);
+const nothing = Buffer.alloc(0);
+
+export class Replies {
+  backendId: number | undefined;
+  readonly #pending: Pending[] = [];
+  /** After an error, the server skips every message up to the next Sync. */
+  #skipping = false;
+  /** The tag of the latest CommandComplete. */
+  #tag = '';
+  /** An earlier request has written in the current transaction. */
+  #hasWritten = false;
+
+  expect(request: WireRequest, resultsLeft: number): Pending {
+    const pending: Pending = {
+      request,
+      resultsLeft,
+      reply: { text: 'ok', status: 'accepted' },
+      rows: 0,
+    };
+    this.#pending.push(pending);
+    return pending;
+  }
+
+  take(message: Buffer): ServerFrame {
+    const type = typeOf(message);
+    if (type === 'K') this.backendId = message.readInt32BE(headerBytes);
+    const last = this.#pending.find(({ resultsLeft }) => resultsLeft === Infinity);
+    if (last?.rollback === 'sent' && type === 'Z') {
+      last.rollback = 'running';
+      return { bytes: nothing, completed: [] };
+    }
+    if (last?.rollback === 'running' && 'CN'.includes(type))
+      return { bytes: nothing, completed: [] };
+    return {
+      bytes: type === 'E' && this.#pending[0]?.failed === true ? injectedError : message,
+      completed: type === 'Z' ? this.#ready(message, last) : this.#result(type, message),
+    };
+  }
+
+  #result(type: string, message: Buffer): ServerFrame['completed'] {
+    const [current] = this.#pending;
+    // ErrorResponse, CommandComplete, PortalSuspended and EmptyQueryResponse end a statement.
+    if (current === undefined || !'ECsI'.includes(type)) return [];
+    this.#tag = type === 'C' ? (stringsOf(message, 1)[0] ?? '') : '';
+    if (type === 'E') {
+      const code = stringsOf(message).find((field) => /^C\w{5}$/.test(field));
+      current.reply = { text: `error ${code?.slice(1) ?? ''}`, status: 'rejected' };
+      this.#skipping = true;
+    } else addResult(current, this.#tag);
+    current.resultsLeft -= 1;
+    if (current.resultsLeft === Infinity || (current.resultsLeft > 0 && type !== 'E')) return [];
+    // Even without BEGIN, a statement is not committed before the next Sync.
+    return this.#complete(1, !['COMMIT', 'ROLLBACK'].includes(this.#tag));
+  }
+
+  #ready(message: Buffer, last: Pending | undefined): ServerFrame['completed'] {
+    const count = last === undefined ? 0 : this.#pending.indexOf(last) + 1;
+    for (const pending of this.#skipping ? this.#pending.slice(0, count) : []) {
+      if (pending.reply.status === 'accepted')
+        pending.reply = { text: 'skipped', status: 'rejected' };
+    }
+    const completed = this.#complete(count, message.toString('latin1', headerBytes) !== 'I');
+    this.#skipping = false;
+    this.#tag = '';
+    return completed;
+  }
+
+  #complete(count: number, uncommitted: boolean): ServerFrame['completed'] {
+    // A request that commits earlier writes has an effect, even if its own statement matched no row.
+    const commits = this.#hasWritten && !uncommitted && !this.#skipping && this.#tag !== 'ROLLBACK';
+    const finished = this.#pending.splice(0, count);
+    this.#hasWritten ||= finished.some(
+      ({ request, reply }) => request.transactional === false && reply.status === 'accepted',
+    );
+    this.#hasWritten &&= uncommitted;
+    return finished.map(({ request, reply }) => [
+      request,
+      { ...reply, ...(commits && { status: 'accepted' }), ...(uncommitted && { uncommitted }) },
+    ]);
+  }
+}
+
+/** @param tag such as `UPDATE 1` */
+function addResult(pending: Pending, tag: string): void {
+  if (tag === 'ROLLBACK') pending.reply = { text: 'rolled back', status: 'rejected' };
+  const [count] = /\d+$/.exec(tag) ?? [];
+  if (count === undefined) return;
+  pending.rows += Number(count);
+  pending.reply = {
+    text: amount(pending.rows, 'row'),
+    status: pending.rows > 0 ? 'accepted' : 'rejected',
+  };
+}
