@@ -17,12 +17,15 @@ function effects(
   const [method = '', path = ''] = request.split(/ +/);
   const matchesPath = globMatcher([path], 'exact');
   const digests = new Map<string | Exchange, string>();
-  const accepted = exchanges.filter(
-    ({ channel, reply }) => channel === on && reply?.status === 'accepted',
-  );
-  for (const exchange of accepted) {
+  /** Instances and paths: a matching request was redirected there, and its repetition matches too. */
+  const moved = new Set<string>();
+  for (const exchange of exchanges) {
+    const { channel, instance, reply } = exchange;
     const { http } = exchange.request;
-    if (http?.method !== method.toUpperCase() || !matchesPath(stringToText(http.path))) continue;
+    if (channel !== on || http?.method !== method.toUpperCase()) continue;
+    if (!matchesPath(stringToText(http.path)) && !moved.has(instance + http.path)) continue;
+    if (reply?.movedTo !== undefined) moved.add(instance + reply.movedTo);
+    if (reply?.status !== 'accepted') continue;
     const key = String(http.headers[idempotencyHeader.toLowerCase()] ?? '');
     digests.set(key === '' ? exchange : `${http.digest} ${key}`, http.digest);
   }

@@ -1,17 +1,20 @@
 /** An HTTP/1.1 proxy that passes each request through a gate, to a server or to a stub. */
-import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
+import { isIP, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { ConnectionOptions } from 'node:tls';
 import { systemCode } from '../domain/errors.ts';
 import { endToEnd } from './headers.ts';
+import { hostFor, locationFor } from './http-addresses.ts';
+import { describeHttpRequest, httpReply, pathOf, redirectsWrite } from './http-wire.ts';
 import { injectedMessage, injectedReply } from './injected-error.ts';
 import { listenOnLoopback, type Listener } from './listen.ts';
 import { maskName } from './mask.ts';
-import type { CompleteRequest, ReplyLoss, RequestGate, WireReply, WireRequest } from './wire.ts';
+import { ignoreErrors } from './relay.ts';
+import { relayWebSocket } from './websocket.ts';
+import type { CompleteRequest, ReplyLoss, RequestGate, WireRequest } from './wire.ts';
 
 export interface StubResponse {
   readonly status: number;
@@ -34,19 +37,31 @@ const injectedResponse: StubResponse = {
   body: JSON.stringify({ error: injectedMessage, code: 14, message: injectedMessage }),
 };
 
-const healthPath =
-  /\/_?(?:health(?:z|[-_]?check)?|(?:live|ready)z?|(?:live|readi)ness|ping)(?:\/(?:live|ready|liveness|readiness))?\/?$|^\/(?:status|up|version)\/?$/i;
-
 export async function startHttpProxy(options: HttpProxyOptions): Promise<Listener> {
   const aborts = new Set<AbortController>();
   // A paused client can be silent for a whole lease.
   const timeouts = { requestTimeout: 0, headersTimeout: 0, keepAliveTimeout: 0 };
-  const server = http.createServer(timeouts, (request, response) => {
+  const serve = (
+    request: http.IncomingMessage,
+    response: http.ServerResponse,
+    upgrades = false,
+  ): void => {
     const abort = new AbortController();
     aborts.add(abort);
-    void relay({ request, response, signal: abort.signal }, options)
+    void relay({ request, response, upgrades, signal: abort.signal }, options)
       .catch(() => response.destroy())
       .finally(() => aborts.delete(abort));
+  };
+  const server = http.createServer(timeouts, serve);
+  server.on('upgrade', (request: http.IncomingMessage, socket: Socket, rest: Buffer) => {
+    socket.unshift(rest);
+    if (request.headers.upgrade?.toLowerCase() === 'websocket') {
+      serve(request, lastResponse(request, ignoreErrors(socket)), true);
+      return;
+    }
+    // Declines an offer such as h2c: the server parses the request again without it.
+    socket.unshift(headWithoutUpgrade(request));
+    server.emit('connection', socket);
   });
   server.on('clientError', (error, socket) => {
     if (/^HPE_(?:INVALID_METHOD|PAUSED_H2)/.test(systemCode(error, ''))) {
@@ -64,9 +79,36 @@ export async function startHttpProxy(options: HttpProxyOptions): Promise<Listene
   };
 }
 
+/** A response on a socket that the HTTP server has given up. */
+function lastResponse(request: http.IncomingMessage, socket: Socket): http.ServerResponse {
+  const response = new http.ServerResponse(request);
+  response.shouldKeepAlive = false;
+  response.assignSocket(socket);
+  return response.once('finish', () => socket.end());
+}
+
+function headWithoutUpgrade({
+  method = '',
+  url = '',
+  httpVersion,
+  rawHeaders,
+}: http.IncomingMessage): Buffer {
+  const lines = rawHeaders.flatMap((name, at) =>
+    at % 2 === 1 || /^(?:upgrade|http2-settings)$/i.test(name)
+      ? []
+      : `${name}: ${rawHeaders[at + 1] ?? ''}`,
+  );
+  return Buffer.from(
+    [`${method} ${url} HTTP/${httpVersion}`, ...lines, '', ''].join('\r\n'),
+    'latin1',
+  );
+}
+
 interface Call {
   readonly request: http.IncomingMessage;
   readonly response: http.ServerResponse;
+  /** The request opens a WebSocket. */
+  readonly upgrades: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -75,13 +117,13 @@ async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
   const { upstream, gate, describe, tls } = options;
   gate.connected?.(request.socket);
   const body = await buffer(request);
-  const decoded = describe?.(request.url ?? '/', body) ?? decode(request, body);
+  const decoded = describe?.(request.url ?? '/', body) ?? describeHttpRequest(request, body);
   const complete = await gate.admit(decoded);
   if (complete === undefined) response.destroy();
   else if (gate.fails?.(decoded) === true)
     answer(response, injectedResponse, await complete(injectedReply));
-  else if (upstream instanceof URL) await forward(call, body, { upstream, tls }, complete);
-  else answer(response, upstream, await complete(replyOf(upstream.status)));
+  else if (upstream instanceof URL) await forward(call, body, { upstream, tls, gate }, complete);
+  else answer(response, upstream, await complete(httpReply(upstream.status)));
 }
 
 function answer(
@@ -95,35 +137,76 @@ function answer(
   response.end(body);
 }
 
+interface Route extends Pick<HttpProxyOptions, 'tls' | 'gate'> {
+  readonly upstream: URL;
+}
+
 async function forward(
-  { request, response, signal }: Call,
+  call: Call,
   body: Buffer,
-  { upstream, tls }: { readonly upstream: URL; readonly tls: ConnectionOptions | undefined },
+  route: Route,
   complete: CompleteRequest,
 ): Promise<void> {
-  const length = body.length > 0 ? { 'content-length': body.length } : {};
-  let reply: http.IncomingMessage | undefined;
-  let loss: ReplyLoss | undefined;
-  try {
-    const outgoing = (upstream.protocol === 'https:' ? https : http).request(upstream.origin, {
-      ...tls,
-      method: request.method,
-      path: request.url,
-      headers: { ...endToEnd(request.headers), ...length },
-      agent: false,
-      signal,
+  const { request, response } = call;
+  const reply = await send(call, body, route).catch(async (error: unknown) => {
+    await complete(undefined);
+    throw error;
+  });
+  const { statusCode: status = 502, headers } = reply;
+  const location =
+    headers.location === undefined
+      ? undefined
+      : locationFor(headers.location, request, route.upstream);
+  const escapes = location?.leavesProxy === true && redirectsWrite(request, status);
+  if (escapes)
+    route.gate.undecodable(
+      `a write was redirected to ${location.url.origin}, which is not the "url" of the dependency`,
+    );
+  if (dropReply(await complete(httpReply(status, location?.url)), response) || escapes) {
+    reply.socket.destroy();
+    response.destroy();
+  } else if (status === 101) {
+    response.writeHead(status, headers).flushHeaders();
+    await relayWebSocket(request.socket, reply.socket, maskName(pathOf(request)), route.gate);
+  } else {
+    response.writeHead(status, {
+      ...endToEnd(headers),
+      ...(location && { location: location.header }),
     });
-    outgoing.on('error', () => response.destroy());
-    [reply] = (await once(outgoing.end(body), 'response')) as [http.IncomingMessage];
-  } finally {
-    loss = await complete(reply?.statusCode === undefined ? undefined : replyOf(reply.statusCode));
+    await pipeline(reply, response);
   }
-  if (dropReply(loss, response)) {
-    reply.destroy();
-    return;
-  }
-  response.writeHead(reply.statusCode ?? 502, endToEnd(reply.headers));
-  await pipeline(reply, response);
+}
+
+function send(
+  { request, upgrades, signal }: Call,
+  body: Buffer,
+  { upstream, tls }: Route,
+): Promise<http.IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    (upstream.protocol === 'https:' ? https : http)
+      .request(upstream.origin, {
+        // By default, Node checks the certificate against the Host header.
+        servername: isIP(upstream.hostname.replace(/^\[|\]$/g, '')) === 0 ? upstream.hostname : '',
+        ...tls,
+        method: request.method,
+        path: request.url,
+        headers: {
+          ...endToEnd(request.headers),
+          host: hostFor(request, upstream),
+          ...(upgrades && { connection: 'Upgrade' }),
+          ...(body.length > 0 && { 'content-length': body.length }),
+        },
+        agent: false,
+        signal,
+      })
+      .on('error', reject)
+      .on('response', resolve)
+      .on('upgrade', (reply, socket, rest) => {
+        ignoreErrors(socket).unshift(rest);
+        resolve(reply);
+      })
+      .end(body);
+  });
 }
 
 /** Closes the connection if the gate requires the reply to be lost. @returns whether it did */
@@ -132,22 +215,4 @@ function dropReply(loss: ReplyLoss | undefined, response: http.ServerResponse): 
   response.destroy();
   loss.onClosed();
   return true;
-}
-
-function decode(request: http.IncomingMessage, body: Buffer): WireRequest {
-  const { method = 'GET', url = '/', headers } = request;
-  const path = url.replace(/^\w+:\/\/[^/]*|\?.*/g, '');
-  const digest = createHash('sha256').update(`${method} ${url}\n`).update(body).digest('hex');
-  return {
-    text: `${method} ${maskName(path)}`,
-    effect: ['GET', 'HEAD', 'OPTIONS'].includes(method) ? 'read' : 'write',
-    setup: ['GET', 'HEAD'].includes(method) && healthPath.test(path),
-    http: { method, path, digest, headers },
-  };
-}
-
-/** A server error does not show that the request had no effect. */
-function replyOf(status: number): WireReply {
-  const rejected = status >= 400 && status < 500;
-  return { text: `status ${status}`, status: rejected ? 'rejected' : 'accepted' };
 }

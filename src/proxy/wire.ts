@@ -69,6 +69,8 @@ export interface WireReply {
   readonly uncommitted?: boolean;
   /** It is the error that the gate asked for with `fails`. The request was not executed. */
   readonly injected?: boolean;
+  /** HTTP: the path at which the client must repeat the request. Never stored. */
+  readonly movedTo?: string;
   /** The session that this reply granted. */
   readonly session?: LockSession;
 }

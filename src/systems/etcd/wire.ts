@@ -110,12 +110,22 @@ function transactionKeys({ success = [], failure = [] }: ITxnRequest): readonly 
 
 /** A request to the JSON gateway, such as `POST /v3/kv/txn`. Keys are in base64. */
 export function describeGatewayRequest(path: string, body: Buffer): WireRequest {
-  const name = /(?:lease\/)?\w*$/.exec(path)?.[0].replace('/', '');
+  const name = /(?:lease\/)?\w*$/.exec(path.replace(/\?.*/, ''))?.[0].replace('/', '');
   const method =
     [...dataMethods, 'LeaseKeepAlive'].find((known) => known.toLowerCase() === name) ?? 'gateway';
-  const keys = [...body.toString().matchAll(/"(?:key|name)"\s*:\s*"([^"]*)"/g)];
-  return requestOf(
-    method,
-    keys.map(([, key = '']) => bytesToText(Buffer.from(key, 'base64'))),
-  );
+  return requestOf(method, gatewayKeys(body));
+}
+
+function gatewayKeys(body: Buffer): readonly string[] {
+  const keys: string[] = [];
+  try {
+    JSON.parse(body.toString(), (field, value: unknown) => {
+      if (['key', 'name'].includes(field) && typeof value === 'string')
+        keys.push(bytesToText(Buffer.from(value, 'base64')));
+      return value;
+    });
+  } catch {
+    // The server rejects invalid JSON. A stream of keepalives has no keys.
+  }
+  return keys;
 }

@@ -32,6 +32,14 @@ it('fails a gRPC call with UNAVAILABLE', async () => {
   expect(error).toMatchObject({ code: 14 });
 });
 
+it('reads keys with JSON escapes', async () => {
+  const { gate, address } = await proxyTo(lab.target, openProxy);
+  const body = String.raw`{"k\u0065y":"L2pvYg\u003d\u003d"}`;
+  const reply = await fetch(`http://${address}/v3/kv/put?pretty`, { method: 'POST', body });
+  expect(reply.status).toBe(200);
+  expect(gate.exchanges).toMatchObject([{ request: { text: 'Put /job', records: ['/job'] } }]);
+});
+
 it('fails a request to the gateway with 503', async () => {
   const { gate, address } = await proxyTo(lab.target, openProxy);
   const post = (path: string) =>
