@@ -1,10 +1,10 @@
-/** `npm run demo`: finds the bug in an order service, and then passes its fixed version. */
+/** `npm run demo`: finds the bug in a wallet service, and then passes its fixed version. */
 import { spawnSync } from 'node:child_process';
 
 const expectedExitCodes = { faulty: 1, fixed: 0 };
 
 for (const [version, expected] of Object.entries(expectedExitCodes)) {
-  const args = ['test', `scenarios/apps/order-service/${version}.yaml`, '--lab'];
+  const args = ['test', `scenarios/apps/wallet-service/${version}.yaml`, '--lab'];
   process.stdout.write(`\n$ fencepost ${args.join(' ')}\n`);
   const { status } = spawnSync(process.execPath, ['bin/fencepost.js', ...args], {
     stdio: 'inherit',

@@ -23,7 +23,7 @@ type Rule = (found: Case) => Diagnosis | undefined;
 const rules: readonly Rule[] = [
   eitherWrite(afterLease),
   brokenLock,
-  eitherWrite(commitAfterRelease),
+  commitAfterRelease,
   eitherWrite(afterRefusal),
   differentLocks,
   readBeforeAcquire,
@@ -86,10 +86,11 @@ function brokenLock({ record, race }: Case): Diagnosis | undefined {
   return cause && { cause, stepsMs: [atMs] };
 }
 
-function commitAfterRelease(write: Write, sections: readonly Section[]): Diagnosis | undefined {
-  const { instance, sentMs, committedMs } = write;
-  const released = heldAt(sections, sentMs).find(
-    ({ end, toMs = Infinity }) => end === 'released' && toMs < committedMs,
+function commitAfterRelease({ record, race }: Case): Diagnosis | undefined {
+  const { instance, sentMs, committedMs } = race.theirs;
+  const readMs = readMsOf(race) ?? Infinity;
+  const released = heldAt(sectionsOf(record, instance), sentMs).find(
+    ({ end, toMs = Infinity }) => end === 'released' && toMs < committedMs && toMs < readMs,
   );
   if (released === undefined) return undefined;
   const text = `The COMMIT follows the release: ${instance} released ${released.name} while its write was not yet visible.`;
@@ -126,6 +127,10 @@ function afterRefusal(
   return found('ignored-failed-acquire', text, atMs);
 }
 
+function readMsOf({ read, bySnapshot }: Race): number | undefined {
+  return bySnapshot ? read?.snapshotMs : read?.atMs;
+}
+
 function locksOf(record: TrialRecord, write: Write): readonly Section[] {
   return heldAt(sectionsOf(record, write.instance), write.sentMs);
 }
@@ -140,8 +145,8 @@ function differentLocks({ record, race: { own, theirs } }: Case): Diagnosis | un
 }
 
 function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
-  const { read, own, theirs, bySnapshot } = race;
-  const readMs = (bySnapshot ? read?.snapshotMs : read?.atMs) ?? Infinity;
+  const { own, theirs, bySnapshot } = race;
+  const readMs = readMsOf(race) ?? Infinity;
   const names = locksOf(record, theirs).map(({ name }) => name);
   const lock = locksOf(record, own).find(
     ({ name, fromMs }) => names.includes(name) && readMs < fromMs,

@@ -1,12 +1,15 @@
 /** Evaluates saved application tests for each point. A pass covers only the trials that ran. */
 import type { PointId, SourceResult } from '../../domain/audit/checklist.ts';
 import {
-  builtInInvariants,
+  reservedInvariants,
   trialId,
   type AppReport,
+  type CauseCode,
   type Finding,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
+import { isAcceptable, isFailure } from '../../domain/run/app-verdicts.ts';
+import type { SavedEvidence } from './sources.ts';
 import { staleText } from './staleness.ts';
 import { newestFirst } from '../../domain/run/shard.ts';
 
@@ -24,7 +27,23 @@ const failoverFaults: readonly string[] = ['lose-primary', 'change-leader'];
 const isAboutData = ({ kind }: Finding): boolean => kind !== 'lock';
 const always = (): boolean => true;
 
+const causedBy =
+  (...codes: readonly CauseCode[]): Rule['failsOn'] =>
+  ({ cause }) =>
+    codes.some((code) => code === cause?.code);
+
 const rules: Readonly<Partial<Record<PointId, Rule>>> = {
+  scope: { faults: ['overlap'], failsOn: causedBy('different-locks'), gap: secondInputGap },
+  writers: {
+    faults: ['overlap', 'error'],
+    failsOn: causedBy(
+      'no-lock',
+      'write-outside-lock',
+      'ignored-failed-acquire',
+      'continued-after-error',
+    ),
+    gap: secondInputGap,
+  },
   ttl: { faults: ['cut'], failsOn: always, gap: invariantGap },
   owner: {
     requires: 'pause',
@@ -38,17 +57,29 @@ const rules: Readonly<Partial<Record<PointId, Rule>>> = {
     failsOn: isAboutData,
     gap: staleWriteGap,
   },
-  idempotence: { faults: ['crash', 'lose-reply'], failsOn: isAboutData, gap: invariantGap },
+  idempotence: {
+    faults: ['error', 'crash', 'stop', 'lose-reply'],
+    failsOn: isAboutData,
+    gap: invariantGap,
+  },
   'fault-tests': { failsOn: always, gap: invariantGap },
 };
 
 function invariantGap(
   _trials: readonly TrialReport[],
-  { invariants }: AppReport,
+  { invariants, verdicts }: AppReport,
 ): string | undefined {
-  return invariants.length > builtInInvariants.length
+  return (verdicts?.some(({ builtIn }) => !builtIn) ??
+    invariants.length > reservedInvariants.length)
     ? undefined
     : 'the application file declares no invariants; add one and repeat `fencepost test`';
+}
+
+/** Equal instances take the same lock, so they say nothing about other inputs and writers. */
+function secondInputGap(trials: readonly TrialReport[], test: AppReport): string | undefined {
+  return test.origin?.distinctB === true
+    ? invariantGap(trials, test)
+    : 'not tested: both instances did the same work; give B another input or operation in app.b';
 }
 
 /** Only in a pair does B still hold the lock when A resumes. An expired session cannot deliver its request. */
@@ -69,7 +100,8 @@ function ownerGap(trials: readonly TrialReport[], { points }: AppReport): string
 
 function staleWriteGap(trials: readonly TrialReport[], test: AppReport): string | undefined {
   const tested = trials.some(
-    ({ point, takeover, delivered, outcome }) =>
+    ({ point, timing, takeover, delivered, outcome }) =>
+      timing === undefined &&
       point.writes &&
       point.lockEffect === undefined &&
       takeover &&
@@ -81,9 +113,9 @@ function staleWriteGap(trials: readonly TrialReport[], test: AppReport): string 
     : 'not tested: in no trial did the old holder write after another instance took the lock';
 }
 
-interface Age {
+/** What decides whether a test is still current. */
+interface Age extends Pick<SavedEvidence, 'nowMs' | 'changeSince'> {
   readonly maxAgeMs: number;
-  readonly nowMs: number;
 }
 
 /** The tests of one application, newest first. */
@@ -107,7 +139,10 @@ export function appResults(
       .filter((fault) => rule.faults?.includes(fault) ?? true)
       .flatMap((fault) => {
         const result = faultResult(app, fault, rule, age);
-        return fault === (rule.requires ?? fault) || result.state === 'contradicted' ? result : [];
+        return fault === (rule.requires ?? fault) ||
+          ['contradicted', 'tolerated'].includes(result.state)
+          ? result
+          : [];
       });
     const lacksFailover =
       id === 'fault-tests' && !failoverFaults.some((fault) => faults.has(fault));
@@ -136,7 +171,7 @@ function faultResult(
   const need = { kind: 'test', file, fault } as const;
   const relevant = tests.filter(({ faults }) => faults.some((one) => one === fault));
   const violations = ({ findings }: AppReport): readonly Finding[] =>
-    findings.filter((one) => one.fault === fault && one.confirmed);
+    findings.filter((one) => one.fault === fault && isFailure(one));
   // A partial test that found nothing does not replace an earlier result.
   const test =
     relevant.find(
@@ -155,8 +190,8 @@ function faultResult(
       text: `violated ${violated.join(', ')} in run ${test.runId}`,
       next,
     };
-  const tooOld = staleText(test.startedAt, age.maxAgeMs, age.nowMs);
-  if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, need };
+  const outdated = outdatedResult(test, age);
+  if (outdated !== undefined) return { source, ...outdated, need };
   const [problem] = test.problems;
   if (problem !== undefined) {
     const newer =
@@ -176,6 +211,16 @@ function faultResult(
   return { source, ...completedResult(test, fault, rule), next };
 }
 
+function outdatedResult(
+  { startedAt, origin }: AppReport,
+  { maxAgeMs, nowMs, changeSince }: Age,
+): Pick<SourceResult, 'state' | 'text'> | undefined {
+  const tooOld = staleText(startedAt, maxAgeMs, nowMs);
+  if (tooOld !== undefined) return { state: 'stale', text: tooOld };
+  const change = origin?.source && changeSince?.(origin.source);
+  return change && { state: change.known ? 'stale' : 'unknown', text: change.text };
+}
+
 function completedResult(
   test: AppReport,
   fault: string,
@@ -184,7 +229,14 @@ function completedResult(
   const trials = test.trials.filter((trial) => trial.fault === fault);
   const count = (outcome: TrialReport['outcome']): number =>
     trials.filter((trial) => trial.outcome === outcome).length;
-  if (count('violated') > 0)
+  const findings = test.findings.filter((finding) => finding.fault === fault);
+  const risks = findings
+    .filter(rule.failsOn)
+    .flatMap(({ invariant, tolerated }) =>
+      tolerated === undefined ? [] : `${invariant} is violated in run ${test.runId}: ${tolerated}`,
+    );
+  if (risks.length > 0) return { state: 'tolerated', text: risks.join('; ') };
+  if (trials.some((trial) => trial.outcome === 'violated' && !isAcceptable(trial)))
     return {
       state: 'unknown',
       text: 'the test failed on an invariant that this checklist point does not cover',

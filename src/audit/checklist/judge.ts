@@ -57,7 +57,7 @@ function judgePoint(
   }
   const person =
     given.answer === undefined ? undefined : answerResult(given.answer, evidence.nowMs);
-  return { number, id, question, state: join(sources, person?.state === 'ok'), sources };
+  return { number, id, question, state: join(point, sources, person?.state === 'ok'), sources };
 }
 
 function sourcesOf(
@@ -68,6 +68,7 @@ function sourcesOf(
   const tests = appResults(point.id, evidence.tests ?? [], {
     maxAgeMs: given.maxAgeMs,
     nowMs: evidence.nowMs,
+    changeSince: evidence.changeSince,
   });
   const isTested = tests.length > 0;
   const coverage = point.id === 'fault-tests' ? coverageResult(given, evidence) : undefined;
@@ -121,11 +122,16 @@ function answerMissing(
 }
 
 /** Any contradiction fails the point. A signed answer can replace only an unknown result. */
-function join(sources: readonly SourceResult[], answeredByPerson: boolean): PointResult['state'] {
+function join(
+  { requiresPass }: Point,
+  sources: readonly SourceResult[],
+  answeredByPerson: boolean,
+): PointResult['state'] {
   const has = (...states: readonly SourceResult['state'][]): boolean =>
     sources.some(({ state }) => states.includes(state));
   if (has('contradicted')) return 'failed';
   if (has('missing', 'stale')) return 'unanswered';
   if (has('unknown') && !answeredByPerson) return 'unanswered';
-  return has('ok', 'below-threshold') ? 'answered' : 'unanswered';
+  if (requiresPass === true && has('below-threshold') && !answeredByPerson) return 'unanswered';
+  return has('ok', 'below-threshold', 'tolerated') ? 'answered' : 'unanswered';
 }

@@ -11,6 +11,8 @@ export interface Point {
    * test, or a run of the team's worker in which these invariants held.
    */
   readonly codeInvariants?: readonly string[];
+  /** A check that failed below `--fail-on` cannot answer it, because it asks whether something exists. */
+  readonly requiresPass?: true;
   /** The common checks for this point. Each audit suite adds its own. */
   readonly checks?: readonly string[];
   readonly scenarios: readonly string[];
@@ -70,6 +72,7 @@ export const points: readonly Point[] = [
   {
     id: 'fence-source',
     question: 'Are the scope, source and durability of fencing tokens defined?',
+    requiresPass: true,
     scenarios: [],
   },
   {

@@ -7,7 +7,7 @@ import type {
   SourceResult,
 } from '../../domain/audit/checklist.ts';
 import { isPast } from '../../domain/day.ts';
-import type { AppReport } from '../../domain/run/app-report.ts';
+import type { AppReport, SourceChange, TestedSource } from '../../domain/run/app-report.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { staleText } from './staleness.ts';
 import { newestFirst } from '../../domain/run/shard.ts';
@@ -22,6 +22,8 @@ export interface SavedEvidence {
   readonly audits: readonly SavedAudit[];
   readonly runs: readonly SavedRun[];
   readonly tests?: readonly AppReport[];
+  /** Compares the code that a test ran with the current files. */
+  readonly changeSince?: ((source: TestedSource) => SourceChange | undefined) | undefined;
   /** Whether `fencepost test` would find its default file. */
   readonly hasAppFile?: boolean;
   readonly nowMs: number;

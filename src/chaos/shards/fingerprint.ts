@@ -17,13 +17,17 @@ export function scriptDigests(
   command: string | readonly string[],
   folder: string,
 ): readonly string[] {
-  const words = [command].flat().flatMap((word) => [...new Set([word, ...word.split(/\s+/)])]);
-  return words
-    .filter((word) => !isAbsolute(word))
-    .flatMap((word) => scriptDigest(join(folder, word)) ?? []);
+  return relativeWords(command).flatMap((word) => scriptDigest(join(folder, word)) ?? []);
 }
 
-function scriptDigest(path: string): string | undefined {
+/** The words of a command that may be relative paths. */
+export function relativeWords(command: string | readonly string[]): readonly string[] {
+  const words = [command].flat().flatMap((word) => [...new Set([word, ...word.split(/\s+/)])]);
+  return words.filter((word) => !isAbsolute(word));
+}
+
+/** @returns undefined unless the path is a small text file */
+export function scriptDigest(path: string): string | undefined {
   try {
     const stats = statSync(path);
     if (!stats.isFile() || stats.size > maxScriptBytes) return undefined;

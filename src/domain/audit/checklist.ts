@@ -62,12 +62,20 @@ export interface SavedAudit {
  * - `ok`: supports the point and is recent enough
  * - `contradicted`: contradicts the point
  * - `below-threshold`: a check failed below its audit's `--fail-on`; it does not block the point
+ * - `tolerated`: a test found a risk that the application file accepts
  * - `unknown`: could not be evaluated; a manual sign-off can replace it
  * - `missing`, `stale`: absent, or too old
  * - `idle`: does not apply
  */
 export type SourceState =
-  'ok' | 'contradicted' | 'below-threshold' | 'unknown' | 'missing' | 'stale' | 'idle';
+  | 'ok'
+  | 'contradicted'
+  | 'below-threshold'
+  | 'tolerated'
+  | 'unknown'
+  | 'missing'
+  | 'stale'
+  | 'idle';
 
 /** Evidence that a command can collect. */
 export type Need =

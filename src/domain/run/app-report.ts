@@ -233,6 +233,27 @@ export interface TestOrigin {
   /** Whether the program ships with fencepost. */
   readonly example: boolean;
   readonly only?: string | undefined;
+  /** B had its own command, environment or trigger. */
+  readonly distinctB?: boolean;
+  /** Absent in older reports. */
+  readonly source?: TestedSource;
+}
+
+/** The code that a test ran. */
+export interface TestedSource {
+  /** The application file: as it was given, from the root of its repository, and absolute. */
+  readonly paths: readonly string[];
+  /** Digests of that file and of those that it names, by their path from its folder. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly commit?: string | undefined;
+  /** A digest of the tracked files of the repository. */
+  readonly tree?: string | undefined;
+}
+
+export interface SourceChange {
+  /** False if the code could not be compared. */
+  readonly known: boolean;
+  readonly text: string;
 }
 
 /** `shard.planned` holds the IDs of the trials that some shard must run. */

@@ -21,6 +21,7 @@ const sourceWords: Readonly<Record<SourceState, string>> = {
   ok: 'ok',
   contradicted: 'failed',
   'below-threshold': 'failed, but below the --fail-on severity',
+  tolerated: 'accepted risk',
   unknown: 'unknown',
   missing: 'missing',
   stale: 'stale',
@@ -67,7 +68,7 @@ export function renderChecklist(
 /** One line for all missing evidence, and one for each other problem. */
 function briefLines({ state, sources }: PointResult): readonly string[] {
   const shown = sources.filter((one) =>
-    state === 'answered' ? one.state === 'below-threshold' : !['ok', 'idle'].includes(one.state),
+    state === 'answered' ? isRisk(one) : !['ok', 'idle'].includes(one.state),
   );
   const absent = shown.filter((one) => one.absent === true);
   return [
@@ -95,16 +96,25 @@ function questionLines(
   paint: Paint,
   columns: number | undefined,
 ): readonly string[] {
-  const word = pointWords[point.state];
+  const word = wordOf(point);
   const head = `${word} ${String(point.number).padStart(2)}  `;
   const [first = '', ...more] = hang(head + point.question, head.length, columns);
   return [paintPoint(point, paint) + first.slice(word.length), ...more];
 }
 
-function paintPoint({ state }: PointResult, paint: Paint): string {
-  const word = pointWords[state];
-  if (state === 'answered') return paint.good(word);
-  return state === 'failed' ? paint.bad(word) : paint.warn(word);
+function isRisk({ state }: SourceResult): boolean {
+  return state === 'below-threshold' || state === 'tolerated';
+}
+
+/** A point that is answered in spite of a failure is not a plain "yes". */
+function wordOf({ state, sources }: PointResult): string {
+  return state === 'answered' && sources.some(isRisk) ? 'RISK' : pointWords[state];
+}
+
+function paintPoint(point: PointResult, paint: Paint): string {
+  const word = wordOf(point);
+  if (word === pointWords.answered) return paint.good(word);
+  return point.state === 'failed' ? paint.bad(word) : paint.warn(word);
 }
 
 function decisionLines(seed: DecisionSeed): readonly string[] {

@@ -30,7 +30,7 @@ export function pidLog() {
   return { file, alive: () => readProcesses(pids().map((pid) => ({ pid: Number(pid) }))) };
 }
 
-/** An application file for mailer.js. @param variants its arguments, separated by spaces */
+/** An application file for mailer.js, under `pause`. @param variants its arguments, separated by spaces */
 export function mailer(
   variants: string,
   { app = {}, env = {}, ...rest }: Record<string, object> = {},
@@ -50,6 +50,7 @@ export function mailer(
       ...app,
     },
     lock: { system: 'redis' },
+    faults: ['pause'] as string[] | undefined,
     dependencies: { mail: { type: 'http' } },
     invariants: [
       {

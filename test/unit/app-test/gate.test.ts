@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { InstanceGate } from '../../../src/app-test/instance/gate.ts';
+import { InstanceGate } from '../../../src/app-test/engine/gate.ts';
+import { pointOf } from '../../../src/app-test/instance/trace.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
 
 it('counts a lost request as delivered once the client has retried it', async () => {
@@ -16,6 +17,7 @@ it('counts a lost request as delivered once the client has retried it', async ()
   );
   const gate = new InstanceGate('A', tracker, {
     exceedsBound: () => false,
+    mayRenew: () => false,
     onError: () => expect.unreachable(),
   });
   const send = async (text: string, answered: boolean) => {
@@ -24,7 +26,8 @@ it('counts a lost request as delivered once the client has retried it', async ()
   };
   await send('UPDATE', true);
   await send('UPDATE', false);
-  gate.held = gate.trace.exchanges[1];
+  const [, exchange = expect.unreachable()] = gate.trace.exchanges;
+  gate.hold = { exchange, point: pointOf(exchange), at: 'request', fromMs: 0 };
   await send('ROLLBACK', true);
   expect(gate.delivered).toBe(false);
   await send('UPDATE', true);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Trace, type Exchange } from '../../../src/app-test/instance/trace.ts';
+import { pointOf, Trace, type Exchange } from '../../../src/app-test/instance/trace.ts';
 import { selectPoints } from '../../../src/app-test/points.ts';
 
 type Request = string | readonly [text: string, changes: Partial<Exchange>];
@@ -16,9 +16,9 @@ function run(...requests: readonly Request[]) {
 }
 
 function select(...runs: (readonly Exchange[])[]) {
-  const { points, stable, background } = selectPoints(runs);
+  const { points, stable, background } = selectPoints(runs.map((one) => one.map(pointOf)));
   const requests = (isStable: boolean) =>
-    points.filter(({ id }) => stable.has(id) === isStable).map(({ request }) => request);
+    points.filter((one) => stable.includes(one) === isStable).map(({ request }) => request);
   return {
     stable: requests(true),
     optional: requests(false),
@@ -30,6 +30,13 @@ test('a read whose count varies is background traffic, and such a write is an op
   expect(
     select(run('GET flags', 'SET order'), run('GET flags', 'SET beat', 'GET flags', 'SET order')),
   ).toEqual({ stable: ['SET order'], optional: ['SET beat'], background: ['lock GET flags'] });
+});
+
+test('a read that happens at most once per run is not sent by a timer', () => {
+  expect(select(run('GET flags'), run())).toMatchObject({
+    optional: ['GET flags'],
+    background: [],
+  });
 });
 
 test('a write under the lock is required even if its count outside the lock varies', () => {

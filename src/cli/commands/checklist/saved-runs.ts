@@ -4,9 +4,11 @@ import { basename, join } from 'node:path';
 import type { SavedEvidence } from '../../../audit/checklist/sources.ts';
 import { readPlanSources, type PlanSource } from '../../../chaos/store/plan-file.ts';
 import { readMergedRuns } from '../../../chaos/shards/saved-shards.ts';
+import { changeSince } from '../../../chaos/store/tested-source.ts';
+import type { SourceChange, TestedSource } from '../../../domain/run/app-report.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
 
-export function readSavedRuns(out: string): Pick<SavedEvidence, 'runs' | 'tests'> {
+export function readSavedRuns(out: string): Pick<SavedEvidence, 'runs' | 'tests' | 'changeSince'> {
   const saved = readMergedRuns(out);
   const runs = saved
     .filter((run) => 'folder' in run)
@@ -16,7 +18,12 @@ export function readSavedRuns(out: string): Pick<SavedEvidence, 'runs' | 'tests'
         .filter(usesCustomWorker)
         .map(({ name }) => name),
     }));
-  return { runs, tests: saved.filter((run) => 'kind' in run) };
+  const changes = new Map<TestedSource, SourceChange | undefined>();
+  const changeOf = (source: TestedSource): SourceChange | undefined => {
+    if (!changes.has(source)) changes.set(source, changeSince(source));
+    return changes.get(source);
+  };
+  return { runs, tests: saved.filter((run) => 'kind' in run), changeSince: changeOf };
 }
 
 /** The example workers that ship with fencepost are not the team's program. */

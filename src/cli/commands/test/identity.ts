@@ -1,7 +1,8 @@
 /** Records what a test ran, for the checklist and for merging shards. */
 import { sep } from 'node:path';
 import type { TestRequest } from '../../../app-test/runner.ts';
-import { fingerprintOf, scriptDigests } from '../../../chaos/shards/fingerprint.ts';
+import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/shards/fingerprint.ts';
+import { testedSource } from '../../../chaos/store/tested-source.ts';
 import { version } from '../../version.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
@@ -20,6 +21,11 @@ export function identityOf(
     file: path === defaultAppFile ? undefined : path,
     example: folder.startsWith(shippedScenarios + sep),
     only,
+    distinctB: spec.app.b !== undefined,
+    source: testedSource(path, [
+      ...[spec.app.command, spec.app.b?.command ?? []].flatMap(relativeWords),
+      ...[...spec.setup, ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
+    ]),
   };
   if (shard === undefined) return { origin, shard };
   const scripts = scriptDigests(spec.app.command, folder);

@@ -1,0 +1,117 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import type { RecordedGrant, RecordedRequest } from '../../../src/app-test/engine/record.ts';
+import { explain } from '../../../src/app-test/explain/explain.ts';
+import { fixes } from '../../../src/app-test/explain/fixes.ts';
+import { leaseViolations } from '../../../src/app-test/explain/lock-invariants.ts';
+import { request } from './fake-world.ts';
+
+/**
+ * Builds a record from steps such as `A acquire x, A read, B write, B release`. `update` is a write
+ * that waits for `commit`.
+ */
+function recordOf(steps: string) {
+  const requests: RecordedRequest[] = [];
+  const grants: RecordedGrant[] = [];
+  const begun = new Map<string, number>();
+  for (const [index, step] of steps.split(', ').entries()) {
+    const [who, verb = '', name = 'x'] = step.split(' ');
+    const [instance, atMs] = [who === 'A' ? 'A' : 'B', index + 1] as const;
+    const add = (text: string, more: Partial<RecordedRequest> = {}) =>
+      requests.push(request(text, { instance, atMs, snapshotMs: begun.get(instance), ...more }));
+    const attempt = { role: 'lock', channel: 'lock', committedMs: undefined } as const;
+    const end = (how: RecordedGrant['end']) =>
+      Object.assign(grants.findLast((one) => one.instance === instance) ?? {}, {
+        toMs: atMs,
+        end: how,
+      });
+    const verbs: Record<string, () => unknown> = {
+      acquire: () => grants.push({ instance, name, fromMs: atMs, leaseMs: 3000 }),
+      release: () => end('released'),
+      expire: () => end('expired'),
+      busy: () => add('SET', { ...attempt, busyLock: name }),
+      error: () =>
+        add('SET', { ...attempt, reply: { text: '', status: 'rejected', injected: true } }),
+      snapshot: () => begun.set(instance, atMs) && add('SELECT', { objects: ['settings'] }),
+      read: () => add('SELECT'),
+      write: () => add('UPDATE'),
+      update: () => add('UPDATE', { committedMs: undefined }),
+      commit: () => {
+        for (const one of requests.filter((own) => own.instance === instance && own.writes))
+          Object.assign(one, { committedMs: one.committedMs ?? atMs });
+        add('COMMIT', { role: 'transaction', writes: false });
+      },
+      lock: () => add('CALL pg_advisory_lock(?)'),
+      unlock: () => add('CALL pg_advisory_unlock(?)'),
+    };
+    verbs[verb]?.();
+  }
+  const violations = [{ invariant: 'sum', kind: 'sql', detail: '' } as const];
+  return { schedule: [], requests, grants, events: [], evidence: [], violations, exercised: [] };
+}
+
+const wholeB = 'B acquire, B read, B write, B release';
+const commitsLate = `A acquire, A read, A update, A release, B acquire, B read, A commit, B update, B release, B commit`;
+
+test.each([
+  ['commit-after-release', commitsLate],
+  [
+    'commit-after-release',
+    commitsLate.replaceAll('acquire', 'lock').replaceAll('release', 'unlock'),
+  ],
+  ['read-before-acquire', `A read, ${wholeB}, A acquire, A write, A release`],
+  ['read-before-acquire', `A snapshot, ${wholeB}, A acquire, A read, A write, A release`],
+  ['read-before-acquire', `A acquire, A read, A release, ${wholeB}, A acquire, A write`],
+  ['ignored-failed-acquire', 'A acquire, A read, B busy, B read, B write, A write, A release'],
+  ['continued-after-error', `A error, A read, ${wholeB}, A write`],
+  ['no-lock', 'A acquire, A read, B read, B write, A write, A release'],
+  ['no-lock', 'A read, B read, B write, A write'],
+  ['write-outside-lock', `A acquire, A read, A release, ${wholeB}, A write`],
+  ['different-locks', `A acquire y, A read, ${wholeB}, A write, A release`],
+  ['acquire-not-atomic', `A acquire, A read, ${wholeB}, A write, A release`],
+  ['write-after-lease', `A acquire, A read, A expire, ${wholeB}, A write`],
+  ['not-excluded', 'A lock, A read, B lock, B read, B write, B unlock, A write, A unlock'],
+  [undefined, `A acquire, A read, A write, A release, ${wholeB}`],
+  [undefined, `A acquire, A read, A write, A expire, ${wholeB}`],
+])('%s: %s', (code, steps) => {
+  expect(explain(recordOf(steps), false).violations[0]?.cause?.code).toBe(code);
+});
+
+test('a check before the lock is not the cause if the data is read again under it', () => {
+  const { violations } = explain(recordOf(`A read, B read, ${commitsLate}`), false);
+  expect(violations[0]?.cause?.code).toBe('commit-after-release');
+});
+
+test('a second request that enters in the same process shares the owner', () => {
+  const record = recordOf('A acquire, A read, B busy, B read, B write, A write');
+  expect(explain(record, true).violations[0]?.cause?.code).toBe('shared-owner');
+});
+
+test('the schedule marks the conflict, includes reads before the grant, and folds the rest', () => {
+  const steps = `A read, B acquire, B read, B read, B read, B write, B release, A acquire, A write`;
+  expect(explain(recordOf(steps), false).steps).toEqual([
+    { instance: 'A', text: 'db: SELECT', conflict: true },
+    { instance: 'B', text: 'acquired x' },
+    { instance: 'B', text: 'sent 3 other requests', folded: 3 },
+    { instance: 'B', text: 'db: UPDATE', conflict: true },
+    { instance: 'B', text: 'released x' },
+    { instance: 'A', text: 'acquired x', conflict: true },
+    { instance: 'A', text: 'db: UPDATE', conflict: true },
+  ]);
+});
+
+test.each([
+  [undefined, 0],
+  [3000, 0],
+  [2000, 1],
+])('with a maxLease of %s ms, a lease of 3 s gives %i violations', (maxLeaseMs, count) => {
+  expect(leaseViolations(recordOf('A acquire'), maxLeaseMs)).toHaveLength(count);
+});
+
+test('every cause has a section on the page about fixes', () => {
+  const page = readFileSync(new URL('../../../docs/fixing-violations.md', import.meta.url), 'utf8');
+  const anchors = [...page.matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
+    title.toLowerCase().replaceAll(' ', '-'),
+  );
+  expect(Object.values(fixes).filter(([section]) => !anchors.includes(section))).toEqual([]);
+});

@@ -1,0 +1,267 @@
+import { describe, expect, test } from 'vitest';
+import { Inconclusive } from '../../../src/app-test/inconclusive.ts';
+import { planTrials, strategies } from '../../../src/app-test/strategies/registry.ts';
+import type { Outcome, TrialPlan } from '../../../src/app-test/strategies/strategy.ts';
+import { appFaultNames, type AppFaultName } from '../../../src/domain/run/app-faults.ts';
+import { trialId, type TrialReport } from '../../../src/domain/run/app-report.ts';
+import { anywhere, lock, play, point, program, request } from './fake-world.ts';
+
+const update = point('UPDATE');
+const at = (fault: AppFaultName, more: Partial<TrialPlan> = {}) => ({
+  fault,
+  point: update,
+  ...more,
+});
+const ids = (fault: AppFaultName, facts = program()) => planTrials([fault], facts).map(trialId);
+const waits = {
+  finished: false,
+  blockedBy: { kind: 'lock', text: 'the lock' },
+  requests: [request('SET', { role: 'lock', busyLock: 'lock' })],
+} as const;
+const violated = [{ invariant: 'done', kind: 'sql', detail: '' }] as const;
+
+function problemOf(run: () => unknown) {
+  try {
+    run();
+  } catch (error) {
+    if (error instanceof Inconclusive) return error.problem.code;
+  }
+  return undefined;
+}
+
+describe.each(appFaultNames)('%s', (fault) => {
+  test('passes a correct program at every point, with actions that are plain data', () => {
+    const plans = planTrials([fault], program());
+    expect(plans.length).toBeGreaterThan(2);
+    for (const plan of plans.filter(({ variant }) => variant === undefined)) {
+      const { outcome, schedule, actions } = play(plan);
+      expect([outcome, schedule.at(-1)]).toEqual(['passed', 'check A after']);
+      expect(JSON.parse(JSON.stringify(actions))).toEqual(actions);
+    }
+  });
+
+  test('is inconclusive if A skips a write that every baseline sent', () => {
+    const skipped = { 'wait A point': { A: { finished: true } } };
+    expect(problemOf(() => play(at(fault), program(), skipped))).toBe('point-not-reached');
+    expect(play(at(fault), program({ stable: [] }), skipped).outcome).toBe('not-reached');
+  });
+
+  test('has trials without a lock unless it needs one', () => {
+    const noLock = program({ points: [], acquirePoints: [], lockNames: [] });
+    expect(ids(fault, noLock).length > 0).toBe(!strategies[fault].needsLock);
+  });
+});
+
+describe('overlap', () => {
+  test('holds A before the acquire and after the release, but not at a renewal', () => {
+    const renewal = point('PEXPIRE', { lockEffect: 'renew', anywhere: true });
+    expect(ids('overlap', program({ anyPoints: [...anywhere, renewal] }))).toEqual(
+      ['lock:SET', 'db:SELECT', 'db:UPDATE', 'lock:DEL', 'db:COMMIT'].map((id) => `overlap:${id}`),
+    );
+    expect(ids('overlap', program({ canShareProcess: true }))).toContain(
+      'overlap:db:UPDATE:same-process',
+    );
+  });
+
+  test('starts both first, ends no lease, and suspends a waiting B while A finishes', () => {
+    const { schedule, busy } = play(at('overlap'), program(), { 'wait B turn': { B: waits } });
+    expect(schedule).toEqual([
+      ...['start A standby', 'start B standby', 'wait A ready', 'wait B ready'],
+      ...['deliver A', 'wait A point', 'deliver B', 'wait B turn', 'check B during'],
+      ...['suspend B', 'deliver A', 'wait A turn', 'deliver B', 'wait A end', 'check A after'],
+    ]);
+    expect(busy).toBe('waited');
+  });
+
+  test('does not count a trial in which a lease ended, unless the program outlives its lease', () => {
+    const lapsed = { 'check A after': { disturbance: 'the lease expired', violated } };
+    expect(play(at('overlap'), program(), lapsed)).toMatchObject({
+      outcome: 'not-reached',
+      invalid: 'disturbed',
+    });
+    const slow = play(at('overlap'), program({ profile: { outlivesLease: true } }), lapsed);
+    expect([slow.need, slow.invalid]).toEqual(['lost-lease', undefined]);
+  });
+
+  test('has no evidence if B sent nothing, and does not pass if the lease cut its turn short', () => {
+    const silent = play(at('overlap'), program(), { 'wait B turn': { B: { finished: true } } });
+    expect(silent.evidence?.[0]?.holds).toBe(false);
+    const cutShort = { B: { ...waits, blockedBy: { kind: 'lease', text: '' } } } as const;
+    expect(play(at('overlap'), program(), { 'wait B turn': cutShort }).outcome).toBe('not-reached');
+  });
+
+  test('checks no data in a deadlock', () => {
+    const { outcome, schedule } = play(at('overlap'), program(), {
+      'wait A end': { deadlocked: true },
+    });
+    expect([outcome, schedule.at(-1)]).toEqual(['violated', 'wait A end']);
+  });
+
+  test.each([
+    ['gave up', [request('SELECT')], ['rerun B']],
+    ['rolled back', [request('UPDATE', { committedMs: undefined })], ['rerun B']],
+    ['only tried a session lock', [request('CALL pg_try_advisory_lock(?)')], ['rerun B']],
+    ['wrote', [request('UPDATE')], []],
+  ])('before it reports a violation, runs B again or not if B %s', (_, requests, reruns) => {
+    const { schedule } = play(at('overlap'), program(), {
+      'check A after': { violated, B: { requests } },
+    });
+    expect(schedule.filter((action) => action.startsWith('rerun'))).toEqual(reruns);
+  });
+
+  test('lets B give up once, and at every point only if it then uses the data', () => {
+    const done = (plan: TrialPlan, outcome: Partial<Outcome>) => ({
+      report: { ...plan, events: [] } as unknown as TrialReport,
+      outcome: { outcome: 'passed', ...outcome } as const,
+    });
+    const singles = [point('SELECT'), update].map((one) =>
+      done(at('overlap', { point: one }), { busy: 'waited', pairs: [update] }),
+    );
+    const next = (busy?: Outcome['busy']) => {
+      const patient = busy && done(at('overlap', { variant: 'gives-up' }), { busy });
+      return strategies.overlap
+        .followUps?.([singles, patient ?? []].flat(), program())
+        .map(trialId);
+    };
+    expect(next()).toEqual(['overlap:db:UPDATE:gives-up']);
+    expect(next('used-data')).toEqual(['overlap:db:SELECT:gives-up']);
+    expect(next('left')).toEqual(['overlap:db:SELECT+db:UPDATE', 'overlap:db:UPDATE+db:UPDATE']);
+  });
+
+  test('says so if B does not give up within the bound', () => {
+    const { outcome, note } = play(at('overlap', { variant: 'gives-up' }), program(), {
+      'wait B gives-up': { timedOut: true, B: waits },
+    });
+    expect([outcome, note]).toEqual(['not-reached', expect.stringContaining('15s')]);
+  });
+
+  test('sends the second trigger to the same process', () => {
+    const { schedule } = play(at('overlap', { variant: 'same-process' }));
+    expect(schedule.filter((action) => action.startsWith('start'))).toEqual([
+      'start A',
+      'start B sameProcess',
+    ]);
+  });
+});
+
+describe('error', () => {
+  const leaves = (leftMs: number | undefined, exited = true) => ({
+    A: { finished: true, exited, locks: [lock({ leftMs })] },
+  });
+
+  test.each([
+    [600_000, 'lock-released'],
+    [undefined, 'lock-released'],
+    [30_000, undefined],
+  ])('a lock that is left with %s ms violates %s', (leftMs, invariant) => {
+    const { violation, exercised, schedule } = play(at('error'), program(), {
+      'wait A stuck': leaves(leftMs),
+      'wait A unlocked': leaves(leftMs),
+    });
+    expect([violation?.invariant, exercised]).toEqual([invariant, ['lock-released']]);
+    expect(schedule.includes('expire A')).toBe(invariant === undefined);
+  });
+
+  test('a running program that renews a short lease for a minute violates lock-released', () => {
+    const { violation } = play(at('error'), program({ kind: 'triggered' }), {
+      'wait A stuck': leaves(30_000, false),
+      'wait A unlocked': { timedOut: true },
+    });
+    expect(violation?.invariant).toBe('lock-released');
+  });
+
+  test('a failed release does not violate lock-released', () => {
+    const release = point('DEL', { lockEffect: 'release' });
+    const { outcome, exercised } = play(at('error', { point: release }), program(), {
+      'wait A stuck': leaves(600_000),
+    });
+    expect([outcome, exercised]).toEqual(['passed', []]);
+  });
+
+  test('runs B between the writes that follow the error', () => {
+    const reply = { text: 'error', status: 'rejected', injected: true } as const;
+    const requests = [request('SET', { reply }), request('SELECT'), request('UPDATE', { atMs: 2 })];
+    const { pairs } = play(at('error'), program(), {
+      'wait A stuck': { A: { finished: true, locks: [], requests } },
+      'wait A unlocked': {},
+    });
+    expect(pairs?.map(({ id }) => id)).toEqual(['db:UPDATE']);
+    expect(play(at('error', { pair: update })).schedule.slice(6, 10)).toEqual([
+      'fail A',
+      'wait A point',
+      'deliver B',
+      'wait B turn',
+    ]);
+  });
+});
+
+describe('stop', () => {
+  test('runs B at once if the signal handler releases the lock and A keeps working', () => {
+    const order = (exited: boolean) =>
+      play(at('stop'), program(), {
+        'wait A quiet': [{ A: { locks: [], exited } }],
+      }).schedule.filter((action) => ['start B', 'deliver A'].includes(action));
+    expect(order(false)).toEqual(['start B', 'deliver A']);
+    expect(order(true)).toEqual(['deliver A', 'start B']);
+  });
+
+  test('signals A after its last work, while B holds the lock that A lost', () => {
+    expect(ids('stop').at(-1)).toBe('stop:db:UPDATE:expired');
+    const { outcome, need, schedule } = play(at('stop', { variant: 'expired' }), program(), {
+      'wait B stuck': { B: { held: true, locks: [lock()] } },
+    });
+    expect([outcome, need]).toEqual(['passed', 'lost-lease']);
+    expect(schedule.slice(2, 9)).toEqual([
+      ...['pause A', 'expire A', 'start B', 'wait B stuck', 'check B during', 'stop A', 'resume A'],
+    ]);
+  });
+});
+
+describe('the faults that end a lease', () => {
+  test.each(['pause', 'crash', 'cut'] as const)('%s requires a takeover', (fault) => {
+    const contends = { requests: [request('SET', { contests: true })] };
+    const refused = { 'check B during': { takeover: false }, 'check A after': { B: contends } };
+    expect(problemOf(() => play(at(fault), program(), refused))).toBe('no-takeover');
+    expect(play(at(fault), program(), { 'check B during': {} }).outcome).toBe('not-reached');
+  });
+
+  test('a lock without expiry ends the trial before B starts', () => {
+    const { outcome, schedule } = play(at('pause'), program(), {
+      'expire A': { unexpired: 'no-expiry' },
+    });
+    expect([outcome, schedule.at(-1)]).toEqual(['violated', 'expire A']);
+  });
+
+  test('a leader is also paused while it is idle', () => {
+    const leader = program({ kind: 'looping', profile: { keepsLock: true } });
+    expect(ids('pause', leader)).toContain('pause:db:UPDATE:after');
+    expect(ids('pause')).not.toContain('pause:db:UPDATE:after');
+    expect(play(at('pause', { timing: 'after' }), leader).schedule.slice(2, 6)).toEqual([
+      ...['deliver A', 'wait A quiet', 'suspend A', 'pause A'],
+    ]);
+  });
+
+  test('cut waits for a short lease, and shortens a long one', () => {
+    const expiry = (leaseMs: number) =>
+      play(at('cut'), program({ profile: { leaseMs } })).schedule.find((one) => /expire/.test(one));
+    expect([expiry(3000), expiry(60_000)]).toEqual(['expire A wait', 'expire A']);
+  });
+});
+
+test('lose-reply reports a session that keeps the lock of a lost acquire alive', () => {
+  const acquire = point('SET', { lockEffect: 'acquire' });
+  const { violation } = play(at('lose-reply', { point: acquire }), program(), {
+    'wait A stuck': { A: { locks: [lock({ inSession: true })] } },
+    'wait A works': [{ timedOut: true }, { timedOut: true }],
+  });
+  expect(violation?.invariant).toBe('lock-expires');
+});
+
+test('a crash is no violation if B only waits for a lock that fencepost cannot see', () => {
+  const refusal = { text: 'nil', status: 'rejected' } as const;
+  const refused = request('SET lock:job', { reply: refusal, committedMs: undefined, rerun: true });
+  const { invalid } = play(at('crash'), program({ lockNames: [] }), {
+    'check A after': { violated, B: { requests: [refused] } },
+  });
+  expect(invalid).toBe('unknown-lock');
+});
