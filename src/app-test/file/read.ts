@@ -9,6 +9,7 @@ import {
   type FileKind,
   type Problem,
 } from '../../platform/files/yaml-source.ts';
+import { valuesAsTyped } from './as-typed.ts';
 import { appShape, type AppSpec } from './schema.ts';
 import { validate, type FileContext } from './validate.ts';
 
@@ -32,7 +33,7 @@ export function readAppFile(file: string, context: FileContext): AppFile {
   const problems: Problem[] = [];
   const spec = checkShape(
     appShape(context.systems),
-    withoutEmptySections(source.value),
+    withoutEmptySections(valuesAsTyped(source)),
     [],
     problems,
   );

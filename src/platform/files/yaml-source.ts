@@ -31,6 +31,8 @@ export interface YamlSource {
   /** Plain objects, arrays, strings, numbers, booleans. */
   readonly value: unknown;
   positionOf(path: Path, atKey?: boolean): SourcePosition;
+  /** A number or boolean as it is written in the file. Undefined for other values. */
+  typedText(path: Path): string | undefined;
 }
 
 const maxBytes = 256 * 1024;
@@ -61,6 +63,11 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
   };
   const source = {
     positionOf: (path: Path, atKey = false) => at(offsetOf(document, path, atKey)),
+    typedText(path: Path) {
+      const node: unknown = document.getIn(path, true);
+      const isTyped = isScalar(node) && ['number', 'boolean'].includes(typeof node.value);
+      return isTyped ? node.source : undefined;
+    },
   };
   const errors = yamlErrors(document, text, kind.meant ?? {});
   if (errors.length > 0) {

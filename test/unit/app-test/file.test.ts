@@ -81,5 +81,27 @@ it('ships the current JSON Schema', async () => {
     parser: 'json',
     printWidth: 100,
   });
-  await expect(text).toMatchFileSnapshot('../../../../scenarios/apps/app.schema.json');
+  await expect(text).toMatchFileSnapshot('../../../scenarios/apps/app.schema.json');
+});
+
+it('passes unquoted values as they are typed', () => {
+  const words = ['1.10', '1e3', '0x1F', 'True', '12345678901234567890', '1234e56'];
+  const { app, setup } = read(`version: 1
+name: values
+app:
+  command: [job, ${words.join(', ')}]
+  env: { ${words.map((word, index) => `V${index}: ${word}`).join(', ')} }
+  mode: service
+  rounds: 2
+  trigger: { http: "http://localhost/", headers: { v: 1.10 }, body: { ids: [12345678901234567890], on1: True } }
+setup:
+  - command: [seed, 1.10]
+`);
+  expect(app).toMatchObject({
+    command: ['job', ...words],
+    rounds: 2,
+    trigger: { headers: { v: '1.10' }, body: '{"ids":[12345678901234567890],"on1":true}' },
+  });
+  expect(Object.values(app.env)).toEqual(words);
+  expect(setup[0]?.command).toEqual(['seed', '1.10']);
 });

@@ -1,0 +1,42 @@
+/** Restores the numbers and booleans that a program receives as text: `1.10` must not become `1.1`. */
+import type { Path, YamlSource } from '../../platform/files/yaml-source.ts';
+
+const textMaps = /^(?:env|headers)$/;
+const commandLists = /^(?:command|run|pause|resume|stop)$/;
+const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
+
+export function valuesAsTyped(source: YamlSource, value = source.value, path: Path = []): unknown {
+  const [parent, key] = [String(path.at(-2)), path.at(-1)];
+  const isCollection = typeof value === 'object' && value !== null;
+  if (!isCollection) {
+    const isText =
+      (typeof key === 'number' ? commandLists : textMaps).test(parent) ||
+      (key === 'value' && Number.isInteger(value) && !Number.isSafeInteger(value));
+    if (isText) return source.typedText(path) ?? value;
+  }
+  if (key === 'body' && ['trigger', 'ready', 'respond'].includes(parent))
+    return typeof value === 'string' ? value : jsonAsTyped(source, value, path);
+  if (!isCollection) return value;
+  if (Array.isArray(value))
+    return value.map((item: unknown, index) => valuesAsTyped(source, item, [...path, index]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, item]) => [
+      name,
+      valuesAsTyped(source, item, [...path, name]),
+    ]),
+  );
+}
+
+function jsonAsTyped(source: YamlSource, value: unknown, path: Path): string {
+  const inner = (item: unknown, key: PropertyKey): string =>
+    jsonAsTyped(source, item, [...path, key]);
+  if (Array.isArray(value)) return `[${value.map(inner).join(',')}]`;
+  if (typeof value === 'object' && value !== null) {
+    const members = Object.entries(value).map(
+      ([name, item]) => `${JSON.stringify(name)}:${inner(item, name)}`,
+    );
+    return `{${members.join(',')}}`;
+  }
+  const typed = source.typedText(path) ?? '';
+  return jsonNumber.test(typed) ? typed : JSON.stringify(value);
+}
