@@ -14,7 +14,7 @@ import {
 import type { TestContext } from './context.ts';
 import { Execution, type ProgramModel } from './execution.ts';
 import { Inconclusive } from './inconclusive.ts';
-import { directConnections, requireNoBypass } from './instance/bypass.ts';
+import { directConnections, requireNoBypass, unproxiedDatabase } from './instance/bypass.ts';
 import { loopIterations } from './instance/completion.ts';
 import type { Instance } from './instance/instance.ts';
 import { profileOf, type Profile } from './instance/profile.ts';
@@ -94,7 +94,7 @@ class BaselineRuns {
       lockNames,
       faultFree,
       notCovered,
-      problem: missingWork(file, first, scope),
+      problem: unproxiedDatabase(this.#direct, this.#context) ?? missingWork(file, first, scope),
     };
   }
 

@@ -1,11 +1,16 @@
 /** Finds the connections of an instance that do not go through its proxies. Requires /proc. */
 import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
+import { databaseOnPort } from '../../domain/database-addresses.ts';
+import type { AppProblem } from '../../domain/run/app-report.ts';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../domain/target.ts';
-import { outgoingConnections } from '../../platform/processes/connections.ts';
+import { listenerName, outgoingConnections } from '../../platform/processes/connections.ts';
 import { serversOf } from '../../proxy/proxy-group.ts';
 import { topologyOf } from '../services.ts';
+import type { TestContext } from '../context.ts';
 import type { AppEnvironment } from '../environment.ts';
 import { Inconclusive } from '../inconclusive.ts';
+import { outsideDatabases } from '../outside-databases.ts';
 import type { Instance } from './instance.ts';
 
 export function directConnections({ program, proxies }: Instance): readonly Endpoint[] {
@@ -40,4 +45,38 @@ export async function requireNoBypass(
       `Make every connection use \${${name}.url} or \${${name}.hosts}.`,
     );
   }
+}
+
+const databaseProcess =
+  /^(?:postgres|pgbouncer|mysqld|mariadbd|(?:redis|valkey)-server|etcd|mongod)$/;
+
+/** A program that uses a database without a proxy cannot pass. Nothing connects to the database. */
+export function unproxiedDatabase(
+  connections: readonly Endpoint[],
+  { file, env }: Pick<TestContext, 'file' | 'env'>,
+): AppProblem | undefined {
+  if (connections.length === 0) return undefined;
+  const known = outsideDatabases(file, env);
+  for (const [text, remote] of new Map(connections.map((one) => [displayEndpoint(one), one]))) {
+    const address = known.find(({ endpoint }) => mayBeSame(endpoint, remote));
+    const type =
+      address?.type ??
+      databaseOnPort(remote.port) ??
+      (isLoopback(remote) ? listenerName(remote.port, databaseProcess) : undefined);
+    if (type === undefined) continue;
+    const origin = address === undefined ? '' : `, from ${address.variable} in ${address.source}`;
+    return {
+      code: 'proxy-bypassed',
+      message: `the program connects to the database at ${text} (${type}${origin}) without a proxy, so those requests were not tested`,
+      hint: 'The test may have changed its data. Declare it under "dependencies", and pass its address in app.env.',
+    };
+  }
+  return undefined;
+}
+
+/** A host name is not resolved: its port is evidence enough. */
+function mayBeSame(address: Endpoint, remote: Endpoint): boolean {
+  if (address.port !== remote.port) return false;
+  if (isLoopback(address)) return isLoopback(remote);
+  return isIP(address.host) === 0 || address.host === remote.host;
 }

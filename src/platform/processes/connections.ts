@@ -1,12 +1,17 @@
-/** The outgoing TCP connections of processes, from /proc. */
+/** The TCP connections of processes, from /proc. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { SocketAddress } from 'node:net';
 import type { Endpoint } from '../../domain/target.ts';
 
 const states = { established: '01', listening: '0A' };
 
-/** @returns the remote addresses; none on a system without /proc */
-export function outgoingConnections(pids: readonly number[]): readonly Endpoint[] {
+interface Socket {
+  readonly localPort: number;
+  readonly remote: string;
+  readonly state: string | undefined;
+}
+
+function socketsOf(pids: readonly (number | string)[]): readonly Socket[] {
   const links = new Set(
     pids.flatMap((pid) =>
       orNone(() => readdirSync(`/proc/${pid}/fd`)).flatMap((fd) =>
@@ -14,7 +19,7 @@ export function outgoingConnections(pids: readonly number[]): readonly Endpoint[
       ),
     ),
   );
-  const sockets = ['tcp', 'tcp6']
+  return ['tcp', 'tcp6']
     .flatMap((table) => orNone(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n')))
     .map((line) => line.trim().split(/\s+/))
     .filter((fields) => links.has(`socket:[${fields[9] ?? ''}]`))
@@ -23,6 +28,22 @@ export function outgoingConnections(pids: readonly number[]): readonly Endpoint[
       remote,
       state,
     }));
+}
+
+/** The name of the process that listens on `port`, if it matches `names` and is visible to this user. */
+export function listenerName(port: number, names: RegExp): string | undefined {
+  const listens = ({ state, localPort }: Socket): boolean =>
+    state === states.listening && localPort === port;
+  for (const pid of orNone(() => readdirSync('/proc')).filter((name) => /^\d+$/.test(name))) {
+    const [name = ''] = orNone(() => readFileSync(`/proc/${pid}/comm`, 'utf8').split('\n'));
+    if (names.test(name) && socketsOf([pid]).some(listens)) return name;
+  }
+  return undefined;
+}
+
+/** @returns the remote addresses; none on a system without /proc */
+export function outgoingConnections(pids: readonly number[]): readonly Endpoint[] {
+  const sockets = socketsOf(pids);
   const listening = sockets
     .filter(({ state }) => state === states.listening)
     .map(({ localPort }) => localPort);

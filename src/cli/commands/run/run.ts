@@ -19,6 +19,7 @@ import { version } from '../../version.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
 import { exitOf, saveReport, printFiles, writeReports } from './places.ts';
+import { confirmLiveServers } from './live-servers.ts';
 import { printRun } from './output.ts';
 import type { RunOptions } from './options.ts';
 import { queryTarget, savePermission } from './permission.ts';
@@ -49,6 +50,7 @@ export async function run(
     tool: version(),
   };
   const plan = requireSamePlan(options.plan ?? '', chosen.played, await planScenarios(request));
+  await confirmLiveServers(target, resourceUrl, options, io);
   const permitted = await queryTarget(deployment, request, plan, options, io);
   if (options.dryRun === true) return dryRun(plan, request, target, options, io);
   await requireCleanJournals(io.env);

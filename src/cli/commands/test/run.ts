@@ -24,6 +24,7 @@ import {
   type Permitted,
 } from '../run/permission.ts';
 import { chooseLockService, requireWriteConsent } from './consent.ts';
+import { confirmLiveServers } from './live-servers.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 import { printAppReport, writeAppReports } from './output.ts';
 import { systemsFor } from '../../../app-test/services.ts';
@@ -38,6 +39,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
   };
   const request = await readRequest(path, options, io, onProgress);
   const { file } = request;
+  await confirmLiveServers(request, options, io);
   const permitted = await checkServers(request, options, io);
   const plan = planOf(request, options);
   const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;

@@ -1,0 +1,56 @@
+/** Finds the databases that the program could reach although the application file does not declare them. */
+import type { EnvironmentRequest } from '../../../app-test/environment.ts';
+import { variablesIn } from '../../../app-test/file/templates.ts';
+import { outsideDatabases, type OutsideDatabase } from '../../../app-test/outside-databases.ts';
+import { systemsFor } from '../../../app-test/services.ts';
+import { UsageError } from '../../../domain/errors.ts';
+import { lockChannel } from '../../../domain/run/app-report.ts';
+import { displayEndpoint, isLoopback, type Endpoint } from '../../../domain/target.ts';
+import { systemOf } from '../../../systems/registry.ts';
+
+type Request = Pick<EnvironmentRequest, 'file' | 'systems' | 'lockSystem' | 'env'>;
+
+/**
+ * @param chosen the live servers that the user chose for this test
+ * @returns a description of each address
+ * @throws {UsageError} the program would use such an address instead of a declared server
+ */
+export function strayAddresses(request: Request, chosen: readonly Endpoint[]): readonly string[] {
+  const stray = outsideDatabases(request.file, request.env).filter(
+    ({ overridden, endpoint }) => !overridden && !chosen.some((one) => isSame(one, endpoint)),
+  );
+  const databases = systemsFor(request.systems, 'sql');
+  for (const [name, type] of serversNotPassed(request)) {
+    const address = stray.find(
+      (one) => one.type === type || (one.type === 'sql' && databases.includes(type)),
+    );
+    if (address === undefined) continue;
+    const field = /HOST$/i.test(address.variable) ? 'host' : 'url';
+    throw new UsageError(`"${name}" is never passed to the program, and ${describe(address)}`, {
+      code: 'dependency-not-passed',
+      hint: `The program and the setup steps would write to that server. Add to app.env: ${address.variable}: \${${name}.${field}}`,
+      definite: true,
+    });
+  }
+  return [...new Set(stray.map(describe))];
+}
+
+function serversNotPassed({ file, lockSystem }: Request): readonly (readonly [string, string])[] {
+  const passed = variablesIn(JSON.stringify(file.app));
+  return [
+    [lockChannel, systemOf(lockSystem).id] as const,
+    ...Object.entries(file.dependencies).map(([name, { type }]) => [name, type] as const),
+  ].filter(
+    ([name]) =>
+      !['url', 'jdbcUrl', 'hosts', 'port'].some((field) => passed.includes(`${name}.${field}`)),
+  );
+}
+
+function isSame(a: Endpoint, b: Endpoint): boolean {
+  return a.port === b.port && (a.host === b.host || (isLoopback(a) && isLoopback(b)));
+}
+
+function describe({ variable, source, type, endpoint }: OutsideDatabase): string {
+  const address = endpoint.port === 0 ? endpoint.host : displayEndpoint(endpoint);
+  return `${variable} in ${source} points to the ${type} server ${address}`;
+}

@@ -1,0 +1,106 @@
+/** `test` and `run` change no server that the user did not choose. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Redis } from 'ioredis';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { fencepost, onTerminal } from '../../helpers/fencepost.ts';
+import { useLab } from '../../helpers/servers.ts';
+import { fixture, mailer, scratchFolder } from './harness.ts';
+
+const server = useLab({ system: 'redis' });
+let redis: Redis;
+beforeAll(() => {
+  redis = new Redis(server.target);
+});
+beforeEach(() => redis.flushall());
+afterAll(() => redis.quit());
+
+const token = '7a02be10c4d14f6b';
+const node = (script: string) => [process.execPath, '--input-type=module', '-e', script];
+/** A setup step that sends one command to the lock service. */
+const send = (command: string) => ({
+  command: node(
+    `import { redisClient } from '${fixture('clients.js')}'; await redisClient(process.env.LOCK_URL)(${command}); process.exit()`,
+  ),
+});
+const flush = { setup: [send("'FLUSHDB'")] };
+const seed = { setup: [send("'SET', 'stock', 1")] };
+
+function project(spec: object, dotEnv = '') {
+  const folder = scratchFolder();
+  const out = join(folder, 'runs');
+  writeFileSync(join(folder, 'app.yaml'), stringify(spec));
+  writeFileSync(join(folder, '.env'), dotEnv);
+  return { out, args: ['test', join(folder, 'app.yaml'), '--out', out, '--list', '-o', 'json'] };
+}
+
+const answering = (keys: string, env = {}) => ({ env, typed: { after: '[y/N]', keys } });
+
+it("does not run setup beside other clients' locks", async () => {
+  await redis.set('lock:theirs', token, 'EX', 600);
+  const env = { FENCEPOST_TARGET: server.target };
+  for (const { code, stderr } of await Promise.all([
+    fencepost(project(mailer('', seed)).args, env),
+    fencepost([...project(mailer('', flush)).args, '--target', server.target]),
+  ])) {
+    expect(code).toBe(5);
+    expect(stderr).toContain('lock:theirs');
+    expect(stderr).toContain(`live lock service: ${server.target}`);
+  }
+  expect(await redis.keys('*')).toEqual(['lock:theirs']);
+});
+
+it('runs setup without a terminal on a shared server that --target names', async () => {
+  await redis.set('lock:theirs', token, 'EX', 600);
+  const { code } = await fencepost([...project(mailer('', seed)).args, '--target', server.target]);
+  expect(code).toBe(0);
+  expect(await redis.mget('lock:theirs', 'stock')).toEqual([token, '1']);
+});
+
+it('asks on a terminal before it uses the server in FENCEPOST_TARGET', async () => {
+  await redis.set('data', 'theirs');
+  const env = { FENCEPOST_TARGET: server.target };
+  const { args, out } = project(mailer('', flush));
+  for (const command of [args, ['run', 'paused-holder-resumes', '--out', out]]) {
+    const { code, stdout } = await onTerminal(command, answering('\r', env));
+    expect(code).toBe(5);
+    expect(stdout).toContain(server.target);
+  }
+  expect(existsSync(out)).toBe(false);
+  expect(await redis.keys('*')).toEqual(['data']);
+  const failing = { setup: [...flush.setup, { command: 'exit 1' }] };
+  expect((await onTerminal(project(mailer('', failing)).args, answering('y\r', env))).code).toBe(3);
+  expect(await redis.keys('*')).toEqual([]);
+});
+
+it('refuses a dependency that is not passed, if .env has an address of its type', async () => {
+  const dependencies = { mail: { type: 'http' }, cache: { type: 'redis' } };
+  const url = server.target.replace('//', '//:dotenv-secret@');
+  const { args, out } = project(mailer('', { dependencies }), `CACHE_URL=${url}`);
+  const { code, stdout, stderr } = await fencepost([...args, '--lab']);
+  expect(code).toBe(2);
+  expect(stderr).toContain('CACHE_URL: ${cache.url}');
+  expect(stdout + stderr).not.toContain('dotenv-secret');
+  expect(existsSync(out)).toBe(false);
+});
+
+it('asks on a terminal about an address in the environment that the file does not override', async () => {
+  const { args } = project(mailer(''));
+  const env = { DIRECT_URL: server.target };
+  const { code, stdout } = await onTerminal([...args, '--lab'], answering('n\r', env));
+  expect(code).toBe(5);
+  expect(stdout).toContain('DIRECT_URL');
+});
+
+it.each([
+  ['.env', 'node --env-file=.env'],
+  ['a file of its own', 'DIRECT_URL=$(cat address) node'],
+])('cannot pass a program that uses a database from %s', async (source, launcher) => {
+  const command = `echo ${server.target} > address; ${launcher} ${fixture('mailer.js')}`;
+  const dotEnv = source === '.env' ? `DIRECT_URL=${server.target}` : '';
+  const { args } = project(mailer('', { app: { command } }), dotEnv);
+  const { code, stdout } = await fencepost([...args, '--lab']);
+  expect(code).toBe(3);
+  expect(stdout).toContain('"proxy-bypassed"');
+});
