@@ -62,6 +62,8 @@ jobs:
             fencepost-runs/
   release:
     needs: locks
+    # The nightly run only tests.
+    if: github.event_name == 'push' && github.ref == 'refs/heads/main'
     runs-on: ubuntu-latest
     steps:
       - run: echo "put the release here"

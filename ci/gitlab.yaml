@@ -1,7 +1,9 @@
 # A release gate for GitLab. Include it in .gitlab-ci.yml.
 # It tests the program in fencepost.app.yaml. The audit, scenarios and checklist are optional.
 # For the audit, set the project variables LOCK_TARGET and LOCK_PASSWORD (masked).
+# If your pipeline declares `stages`, they must include `test` and `deploy`.
 locks:
+  stage: test
   image: node:22
   variables:
     # The path or URL of the file from `npm pack`. A project variable overrides it.
@@ -34,6 +36,9 @@ locks:
     reports:
       junit: [test.xml, scenarios.xml]
 release:
+  stage: deploy
   needs: [locks]
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   script:
     - echo "put the release here"

@@ -89,11 +89,16 @@ function writeChecklist(folder: string, points: object) {
   writeFileSync(join(folder, 'fencepost.checklist.yaml'), JSON.stringify(checklist));
 }
 
-test('the release waits for the gate', () => {
+test('the release waits for the gate, and runs only after a push to the main branch', () => {
   expect([github.jobs.release, gitlab.release]).toMatchObject([
-    { needs: 'locks' },
-    { needs: ['locks'] },
+    { needs: 'locks', if: "github.event_name == 'push' && github.ref == 'refs/heads/main'" },
+    {
+      needs: ['locks'],
+      stage: 'deploy',
+      rules: [{ if: '$CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH' }],
+    },
   ]);
+  expect(gitlab.locks).toMatchObject({ stage: 'test' });
 });
 
 test.each([
