@@ -1,6 +1,6 @@
 /**
- * Renders an audit as SARIF 2.1.0 for code scanning. An unknown result is `open`, and a waiver is
- * an accepted suppression, so neither looks like a pass.
+ * Renders an audit as SARIF 2.1.0 for code scanning. GitHub shows every result as an alert, whatever
+ * its kind or suppression, so passed, inapplicable and waived checks are properties of the run.
  */
 import {
   stateOf,
@@ -27,6 +27,9 @@ const kinds: Readonly<Record<Exclude<ResultState, 'waived'>, string>> = {
   'not-applicable': 'notApplicable',
 };
 
+/** GitHub requires a path in the repository, and rejects a URL. The file need not exist. */
+const location = { artifactLocation: { uri: 'fencepost.profile.yaml' }, region: { startLine: 1 } };
+
 /**
  * Emits one SARIF run per target.
  * @param tool the fencepost version
@@ -35,7 +38,11 @@ export function auditSarif(reports: readonly AuditReport[], tool: string): strin
   return toJsonText({
     $schema: 'https://json.schemastore.org/sarif-2.1.0.json',
     version: '2.1.0',
-    runs: reports.map((report) => runOf(report, tool)),
+    runs: reports.map((report) => ({
+      ...runOf(report, tool),
+      // GitHub rejects several runs of one category.
+      ...(reports.length > 1 && { automationDetails: { id: `fencepost/${report.target}/` } }),
+    })),
   });
 }
 
@@ -43,13 +50,19 @@ function runOf(report: AuditReport, tool: string): object {
   const driver = {
     name: 'fencepost',
     version: tool,
-    informationUri: 'https://www.npmjs.com/package/fencepost',
     rules: report.results.map(rule),
   };
+  const resultsWhere = (isAlert: boolean): readonly object[] =>
+    report.results.flatMap((result, index) =>
+      ['fail', 'unknown'].includes(stateOf(result)) === isAlert
+        ? sarifResult(result, index, report)
+        : [],
+    );
   return {
     tool: { driver },
     invocations: [{ executionSuccessful: true, endTimeUtc: report.at }],
-    results: report.results.map((result, index) => sarifResult(result, index, report)),
+    results: resultsWhere(true),
+    properties: { target: report.target, otherResults: resultsWhere(false) },
   };
 }
 
@@ -74,11 +87,13 @@ function sarifResult(result: AuditResult, ruleIndex: number, report: AuditReport
     kind: kinds[judgement.state],
     // SARIF allows a level only on failures.
     level: failed ? levels[severity] : 'none',
-    message: { text: findingText(result) },
+    message: { text: `${report.target}: ${findingText(result)}` },
     locations: [
       {
-        physicalLocation: { artifactLocation: { uri: report.target } },
-        logicalLocations: [{ name: report.server, kind: 'resource' }],
+        physicalLocation: location,
+        logicalLocations: [
+          { name: report.server, fullyQualifiedName: report.target, kind: 'resource' },
+        ],
       },
     ],
     partialFingerprints: { 'checkOnTarget/v1': `${id}@${report.target}` },
