@@ -8,6 +8,8 @@ import type { ObservationRow } from '../model/event-rows.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import { exclusiveHolds } from '../model/holds.ts';
+import type { IntervalList } from '../model/interval-list.ts';
 import { grantName, lastSeq } from './witness.ts';
 
 /** Evidence that a victim's record was gone by `atNs`. */
@@ -25,8 +27,8 @@ export const noForeignRelease: Checker = {
 
 function judge(history: HistoryIndex, lock: LockHistory): Findings {
   const reader = new SightingsReader(history, lock);
-  const releases = foreignReleases(lock);
-  const exercised = releases.length;
+  const releases = foreignReleases(lock, () => unexplainedLosses(history, lock, reader));
+  const exercised = new Set(releases.map(({ release }) => release)).size;
   let violation: Findings['violation'];
   let doubt: string | undefined;
   for (const { release, victim } of releases) {
@@ -83,21 +85,48 @@ function isOwnDoing(victim: Grant, release: Operation, loss: Loss): boolean {
   return release.outcome === 'fail' && own?.outcome === 'ok' && loss.atNs >= own.startNs;
 }
 
-/** Returns the releases that may have arrived while another grant was definitely held. */
-export function foreignReleases(
+/** Pairs each release with every other grant that was definitely held when it may have arrived. */
+function foreignReleases(
   lock: LockHistory,
+  readLosses: () => IntervalList<Grant>,
 ): readonly { readonly release: Operation; readonly victim: Grant }[] {
   const holds = lock.exclusiveHolds();
+  let lost: IntervalList<Grant> | undefined;
   return lock.releases.flatMap((release) => {
     if (neverSent(release)) return [];
-    // A release without a reply may arrive later, but only its first possible victim counts.
-    const victim = holds.firstMeeting(
-      release.startNs,
-      release.replyNs,
-      (grant) => grant !== release.grant && !sameOwner(grant, release),
-    );
-    return victim === undefined ? [] : [{ release, victim }];
+    const { startNs, replyNs } = release;
+    const isForeign = (grant: Grant): boolean =>
+      grant !== release.grant && !sameOwner(grant, release);
+    const first = holds.firstMeeting(startNs, replyNs, isForeign);
+    if (first === undefined) return [];
+    // A release without a reply may arrive at any later time. A later hold counts if it was lost.
+    const victims =
+      replyNs === Infinity
+        ? [
+            first,
+            (lost ??= readLosses()).firstMeeting(
+              startNs,
+              replyNs,
+              (grant) => grant !== first && isForeign(grant),
+            ) ?? [],
+          ].flat()
+        : holds.allMeeting(startNs, replyNs).filter(isForeign);
+    return victims.map((victim) => ({ release, victim }));
   });
+}
+
+/** The holds whose record an observer saw disappear without a known cause. */
+function unexplainedLosses(
+  history: HistoryIndex,
+  lock: LockHistory,
+  reader: SightingsReader,
+): IntervalList<Grant> {
+  return exclusiveHolds(
+    lock.grants.filter((grant) => {
+      const seen = reader.of(grant);
+      return seen.loss !== undefined && explanation(history, grant, seen.loss, seen) === undefined;
+    }),
+  );
 }
 
 /** A release tests nothing if the worker had no grant or did not send the request. */

@@ -38,6 +38,16 @@ export class IntervalList<Value> {
     }
   }
 
+  /** Every interval that shares more than a point with [from, to], earliest first. */
+  allMeeting(from: number, to: number): readonly Value[] {
+    const values: Value[] = [];
+    this.firstMeeting(from, to, (value) => {
+      values.push(value);
+      return false;
+    });
+    return values;
+  }
+
   /** Returns the first index at or after `start` whose interval ends after `instant`. */
   #next(start: number, instant: number): number {
     if (start >= this.#leaves) return this.#leaves;

@@ -37,3 +37,32 @@ test.each([
     expect(resultOf(history, 'mutual-exclusion').verdict).toBe(exclusion);
   },
 );
+
+test('a slow release is found to remove the second holder that it overlaps', () => {
+  const history = new HistoryBuilder()
+    .granted('A', [0, 5], 1n, 10)
+    .granted('B', [20, 25], 2n)
+    .release('A', [30, 80])
+    .release('B', [35, 40])
+    .granted('C', [45, 50], 3n)
+    .granted('D', [85, 90], 4n);
+  expect(resultOf(history, 'no-foreign-release')).toMatchObject({ verdict: 'violated' });
+});
+
+test.each([
+  ['held', false],
+  ['inconclusive', true],
+])('a release without a reply gives %s if the loss of a later holder is %s', (verdict, isLost) => {
+  const history = new HistoryBuilder()
+    .granted('A', [0, 5], 1n, 10)
+    .granted('B', [20, 25], 2n)
+    .release('A', [30, 32], 'unknown')
+    .op('renew', 'B', [33, 34], 'ok', { complete: { grantedTtlMs: 1000 } })
+    .release('B', [35, 40])
+    .op('acquire', 'C', [45, 50], 'ok', {
+      invoke: { owner: 'c' },
+      complete: { fence: 3n, grantedTtlMs: 1000, owner: 'c' },
+    });
+  if (isLost) history.observe(60, 'removal', { owner: 'c', cause: 'removed-early' });
+  expect(resultOf(history, 'no-foreign-release')).toMatchObject({ verdict });
+});
