@@ -3,7 +3,7 @@ import { readWatches } from '../client/members.ts';
 import { withCoverage } from '../backend/coverage.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { AclEntry, Session } from '../client/session.ts';
-import { known, mapKnown, partial, valueOf, type Known } from '../../../domain/known.ts';
+import { known, mapKnown, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
@@ -127,17 +127,18 @@ export async function readQueues(
   connections: Connections,
   signal: AbortSignal,
 ): Promise<Known<readonly LockQueue[]>> {
-  const queues = locks.filter(
-    ({ waiters }) =>
-      (waiters.kind === 'count' && waiters.count > 0) ||
-      (waiters.kind === 'exact' && waiters.list.length > 0),
-  );
+  const queues = locks.filter(hasWaiters);
   if (queues.length === 0) return known([]);
   const selected = queues.slice(0, maxQueues);
   const seen = await pollTwice(context, selected, connections, signal);
   if (seen.kind !== 'known' || queues.length === selected.length) return seen;
   const reason = `only ${selected.length} of ${queues.length} queues were checked`;
   return partial(seen.value, reason, 'check a specific lock with `fencepost show`');
+}
+
+interface PolledQueue extends LockQueue {
+  /** Why a waiter has neither a watch that was seen nor a place in `stranded`. */
+  readonly unseen: string | undefined;
 }
 
 async function pollTwice(
@@ -147,25 +148,53 @@ async function pollTwice(
   signal: AbortSignal,
 ): Promise<Known<readonly LockQueue[]>> {
   const first = await untilAborted(poll(context, locks, connections), signal);
-  if (first.kind === 'unknown' || !hasStranded(first)) return first;
+  if (first.kind === 'unknown' || !hasStranded(first)) return withGaps(first);
   await sleep(secondPollMs, signal);
   const again = await untilAborted(poll(context, locks, connections), signal);
-  return mapKnown(again, (later) => first.value.map((queue) => inBoth(queue, later)));
+  return withGaps(mapKnown(again, (later) => later.map((queue) => inBoth(queue, first.value))));
 }
 
-function inBoth({ lock, stranded }: LockQueue, later: readonly LockQueue[]): LockQueue {
-  const then = later.find((one) => one.lock === lock)?.stranded ?? [];
-  return { lock, stranded: stranded.filter((one) => then.includes(one)) };
+function inBoth(queue: PolledQueue, earlier: readonly LockQueue[]): PolledQueue {
+  const before = earlier.find(({ lock }) => lock === queue.lock)?.stranded ?? [];
+  const stranded = queue.stranded.filter((one) => before.includes(one));
+  const hasNew = stranded.length < queue.stranded.length;
+  return { ...queue, stranded, unseen: hasNew ? 'a new waiter has no watch yet' : queue.unseen };
+}
+
+/** A pass requires that the watch of every waiter was seen. */
+function withGaps(queues: Known<readonly PolledQueue[]>): Known<readonly LockQueue[]> {
+  if (queues.kind !== 'known') return queues;
+  const gap = queues.value.find(({ unseen }) => unseen !== undefined);
+  if (gap === undefined) return queues;
+  return partial(
+    queues.value,
+    `${gap.lock}: ${gap.unseen ?? ''}`,
+    'check that the queue advances with `fencepost watch`, or pass --allow-unknown Z07',
+  );
+}
+
+function unseenWatch({ waiters }: LockSnapshot): string | undefined {
+  if (waiters.kind !== 'exact') return 'the waiters cannot be identified';
+  return waiters.list
+    .map(({ watches }) => watches ?? unknown('a waiter was not checked'))
+    .find((watches) => watches.kind !== 'known')?.reason;
+}
+
+function hasWaiters({ waiters }: LockSnapshot): boolean {
+  return (
+    (waiters.kind === 'count' && waiters.count > 0) ||
+    (waiters.kind === 'exact' && waiters.list.length > 0)
+  );
 }
 
 async function poll(
   context: InspectContext,
   locks: readonly LockSnapshot[],
   connections: Connections,
-): Promise<Known<readonly LockQueue[]>> {
+): Promise<Known<readonly PolledQueue[]>> {
   const watches = await readWatches(context.target, context.timeoutMs);
   if (watches.kind === 'unknown') return watches;
-  const queues: LockQueue[] = [];
+  const queues: PolledQueue[] = [];
   for (const { ref } of locks) {
     const found = await findLock(context, ref);
     if (found === undefined) continue;
@@ -188,7 +217,8 @@ async function poll(
     const stranded = watched.notes.flatMap(({ code, text }) =>
       code === 'stranded-waiter' ? [text.split(' ')[0] ?? text] : [],
     );
-    queues.push({ lock: ref.name, stranded });
+    if (hasWaiters(watched))
+      queues.push({ lock: ref.name, stranded, unseen: unseenWatch(watched) });
   }
   return withoutUnproven(context, { ...watches, value: queues });
 }
@@ -196,12 +226,12 @@ async function poll(
 /** A watch that was found is evidence. A missing one is evidence only if every member was queried. */
 async function withoutUnproven(
   context: InspectContext,
-  queues: Known<readonly LockQueue[]>,
-): Promise<Known<readonly LockQueue[]>> {
+  queues: Known<readonly PolledQueue[]>,
+): Promise<Known<readonly PolledQueue[]>> {
   if (!hasStranded(queues)) return queues;
   const covered = await withCoverage(context, queues);
   if (covered.kind === 'known') return covered;
-  return mapKnown(covered, (all) => all.map(({ lock }) => ({ lock, stranded: [] })));
+  return mapKnown(covered, (all) => all.map((queue) => ({ ...queue, stranded: [] })));
 }
 
 function hasStranded(queues: Known<readonly LockQueue[]>): boolean {

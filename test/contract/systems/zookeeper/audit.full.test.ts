@@ -99,6 +99,14 @@ describe('a misconfigured server', () => {
     expect((await judgements(lab.target)).get('Z07')?.state).toBe('pass');
   });
 
+  test('does not pass Z07 for a waiter whose watch cannot be seen', async () => {
+    await raw.makePath('/locks/a');
+    await raw.create(`/locks/a/${contender()}`, 'a', 'ephemeral-sequential');
+    await raw.create(`/locks/a/${contender()}2000000002`, 'b', 'persistent');
+    const report = await auditOf(openTarget(lab.target), [findCheck('Z07')], { leaseMs: 8000 });
+    expect(report.results[0]?.judgement.state).toBe('unknown');
+  });
+
   test('passes well-formed locks', async () => {
     await app.makePath('/locks/a');
     await app.create(`/locks/a/${contender()}`, '10.0.3.7', 'ephemeral-sequential');
