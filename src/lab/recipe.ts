@@ -36,6 +36,8 @@ export interface ServerProgram {
   /** Also the name of the folder that its packages are unpacked into. */
   readonly name: string;
   readonly debianPackages: PackageSet;
+  /** The oldest version that the lab can start. The first needed package has the same version. */
+  readonly minVersion?: string;
   readonly homebrewName: string;
   /** Where `find` looks, such as `etcd on PATH`. */
   readonly location: string;

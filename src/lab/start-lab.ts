@@ -6,7 +6,7 @@ import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { builtModule } from '../platform/built-module.ts';
-import { InternalError, UsageError } from '../domain/errors.ts';
+import { InternalError, TargetError, UsageError } from '../domain/errors.ts';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import type { LabCertificates } from './certificates.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
@@ -32,6 +32,8 @@ import {
   waitUntilReady,
   waitUntilTogether,
 } from './server-process.ts';
+import { findUsable } from './install/install.ts';
+import { ServerTooOld } from './install/min-version.ts';
 import type { LabRecipe } from './recipe.ts';
 import { topologyOf } from './lab-spec.ts';
 
@@ -63,7 +65,14 @@ export async function startLab(
     try {
       return await startOnce(recipe, spec, options);
     } catch (error) {
-      if (!(error instanceof PortTaken) || attempt === portAttempts) throw error;
+      if (error instanceof PortTaken && attempt < portAttempts) continue;
+      // An old version explains the failure better than the server's log.
+      if (error instanceof TargetError && error.code === 'lab-not-ready') {
+        await findUsable(recipe.programs, options.env ?? process.env).catch((cause: unknown) => {
+          if (cause instanceof ServerTooOld) throw cause;
+        });
+      }
+      throw error;
     }
   }
 }

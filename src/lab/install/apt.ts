@@ -23,6 +23,8 @@ export interface PackageSet {
 export interface Apt {
   /** Refreshes the package lists; once per object. */
   update(): Promise<void>;
+  /** The upstream version of the package that would be unpacked. */
+  versionOf(name: string): Promise<string | undefined>;
   /** Downloads and unpacks a set into an empty folder. */
   unpack(set: PackageSet, root: string): Promise<void>;
 }
@@ -54,6 +56,8 @@ export function openApt(folder: string, signal: AbortSignal | undefined): Apt {
         await run('apt-get', ['update']);
       }
     },
+    versionOf: async (name) =>
+      /Candidate: (?:\d+:)?(\d+(?:\.\d+)*)/.exec(await run('apt-cache', ['policy', name]))?.[1],
     async unpack(set, root) {
       const { needed, wanted } = await existing(set, run, updateProblem);
       const packages = new Map([...needed, ...wanted].map((name) => [name, name]));

@@ -12,6 +12,7 @@ import { findOnPath, treeFolder } from '../programs.ts';
 import { openApt, type Apt } from './apt.ts';
 import { checkLibraries } from './check-libraries.ts';
 import { withInstallLock } from './install-lock.ts';
+import { requireMinVersion, ServerTooOld } from './min-version.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
 
 export interface FoundServer {
@@ -50,25 +51,52 @@ export async function installServers(
       },
     );
   }
-  const found = await Promise.all(programs.map((program) => findServer(options.env, program)));
-  return found.filter((server) => server !== undefined);
+  return findUsable(programs, options.env);
 }
 
-/** Installs every recipe. A failure to install an optional one is only reported. */
+/** @throws {TargetError} `lab-server-too-old` */
+export async function findUsable(
+  programs: readonly ServerProgram[],
+  env: Environment,
+): Promise<readonly FoundServer[]> {
+  const found = await Promise.all(
+    programs.map(async (program) => {
+      const server = await findServer(env, program);
+      if (server !== undefined) requireMinVersion(program, server.version, server.file);
+      return server ?? [];
+    }),
+  );
+  return found.flat();
+}
+
+/** Installs every recipe. It only reports one that is too old, or optional and not installable. */
 export async function installAllServers(
   recipes: readonly LabRecipe[],
   options: InstallOptions,
 ): Promise<readonly FoundServer[]> {
-  const required = recipes.filter(({ optional }) => optional !== true);
-  const found = [...(await installServers(required, options))];
+  const skip = ({ id }: LabRecipe, { message }: TargetError): void => {
+    options.report(
+      `${id} was not installed (${message}). For details, run: fencepost lab install ${id}`,
+    );
+  };
+  const installRequired = async (some: readonly LabRecipe[]): Promise<readonly FoundServer[]> => {
+    try {
+      return await installServers(some, options);
+    } catch (error) {
+      if (!(error instanceof ServerTooOld)) throw error;
+      const old = some.find(({ programs }) => programs.includes(error.program));
+      if (old === undefined) throw error;
+      skip(old, error);
+      return installRequired(some.filter((recipe) => recipe !== old));
+    }
+  };
+  const found = [...(await installRequired(recipes.filter(({ optional }) => optional !== true)))];
   for (const recipe of recipes.filter(({ optional }) => optional === true)) {
     try {
       found.push(...(await installServers([recipe], options)));
     } catch (error) {
       if (!(error instanceof TargetError)) throw error;
-      options.report(
-        `${recipe.id} was not installed (${error.message}). For details, run: fencepost lab install ${recipe.id}`,
-      );
+      skip(recipe, error);
     }
   }
   return found;
@@ -145,6 +173,9 @@ async function unpackAll(
     options.report('reading package lists');
     await apt.update();
     for (const program of missing) {
+      const [name = ''] = program.debianPackages.needed;
+      if (program.minVersion !== undefined)
+        requireMinVersion(program, await apt.versionOf(name), `the package ${name}`);
       options.report(`unpacking ${program.name} into ${cache}`);
       await unpackTree(program, apt, options);
     }

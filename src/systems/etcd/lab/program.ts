@@ -5,6 +5,7 @@ import type { ServerProgram } from '../../../lab/recipe.ts';
 export const etcdProgram: ServerProgram = {
   name: 'etcd',
   debianPackages: { needed: ['etcd-server'], wanted: ['etcd-client'], dependencies: true },
+  minVersion: '3.4',
   homebrewName: 'etcd',
   location: 'etcd on PATH',
   find: findEtcd,

@@ -34,6 +34,7 @@ export const zooKeeperJars: ServerProgram = {
     ],
     dependencies: false,
   },
+  minVersion: '3.5',
   homebrewName: 'zookeeper',
   location: 'zkServer.sh on PATH (or ZOOKEEPER_HOME)',
   find(env) {

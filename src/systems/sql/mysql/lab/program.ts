@@ -18,8 +18,11 @@ export const mariaDbProgram: ServerProgram = {
   name: 'mysql',
   // The client has my_print_defaults, which the installer runs. mariadb-server has the plugins.
   debianPackages: {
-    needed: ['mariadb-server-core', 'mariadb-client-core', 'mariadb-server'],
-    wanted: [],
+    needed: ['mariadb-server'],
+    // Before Debian 12 and Ubuntu 24.04, the names end in the version.
+    wanted: ['', '-10.5', '-10.6'].flatMap((version) =>
+      ['server-core', 'client-core', 'server'].map((part) => `mariadb-${part}${version}`),
+    ),
     dependencies: true,
     omit: /perl|^galera|^mariadb-client$|^(?:rsync|socat|lsof|gawk|iproute2|psmisc)$/,
   },
