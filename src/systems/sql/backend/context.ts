@@ -42,7 +42,7 @@ export function sessionLocks(
   for (const claim of claims) byName.get(claim.name)?.push(claim);
   const tools = sessions.knownKeys(database);
   return [...byName].map(([name, group]) => {
-    const tool = tools.get(name);
+    const tool = sessions.isFlywayKey(name) ? 'Flyway' : tools.get(name);
     const title = tool === undefined ? sessions.title : `${tool} migration lock`;
     return {
       ref: { name },

@@ -93,6 +93,8 @@ export interface SessionLocks {
   readonly title: string;
   /** The migration tool that uses each lock name by default. */
   knownKeys(database: Database): ReadonlyMap<string, string>;
+  /** Flyway hashes the name of its schema and table, but all its keys have one form. */
+  isFlywayKey(name: Text): boolean;
   /** The stored form of a name as typed. */
   normalize(name: Text, database: Database): Text;
   /** @param name a lock to look for, even if the server cannot list locks */

@@ -14,6 +14,7 @@ import {
   useDatabase,
   type TestDatabase,
 } from './database.ts';
+import { javaHashCode } from '../../../../src/systems/sql/backend/known-keys.ts';
 import { startPooler } from './pooler.ts';
 
 const ending = { timeoutMs: 20_000, endSession: true };
@@ -80,11 +81,12 @@ describe('PostgreSQL', () => {
     await query('CREATE DATABASE app');
     const appUrl = url().replace(/postgres$/, 'app');
     const [session, backend] = [await connect(appUrl), await openSql(appUrl)];
-    for (const [tool, key] of Object.entries({
-      Rails: '6939591962871035475',
-      Flyway: '77433833903597',
-      Prisma: '72707369',
-    })) {
+    for (const [tool, key] of [
+      ['Rails', '6939591962871035475'],
+      ['Flyway', '77433833903597'],
+      ['Flyway', String(0x466c79776179 + javaHashCode('"billing"."history"'))],
+      ['Prisma', '72707369'],
+    ] as const) {
       await session.query('SELECT pg_advisory_lock(?)', key);
       expect((await inspect(backend, key)).recognition.title).toContain(tool);
     }
@@ -130,7 +132,11 @@ describe('PostgreSQL', () => {
       'it waits',
       async () => (await query('SELECT FROM pg_locks WHERE NOT granted')).count > 0,
     );
-    const replica = new pg.Client(`${url()}?replication=database`);
+    const consumer = new pg.Client(`${url()}?replication=database`);
+    await consumer.connect();
+    await expectAudit(url(), 'not-applicable', 'Q08');
+    await consumer.end();
+    const replica = new pg.Client(`${url()}?replication=true`);
     await replica.connect();
     await expectAudit(url(), 'fail', 'Q05 Q08');
     await expectAudit(url('stranger'), 'unknown', 'Q05');

@@ -1,7 +1,8 @@
-import { known, unknown } from '../../../../domain/known.ts';
+import { known, unknown, valueOf } from '../../../../domain/known.ts';
 import { stringToText } from '../../../../domain/text.ts';
 import type { ReadSettings, ServerSettings } from '../../audit/facts.ts';
 import type { Reader } from '../../backend/dialect.ts';
+import { orUnknown } from '../../client/connection.ts';
 import { readPrivileges } from '../backend/grants.ts';
 
 export const readSettings: ReadSettings = async (context) => {
@@ -35,5 +36,11 @@ async function readReplication(
     "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'",
     signal,
   );
-  return known(replicas === '0' ? 'none' : 'asynchronous');
+  if (replicas === '0') return known('none');
+  // A replica registers with its source. Change data capture and binlog backups only read the log.
+  const statement = /^MariaDB|^MySQL (?:5|8\.0)\./.test(database.version)
+    ? 'SHOW SLAVE HOSTS'
+    : 'SHOW REPLICAS';
+  const registered = valueOf(await orUnknown(connection.read(statement, signal)));
+  return known(registered?.length === 0 ? 'none' : 'asynchronous');
 }

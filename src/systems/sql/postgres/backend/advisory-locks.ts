@@ -1,12 +1,12 @@
 /** Advisory locks, from pg_locks and pg_stat_activity. Their keys are per database. */
 import { stringToText, type Text } from '../../../../domain/text.ts';
 import type { Claim, Reader, SessionLocks } from '../../backend/dialect.ts';
-import { golangMigrateKey, javaHashCode, railsKey } from '../../backend/known-keys.ts';
+import { golangMigrateKey, railsKey } from '../../backend/known-keys.ts';
 import type { Row } from '../../client/connection.ts';
 import { normalizeStatement } from '../../statement.ts';
-import { escapeIdentifier, escapeLiteral } from '../client/driver.ts';
+import { escapeLiteral } from '../client/driver.ts';
 
-/** The bytes of "Flyway". */
+/** The bytes of "Flyway", to which Flyway adds a 32-bit hash. */
 const flywayBase = 0x46_6c_79_77_61_79;
 
 /** One bigint, or two integers. The two forms are separate key spaces. */
@@ -71,11 +71,8 @@ export const advisoryLocks: SessionLocks = {
       [golangMigrateKey(`${schema}\0schema_migrations\0${name}`), 'golang-migrate'],
       // Opened from a URL, golang-migrate takes the URL's path as the name of the database.
       [golangMigrateKey(`${schema}\0schema_migrations\0/${name}`), 'golang-migrate'],
-      [
-        String(flywayBase + javaHashCode(`${escapeIdentifier(schema)}."flyway_schema_history"`)),
-        'Flyway',
-      ],
     ]),
+  isFlywayKey: (name) => Math.abs(Number(name) - flywayBase) <= 2 ** 31,
   normalize: (name) => stringToText(name.replaceAll(/[ ()]/g, '')),
   async read(reader, name) {
     const rows = await selectClaims(reader, lockKey, isAdvisory);
