@@ -52,7 +52,7 @@ function clientUrl({ kind, username = '', password, endpoints, path, options }: 
     `${kind}://${account.join(':')}@${displayEndpoint(endpoints[0])}/${encodeURIComponent(path)}`,
   );
   url.search = Object.entries({ ...options, sslmode: sslModeOf(options) })
-    .filter(([name, value]) => /^ssl./.test(name) && value !== 'prefer')
+    .filter(([name, value]) => /^ssl.|^allowPublicKeyRetrieval$/.test(name) && value !== 'prefer')
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join('&');
   return url.href;

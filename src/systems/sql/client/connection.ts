@@ -43,6 +43,8 @@ export interface Driver {
   /** Undefined unless the server answered with an error and kept the connection open. */
   rejection(error: unknown): { readonly kind: RejectionKind; readonly code: string } | undefined;
   connectFailure(error: unknown): 'login' | 'database' | 'no-tls' | undefined;
+  /** Explains a login that the client library itself refused. */
+  loginHint?(error: unknown): { readonly reason: string; readonly hint: string } | undefined;
 }
 
 const rejectionHints: Readonly<Record<RejectionKind, string>> = {
@@ -174,9 +176,10 @@ export class SqlConnection {
       database: 'check the database name at the end of the URL',
       'no-tls': 'enable TLS on the server, or use sslmode=disable',
     }[failure];
-    return new PermissionError(`${this.endpoint} refused the connection: ${text}`, {
+    const { reason, hint: remedy } = this.#driver.loginHint?.(error) ?? { reason: text, hint };
+    return new PermissionError(`${this.endpoint} refused the connection: ${reason}`, {
       code: 'target-refused',
-      hint,
+      hint: remedy,
       definite: true,
     });
   }

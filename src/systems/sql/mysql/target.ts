@@ -20,8 +20,15 @@ export const mysqlScheme: UrlScheme = sqlScheme({
     booleanOption(/^usessl$/, { options: { requireSSL: 'true' } }, { options: { ssl: 'false' } }),
     booleanOption(/^requiressl$/, { options: { requireSSL: 'true' } }, {}),
     booleanOption(/^verifyservercertificate$/, { options: { ssl: 'true' } }, {}),
+    booleanOption(
+      /^(?:allowpublickeyretrieval|getserverpublickey)$/,
+      { options: { allowPublicKeyRetrieval: 'true' } },
+      { options: { allowPublicKeyRetrieval: 'false' } },
+    ),
+    // Verified TLS alone decides whether the cleartext plugin is used.
+    ignoredOptions(/^(?:allowcleartextpasswords|enablecleartextplugin)$/),
     ignoredOptions(
-      /timezone$|encoding$|collation$|prepstmt|^(?:charset|useunicode|allowpublickeyretrieval|allowmultiqueries|multiplestatements|rewritebatchedstatements|zerodatetimebehavior|createdatabaseifnotexist|connectionlimit|parsetime|loc|serverversion)$/,
+      /timezone$|encoding$|collation$|prepstmt|^(?:charset|useunicode|allowmultiqueries|multiplestatements|rewritebatchedstatements|zerodatetimebehavior|createdatabaseifnotexist|connectionlimit|parsetime|loc|serverversion)$/,
     ),
   ],
 });

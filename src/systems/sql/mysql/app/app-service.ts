@@ -1,19 +1,17 @@
 /** MySQL or MariaDB in an application test. */
-import mysql, { type RowDataPacket } from 'mysql2/promise';
 import {
-  serviceTimeoutMs,
   type ServerConnection,
   type SqlAccess,
   type SqlLogin,
   type SqlRow,
 } from '../../../../app-test/services.ts';
-import { systemCode, TargetError, UsageError } from '../../../../domain/errors.ts';
+import { TargetError } from '../../../../domain/errors.ts';
 import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';
-import { stringToText } from '../../../../domain/text.ts';
-import { sslModeOf } from '../../client/tls.ts';
 import { syntax } from '../backend/syntax.ts';
 import { mysqlScheme } from '../target.ts';
+import type { LoginCache } from './proxy.ts';
+import { openSessions } from './sessions.ts';
 
 const userDatabases = `SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA
   WHERE SCHEMA_NAME NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
@@ -29,17 +27,14 @@ const mysqlWaits = `SELECT r.PROCESSLIST_ID AS waiter, b.PROCESSLIST_ID AS block
 /** InnoDB refreshes its lock tables only if nobody has read them for 100 ms. */
 const waitsIntervalMs = 150;
 
-export async function openMysqlService(address: string): Promise<ServerConnection> {
+const tlsOption = /ssl|tls|^(?:ca|cert|key|verifyServerCertificate)$/i;
+
+export async function openMysqlService(address: string): Promise<ServerConnection & LoginCache> {
   const target = parseTargetUrl(address, [mysqlScheme]);
-  if (!['disable', 'prefer'].includes(sslModeOf(target.options))) {
-    throw new UsageError('application tests cannot use TLS with MySQL', {
-      code: 'unsupported-dependency',
-      hint: 'Remove the TLS options from the URL, or use a temporary server.',
-    });
-  }
+  const { withSession, proxyTls } = await openSessions(target);
   const [endpoint] = target.endpoints;
   const query = (statement: string): Promise<readonly SqlRow[]> =>
-    withSession(target, false, async (send) => {
+    withSession(false, async (send) => {
       // DDL would commit a single read-only transaction, and then run.
       await send('SET SESSION TRANSACTION READ ONLY');
       const rows = await send(statement);
@@ -47,7 +42,7 @@ export async function openMysqlService(address: string): Promise<ServerConnectio
       return rows;
     });
   const execute = (script: string): Promise<void> =>
-    withSession(target, true, async (send) => {
+    withSession(true, async (send) => {
       if (script.trim() !== '') await send(script);
       await send('COMMIT');
     });
@@ -55,8 +50,19 @@ export async function openMysqlService(address: string): Promise<ServerConnectio
   const waits = server?.['version']?.includes('MariaDB') === true ? mariaDbWaits : mysqlWaits;
   return {
     endpoint,
-    url: (proxy?: Endpoint) =>
-      Object.assign(new URL(address), { host: displayEndpoint(proxy ?? endpoint) }).href,
+    tls: proxyTls,
+    url(proxy?: Endpoint) {
+      const url = Object.assign(new URL(address), { host: displayEndpoint(proxy ?? endpoint) });
+      if (proxy === undefined || proxyTls === undefined) return url.href;
+      for (const name of [...url.searchParams.keys()])
+        if (tlsOption.test(name)) url.searchParams.delete(name);
+      return url.href;
+    },
+    async fillLoginCache() {
+      if (target.password === undefined) return;
+      // If the server is down, the program's own connection shows that.
+      await withSession(false, () => Promise.resolve()).catch(() => undefined);
+    },
     async erase() {
       const drops = (await query(userDatabases)).map(
         ({ name }) => `DROP DATABASE ${syntax.quote(name ?? '')};`,
@@ -94,53 +100,4 @@ function loginOf(target: Target, endpoint: Endpoint): SqlLogin {
   const parameters = new URLSearchParams(account).toString();
   const jdbcUrl = `jdbc:mysql://${displayEndpoint(endpoint)}/${encodeURIComponent(target.path)}?${parameters}`;
   return { ...account, database: target.path, jdbcUrl };
-}
-
-/** Each use has a new connection, so that a script leaves no settings or table locks behind. */
-async function withSession<T>(
-  target: Target,
-  multipleStatements: boolean,
-  work: (send: (sql: string) => Promise<SqlRow[]>) => Promise<T>,
-): Promise<T> {
-  const [endpoint] = target.endpoints;
-  const { user, password, database } = loginOf(target, endpoint);
-  const connection = await mysql
-    .createConnection({
-      host: endpoint.host,
-      port: endpoint.port,
-      user,
-      password,
-      database,
-      multipleStatements,
-      flags: ['-LOCAL_FILES'],
-      connectTimeout: serviceTimeoutMs,
-      typeCast: (field) => field.string('utf8'),
-    })
-    .catch((cause: unknown) => {
-      const message = `cannot connect to MySQL at ${displayEndpoint(endpoint)}: ${reasonOf(cause)}`;
-      throw new TargetError(message, {
-        code: 'target-unreachable',
-        hint: 'check the URL and the password, and that the server is running',
-        cause,
-      });
-    });
-  // The statement in flight reports the same error.
-  connection.on('error', () => undefined);
-  try {
-    const timeout = 3 * serviceTimeoutMs;
-    const result = await work(
-      async (sql) => (await connection.query<RowDataPacket[]>({ sql, timeout }))[0],
-    );
-    await connection.end();
-    return result;
-  } catch (cause) {
-    connection.destroy();
-    throw new TargetError(reasonOf(cause), { code: 'sql-failed', cause });
-  }
-}
-
-function reasonOf(cause: unknown): string {
-  return stringToText(
-    (cause instanceof Error && cause.message) || systemCode(cause, 'unknown error'),
-  );
 }

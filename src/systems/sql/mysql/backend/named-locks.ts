@@ -6,10 +6,9 @@ import { golangMigrateKey, javaHashCode, railsKey } from '../../backend/known-ke
 import { rawText } from '../../backend/rows.ts';
 import { orUnknown, Rejected, type Row } from '../../client/connection.ts';
 import { normalizeStatement } from '../../statement.ts';
-import { readPrivileges } from './grants.ts';
+import { endSession, mayEndSession } from './kill.ts';
 import { syntax } from './syntax.ts';
 
-const unknownThreadError = '1094';
 const maxClaims = 100_000;
 
 const isMariaDb = ({ version }: Database): boolean => version.startsWith('MariaDB');
@@ -135,6 +134,7 @@ function listingGap(instrumentGap: Gap, database: Database): Gap {
 export const namedLocks: SessionLocks = {
   title: 'GET_LOCK lock',
   knownKeys,
+  isFlywayKey: (name) => /^flyway--?\d+$/i.test(name),
   normalize: (name, database) => stringToText(storedName(rawText(name), database)),
   async read(reader, name) {
     const instrumented = await readInstrumented(reader);
@@ -198,33 +198,6 @@ export const namedLocks: SessionLocks = {
     };
     return [{ name, granted: true, shared: false, session, condition: 'FALSE' }];
   },
-  async mayEnd(reader, { id, details }) {
-    const has = await readPrivileges(reader);
-    const [user] = await reader.connection.readRow(
-      "SELECT SUBSTRING_INDEX(USER(), '@', 1)",
-      reader.signal,
-    );
-    if (user === details['user'] || has('global', 'CONNECTION ADMIN', 'SUPER'))
-      return { result: 'ok' };
-    const privilege = isMariaDb(reader.database) ? 'CONNECTION ADMIN' : 'CONNECTION_ADMIN';
-    return {
-      result: 'denied',
-      reason: `this account is not allowed to end session ${id}`,
-      remedy: `grant it ${privilege}`,
-    };
-  },
-  async end({ connection, signal }, { id }, condition, generation) {
-    try {
-      // A restarted server reuses IDs, so this must go over the connection that read the lock.
-      await connection.write(
-        `KILL CONNECTION IF(${condition}, ${Number(id)}, 0)`,
-        signal,
-        generation,
-      );
-      return true;
-    } catch (error) {
-      if (error instanceof Rejected && error.serverCode === unknownThreadError) return false;
-      throw error;
-    }
-  },
+  mayEnd: mayEndSession,
+  end: endSession,
 };

@@ -1,7 +1,7 @@
-import { Socket } from 'node:net';
-import mysql, { type QueryResult, type SslOptions } from 'mysql2';
+import mysql, { type QueryResult } from 'mysql2';
 import { systemCode } from '../../../../domain/errors.ts';
 import type { Driver, Result } from '../../client/connection.ts';
+import { loginHint, openLogin } from './login.ts';
 
 const deniedErrors = [1044, 1095, 1142, 1143, 1227, 1290, 1792];
 const timeoutErrors = [1205, 1969, 3024];
@@ -10,24 +10,13 @@ const invalidValueErrors = [1059, 1267, 1525, 3057, 4163];
 const fatalErrors = [1053, 1927, 4031];
 
 export const driver: Driver = {
-  create({ endpoints: [{ host, port }], username = '', password, path }, options, tls, onLost) {
-    const socket = new Socket().setNoDelay().connect(port, host);
-    // mysql2 passes no name for an IP address, and Node would then verify the certificate for localhost.
-    Object.assign(socket, { _host: host });
+  create(target, options, tls, onLost) {
+    const login = openLogin(target, tls);
     const connection = mysql.createConnection({
-      host,
-      stream: socket,
-      user: username,
-      password: password?.reveal() ?? '',
-      database: path,
-      ...(tls && {
-        ssl: { ...(tls as SslOptions), verifyIdentity: tls.checkServerIdentity === undefined },
-      }),
+      ...login,
       connectAttributes: { program_name: options.clientName },
-      flags: ['-LOCAL_FILES'],
       connectTimeout: 0,
       rowsAsArray: true,
-      typeCast: (field) => field.string('utf8'),
     });
     connection.on('error', onLost);
     const client = connection.promise();
@@ -41,7 +30,7 @@ export const driver: Driver = {
       query: async (statement) => toResult(await client.query(statement)),
       close() {
         connection.end(() => undefined);
-        socket.destroy();
+        login.stream.destroy();
       },
     };
   },
@@ -57,8 +46,10 @@ export const driver: Driver = {
     if (systemCode(error, '') === 'HANDSHAKE_NO_SSL_SUPPORT') return 'no-tls';
     const errno = serverError(error) ?? 0;
     if (errno === 1049) return 'database';
-    return [1044, 1045, 1130, 1698].includes(errno) ? 'login' : undefined;
+    const isRefused = [1044, 1045, 1130, 1698].includes(errno) || loginHint(error) !== undefined;
+    return isRefused ? 'login' : undefined;
   },
+  loginHint,
 };
 
 function sessionSettings(version: string, timeoutMs: number): string {

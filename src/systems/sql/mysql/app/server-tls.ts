@@ -1,0 +1,55 @@
+/**
+ * TLS between the proxy and the server, for a program that logs in without it.
+ * @see https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_connection_phase.html
+ */
+import { once } from 'node:events';
+import { isIP, type Socket } from 'node:net';
+import { connect, type ConnectionOptions } from 'node:tls';
+import { ignoreErrors, readBytes } from '../../../../proxy/relay.ts';
+import { headerBytes, protocolVersion } from './packets.ts';
+
+const tlsCapability = 1 << 11;
+/** The request for TLS is this much of the login packet. */
+const tlsRequestBytes = 32;
+const marker = { ok: 0x00, error: 0xff };
+/** The server sends its OK after this, without waiting for the client. */
+const fastAuthSuccess = Buffer.of(0x01, 0x03);
+
+/** Relays the login. The request for TLS is an extra packet, so the server's numbers are one higher. */
+export async function logInOverTls(
+  client: Socket,
+  socket: Socket,
+  host: string,
+  tls: ConnectionOptions,
+): Promise<Socket> {
+  const greeting = await readPayload(socket);
+  client.write(packet(0, greeting));
+  if (greeting[0] !== protocolVersion) return socket;
+  const login = await readPayload(client);
+  login.writeUInt16LE(login.readUInt16LE(0) | tlsCapability, 0);
+  socket.write(packet(1, login.subarray(0, tlsRequestBytes)));
+  const server = ignoreErrors(
+    connect({ ...tls, socket, host, ...(isIP(host) === 0 && { servername: host }) }),
+  );
+  await once(server, 'secureConnect');
+  server.write(packet(2, login));
+  for (let sequence = 2; ; sequence += 1) {
+    const reply = await readPayload(server);
+    client.write(packet(sequence, reply));
+    if (reply[0] === marker.ok || reply[0] === marker.error) return server;
+    if (reply.equals(fastAuthSuccess)) continue;
+    sequence += 1;
+    server.write(packet(sequence + 1, await readPayload(client)));
+  }
+}
+
+async function readPayload(socket: Socket): Promise<Buffer> {
+  const length = (await readBytes(socket, headerBytes)).readUIntLE(0, 3);
+  return length === 0 ? Buffer.alloc(0) : readBytes(socket, length);
+}
+
+function packet(sequence: number, payload: Buffer): Buffer {
+  const header = Buffer.alloc(headerBytes, sequence);
+  header.writeUIntLE(payload.length, 0, 3);
+  return Buffer.concat([header, payload]);
+}

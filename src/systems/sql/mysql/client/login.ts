@@ -1,0 +1,51 @@
+/** The connection and login settings of every MySQL connection that fencepost opens. */
+import { Socket } from 'node:net';
+import type { ConnectionOptions as TlsOptions } from 'node:tls';
+import type { ConnectionOptions, SslOptions } from 'mysql2';
+import { isLoopback, type Target } from '../../../../domain/target.ts';
+
+/** Starts the TCP connection. The caller passes the result to mysql2. */
+export function openLogin(
+  { endpoints: [endpoint], username = '', password, path, options }: Target,
+  tls: TlsOptions | undefined,
+): ConnectionOptions & { readonly stream: Socket } {
+  const { host, port } = endpoint;
+  const stream = new Socket().setNoDelay().connect(port, host);
+  // mysql2 passes no name for an IP address, and Node would then verify the certificate for localhost.
+  Object.assign(stream, { _host: host });
+  const keyRetrieval = options['allowPublicKeyRetrieval'];
+  return {
+    host,
+    stream,
+    user: username,
+    password: password?.reveal() ?? '',
+    database: path,
+    ...(tls && {
+      ssl: { ...(tls as SslOptions), verifyIdentity: tls.checkServerIdentity === undefined },
+    }),
+    // Whoever can replace the key on its way can read the password.
+    allowPublicKeyRetrieval:
+      keyRetrieval === undefined ? isLoopback(endpoint) : keyRetrieval === 'true',
+    enableCleartextPlugin: tls?.rejectUnauthorized === true,
+    flags: ['-LOCAL_FILES'],
+    typeCast: (field) => field.string('utf8'),
+  };
+}
+
+/** Explains a login that mysql2 refused to protect the password. It replaces the codes of these errors. */
+export function loginHint(
+  error: unknown,
+): { readonly reason: string; readonly hint: string } | undefined {
+  const message = error instanceof Error ? error.message : '';
+  if (message.includes('allowPublicKeyRetrieval')) {
+    return {
+      reason: "this account requires TLS or the server's public key",
+      hint: 'use TLS; on a trusted network, you can add allowPublicKeyRetrieval=true to the URL',
+    };
+  }
+  if (!message.includes('enableCleartextPlugin')) return undefined;
+  return {
+    reason: 'this account sends its password in clear text, which requires verified TLS',
+    hint: 'add sslmode=verify-full and sslrootcert=FILE to the URL',
+  };
+}
