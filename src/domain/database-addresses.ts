@@ -41,63 +41,83 @@ function productNamed(text: string): Product | undefined {
 }
 
 export function databaseAddresses(variables: Variables): readonly DatabaseAddress[] {
-  return Object.entries(variables).flatMap(([variable, value = '']) => {
-    const { scheme = '', hosts = '', port } = splitAddress(variable, value.trim());
-    const sibling = (suffix: string): string =>
-      variables[variable.replace(addressName, suffix)] ?? '';
-    const isDatabase = databaseName.test(variable) && !scheme.startsWith('http');
-    // Only etcd is addressed by an HTTP URL. Others are exporters and consoles.
-    const named = scheme.startsWith('http')
-      ? productNamed(/etcd/i.exec(variable)?.[0] ?? '')
-      : productNamed(scheme === '' ? variable : scheme);
-    const driver = isDatabase ? ['CONNECTION', 'DIALECT', 'DRIVER', 'TYPE'].map(sibling) : [];
-    return hosts.split(',').flatMap((text): DatabaseAddress[] => {
-      const [, host, ownPort] = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i.exec(text) ?? [];
-      const given = Number(ownPort ?? port ?? sibling('PORT')) || 0;
-      const product = named ?? productNamed(driver.join(' ')) ?? productOnPort(given);
-      if (host === undefined || (product === undefined && (!isDatabase || scheme !== '')))
-        return [];
-      const endpoint = {
-        host: host.replace(/^\[|\]$/g, '').toLowerCase(),
-        port: given || (product?.ports[0] ?? 0),
-      };
-      return [{ variable, type: product?.type ?? 'sql', endpoint }];
-    });
+  return Object.keys(variables).flatMap((variable) => addressesIn(variable, variables));
+}
+
+function addressesIn(variable: string, variables: Variables): readonly DatabaseAddress[] {
+  const sibling = (suffix: string): string =>
+    variables[variable.replace(addressName, suffix)] ?? '';
+  const {
+    scheme = '',
+    hosts = '',
+    port = sibling('PORT'),
+  } = splitAddress(variable, variables[variable]?.trim() ?? '');
+  const isDatabase = scheme === '' && databaseName.test(variable);
+  const driver = isDatabase ? ['CONNECTION', 'DIALECT', 'DRIVER', 'TYPE'].map(sibling) : [];
+  const named = productOf(scheme, variable) ?? productNamed(driver.join(' '));
+  return endpointsIn(hosts, port).flatMap(({ host, port: given }): DatabaseAddress[] => {
+    const product = named ?? productOnPort(given);
+    if (product === undefined)
+      return isDatabase ? [{ variable, type: 'sql', endpoint: { host, port: given } }] : [];
+    return [{ variable, type: product.type, endpoint: { host, port: given || product.ports[0] } }];
   });
 }
 
-/** Accepts a URL, a DSN of the Go MySQL driver, `host=… port=…`, and a host list. */
-function splitAddress(
-  variable: string,
-  value: string,
-): { readonly scheme?: string; readonly hosts?: string; readonly port?: string | undefined } {
+function productOf(scheme: string, variable: string): Product | undefined {
+  // Only etcd is addressed by an HTTP URL. Others are exporters and consoles.
+  if (scheme.startsWith('http')) return productNamed(/etcd/i.exec(variable)?.[0] ?? '');
+  return productNamed(scheme === '' ? variable : scheme);
+}
+
+/** An unknown port is 0. */
+function endpointsIn(hosts: string, defaultPort: string): readonly Endpoint[] {
+  return hosts.split(',').flatMap((text) => {
+    const [, host, port = defaultPort] =
+      /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i.exec(text) ?? [];
+    if (host === undefined) return [];
+    return { host: host.replace(/^\[|\]$/g, '').toLowerCase(), port: Number(port) || 0 };
+  });
+}
+
+interface AddressParts {
+  readonly scheme?: string;
+  readonly hosts?: string;
+  readonly port?: string | undefined;
+}
+
+/** Accepts a DSN of the Go MySQL driver, a URL, `host=… port=…`, and a host list. */
+function splitAddress(variable: string, value: string): AddressParts {
   const goHosts = /(?:^|@)tcp\(([^()]+)\)\//.exec(value)?.[1];
   if (goHosts !== undefined) return { scheme: 'mysql', hosts: goHosts };
+  const isHostList = addressName.test(variable) && !/^(?:true|false|\d+)$/i.test(value);
+  return (
+    splitUrl(value) ??
+    splitKeywords(value) ??
+    (isHostList ? { hosts: value.replace(/\/.*|,\w+=.*/s, '') } : {})
+  );
+}
+
+function splitUrl(value: string): AddressParts | undefined {
   const [, scheme, rest = ''] = /^([a-z][\w+:.-]*):\/\/(.*)$/is.exec(value) ?? [];
-  if (scheme !== undefined) {
-    const hosts = rest
-      .replace(/[?;,]\w+=.*/s, (options: string, offset: number) =>
-        // Before the first `@` and any path, this is a part of the password.
-        options.includes('@') && /^[^/@]*:(?!\d+$)[^/@]*$/.test(rest.slice(0, offset))
-          ? options
-          : '',
-      )
-      .replaceAll(/,\w+:\/\//g, ',')
-      .replace(/^.*@/s, '')
-      .replace(/[/?#;].*/s, '');
-    return { scheme: scheme.toLowerCase(), hosts: hosts === '' ? 'localhost' : hosts };
-  }
+  if (scheme === undefined) return undefined;
+  const hosts = rest
+    .replace(/[?;,]\w+=.*/s, (options: string, offset: number) =>
+      // Before the first `@` and any path, this is a part of the password.
+      options.includes('@') && /^[^/@]*:(?!\d+$)[^/@]*$/.test(rest.slice(0, offset)) ? options : '',
+    )
+    .replaceAll(/,\w+:\/\//g, ',')
+    .replace(/^.*@/s, '')
+    .replace(/[/?#;].*/s, '');
+  return { scheme: scheme.toLowerCase(), hosts: hosts === '' ? 'localhost' : hosts };
+}
+
+function splitKeywords(value: string): AddressParts | undefined {
   const hosts = /(?:^|[\s;:])(?:host|server|data source)\s*=\s*([^\s;]+)/i.exec(value)?.[1];
-  if (hosts !== undefined) {
-    const port = /(?:^|[\s;])port\s*=\s*(\d+)/i.exec(value)?.[1];
-    const libpq = /(?:^|\s)dbname=/.test(value) ? 'postgres' : '';
-    return {
-      scheme: /^(\w+):/.exec(value)?.[1] ?? libpq,
-      hosts: hosts.replace(/,(?=\d+$)/, ':'),
-      port,
-    };
-  }
-  return addressName.test(variable) && !/^(?:true|false|\d+)$/i.test(value)
-    ? { hosts: value.replace(/\/.*|,\w+=.*/s, '') }
-    : {};
+  if (hosts === undefined) return undefined;
+  const libpq = /(?:^|\s)dbname=/.test(value) ? 'postgres' : '';
+  return {
+    scheme: /^(\w+):/.exec(value)?.[1] ?? libpq,
+    hosts: hosts.replace(/,(?=\d+$)/, ':'),
+    port: /(?:^|[\s;])port\s*=\s*(\d+)/i.exec(value)?.[1],
+  };
 }

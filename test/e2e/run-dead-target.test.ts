@@ -40,8 +40,8 @@ async function expectNothingBegun(target: string, says: string): Promise<void> {
   const out = join(folder, 'nothing-begun');
   const ran = await fencepost(['run', 'paused-holder-resumes', '--target', target, '--out', out]);
   expect(ran).toMatchObject({ code: 4, stdout: '' });
-  expect(ran.stderr).toMatch(/^fencepost: /);
+  expect(ran.stderr).toMatch(/^fencepost: live lock service: .*\nfencepost: /);
   expect(ran.stderr).toContain(says);
-  expect(ran.stderr.trimEnd().split('\n').length).toBeLessThanOrEqual(2);
+  expect(ran.stderr.trimEnd().split('\n').length).toBeLessThanOrEqual(3);
   expect(existsSync(out)).toBe(false);
 }

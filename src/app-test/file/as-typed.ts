@@ -6,17 +6,10 @@ const commandLists = /^(?:command|run|pause|resume|stop)$/;
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
 export function valuesAsTyped(source: YamlSource, value = source.value, path: Path = []): unknown {
-  const [parent, key] = [String(path.at(-2)), path.at(-1)];
-  const isCollection = typeof value === 'object' && value !== null;
-  if (!isCollection) {
-    const isText =
-      (typeof key === 'number' ? commandLists : textMaps).test(parent) ||
-      (key === 'value' && Number.isInteger(value) && !Number.isSafeInteger(value));
-    if (isText) return source.typedText(path) ?? value;
-  }
-  if (key === 'body' && ['trigger', 'ready', 'respond'].includes(parent))
+  if (/^(?:trigger|ready|respond)\.body$/.test(path.slice(-2).join('.')))
     return typeof value === 'string' ? value : jsonAsTyped(source, value, path);
-  if (!isCollection) return value;
+  if (typeof value !== 'object' || value === null)
+    return isText(value, path) ? (source.typedText(path) ?? value) : value;
   if (Array.isArray(value))
     return value.map((item: unknown, index) => valuesAsTyped(source, item, [...path, index]));
   return Object.fromEntries(
@@ -24,6 +17,15 @@ export function valuesAsTyped(source: YamlSource, value = source.value, path: Pa
       name,
       valuesAsTyped(source, item, [...path, name]),
     ]),
+  );
+}
+
+function isText(value: unknown, path: Path): boolean {
+  const [parent, key] = [String(path.at(-2)), path.at(-1)];
+  const isRounded = Number.isInteger(value) && !Number.isSafeInteger(value);
+  return (
+    (typeof key === 'number' ? commandLists : textMaps).test(parent) ||
+    (key === 'value' && isRounded)
   );
 }
 

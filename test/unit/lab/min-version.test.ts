@@ -46,9 +46,9 @@ test('an old package is not downloaded', async () => {
     dpkg: '',
     'apt-cache': "echo '  Candidate: 3.4.13-6ubuntu4'",
   });
-  const path = process.env['PATH'];
-  process.env['PATH'] = host.env.PATH;
+  const path = process.env.PATH;
+  process.env.PATH = host.env.PATH;
   const missing = { ...zookeeper.programs[0], find: () => undefined };
   const install = installServers([{ ...zookeeper, programs: [missing] }], host);
-  await expect(install.finally(() => (process.env['PATH'] = path))).rejects.toMatchObject(tooOld);
+  await expect(install.finally(() => (process.env.PATH = path))).rejects.toMatchObject(tooOld);
 });

@@ -61,7 +61,7 @@ test.each([
     .release('B', [35, 40])
     .op('acquire', 'C', [45, 50], 'ok', {
       invoke: { owner: 'c' },
-      complete: { fence: 3n, grantedTtlMs: 1000, owner: 'c' },
+      complete: { fence: 3n, grantedTtlMs: 1000 },
     });
   if (isLost) history.observe(60, 'removal', { owner: 'c', cause: 'removed-early' });
   expect(resultOf(history, 'no-foreign-release')).toMatchObject({ verdict });

@@ -8,7 +8,7 @@ import { isLoopback, type Target } from '../../../../domain/target.ts';
 export function openLogin(
   { endpoints: [endpoint], username = '', password, path, options }: Target,
   tls: TlsOptions | undefined,
-): ConnectionOptions & { readonly stream: Socket } {
+): Omit<ConnectionOptions, 'stream'> & { readonly stream: Socket } {
   const { host, port } = endpoint;
   const stream = new Socket().setNoDelay().connect(port, host);
   // mysql2 passes no name for an IP address, and Node would then verify the certificate for localhost.
