@@ -16,7 +16,7 @@ import { loopIterations } from './engine/completion.ts';
 import { Execution, type ProgramModel } from './engine/execution.ts';
 import type { FaultSelection } from './fault-selection.ts';
 import { Inconclusive } from './inconclusive.ts';
-import { requireNoBypass } from './instance/bypass.ts';
+import { requireNoBypass, unproxiedDatabase } from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
 import { profileFor, type Profile } from './instance/profile.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange } from './instance/trace.ts';
@@ -108,6 +108,7 @@ class BaselineRuns {
       work: first.filter(({ ordinal }) => ordinal > 0),
       notCovered: [...this.#limits(a, both), ...notCovered],
       problems: [
+        unproxiedDatabase(this.#direct, this.#context),
         problem ??
           missingWork(file, faultFree, instance, {
             scope,

@@ -1,0 +1,123 @@
+/** Finds the addresses of databases in environment variables. The results contain no credentials. */
+import type { Endpoint } from './target.ts';
+
+export interface DatabaseAddress {
+  readonly variable: string;
+  /** A system ID such as `postgres`, or `sql` if nothing identifies the product. */
+  readonly type: string;
+  readonly endpoint: Endpoint;
+}
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** `words` matches a URL scheme, a driver, or the start of a word in a variable's name. */
+const products = [
+  { type: 'postgres', words: 'postg|pg|cockroach', ports: [5432, 6432, 26257] },
+  { type: 'mysql', words: 'mysql|mariadb|trilogy', ports: [3306] },
+  { type: 'redis', words: 'redis|valkey|redlock|sentinel', ports: [6379, 26379] },
+  { type: 'etcd', words: 'etcd', ports: [2379] },
+  { type: 'zookeeper', words: 'zookeeper|zk', ports: [2181] },
+  { type: 'mongodb', words: 'mongo', ports: [27017] },
+  { type: 'sqlserver', words: 'sqlserver|mssql|sqlsrv', ports: [1433] },
+  { type: 'oracle', words: 'oracle', ports: [1521] },
+  { type: 'cassandra', words: 'cassandra', ports: [9042] },
+] as const;
+type Product = (typeof products)[number];
+
+const addressName = /(?:HOSTS?|HOSTNAME|SERVERS?|ADDR|ADDRESS|ENDPOINTS?|NODES|CONNECT|UR[LI])$/i;
+const databaseName = /(?:^|_)(?:DB|DATABASE|SQL|DATASOURCE)/i;
+
+/** The type of database that usually listens on this port. */
+export function databaseOnPort(port: number): string | undefined {
+  return productOnPort(port)?.type;
+}
+
+function productOnPort(port: number): Product | undefined {
+  return products.find(({ ports }) => ports.some((one) => one === port));
+}
+
+function productNamed(text: string): Product | undefined {
+  return products.find(({ words }) => new RegExp(`(?:^|[^a-z])(?:${words})`, 'i').test(text));
+}
+
+export function databaseAddresses(variables: Variables): readonly DatabaseAddress[] {
+  return Object.keys(variables).flatMap((variable) => addressesIn(variable, variables));
+}
+
+function addressesIn(variable: string, variables: Variables): readonly DatabaseAddress[] {
+  const sibling = (suffix: string): string =>
+    variables[variable.replace(addressName, suffix)] ?? '';
+  const {
+    scheme = '',
+    hosts = '',
+    port = sibling('PORT'),
+  } = splitAddress(variable, variables[variable]?.trim() ?? '');
+  const isDatabase = scheme === '' && databaseName.test(variable);
+  const driver = isDatabase ? ['CONNECTION', 'DIALECT', 'DRIVER', 'TYPE'].map(sibling) : [];
+  const named = productOf(scheme, variable) ?? productNamed(driver.join(' '));
+  return endpointsIn(hosts, port).flatMap(({ host, port: given }): DatabaseAddress[] => {
+    const product = named ?? productOnPort(given);
+    if (product === undefined)
+      return isDatabase ? [{ variable, type: 'sql', endpoint: { host, port: given } }] : [];
+    return [{ variable, type: product.type, endpoint: { host, port: given || product.ports[0] } }];
+  });
+}
+
+function productOf(scheme: string, variable: string): Product | undefined {
+  // Only etcd is addressed by an HTTP URL. Others are exporters and consoles.
+  if (scheme.startsWith('http')) return productNamed(/etcd/i.exec(variable)?.[0] ?? '');
+  return productNamed(scheme === '' ? variable : scheme);
+}
+
+/** An unknown port is 0. */
+function endpointsIn(hosts: string, defaultPort: string): readonly Endpoint[] {
+  return hosts.split(',').flatMap((text) => {
+    const [, host, port = defaultPort] =
+      /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i.exec(text) ?? [];
+    if (host === undefined) return [];
+    return { host: host.replace(/^\[|\]$/g, '').toLowerCase(), port: Number(port) || 0 };
+  });
+}
+
+interface AddressParts {
+  readonly scheme?: string;
+  readonly hosts?: string;
+  readonly port?: string | undefined;
+}
+
+/** Accepts a DSN of the Go MySQL driver, a URL, `host=… port=…`, and a host list. */
+function splitAddress(variable: string, value: string): AddressParts {
+  const goHosts = /(?:^|@)tcp\(([^()]+)\)\//.exec(value)?.[1];
+  if (goHosts !== undefined) return { scheme: 'mysql', hosts: goHosts };
+  const isHostList = addressName.test(variable) && !/^(?:true|false|\d+)$/i.test(value);
+  return (
+    splitUrl(value) ??
+    splitKeywords(value) ??
+    (isHostList ? { hosts: value.replace(/\/.*|,\w+=.*/s, '') } : {})
+  );
+}
+
+function splitUrl(value: string): AddressParts | undefined {
+  const [, scheme, rest = ''] = /^([a-z][\w+:.-]*):\/\/(.*)$/is.exec(value) ?? [];
+  if (scheme === undefined) return undefined;
+  const hosts = rest
+    .replace(/[?;,]\w+=.*/s, (options: string, offset: number) =>
+      // Before the first `@` and any path, this is a part of the password.
+      options.includes('@') && /^[^/@]*:(?!\d+$)[^/@]*$/.test(rest.slice(0, offset)) ? options : '',
+    )
+    .replaceAll(/,\w+:\/\//g, ',')
+    .replace(/^.*@/s, '')
+    .replace(/[/?#;].*/s, '');
+  return { scheme: scheme.toLowerCase(), hosts: hosts === '' ? 'localhost' : hosts };
+}
+
+function splitKeywords(value: string): AddressParts | undefined {
+  const hosts = /(?:^|[\s;:])(?:host|server|data source)\s*=\s*([^\s;]+)/i.exec(value)?.[1];
+  if (hosts === undefined) return undefined;
+  const libpq = /(?:^|\s)dbname=/.test(value) ? 'postgres' : '';
+  return {
+    scheme: /^(\w+):/.exec(value)?.[1] ?? libpq,
+    hosts: hosts.replace(/,(?=\d+$)/, ':'),
+    port: /(?:^|[\s;])port\s*=\s*(\d+)/i.exec(value)?.[1],
+  };
+}
