@@ -45,7 +45,7 @@ export async function runTrial(
       ...{ fault, point, timing, variant, pair },
       ...resultOf(record, outcome, plan, context),
       expiry: scene.expiry,
-      takeover: world.takeover,
+      takeover: world.takeoverMs !== undefined,
       delivered: scene.actors.get('A')?.gate.delivered === true,
       blocked: world.blocked,
       exercised: record.exercised,

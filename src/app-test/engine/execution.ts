@@ -8,7 +8,7 @@ import type { TestContext } from '../context.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { runCommand } from '../instance/actions.ts';
 import { Completion } from './completion.ts';
-import type { Breakpoint } from './action.ts';
+import type { Breakpoint, Suspension } from './action.ts';
 import { InstanceGate, type GateRules } from './gate.ts';
 import { Instance } from '../instance/instance.ts';
 import type { Profile } from '../instance/profile.ts';
@@ -36,6 +36,7 @@ export class Execution {
   readonly instances: Instance[] = [];
   readonly #context: TestContext;
   readonly #folder: string;
+  readonly #standbySuspends: Suspension;
   readonly #failure = new AbortController();
   readonly #stopped: Promise<InstanceReport>[] = [];
 
@@ -44,6 +45,8 @@ export class Execution {
     const { store, live } = context.environment;
     this.#context = context;
     this.#folder = folder;
+    const readsCatalog = [profile, profile?.b].some((one) => one?.changesSchema);
+    this.#standbySuspends = readsCatalog && !context.file.app.trigger ? 'requests' : 'work';
     this.tracker = new LockTracker(store, scope, live);
     this.completion = new Completion(context, this.tracker, profile);
   }
@@ -81,7 +84,7 @@ export class Execution {
       },
     });
     gate.breakpoint = options.breakpoint;
-    if (options.standby === true) gate.suspend('work');
+    if (options.standby === true) gate.suspend(this.#standbySuspends);
     const instance = await Instance.start(this.#context, name, gate);
     if (options.standby !== true) instance.allowTrigger();
     this.instances.push(instance);

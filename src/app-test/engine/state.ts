@@ -50,6 +50,7 @@ export interface WorldState extends Readonly<Record<InstanceName, InstanceState>
   readonly contested: readonly string[];
   /** B had acquired one of them at the `during` check. */
   readonly takeover: boolean;
+  readonly takeoverMs?: number | undefined;
   /** Why the latest `expire` did not end the lease. */
   readonly unexpired?: 'no-expiry' | 'row-locked' | undefined;
   /** Why a lease may have ended, or a request timed out, although no action caused it. */

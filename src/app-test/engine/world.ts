@@ -20,7 +20,8 @@ type Handlers = { readonly [Type in ActionType]: (action: Action<Type>) => unkno
 export class World {
   /** What B was waiting for at the `during` check. */
   blocked: string | undefined;
-  takeover = false;
+  /** When B had acquired a contested record, as of that check. */
+  takeoverMs: number | undefined;
   readonly #scene: Scene;
   readonly #naturalExpiry: boolean;
   readonly #settler: Settler;
@@ -135,9 +136,9 @@ export class World {
 
   async #checkDuring(): Promise<void> {
     const { context, execution, contested } = this.#scene;
-    this.takeover = execution.tracker
+    this.takeoverMs = execution.tracker
       .grantsOf('B')
-      .some(({ record }) => contested.includes(record));
+      .find(({ record }) => contested.includes(record))?.fromMs;
     this.blocked = this.#obstacles.get('B')?.text;
     this.#violations.during = await checkInvariants(context, 'during');
     this.#markChecked('during');
@@ -170,7 +171,7 @@ export class World {
       await execution.tracker.endLeases(owner, (_, record) => baseline.scope.includes(record));
       await execution.waitForExpiry(owner, records);
     }
-    this.#scene.addEvent(name, 'fault', 'had written nothing, and ran once more');
+    this.#scene.addEvent(name, 'fault', 'had written nothing, so it ran once more, alone');
     const instance = await execution.start(name);
     const finished = await execution.waitFor(
       () => execution.completion.isFinished(instance),
@@ -197,7 +198,8 @@ export class World {
       B: this.#instanceState('B', requests),
       timedOut: this.#timedOut,
       contested: scene.contested,
-      takeover: this.takeover,
+      takeover: this.takeoverMs !== undefined,
+      takeoverMs: this.takeoverMs,
       unexpired: this.#unexpired,
       disturbance: this.#disturbance,
       deadlocked: this.#settler.deadlock.found !== undefined,

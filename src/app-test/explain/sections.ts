@@ -1,6 +1,7 @@
 /** The times during which an instance held a lock, or seemed to. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedGrant, RecordedRequest, TrialRecord } from '../engine/record.ts';
+import { isSchemaChange } from '../instance/profile.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 
 export interface Section extends RecordedGrant {
@@ -18,7 +19,7 @@ export function sectionsOf(
   const own = requests.filter(({ instance, rerun }) => instance === name && rerun !== true);
   const uses = own.filter((one) => isLockWrite(one) && one.reply?.status === 'accepted');
   const firstWriteMs = own.find(
-    (one) => one.role === 'data' && one.writes && !isLockWrite(one) && !isSchemaChange(one),
+    (one) => one.role === 'data' && one.writes && !isLockWrite(one) && !isSchemaChange(one.text),
   )?.atMs;
   const acquire = uses.findLast(
     ({ text, atMs }) => !releaseWord.test(text) && atMs < (firstWriteMs ?? Infinity),
@@ -33,10 +34,6 @@ export function sectionsOf(
 
 export function isLockWrite({ role, writes, text }: RecordedRequest): boolean {
   return writes && (role === 'lock' || (role === 'data' && isApparentLock(text)));
-}
-
-function isSchemaChange({ text }: RecordedRequest): boolean {
-  return /^(?:create|alter|drop) /i.test(text);
 }
 
 export function heldAt(sections: readonly Section[], atMs: number): readonly Section[] {

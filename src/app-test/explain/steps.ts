@@ -33,7 +33,11 @@ export function stepsOf(record: TrialRecord, conflictsMs: ReadonlySet<number>): 
       }),
     ...record.events.map((event) => ({ ...event, text: phrase(event), matters: true })),
   ];
+  // A run that followed the others has one line. It did not remove the violation.
+  const rerunMs = record.requests.find(({ rerun }) => rerun)?.arrivedMs ?? Infinity;
+  const eventsMs = new Set(record.events.map(({ atMs }) => atMs));
   const marked = lines
+    .filter(({ atMs }) => atMs < rerunMs || eventsMs.has(atMs) || conflictsMs.has(atMs))
     .sort((a, b) => a.atMs - b.atMs)
     .map((line): Line =>
       conflictsMs.has(line.atMs) ? { ...line, conflict: true, matters: true } : line,
@@ -48,14 +52,14 @@ function isOwnStep({ role, lockEffect, reply }: RecordedRequest, { grants }: Tri
 }
 
 function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
-  const { instance, atMs, channel, text, reply, role, writes, anyPoint, rerun } = request;
+  const { instance, atMs, channel, text, reply, role, writes, anyPoint } = request;
   const answer = reply?.text ?? 'no reply';
   const isWrite = (role === 'data' && writes) || /^(?:commit|rollback)/i.test(text);
   return {
     instance,
     atMs,
     text: `${channel}: ${text.slice(0, maxTextChars)}${answer === 'ok' ? '' : ` (${answer})`}`,
-    matters: showsWrites && isWrite && rerun !== true && (anyPoint?.occurrence ?? 0) <= 2,
+    matters: showsWrites && isWrite && (anyPoint?.occurrence ?? 0) <= 2,
   };
 }
 

@@ -25,6 +25,8 @@ export interface Profile {
   readonly outlivesLease: boolean;
   /** It writes before it is triggered, so two instances must not start up together. */
   readonly writesAtStartup: boolean;
+  /** It creates or alters tables, so what it reads from the catalog depends on the other instance. */
+  readonly changesSchema: boolean;
   /** The trigger returns only after the release. */
   readonly triggerWaits: boolean;
   /** For a service that loops and releases no lock: the signature that begins an iteration. */
@@ -75,10 +77,15 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
     writesAtStartup: exchanges.some(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
+    changesSchema: work.some(({ request }) => isSchemaChange(request.text)),
     triggerWaits: (instance.triggered?.atMs ?? 0) > (releases ? Math.max(...releasesMs) : lastMs),
     loopStart: releases ? undefined : findLoopStart(instance, grants),
     requests: usualRequests(work, grants[0]?.fromMs ?? 0),
   };
+}
+
+export function isSchemaChange(statement: string): boolean {
+  return /(?:^|; )(?:create|alter|drop|rename) (?!\/)/i.test(statement);
 }
 
 function isSetup({ request }: Exchange): boolean {

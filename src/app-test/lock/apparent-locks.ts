@@ -8,8 +8,19 @@ import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 /** The part of a statement that names functions and tables, rather than columns or row locks. */
 const sqlNames = /\w+(?= ?\()|(?<=\b(?:from|update|into) )[^ (;]+/gi;
 
+/** The commands of a Redis transaction, and the digest of a script. */
+const notKey = /^(?:[A-Z]+|[\da-f]{8})$/;
+
 export function isApparentLock(text: string): boolean {
-  const isSql = /^(?:select|with|insert|update|delete|do|call) /i.test(text);
-  const names = isSql ? (text.match(sqlNames) ?? []) : text.split(' ').slice(1);
-  return names.some((name) => hasLockWord(stringToText(name.replace(/unlock/i, 'lock')), true));
+  if (/^(?:select|with|insert|update|delete|do|call) /i.test(text))
+    return (text.match(sqlNames) ?? []).some(isLockName);
+  // A script may check the lock and write data in one step.
+  const keys = text
+    .split(/[ (),]+/)
+    .filter((word, at) => at > 0 && word !== '' && !notKey.test(word));
+  return keys.some(isLockName) && keys.every((key) => isLockName(key) || /fenc/i.test(key));
+}
+
+function isLockName(name: string): boolean {
+  return hasLockWord(stringToText(name.replace(/unlock/i, 'lock')), true);
 }

@@ -9,9 +9,14 @@ import type { FinishedTrial, ProgramFacts, TrialPlan } from './strategy.ts';
 const maxStandbyMs = 500;
 
 /** The points that B reached under the lock that it took over. @param state at the `during` check */
-export function pointsAfterTakeover({ takeover, B }: WorldState): readonly PausePoint[] {
-  const work = B.requests.filter(({ role }) => role !== 'timer' && role !== 'setup');
-  return takeover ? selectPoints([inOrder(work).flatMap(({ point }) => point ?? [])]).points : [];
+export function pointsAfterTakeover({
+  takeoverMs = Infinity,
+  B,
+}: WorldState): readonly PausePoint[] {
+  const work = B.requests.filter(
+    ({ role, arrivedMs }) => role !== 'timer' && role !== 'setup' && arrivedMs >= takeoverMs,
+  );
+  return selectPoints([inOrder(work).flatMap(({ point }) => point ?? [])]).points;
 }
 
 /** Renewals are not held, and retries of a busy lock are all alike. */

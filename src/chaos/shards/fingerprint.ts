@@ -26,13 +26,22 @@ export function relativeWords(command: string | readonly string[]): readonly str
   return words.filter((word) => !isAbsolute(word));
 }
 
-/** @returns undefined unless the path is a small text file */
 export function scriptDigest(path: string): string | undefined {
+  const bytes = scriptBytes(path);
+  return bytes && sha256(bytes);
+}
+
+export function scriptText(path: string): string | undefined {
+  return scriptBytes(path)?.toString();
+}
+
+/** @returns undefined unless the path is a small text file */
+function scriptBytes(path: string): Buffer | undefined {
   try {
     const stats = statSync(path);
     if (!stats.isFile() || stats.size > maxScriptBytes) return undefined;
     const bytes = readFileSync(path);
-    return bytes.includes(0) ? undefined : sha256(bytes);
+    return bytes.includes(0) ? undefined : bytes;
   } catch (error) {
     // Most words of a command are not files.
     if (systemCode(error, '') === '') throw error;

@@ -40,8 +40,10 @@ const answering = (keys: string, env = {}) => ({ env, typed: { after: '[y/N]', k
 it("does not run setup beside other clients' locks", async () => {
   await redis.set('lock:theirs', token, 'EX', 600);
   const env = { FENCEPOST_TARGET: server.target };
+  const script = join(scratchFolder(), 'reset.sh');
+  writeFileSync(script, 'redis-cli -u "$LOCK_URL" FLUSHDB\n');
   for (const { code, stderr } of await Promise.all([
-    fencepost(project(mailer('', seed)).args, env),
+    fencepost(project(mailer('', { setup: [{ command: ['sh', script] }] })).args, env),
     fencepost([...project(mailer('', flush)).args, '--target', server.target]),
   ])) {
     expect(code).toBe(5);
@@ -51,9 +53,9 @@ it("does not run setup beside other clients' locks", async () => {
   expect(await redis.keys('*')).toEqual(['lock:theirs']);
 });
 
-it('runs setup without a terminal on a shared server that --target names', async () => {
+it('runs setup without a terminal on a shared server, if no step deletes the locks', async () => {
   await redis.set('lock:theirs', token, 'EX', 600);
-  const { code } = await fencepost([...project(mailer('', seed)).args, '--target', server.target]);
+  const { code } = await fencepost(project(mailer('', seed)).args, { FENCEPOST_TARGET: server.target });
   expect(code).toBe(0);
   expect(await redis.mget('lock:theirs', 'stock')).toEqual([token, '1']);
 });

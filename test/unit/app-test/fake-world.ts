@@ -31,7 +31,7 @@ export function program({
       ...{ startupMs: 100, sectionMs: 10, workMs: 20, tailMs: 0, leaseMs: 3000 },
       ...{ acquires: [acquire.id], renewals: [], releases: [release.id], requests: new Map() },
       ...{ takesLock: true, keepsLock: false, outlivesLease: false, writesAtStartup: false },
-      ...{ triggerWaits: false, loopStart: undefined },
+      ...{ triggerWaits: false, changesSchema: false, loopStart: undefined },
       ...profile,
     },
     lockNames: ['lock'],

@@ -101,6 +101,7 @@ describe('overlap', () => {
     ['gave up', [request('SELECT')], ['rerun B']],
     ['rolled back', [request('UPDATE', { committedMs: undefined })], ['rerun B']],
     ['only tried a session lock', [request('CALL pg_try_advisory_lock(?)')], ['rerun B']],
+    ['wrote with a script that checks the lock', [request('EVAL 0a1b2c3d lock:* sum')], []],
     ['wrote', [request('UPDATE')], []],
   ])('before it reports a violation, runs B again or not if B %s', (_, requests, reruns) => {
     const { schedule } = play(at('overlap'), program(), {

@@ -42,7 +42,7 @@ export async function confirmLiveServers(
     warn(`${address}, which the test does not replace. Override it in app.env.`, io);
   if (options.dryRun === true) return;
   const isImplied = lockService?.impliedBy !== undefined;
-  const endangersLocks = await checkOtherLocks(request, isImplied, options, io);
+  const endangersLocks = await checkOtherLocks(request, options, io);
   if (isImplied || endangersLocks)
     await confirmOnTerminal('Use --lab for a temporary lock service.', io);
   else if (stray.length > 0)
@@ -65,11 +65,10 @@ function dependencyUrls({ file }: Request, io: Io): Record<string, string> {
 
 /**
  * @returns whether `setup` could delete the locks of other clients
- * @throws {GuardRefused} that is likely, and nobody can be asked
+ * @throws {GuardRefused} a step does, and nobody can be asked
  */
 async function checkOtherLocks(
   { file, target }: Request,
-  isImplied: boolean,
   options: TestOptions,
   io: Io,
 ): Promise<boolean> {
@@ -84,7 +83,7 @@ async function checkOtherLocks(
   }
   const erases = steps.some((step) => erasesLocks(step, [...names, ...tables]));
   const message = `"setup" ${erases ? 'would' : 'could'} delete the locks of other clients on ${displayTarget(target)}, such as ${names.join(', ')}`;
-  if (!canAsk(io) && (erases || isImplied)) {
+  if (!canAsk(io) && erases) {
     throw new GuardRefused(message, {
       code: 'lock-in-use',
       hint: 'Use --lab for a temporary lock service. To use this one, add --override other-clients=REASON.',

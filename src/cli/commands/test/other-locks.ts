@@ -1,5 +1,7 @@
 /** Looks for other clients' locks on a live lock service before `setup` can delete them. */
+import { resolve } from 'node:path';
 import type { AppFile } from '../../../app-test/file/read.ts';
+import { scriptText } from '../../../chaos/shards/fingerprint.ts';
 import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { isOtherRecord } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
@@ -75,10 +77,17 @@ async function conventionsOf({ lock }: AppFile, { kind }: Target): Promise<Custo
   return convention === undefined ? [] : [convention];
 }
 
-/** The commands and SQL of the setup steps that can reach the lock service. */
-export function stepsOnLockService({ setup, dependencies }: AppFile, target: Target): string[] {
+/** The commands, scripts and SQL of the setup steps that can reach the lock service. */
+export function stepsOnLockService(
+  { setup, dependencies, folder }: AppFile,
+  target: Target,
+): string[] {
   return setup.flatMap(({ command, sql }) => {
-    if (sql === undefined) return [command ?? []].flat().join(' ');
+    if (sql === undefined) {
+      const words = [command ?? []].flat();
+      const paths = words.flatMap((word) => [word, ...word.split(/\s+/)]);
+      return [words.join(' '), ...paths.flatMap((path) => scriptText(resolve(folder, path)) ?? [])];
+    }
     const dependency = dependencies[sql.on];
     const reaches =
       dependency === undefined || (dependency.url !== undefined && dependency.type === target.kind);
@@ -92,7 +101,7 @@ const erasesServer =
 const erasesPart =
   /\b(?:deleteall|rmr|del\s+--prefix|del(?=\s+\S+\s+--prefix)|drop\s+table(?:\s+if\s+exists)?|truncate(?:\s+table)?|delete\s+from(?![^;]*\bwhere\b))\s+([^\s;,]+(?:\s*,\s*[^\s;,]+)*)/gi;
 
-/** Whether the text of a step shows that it deletes one of these locks or tables. A script may do so unseen. */
+/** Whether the text of a step shows that it deletes one of these locks or tables. A script that it calls may do so unseen. */
 export function erasesLocks(step: string, names: readonly string[]): boolean {
   const prefixes = [...step.matchAll(erasesPart)].flatMap(([, list = '']) =>
     list.replaceAll(/["'`\s]/g, '').split(','),
