@@ -9,23 +9,30 @@ import type { Exchange } from './instance/trace.ts';
 
 export type AtMostOnce = NonNullable<Invariant['at-most-once']>;
 
-/** The digest of each matching request that took effect. Retries with one idempotency key count once. */
-function effects(
-  { on, request, idempotencyHeader = '' }: AtMostOnce,
+/** The matching requests, and their repetitions after a redirect. */
+function matching(
+  { on, request }: AtMostOnce,
   exchanges: readonly Exchange[],
-): readonly string[] {
+): readonly Exchange[] {
   const [method = '', path = ''] = request.split(/ +/);
   const matchesPath = globMatcher([path], 'exact');
-  const digests = new Map<string | Exchange, string>();
-  /** Instances and paths: a matching request was redirected there, and its repetition matches too. */
+  /** An instance and the path that it was sent to. */
   const moved = new Set<string>();
-  for (const exchange of exchanges) {
-    const { channel, instance, reply } = exchange;
-    const { http } = exchange.request;
-    if (channel !== on || http?.method !== method.toUpperCase()) continue;
-    if (!matchesPath(stringToText(http.path)) && !moved.has(instance + http.path)) continue;
+  return exchanges.filter(({ channel, instance, request: { http }, reply }) => {
+    if (channel !== on || http?.method !== method.toUpperCase()) return false;
+    if (!matchesPath(stringToText(http.path)) && !moved.has(instance + http.path)) return false;
     if (reply?.movedTo !== undefined) moved.add(instance + reply.movedTo);
-    if (reply?.status !== 'accepted') continue;
+    return true;
+  });
+}
+
+/** The digest of each matching request that took effect. Retries with one idempotency key count once. */
+function effects(spec: AtMostOnce, exchanges: readonly Exchange[]): readonly string[] {
+  const { idempotencyHeader = '' } = spec;
+  const digests = new Map<string | Exchange, string>();
+  for (const exchange of matching(spec, exchanges)) {
+    const { http } = exchange.request;
+    if (http === undefined || exchange.reply?.status !== 'accepted') continue;
     const key = String(http.headers[idempotencyHeader.toLowerCase()] ?? '');
     digests.set(key === '' ? exchange : `${http.digest} ${key}`, http.digest);
   }

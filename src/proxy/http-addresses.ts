@@ -22,7 +22,7 @@ function isSigned({ headers, url = '' }: IncomingMessage): boolean {
     /^(?:aws4|goog4|hawk|\S*hmac|\S*signature|oauth .*signature=)/i.test(
       headers.authorization ?? '',
     ) ||
-    /\bhost\b/i.test(String(headers['signature-input'] ?? headers.signature ?? '')) ||
+    /\bhost\b/i.test(String(headers['signature-input'] ?? headers['signature'] ?? '')) ||
     String(headers['signature-input']).includes('@authority') ||
     /[?&]x-\w+-signedheaders=/i.test(url)
   );

@@ -75,16 +75,22 @@ export class Tap {
     this.#inFlight.set(request, complete);
     const fails = this.#gate.fails?.(request) === true;
     if (this.#serverClosed) await this.#complete(request, undefined);
-    else if (fails && this.#output.failCall !== undefined) {
+    else if (fails) return (await this.#fail(request, fail)) ?? bytes;
+    return bytes;
+  }
+
+  /** @returns the bytes to forward instead, if there are any */
+  async #fail(request: WireRequest, fail: ClientFrame['fail']): Promise<Buffer | undefined> {
+    if (this.#output.failCall !== undefined) {
       this.#dropping = true;
       await this.#complete(request, injectedReply);
       await this.#gate.untilReachable?.();
       this.#output.failCall();
-    } else if (fails && fail !== undefined && request.effect !== 'control') {
+    } else if (fail !== undefined && request.effect !== 'control') {
       this.#failed.add(request);
       return fail();
     }
-    return bytes;
+    return undefined;
   }
 
   async #complete(request: WireRequest, reply: WireReply | undefined): Promise<void> {

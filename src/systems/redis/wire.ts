@@ -194,12 +194,14 @@ function replyOf(frame: Buffer, { request: { text }, setOptions }: Pending): Wir
     return { text: `error ${error}`, status: resend ? 'resend' : 'rejected' };
   }
   const isNil = /^(?:[$*]-1|_)/.test(head);
-  if (text.startsWith('SET '))
-    return {
-      text: isNil ? 'nil' : 'ok',
-      status: wasSet(setOptions, isNil) ? 'accepted' : 'rejected',
-    };
-  if (isNil) return { text: 'nil', status: text.startsWith('EXEC ') ? 'rejected' : 'accepted' };
+  if (isNil || text.startsWith('SET ')) {
+    const done = text.startsWith('SET ') ? wasSet(setOptions, isNil) : !text.startsWith('EXEC ');
+    return { text: isNil ? 'nil' : 'ok', status: done ? 'accepted' : 'rejected' };
+  }
+  return countReply(head, text);
+}
+
+function countReply(head: string, text: string): WireReply {
   const [, flag] = /^:([01])\r/.exec(head) ?? [];
   const rejected = flag === '0' && /^(?:[HM]?SETNX|DEL|P?EXPIRE) /.test(text);
   return {

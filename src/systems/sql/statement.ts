@@ -22,7 +22,7 @@ const postgresTokens = new RegExp(
 function mysqlTokens(escapeAlternative: string): RegExp {
   return new RegExp(
     [
-      String.raw`(?<comment>(?:#|--(?=\s))[^\n]*|/\*M?!\d*|\*/(?!\*)|/\*.*?(?:\*/|$))`,
+      String.raw`(?<comment>(?:#|--(?=\s))[^\n]*|/\*M?!\d*|\*/(?!\*.*?\*/)|/\*.*?(?:\*/|$))`,
       String.raw`(?:(?<tag>['"])(?:${escapeAlternative}(?!\k<tag>).)*(?:\k<tag>|$))+`,
       String.raw`\b(?:true|false)\b`,
       String.raw`(?<name>\x60[^\x60]*\x60|[a-z_][\w$]*)`,

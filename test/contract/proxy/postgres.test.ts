@@ -120,6 +120,18 @@ it.each([
   expect(gate.exchanges[1]?.reply).not.toHaveProperty('uncommitted');
 });
 
+it('stays in the transaction after a flushed ROLLBACK TO', async () => {
+  const { gate, pipeline } = await connect();
+  const statements = ['BEGIN', 'SAVEPOINT s', 'ROLLBACK TO s', 'ROLLBACK'];
+  await pipeline(...statements.flatMap((text) => [execute(text), flush]), sync);
+  expect(gate.exchanges.map(({ reply }) => reply?.uncommitted)).toEqual([
+    true,
+    true,
+    true,
+    undefined,
+  ]);
+});
+
 it('decodes and fails a large-object call', async () => {
   const { gate, db, pipeline } = await connect();
   // lo_creat(-1), with a binary argument and result.

@@ -64,6 +64,7 @@ it.each([
 it('classifies a MySQL statement with its executable comments, and names it without them', () => {
   const sql = "SELECT */* c */ /*M!100100 , bump('*/secret') */ FROM t";
   expect(normalizeStatement(sql, 'mysql')).toBe('SELECT * FROM t');
+  expect(normalizeStatement('SELECT /*! SQL_NO_CACHE */* FROM t', 'mysql')).toBe('SELECT * FROM t');
   expect(withExecutableComments(sql, 'mysql')).toBe('SELECT * , bump(?) FROM t');
 });
 

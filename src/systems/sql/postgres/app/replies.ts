@@ -70,7 +70,8 @@ export class Replies {
     current.resultsLeft -= 1;
     if (current.resultsLeft === Infinity || (current.resultsLeft > 0 && type !== 'E')) return [];
     // Even without BEGIN, a statement is not committed before the next Sync.
-    return this.#complete(1, !['COMMIT', 'ROLLBACK'].includes(this.#tag));
+    const toSavepoint = /\brollback (?:\w+ )?to\b/i.test(current.request.text);
+    return this.#complete(1, this.#tag === 'ROLLBACK' ? toSavepoint : this.#tag !== 'COMMIT');
   }
 
   #ready(message: Buffer, last: Pending | undefined): ServerFrame['completed'] {
