@@ -1,4 +1,4 @@
-/** Runs an application test: prepare, find the pause points, run the trials, undo, and report. */
+/** Runs an application test: prepare, find the points, run the trials, undo, and report. */
 import {
   type AppProblem,
   type AppReport,
@@ -36,7 +36,7 @@ export interface TestRequest
     SweepOptions,
     FaultSelection,
     Pick<TestContext, 'runId' | 'folder' | 'signal'> {
-  /** Find the pause points and run no trial. */
+  /** Find the points and run no trial. */
   readonly listOnly: boolean;
   readonly deadlineMs: number | undefined;
   /** The command line that repeats this test. */

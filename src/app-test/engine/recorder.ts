@@ -8,7 +8,7 @@ const tableName =
   /\b(?:from|join|(?<!(?:for|key|do) )update|into|truncate) (?:only |ignore )?([^ (),;]+)/g;
 const commit = /(?:^|; ?)(?:commit|end)\b/i;
 const transactionControl =
-  /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate)\b[^;]*$/i;
+  /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate|sync)\b[^;]*$/i;
 
 type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;
 

@@ -284,7 +284,7 @@ export interface AppReport extends Sharded<string> {
   readonly points: readonly PausePoint[];
   /** The trials of those faults, without pairs and before any limit. */
   readonly planned: readonly TrialSpec[];
-  /** Reads that follow a timer rather than the work. They are not pause points. */
+  /** Reads that follow a timer rather than the work. They are not points. */
   readonly background: readonly string[];
   readonly trials: readonly TrialReport[];
   /** Violating trials, repeated with natural expiry. */
