@@ -96,7 +96,9 @@ async function write(
     return replicas === undefined ? result : { ...result, replicas };
   };
   const request = { signal: unabortable(), doing: 'write', timeoutMs: how.timeoutMs } as const;
-  const { reply, by } = await sendOnce(context, session, releaseCommand(plan, how), request);
+  const sent = await sendOnce(context, session, releaseCommand(plan, how), request);
+  if ('outcome' in sent) return sent;
+  const { reply, by } = sent;
   if (!isCommandUnavailable(reply)) return conclude(reply, by);
   return context.connection.withDedicatedSession(
     request.signal,
@@ -115,12 +117,15 @@ async function sendOnce(
   session: Sender,
   command: Command,
   how: RequestOptions,
-): Promise<{ readonly reply: unknown; readonly by: Sender }> {
+): Promise<{ readonly reply: unknown; readonly by: Sender } | ReleaseResult> {
   let by = session;
   let [reply] = await by.sendAll([command], how);
   const there = redirection(reply);
   if (ahead !== undefined && there?.kind === 'ask') {
     by = await ahead(there.to).session(how.signal);
+    // The stored run ID is that of the node that redirected.
+    const otherSide = await roleProblem(by, { runId: undefined }, how.signal);
+    if (otherSide !== undefined) return otherSide;
     [, reply] = await by.sendAll([['ASKING'], command], how);
   }
   return { reply, by };

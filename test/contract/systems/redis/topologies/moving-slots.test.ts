@@ -1,7 +1,15 @@
 /** Locks in a migrating slot, whose keys are split between two nodes. */
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Backend } from '../../../../../src/locks/backend.ts';
+import { ConventionSet } from '../../../../../src/locks/conventions/convention-set.ts';
+import { RecordReader } from '../../../../../src/systems/redis/backend/reader.ts';
+import { releaseLock } from '../../../../../src/systems/redis/backend/release/release.ts';
+import {
+  RedisConnection,
+  type Sender,
+} from '../../../../../src/systems/redis/client/connection.ts';
+import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
 import { slotOf } from '../../../../../src/systems/redis/client/hash-slot.ts';
 import { fencedKeys } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { openServiceProxies } from '../../../../../src/chaos/workers/open-proxy.ts';
@@ -10,7 +18,7 @@ import { parseText, stringToText } from '../../../../../src/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { until } from '../../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../../locks/backend/subject.ts';
-import { openTarget } from '../redis-seeder.ts';
+import { openTarget, testOptions } from '../redis-seeder.ts';
 import { parseTarget, openProtocol } from '../../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'redis-cluster' });
@@ -111,6 +119,42 @@ describe('a plain lock in a migrating slot', () => {
       outcome: 'released',
     });
     expect(await ahead(move, 'exists', name)).toBe(0);
+  });
+
+  test('is not released on a destination that has become a replica', async () => {
+    const name = 'demoted:lock';
+    await homeOf(name)?.set(name, token, 'PX', 60_000);
+    const move = await beginMove(name);
+    const seen = await look(name);
+    await move.send(name);
+    const open = (port: number | undefined) => {
+      const connection = new RedisConnection(parseTarget(`redis://127.0.0.1:${port}`), testOptions);
+      onTestFinished(() => connection.close());
+      return connection;
+    };
+    const [destination, replica] = [open(move.to.options.port), open(lab.lab.servers.at(-1)?.port)];
+    // The reads reach the destination. A failover then comes before the write.
+    const sender: Sender = {
+      send: async (command, options) => (await sender.sendAll([command], options))[0],
+      sendAll: async (commands, options) =>
+        (
+          await destination.sendAll(
+            commands.flatMap((one) => [['ASKING'], one]),
+            options,
+          )
+        ).filter((_, at) => at % 2 === 1),
+    };
+    const context = {
+      connection: open(move.from.options.port),
+      conventions: new ConventionSet([], redisConventions),
+      reading: { sender, reader: new RecordReader(sender) },
+      ahead: () => replica,
+    };
+    expect(await releaseLock(context, seen, how, forever)).toMatchObject({
+      outcome: 'refused',
+      reason: expect.stringContaining('has become a replica') as string,
+    });
+    expect(await ahead(move, 'del', name)).toBe(1);
   });
 
   test('is released on the source before its key has moved', async () => {
