@@ -42,9 +42,18 @@ export interface Diagnosis {
   readonly command: string | undefined;
 }
 
-export function stuckHeadline(found: number, { checked, observedMs }: StuckSummary): string {
+export function stuckHeadline(
+  found: number,
+  { checked, observedMs, undecided }: StuckSummary,
+): string {
   const observed = observedMs === 0 ? '' : ` · observed for ${formatDuration(observedMs)}`;
-  return `${countWord(found)} of ${amount(checked, 'lock')} ${found === 1 ? 'needs' : 'need'} attention${observed}`;
+  const open = undecided.reduce((sum, { count }) => sum + count, 0);
+  const total = amount(checked, 'lock');
+  // An undecided lock may be stuck, so zero would be an all-clear without evidence.
+  if (found === 0 && open > 0)
+    return `${countWord(open)} of ${total} ${open === 1 ? 'is' : 'are'} undecided and may be stuck${observed}`;
+  const more = open === 0 ? '' : `, ${countWord(open)} undecided`;
+  return `${countWord(found)} of ${total} ${found === 1 ? 'needs' : 'need'} attention${more}${observed}`;
 }
 
 export function undecidedLine({ count, names, reason }: Undecided): string {

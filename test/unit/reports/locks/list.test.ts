@@ -10,6 +10,7 @@ import {
   type ListedLock,
   type TargetWord,
 } from '../../../../src/reports/locks/list.ts';
+import { stuckHeadline } from '../../../../src/reports/locks/stuck.ts';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { fitTable } from '../../../../src/reports/locks/fitted-table.ts';
 import { displayWidth } from '../../../../src/platform/terminal/width.ts';
@@ -210,4 +211,12 @@ test('the summary names hidden records that may be locks', () => {
     'no locks found · 9 records read in 0.1 s · 5 other records (--all)',
     '4 other records may be locks or application data: nightly, import, a … (--all lists them)',
   ]);
+});
+
+test('the headline of --stuck counts undecided locks', () => {
+  const undecided = [{ code: 'long-lease' as const, reason: '', count: 2, names: [] }];
+  const summary = { checked: 3, observedMs: 0, undecided };
+  expect(stuckHeadline(0, summary)).toBe('2 of 3 locks are undecided and may be stuck');
+  expect(stuckHeadline(1, summary)).toBe('1 of 3 locks needs attention, 2 undecided');
+  expect(stuckHeadline(0, { ...summary, undecided: [] })).toBe('0 of 3 locks need attention');
 });
