@@ -102,3 +102,16 @@ export function namesRegistration(name: Text): boolean {
   if (/elect|master|primary/i.test(name)) return false;
   return /\d\.\d+:\d+$/.test(name) || wordsOf(name).some((word) => registryWord.test(word));
 }
+
+const accountWord = wholeWord(`user username account acct customer member login signin auth ip email
+  phone card device player password ban`);
+
+/** Whether the name is about a person or an account, for which "lock" often means a lockout. */
+export function namesAccount(name: Text): boolean {
+  return wordsOf(name).some((word) => accountWord.test(word));
+}
+
+/** Whether the name is about work that one process does at a time. */
+export function namesWork(name: Text): boolean {
+  return wordsOf(name).some((word) => workWord.test(word));
+}

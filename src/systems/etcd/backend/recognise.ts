@@ -7,8 +7,13 @@ import {
 } from '../../../domain/lock/lock.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
-import { namesRegistration, type LockNameTest } from '../../../locks/conventions/lock-names.ts';
-import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
+import {
+  hasLockWord,
+  namesAccount,
+  namesRegistration,
+  type LockNameTest,
+} from '../../../locks/conventions/lock-names.ts';
+import { looksLikeOwner, weakness } from '../../../locks/conventions/owner-shape.ts';
 import type { EtcdConvention, EtcdRecord } from '../conventions/types.ts';
 
 export type EtcdConventions = ConventionSet<EtcdConvention>;
@@ -86,8 +91,18 @@ function isNamedLock({ name, keys }: EtcdRecord, isLockName: LockNameTest): bool
 function plainConfidence(record: EtcdRecord, isLockName: LockNameTest): Confidence | undefined {
   if (plainEtcd.matches(record) === undefined) return undefined;
   const leased = record.keys[0]?.lease !== 0n;
-  if (isNamedLock(record, isLockName)) return leased ? 'medium' : 'low';
+  if (isNamedLock(record, isLockName))
+    return leased && !mayBeLockout(record, isLockName) ? 'medium' : 'low';
   return leased ? 'low' : undefined;
+}
+
+/** A lockout also has a lease and the word "lock", but no owner token. */
+function mayBeLockout({ name, keys }: EtcdRecord, isLockName: LockNameTest): boolean {
+  return (
+    isLockName === hasLockWord &&
+    namesAccount(name) &&
+    keys.some(({ value }) => weakness(value) !== undefined)
+  );
 }
 
 /** Whether a listing shows the record without `--all`. */

@@ -4,7 +4,13 @@ import { unrecognised } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import { namesData, type LockNameTest } from '../../../locks/conventions/lock-names.ts';
+import {
+  hasLockWord,
+  namesAccount,
+  namesData,
+  namesWork,
+  type LockNameTest,
+} from '../../../locks/conventions/lock-names.ts';
 import {
   hasTokenField,
   looksLikeData,
@@ -137,11 +143,17 @@ function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confide
   const { key, value } = record;
   // An operator's hold is a lock, regardless of its name.
   if (value?.startsWith(operatorHoldPrefix) === true) return 'high';
-  if (isLockName(key)) return hasLockValue(record) ? 'medium' : 'low';
+  if (isLockName(key)) {
+    // The user's own pattern is evidence. The word "lock" is not.
+    const isDeclared = isLockName !== hasLockWord;
+    return hasLockValue(record) && (isDeclared || isUsedAsLock(record)) ? 'medium' : 'low';
+  }
   if (value === undefined) return undefined;
   if (!isNamedLock(record, isLockName))
     return !value.startsWith('{') && weakness(value) === undefined ? 'low' : undefined;
-  return record.ttlMs !== undefined && looksLikeOwner(value) ? 'medium' : 'low';
+  return record.ttlMs !== undefined && looksLikeOwner(value) && isUsedAsLock(record)
+    ? 'medium'
+    : 'low';
 }
 
 /** Documents and numbers are data, unless they carry an owner token or the key's own expiry. */
@@ -151,6 +163,20 @@ function hasLockValue(record: RedisRecord): boolean {
   if (!looksLikeData(value) || hasTokenField(value)) return true;
   return expiresAt(record, Number(value)) || expiresAt(record, Number(value) * 1000);
 }
+
+/** Tells a lock from a flag with a reason, such as `user:8:lock` → `fraud-review`. */
+function isUsedAsLock({ key, value, ttlMs = Infinity }: RedisRecord): boolean {
+  if (value === undefined) return false;
+  if (weakness(value) === undefined && !prose.test(value)) return true;
+  if (namesAccount(key)) return false;
+  if (ttlMs <= unnamedOwnerMaxTtlMs || namesWork(key)) return true;
+  if (prose.test(value)) return false;
+  return looksLikeOwner(value) || (ttlMs !== Infinity && placeholder.test(value));
+}
+
+const prose = /^[a-z]+ [a-z]+[ :,]/i;
+/** What clients store if they need no owner: a constant, or the time of the expiry. */
+const placeholder = /^(?:true|locked?|[\d.]+)$/i;
 
 /** Whether a listing shows the record without `--all`. */
 export function isLock(

@@ -37,6 +37,7 @@ export const redisConventions: readonly RedisConvention[] = [
   resqueLock,
   laravel,
   ...redisTokenLocks,
-  pythonRedisLock,
   plainRedis,
+  // Its weak match, any `lock:` key, says no more than the plain one.
+  pythonRedisLock,
 ];
