@@ -25,13 +25,16 @@ describe('one lock', () => {
     expect(await log()).toMatchObject([{ outcome: 'released', reason: 'INC-7' }]);
   });
 
-  test('the dialog suggests an --observe duration for a lease of a few minutes', async () => {
+  test('a lease of a few minutes is watched until its holder renews it', async () => {
     await stage.raw.set('lock:job', token, 'EX', 290);
-    const session = operator().terminal('release', 'lock:job', '--execute', '--observe', '50ms');
-    await session.shows('Reason (');
-    expect(session.shown()).toMatch(/--observe\s+\d{3}s/);
+    const session = operator().terminal('release', 'lock:job', '--execute');
+    await session.shows('Keep watching?');
+    expect(session.shown()).toContain('REFUSED by no-renewal.');
     session.type('\r');
+    await session.shows('waiting for the lease');
+    await stage.raw.expire('lock:job', 900);
     expect(await session.ended()).toBe(5);
+    expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
   test('an empty listing names a lock in an unknown format', async () => {

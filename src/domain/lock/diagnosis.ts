@@ -26,6 +26,8 @@ const causes: readonly Cause[] = [
     cure: 'release',
     advice: 'Stop one holder in the cycle, or release one of its locks.',
   },
+  { code: 'schema-changing', cure: 'show', advice: 'Let the migration finish.' },
+  { code: 'extra-rows', cure: 'show', advice: 'Repair the table.' },
   {
     code: 'migration-lock',
     cure: 'release',
@@ -52,6 +54,11 @@ const causes: readonly Cause[] = [
   { code: 'long-held', cure: 'show', advice: findHolder },
   { code: 'still-renewed', cure: 'show', advice: findHolder },
   { code: 'stalled-queue', cure: 'show', advice: findHolder },
+  {
+    code: 'zone-unknown',
+    cure: 'show',
+    advice: 'Set time-zone for its table in a conventions file.',
+  },
 ];
 const ranks = new Map(causes.map(({ code }, rank) => [code, rank]));
 
@@ -103,14 +110,14 @@ const noTtl = warning('no-ttl', 'never expires');
 function leaseNote(lock: LockSnapshot): LockNote | undefined {
   const { state, lease } = lock;
   if (state === 'no-ttl') return noTtl;
-  if (state !== 'held' || lease.kind !== 'ttl') return undefined;
-  if (lease.ttlMs > dayMs)
+  if (state !== 'held' || lease.kind === 'never' || lease.kind === 'session') return undefined;
+  if ((lease.kind === 'ttl' ? lease.ttlMs : (lease.minTtlMs ?? 0)) > dayMs)
     return warning(
       'implausible-ttl',
       'TTL is over a day; the client may confuse seconds and milliseconds',
     );
   const heldMs = valueOf(lock.heldForMs) ?? 0;
-  if (heldMs < hourMs || isElection(lock)) return undefined;
+  if (lease.kind !== 'ttl' || heldMs < hourMs || isElection(lock)) return undefined;
   return heldMs > 10 * (valueOf(lease.grantedMs) ?? lease.ttlMs)
     ? warning(
         'long-held',

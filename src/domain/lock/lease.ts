@@ -29,7 +29,13 @@ export type Lease =
       /** The record lasts until it is deleted. */
       readonly kind: 'never';
     }
-  | { readonly kind: 'unknown'; readonly reason: string; readonly remedy?: string };
+  | {
+      readonly kind: 'unknown';
+      readonly reason: string;
+      readonly remedy?: string;
+      /** For an expiry in an unknown time zone: the least time that is left, if it has not passed. */
+      readonly minTtlMs?: number;
+    };
 
 /** One poll of the lease. `atMs` is local monotonic time; `ttlMs` comes from the server. */
 export interface LeaseObservation {

@@ -49,7 +49,7 @@ const lease: z.ZodType<Lease> = z.discriminatedUnion('kind', [
     shared: knownShape(z.array(text)).exactOptional(),
   }),
   z.object({ kind: z.literal('never') }),
-  unknownShape,
+  unknownShape.extend({ minTtlMs: z.number().exactOptional() }),
 ]);
 
 const fence: z.ZodType<Fence> = z.discriminatedUnion('kind', [

@@ -144,12 +144,15 @@ export class AuditLog {
     return last === undefined ? undefined : Math.max(0, Date.now() - Date.parse(last.at));
   }
 
-  /** Counts releases of any lock in the last `ms` milliseconds, by the local wall clock. */
-  releasesWithin(ms: number): number {
+  /** Counts releases of any lock on this server in the last `ms` milliseconds, by the local wall clock. */
+  releasesWithin(ms: number, clusterId: string | undefined): number {
     const since = Date.now() - ms;
     return this.#lines.filter(
-      ({ kind, outcome, at }) =>
-        kind === 'outcome' && deleting.has(outcome ?? '') && Date.parse(at) >= since,
+      (line) =>
+        line.kind === 'outcome' &&
+        isSameCluster(line.clusterId, clusterId) &&
+        deleting.has(line.outcome ?? '') &&
+        Date.parse(line.at) >= since,
     ).length;
   }
 

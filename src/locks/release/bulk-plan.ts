@@ -24,6 +24,7 @@ import {
   type ReleaseMemory,
   type ReleasePlan,
 } from './plan.ts';
+import { AbsentOnReplica } from './presence.ts';
 
 export interface SkippedLock {
   readonly lock: Text;
@@ -100,7 +101,11 @@ function toSkipped({ ref }: LockSnapshot, error: unknown): SkippedLock {
     const outcome = error.code === 'already-gone' ? 'already-gone' : 'changed-hands';
     return { lock: ref.name, outcome, reason: error.message };
   }
-  if (!(error instanceof UsageError || error instanceof PermissionError)) throw error;
+  const isRefusal =
+    error instanceof UsageError ||
+    error instanceof PermissionError ||
+    error instanceof AbsentOnReplica;
+  if (!isRefusal) throw error;
   return { lock: ref.name, outcome: 'refused', reason: error.message };
 }
 

@@ -5,6 +5,7 @@
  */
 import type { Backend } from '../backend.ts';
 import { exitCodes, FencepostError, type ExitCode } from '../../domain/errors.ts';
+import { judgeLiveness } from '../../domain/lock/liveness.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { ReleaseOutcome, ReleaseResult } from '../../domain/lock/release.ts';
 import {
@@ -23,6 +24,7 @@ import {
 } from './act.ts';
 import { placeWord, type AuditLog } from './audit-log.ts';
 import { outlivesDeadline } from './deadline.ts';
+import { noMigration, ownerGone } from './guards/owner.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
 import { releasedHolder } from './released-holder.ts';
@@ -153,9 +155,23 @@ async function pollAgain(
     );
   }
   if (now.identity?.expect === plan.detail.identity?.expect)
-    return lateRenewal(plan, now, sentAtMs);
+    return lateRenewal(plan, now, sentAtMs) ?? lateActivity(plan, now);
   const what = changeWords(plan.detail, now);
   return { ...nothingSent, outcome: 'changed-hands', now: what };
+}
+
+/** A holder that was idle during the plan may be working now. */
+function lateActivity(
+  { request, sample, preview }: ReleasePlan,
+  now: LockDetail,
+): ReleaseResult | undefined {
+  const input = { detail: now, preview, sample, liveness: judgeLiveness(now.evidence, sample) };
+  const objection = [noMigration(input), ownerGone(input)].find(
+    (guard) => guard?.state === 'refused' && !request.overrides.has(guard.name),
+  );
+  return (
+    objection && refusal(`after the plan was made: ${objection.text}`, 'run the command again')
+  );
 }
 
 /** The time spent on the confirmation extends the observation. */

@@ -67,7 +67,7 @@ export interface GuardInput {
   readonly soonMs: number;
   /** Milliseconds since this user last released this lock. */
   readonly lastReleaseAgoMs: number | undefined;
-  /** Releases of any lock by this user in the last ten minutes. */
+  /** Releases of any lock on this server by this user in the last ten minutes. */
   readonly recentReleases: number;
   /** Why the audit record cannot be written, or undefined. */
   readonly auditProblem: string | undefined;

@@ -16,7 +16,7 @@ import { judgeGuards } from './guards/all.ts';
 import { quietMs } from './guards/operator.ts';
 import { watchingHelps } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
-import { inspectNamed, isAbsent } from './presence.ts';
+import { inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 import { withPreflight } from './preflight.ts';
 
 export interface PlanRequest extends ReleaseRequest {
@@ -40,8 +40,8 @@ export interface ReleaseMemory {
   readonly problem: string | undefined;
   /** The time since this lock's last logged release, or undefined if there is none. */
   lastReleaseAgoMs(lock: string, clusterId: string | undefined): number | undefined;
-  /** Counts the releases logged in the last `ms` milliseconds. */
-  releasesWithin(ms: number): number;
+  /** Counts the releases on one server that were logged in the last `ms` milliseconds. */
+  releasesWithin(ms: number, clusterId: string | undefined): number;
 }
 
 export interface ReleasePlan {
@@ -144,7 +144,7 @@ export function evaluatePlan(
     request,
     soonMs: request.soonMs,
     lastReleaseAgoMs: memory.lastReleaseAgoMs(detail.ref.name, clusterIdOf(probe)),
-    recentReleases: memory.releasesWithin(quietMs),
+    recentReleases: memory.releasesWithin(quietMs, clusterIdOf(probe)),
     auditProblem: memory.problem,
   });
   const guards = withPreflight(judged, preflight);
@@ -166,7 +166,10 @@ export function evaluatePlan(
   };
 }
 
-/** @throws {LockChanged} `already-gone` or `changed-hands` */
+/**
+ * @throws {LockChanged} `already-gone` or `changed-hands`
+ * @throws {AbsentOnReplica}
+ */
 export async function inspectGrant(
   backend: Backend,
   request: PlanRequest,
@@ -175,9 +178,10 @@ export async function inspectGrant(
 ): Promise<LockDetail> {
   const detail = await inspectNamed(backend, request.ref, signal);
   if (detail === undefined || isAbsent(detail, request.ref.holder)) {
+    requirePrimary(request.ref, detail?.server ?? server);
     const located =
       detail === undefined ? await backend.locate?.(request.ref.name, signal) : undefined;
-    throw gone(backend, request, detail, { ...server, located });
+    throw gone(backend, request, detail, located);
   }
   requireExpected(request, detail);
   return detail;
@@ -201,7 +205,10 @@ export async function observe(
 ): Promise<RenewalSample> {
   const forMs = request.observe === 'off' ? 0 : request.observe;
   const sample = await backend.sample(detail, forMs, signal, onProgress);
-  if (sample.outcome === 'gone') throw gone(backend, request, detail, detail.server);
+  if (sample.outcome === 'gone') {
+    requirePrimary(request.ref, detail.server);
+    throw gone(backend, request, detail);
+  }
   if (sample.outcome === 'changed-hands') {
     throw changed(request, `${grantWords(detail)}: ${sample.note}`);
   }
@@ -244,7 +251,7 @@ function gone(
   backend: Backend,
   { ref, expect }: PlanRequest,
   detail: LockDetail | undefined,
-  { replicaOf, located }: ServerView & { readonly located?: string | undefined },
+  located?: string,
 ): LockChanged {
   const never = detail === undefined && expect === undefined;
   const what = never
@@ -256,10 +263,7 @@ function gone(
       : '`fencepost clean` removes expired entries and notifies waiters';
   return new LockChanged(`"${ref.name}": ${what}`, {
     code: 'already-gone',
-    hint:
-      replicaOf === undefined
-        ? `nothing was deleted; ${located ?? next}`
-        : `nothing was deleted; this is a replica, and the lock might exist on its primary ${replicaOf.primary}`,
+    hint: `nothing was deleted; ${located ?? next}`,
     definite: true,
   });
 }

@@ -1,8 +1,8 @@
 /** Determines whether a grant is present. A record with no comparable grant is not absent. */
 import type { Backend } from '../backend.ts';
-import { UsageError } from '../../domain/errors.ts';
+import { GuardRefused, UsageError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
-import type { LockDetail, LockRef } from '../../domain/lock/lock.ts';
+import type { LockDetail, LockRef, ServerView } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 
 /** Reads the same record again, with the same convention and holder. */
@@ -19,6 +19,32 @@ export function isAbsent(lock: LockDetail | undefined, holder: Text | undefined)
   if (lock === undefined || lock.state === 'free' || lock.state === 'orphan-waiters') return true;
   if (holder === undefined || lock.holders.kind !== 'known') return false;
   return lock.holders.value.length > 0 && !holds(lock, holder);
+}
+
+/** A replica can lag, and a database replica never sees the session locks of its primary. */
+export class AbsentOnReplica extends GuardRefused {
+  readonly guard = 'writable-side';
+
+  constructor({ name }: LockRef, { replicaOf }: ServerView) {
+    const primary = replicaOf === undefined ? 'its primary' : `its primary ${replicaOf.primary}`;
+    super(
+      `refused by writable-side: this server is a replica, and cannot show whether "${name}" is held`,
+      {
+        code: 'guard-refused',
+        hint: `nothing was deleted; the lock might exist on ${primary}: run the command there`,
+        definite: true,
+      },
+    );
+  }
+}
+
+export function isReplica({ role, replicaOf }: ServerView): boolean {
+  return replicaOf !== undefined || valueOf(role) === 'replica';
+}
+
+/** Call before reporting a lock as absent. @throws {AbsentOnReplica} */
+export function requirePrimary(ref: LockRef, server: ServerView): void {
+  if (isReplica(server)) throw new AbsentOnReplica(ref, server);
 }
 
 export function holds({ holders }: LockDetail, holder: Text): boolean {

@@ -7,8 +7,9 @@ import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef } from '../../domain/lock/lock.ts';
 import { valueOf } from '../../domain/known.ts';
 import { watchedLease } from '../../domain/lock/lock-now.ts';
+import { latestDeadlineMs, outlivesDeadline } from './deadline.ts';
 import { requireExpected, type PlanRequest } from './plan.ts';
-import { inspectAgain, inspectNamed, isAbsent } from './presence.ts';
+import { inspectAgain, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 
 const marginMs = 2_000;
 
@@ -28,10 +29,12 @@ export async function waitForExpiry(
   request: PlanRequest,
   signal: AbortSignal,
   onProgress: (leftMs: number) => void,
+  until: 'expiry' | 'expiry-or-renewal' = 'expiry',
 ): Promise<WaitedExpiry> {
   const { ref } = request;
   const first = await inspectNamed(backend, ref, signal);
   if (first === undefined || isAbsent(first, ref.holder)) {
+    requirePrimary(ref, first?.server ?? (await backend.probe(signal)).server);
     const what = ref.holder === undefined ? 'the lock is free' : `${ref.holder} does not hold it`;
     throw new LockChanged(`"${ref.name}": ${what}`, {
       code: 'lock-gone',
@@ -48,6 +51,7 @@ export async function waitForExpiry(
   while (performance.now() < deadlineAt) {
     onProgress(Math.max(0, startedAt + lease.ttlMs - performance.now()));
     await delay(Math.min(250, lease.ttlMs + 20), undefined, { signal });
+    const sentAtMs = performance.now();
     const now = await inspectAgain(backend, { ...first, ref }, signal);
     if (now === undefined || hasEnded(first, now, ref)) {
       return {
@@ -56,6 +60,8 @@ export async function waitForExpiry(
       };
     }
     latest = watchedLease({ ...now, ref });
+    const isRenewed = outlivesDeadline(now, sentAtMs, latestDeadlineMs(first, startedAt));
+    if (isRenewed && until === 'expiry-or-renewal') break;
   }
   throw stillHeld(first, latest);
 }

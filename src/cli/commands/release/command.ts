@@ -17,8 +17,9 @@ Examples:
 
 On a terminal, you give a reason and type the lock's name. That covers checks
 that are impossible for this kind of lock. Evidence against the release, such as
-a renewal, requires --override. Scripts and production contexts require --expect
-and an override for every guard that blocks. Scripts also require --confirm.
+a renewal, requires --override. So does a lock that expires within five minutes.
+Scripts and production contexts require --expect and an override for every guard
+that blocks. Scripts also require --confirm.
 
 Exit codes: 0 released, or the plan can be executed; 3 outcome unknown, or the
 old holder came back; 5 refused; 6 the lock changed hands or was already gone.`;

@@ -5,6 +5,7 @@ import { exitCodes, LockChanged, type ExitCode } from '../../../domain/errors.ts
 import type { AuditLog } from '../../../locks/release/audit-log.ts';
 import { executeRelease } from '../../../locks/release/execute.ts';
 import { planRelease, type PlanRequest, type ReleasePlan } from '../../../locks/release/plan.ts';
+import { AbsentOnReplica } from '../../../locks/release/presence.ts';
 import { waitForExpiry } from '../../../locks/release/wait-expiry.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
@@ -21,6 +22,7 @@ import {
   typeName,
 } from '../../release-consent.ts';
 import { withTarget } from '../../target-options.ts';
+import { offerToWatch } from './keep-watching.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { planJson, showOutcome, showPlan } from './output.ts';
 import { askMissingReason, withReason } from './reason.ts';
@@ -55,7 +57,10 @@ export async function runRelease(
       throw error;
     });
     if (options.execute !== true || plan.refusedBy.length > 0) {
-      return showPlanOnly(plan, options, io);
+      const exitCode = await showPlanOnly(plan, options, io);
+      if (!(await offerToWatch(plan, io))) return exitCode;
+      const sameGrant = { ...request, expect: plan.detail.identity?.expect };
+      return wait(backend, sameGrant, options, io, 'expiry-or-renewal');
     }
     return execute(backend, plan, log, options, io);
   });
@@ -72,21 +77,23 @@ function makePlan(
   );
 }
 
-/** Prints a lock that is gone or changed hands as a JSON outcome. The error also goes to stderr. */
+/** Prints a JSON outcome if no plan could be made. The error also goes to stderr. */
 async function tellChange(
   error: unknown,
   backend: Backend,
   request: PlanRequest,
   io: Io,
 ): Promise<void> {
-  if (!(error instanceof LockChanged)) return;
+  if (!(error instanceof LockChanged || error instanceof AbsentOnReplica)) return;
   await io.out(
     `${toJsonText({
       schemaVersion,
       lock: request.ref.name,
       target: backend.display,
       executed: false,
-      outcome: error.code,
+      ...(error instanceof AbsentOnReplica
+        ? { outcome: 'refused', refusedBy: [error.guard] }
+        : { outcome: error.code }),
       reason: error.message,
     })}\n`,
   );
@@ -145,11 +152,18 @@ async function wait(
   request: PlanRequest,
   options: ReleaseCommandOptions,
   io: Io,
+  until?: 'expiry-or-renewal',
 ): Promise<ExitCode> {
   const waited = await telling('reading the lock', io, (say) =>
-    waitForExpiry(backend, request, io.signal, (leftMs) => {
-      say(`waiting for the lease to expire: ${formatDuration(leftMs)} left…`);
-    }),
+    waitForExpiry(
+      backend,
+      request,
+      io.signal,
+      (leftMs) => {
+        say(`waiting for the lease to expire: ${formatDuration(leftMs)} left…`);
+      },
+      until,
+    ),
   );
   const lock = request.ref.name;
   if (options.output === 'json') {

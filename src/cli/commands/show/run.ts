@@ -27,6 +27,7 @@ import { lockRef, type LockRefOptions } from '../../lock-ref.ts';
 import { perhapsMeant } from '../../near-lock.ts';
 import { cleanCommand, planReleaseCommand, releaseCommand } from '../../next-command.ts';
 import { paintFor, telling } from '../../output.ts';
+import { isReplica } from '../../../locks/release/presence.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedSentences } from '../history/recorded.ts';
 import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
@@ -83,6 +84,13 @@ async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockC
   // A replica may not have the lock yet, and one node of several may never have it.
   const { server } = await backend.probe(io.signal);
   for (const warning of serverWarnings(server)) io.err(`${warning}\n`);
+  if (isReplica(server)) {
+    return new LockChanged(`"${ref.name}": no such lock on the replica ${backend.display}`, {
+      code: 'no-such-lock',
+      hint: 'it is unknown whether the lock is held; run the command on the primary',
+      definite: true,
+    });
+  }
   const meant = await perhapsMeant(ref.name, backend, io.signal);
   return new LockChanged(`"${ref.name}": no such lock on ${backend.display}`, {
     code: 'no-such-lock',

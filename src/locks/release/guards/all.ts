@@ -20,7 +20,7 @@ import {
   sessionConsent,
   sessionEnds,
 } from './operator.ts';
-import { expiresSoon, noRenewal, ownerGone, stuckThread } from './owner.ts';
+import { expiresSoon, noMigration, noRenewal, ownerGone, stuckThread } from './owner.ts';
 import {
   accountMayRelease,
   clockUnused,
@@ -41,6 +41,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   expiresSoon,
   noRenewal,
   ownerGone,
+  noMigration,
   stuckThread,
   blastRadius,
   sessionConsent,
@@ -69,6 +70,7 @@ export const overridable: readonly string[] = [
   'expires-soon',
   'no-renewal',
   'owner-connection',
+  'no-migration',
   'blast-radius',
   'session-may-hold-newer-grant',
   'single-hold',

@@ -159,14 +159,14 @@ export function notMany({ recentReleases }: GuardInput): Guard {
     ? {
         ...base,
         state: 'refused',
-        text: `${recentReleases} locks were released from this machine in the last 10 minutes`,
+        text: `${recentReleases} locks on this server were released from this machine in the last 10 minutes`,
         remedy:
           'look for a common cause; to release many locks, use `ls --save FILE` and `release --from FILE`',
       }
     : {
         ...base,
         state: 'ok',
-        text: `fewer than ${many} locks were released from this machine in the last 10 minutes`,
+        text: `fewer than ${many} locks on this server were released from this machine in the last 10 minutes`,
       };
 }
 

@@ -3,7 +3,7 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { explainSilence, renewalIsOverdue } from '../../../domain/lock/liveness.ts';
-import type { OwnerEvidence } from '../../../domain/lock/lock.ts';
+import type { LockDetail, OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { watchedLease } from '../../../domain/lock/lock-now.ts';
 import { blocks, type Guard, type GuardInput } from '../guard.ts';
 
@@ -29,7 +29,9 @@ export function expiresSoon(input: LeaseInput): Guard {
     return { ...base, state: 'ok', text: `${formatDuration(leftMs)} left on the lease` };
   }
   if (lease.kind === 'unknown') {
-    return { ...base, state: 'unknown', text: `lease unknown: ${lease.reason}` };
+    // `no-renewal` covers a lease that may end soon.
+    const state = lease.minTtlMs === undefined ? 'unknown' : 'warn';
+    return { ...base, state, text: `lease unknown: ${lease.reason}` };
   }
   return {
     ...base,
@@ -45,7 +47,7 @@ export function freesItselfIn(input: LeaseInput): number | undefined {
   return soon && input.sample?.outcome !== 'renewed' ? leftMs : undefined;
 }
 
-function leftOf({ detail }: LeaseInput): number | undefined {
+function leftOf({ detail }: Pick<LeaseInput, 'detail'>): number | undefined {
   if (detail.lease.kind !== 'ttl') return undefined;
   const watched = watchedLease(detail);
   return watched.kind === 'ttl' ? watched.ttlMs : detail.lease.ttlMs;
@@ -63,7 +65,7 @@ export function watchingHelps(
 }
 
 /** A renewal proves a live holder. Silence counts only after a known renewal point has passed. */
-export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
+export function noRenewal({ detail, sample }: Omit<LeaseInput, 'soonMs'>): Guard {
   const base = { name: 'no-renewal', level: 'soft' } as const;
   if (sample === undefined) {
     return {
@@ -83,7 +85,7 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
         remedy: 'let it finish, or stop its process first',
       };
     case 'not-renewed':
-      return silenceGuard(sample);
+      return silenceGuard(detail, sample);
     case 'not-applicable':
       return { ...base, state: 'warn', text: note };
     case 'discarded':
@@ -103,7 +105,13 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
 /** Checking the holder's process is quicker than observing for longer than this. */
 const maxAdvisedWindowMs = 300_000;
 
-function silenceGuard(sample: RenewalSample): Guard {
+/** The time left, if it is short enough to wait for. A live holder would renew within it. */
+export function worthWatchingMs(detail: LockDetail): number | undefined {
+  const leftMs = leftOf({ detail });
+  return leftMs !== undefined && leftMs <= maxAdvisedWindowMs ? leftMs : undefined;
+}
+
+function silenceGuard(detail: LockDetail, sample: RenewalSample): Guard {
   const text = `${sample.note}; ${explainSilence(sample)}`;
   const base = { name: 'no-renewal', level: 'soft', text } as const;
   if (renewalIsOverdue(sample)) return { ...base, state: 'ok' };
@@ -112,24 +120,27 @@ function silenceGuard(sample: RenewalSample): Guard {
     const remedy = `observe for longer: --observe ${Math.ceil(neededMs / 1000)}s`;
     return { ...base, state: 'unknown', remedy };
   }
-  const ttlMs = sample.observations.at(-1)?.ttlMs ?? Infinity;
-  const advice =
-    ttlMs <= maxAdvisedWindowMs
-      ? `; to be sure, observe the whole lease with --observe ${Math.ceil(ttlMs / 1000) + 1}s`
-      : '';
+  const { lease } = detail;
+  const minLeftMs = lease.kind === 'unknown' ? lease.minTtlMs : leftOf({ detail });
+  if (minLeftMs === undefined || minLeftMs > maxAdvisedWindowMs)
+    return { ...base, state: 'unknown', remedy: checkProcess, unverifiable: true };
+  const expires = lease.kind === 'unknown' ? 'may expire' : 'expires';
   return {
     ...base,
-    text: text + advice,
     state: 'unknown',
-    remedy: checkProcess,
-    unverifiable: true,
+    remedy: `unless it is renewed, the lock ${expires} in ${formatDuration(minLeftMs)}: observe until then with --observe ${Math.ceil(minLeftMs / 1000) + 1}s`,
   };
 }
 
 const checkProcess = 'confirm that the holder’s process has stopped, then override this guard';
 
 /** Covers all evidence of a live owner other than renewals. */
-export function ownerGone({ detail, liveness, preview }: GuardInput): Guard {
+export function ownerGone({
+  detail,
+  liveness,
+  preview,
+  sample,
+}: Pick<GuardInput, 'detail' | 'liveness' | 'preview' | 'sample'>): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
   const relevant = detail.evidence.filter((item) => item.name !== 'idle-time');
   const alive = relevant.find((item) => item.points === 'alive' || item.points === 'likely-alive');
@@ -138,14 +149,33 @@ export function ownerGone({ detail, liveness, preview }: GuardInput): Guard {
       ...base,
       state: 'refused',
       text: `${sentence(alive)} (liveness: ${liveness.verdict})`,
-      remedy: 'check the holder’s process: it is connected, but may be stuck',
+      remedy: 'check the holder’s process: it may be working, or it may be stuck',
     };
   }
   const dead = relevant.find((item) => item.points === 'dead' || item.points === 'likely-dead');
   if (dead !== undefined) return { ...base, state: 'ok', text: sentence(dead) };
+  // `no-renewal` does not protect a short lease whose renewals cannot be observed.
+  const leftMs = sample?.outcome === 'not-applicable' ? (worthWatchingMs(detail) ?? 0) : 0;
+  if (leftMs > 0) {
+    const remedy = `the lock expires in ${formatDuration(leftMs)}: wait for that with --wait-expiry`;
+    return { ...base, state: 'unknown', ...missingEvidence(relevant, true), remedy };
+  }
   // A session-bound node has a connection that could have been checked.
   const observable = detail.lease.kind === 'session' && preview.endsSession !== true;
   return { ...base, state: 'unknown', ...missingEvidence(relevant, observable) };
+}
+
+/** Separate from `owner-connection`, which every scripted release of a row has to override. */
+export function noMigration({ detail }: Pick<GuardInput, 'detail'>): Guard | undefined {
+  const note = detail.notes.find(({ code }) => code === 'schema-changing');
+  if (note === undefined) return undefined;
+  return {
+    name: 'no-migration',
+    level: 'soft',
+    state: 'refused',
+    text: `a migration may be running: ${note.text}`,
+    remedy: 'let it finish; after a release, a second process can run the same migration',
+  };
 }
 
 /** Evidence that a permission or an option would provide is missing, but not unverifiable. */

@@ -9,6 +9,7 @@ import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
+import { objections } from '../release/dialogue-plan.ts';
 import { openTarget, RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
 import { checkExpectation, readFixtures, type Fixture } from './fixture.ts';
 
@@ -170,6 +171,12 @@ test('releasing a ShedLock writes a past timestamp and keeps the node', async ()
   expect(result.outcome).toBe('released');
   expect((await raw.read('/shedlock/nightly'))?.data).toBe('1970-01-01T00:00:00.000Z');
   expect(await look('/shedlock/nightly')).toMatchObject({ state: 'free', identity: undefined });
+});
+
+test('a ShedLock that expires within five minutes requires an override', async () => {
+  const data = new Date(Date.now() + 240_000).toISOString();
+  await seed([{ path: '/shedlock/nightly', data, ephemeral: false }]);
+  expect(await objections(backend, '/shedlock/nightly')).toEqual(['owner-connection']);
 });
 
 test('a ShedLock reacquired on the same node is a new grant', async () => {

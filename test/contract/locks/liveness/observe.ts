@@ -38,5 +38,5 @@ export async function observe(
   });
   await hook;
   const { verdict } = judgeLiveness(lock.evidence, sample);
-  return { verdict, outcome: sample.outcome, guard: noRenewal({ sample }).state };
+  return { verdict, outcome: sample.outcome, guard: noRenewal({ detail: lock, sample }).state };
 }

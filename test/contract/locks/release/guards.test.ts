@@ -15,6 +15,7 @@ import {
 } from '../../../../src/locks/release/plan.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../backend/subject.ts';
+import { calm, memory } from './dialogue-plan.ts';
 import { enter, rawEtcd, testOptions } from '../../systems/etcd/etcd-seeder.ts';
 import { rawRedis } from '../../systems/redis/redis-seeder.ts';
 import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
@@ -22,25 +23,6 @@ import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 const token = '9f31c0aa55e2417d8b3c7e10d2f4a6b8';
 const guid = '9f31c0aa-55e2-417d-8b3c-7e10d2f4a6b8';
-
-const calm: Omit<PlanRequest, 'ref'> = {
-  execute: true,
-  expect: undefined,
-  interactive: true,
-  context: undefined,
-  production: undefined,
-  confirm: undefined,
-  reason: 'INC-4711',
-  holdMs: undefined,
-  holdOwner: parseText('operator'),
-  endSession: false,
-  fenceFloor: undefined,
-  notify: undefined,
-  observe: 'off',
-  overrides: new Map(),
-  soonMs: 10_000,
-};
-const memory = { problem: undefined, lastReleaseAgoMs: () => undefined, releasesWithin: () => 0 };
 
 async function planOf(
   target: string,
@@ -170,6 +152,35 @@ describe('on Redis', () => {
 
   notWatchedInVain(() => lab.target, name, take);
 
+  test.each([
+    ['user:8:lock', 'fraud-review', 0, 'soft refused'],
+    ['user:8:lock', 'case-4711', 900, 'soft refused'],
+    ['lock:account:8', 'true', 60, 'soft refused'],
+    ['order:55:lock', 'chargeback', 3600, 'soft refused'],
+    ['door:7:lock', 'locked', 0, 'soft refused'],
+    ['order:55:lock', 'held for dispute 202612260001', 0, 'soft refused'],
+    ['user:8:lock', token, 600, 'hard ok'],
+    ['lock:report', 'worker-3', 0, 'hard ok'],
+    ['lock:report', 'locked', 600, 'hard ok'],
+    ['cron:lock', 'gandalf', 0, 'hard ok'],
+  ])('format-recognised for %s = %s with a TTL of %i s is %s', async (key, value, ttlS, says) => {
+    await raw.set(key, value);
+    if (ttlS > 0) await raw.expire(key, ttlS);
+    const { guards, detail } = await planOf(lab.target, key, {});
+    const guard = guards.find((one) => one.name === 'format-recognised');
+    expect(`${guard?.level} ${guard?.state}`).toBe(says);
+    if (value !== token) expect(detail.recognition.convention).toBe('plain');
+  });
+
+  test.each([
+    [90, ['no-renewal']],
+    [3600, []],
+  ])('on a terminal, a silent lease of %i s requires the overrides %j', async (ttlS, names) => {
+    await raw.set(name, token, 'EX', ttlS);
+    const { refusedBy } = await planOf(lab.target, name, { dialogue: true, observe: 0 });
+    expect(refusedBy.map((guard) => guard.name)).toEqual(names);
+  });
+
   judge(() => lab.target, name, [
     ...common(take),
     ['format-recognised', 'hard refused', 'a list', () => raw.rpush(name, 'a')],
@@ -215,6 +226,18 @@ describe('on etcd', () => {
   });
 
   notWatchedInVain(() => lab.target, name, take);
+
+  test('format-recognised objects to a lockout on a lease', async () => {
+    const { lease } = await take();
+    await raw.kv.put({
+      key: Buffer.from('/users/8/lock'),
+      value: Buffer.from('fraud-review'),
+      lease,
+    });
+    expect((await guardsOf(lab.target, '/users/8/lock', {}))['format-recognised']).toBe(
+      'soft refused',
+    );
+  });
 
   judge(() => lab.target, name, [
     ...common(take),

@@ -41,6 +41,14 @@ describe('the release log', () => {
     expect((await AuditLog.open(file)).brokenAt).toBeUndefined();
   });
 
+  test('counts only the releases on the same server', async () => {
+    const log = await AuditLog.open(file);
+    await log.append(outcome('a'));
+    await log.append({ ...outcome('b'), clusterId: 'c2' });
+    const reopened = await AuditLog.open(file);
+    expect(['c1', 'c3'].map((id) => reopened.releasesWithin(600_000, id))).toEqual([1, 0]);
+  });
+
   test('keeps the chain intact with concurrent writers', async () => {
     const logs = await Promise.all(Array.from({ length: 12 }, () => AuditLog.open(file)));
     const places = await Promise.all(

@@ -141,6 +141,12 @@ const refusals: readonly (readonly [string, Guard['level'], Guard['state'], Inpu
     'refused',
     { request: { notify: './told' }, detail: { fence: { kind: 'unknown', reason: 'no number' } } },
   ],
+  [
+    'no-migration',
+    'soft',
+    'refused',
+    { detail: { notes: [{ code: 'schema-changing', severity: 'warn', text: 'session 7' }] } },
+  ],
   ['not-many', 'soft', 'refused', { recentReleases: 5 }],
   ['not-again', 'soft', 'refused', { lastReleaseAgoMs: 599_000 }],
   ['name-confirmed', 'hard', 'refused', { request: { confirm: undefined } }],
