@@ -62,6 +62,8 @@ export interface ListTally {
   alike?: Text[];
   /** Other records that may be locks: they have a random token, lease or session, but no lock name. */
   perhaps?: Perhaps;
+  /** Tables that have the columns of a lock table, but probably hold application data. */
+  unreadTables?: Text[];
   /** The key ranges to which `readableOnly` limited the listing. */
   ranges?: readonly string[];
   /** The server that answered, so that an empty listing can name it. */

@@ -1,6 +1,6 @@
 /** Real migration tools, interrupted and recovered through the command line. */
 import { execFile, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -95,4 +95,22 @@ test('a JDBC URL works as a context, with the usual password variable, and in a 
   const wrong = await fencepost(['ls', '--target', `${jdbc}&password=wr0ng`], env);
   expect(wrong.code).toBe(4);
   expect(wrong.stdout + wrong.stderr).not.toContain('wr0ng');
+});
+
+// The servers stay read-only, so this test comes last.
+test('a standby refuses a release, and does not say that the lock is gone', async () => {
+  const { lab } = databases.postgres.lab;
+  const [{ name, dataDir }] = lab.servers;
+  await lab.kill(name);
+  writeFileSync(join(dataDir, 'standby.signal'), '');
+  await lab.start(name);
+  await databases.mysql.query('SET GLOBAL read_only = 1');
+  for (const { url } of Object.values(databases)) {
+    const { code, stdout } = await fencepost(
+      ['release', '42', '--target', url(), '-o', 'json'],
+      scratchEnv(),
+    );
+    expect(code).toBe(5);
+    expect(JSON.parse(stdout)).toMatchObject({ outcome: 'refused', refusedBy: ['writable-side'] });
+  }
 });

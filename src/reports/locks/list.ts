@@ -154,6 +154,8 @@ export interface ListSummary {
   readonly others: number;
   /** Other records that may be locks, with a few example names. */
   readonly perhaps: { readonly count: number; readonly names: readonly Text[] };
+  /** Tables that only have the columns of a lock table. */
+  readonly unreadTables?: readonly string[];
   readonly hidden: number;
   readonly holes: readonly string[];
   /** Where else to look. */
@@ -243,10 +245,25 @@ export function hiddenWords({ hidden }: ListSummary): readonly string[] {
     : [];
 }
 
+function unreadTableWords(names: readonly string[]): readonly string[] {
+  if (names.length === 0) return [];
+  const more = names.length > 3 ? ' …' : '';
+  return [
+    `skipped ${amount(names.length, 'table')} with the columns of a lock table, but another name: ${names.slice(0, 3).join(', ')}${more} (--all lists the rows; describe a lock table with --conventions FILE)`,
+  ];
+}
+
 /** Reports gaps in the listing, and next steps. */
-export function tailLines({ limited, holes, stuck, cures = [] }: ListSummary): readonly string[] {
+export function tailLines({
+  limited,
+  holes,
+  stuck,
+  cures = [],
+  unreadTables = [],
+}: ListSummary): readonly string[] {
   return [
     ...(limited ? ['stopped at --limit: there may be more locks'] : []),
+    ...unreadTableWords(unreadTables),
     ...holes.map((gap) => `incomplete: ${gap}`),
     ...(stuck?.undecided ?? []).map(undecidedLine),
     ...undecidedAdvice(stuck?.undecided ?? []),

@@ -7,7 +7,12 @@ import { pauseBefore, payer } from './sql-apps.ts';
 const commit = pauseBefore('COMMIT');
 
 it.each(['postgres', 'mysql'])('follows a lease row in %s through transactions', async (system) => {
-  const report = await expectExit(0, payer(system, 'fixed'), '--only', `${commit},${commit}.2`);
+  const report = await expectExit(
+    0,
+    payer(system, 'fixed', 'local-time'),
+    '--only',
+    `${commit},${commit}.2`,
+  );
   expect(report.lock.names).toEqual(['bill']);
   // The COMMIT of the acquisition is not under the lock, and that of the release is.
   expect(

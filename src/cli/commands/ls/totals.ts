@@ -11,6 +11,7 @@ export class Totals {
   readonly #all: boolean;
   readonly #targets: number;
   readonly #holes: string[] = [];
+  readonly #unreadTables: string[] = [];
   readonly #hints = new Set<string>();
   #stuck: Pick<ListSummary, 'stuck' | 'cures'> = {};
   #listed = 0;
@@ -63,6 +64,7 @@ export class Totals {
       this.#perhaps = { count: known.count + count, names: [...known.names, ...names] };
     }
     this.#hidden += tally.hidden;
+    this.#unreadTables.push(...(tally.unreadTables ?? []));
     this.#holes.push(...tally.holes, ...(tally.outOfReach ?? []));
     for (const hint of tally.hints ?? []) this.#hints.add(hint);
     const [alike] = tally.alike ?? [];
@@ -96,6 +98,7 @@ export class Totals {
       read: this.#read,
       others: this.#others,
       perhaps: this.#perhaps,
+      unreadTables: this.#unreadTables,
       hidden: this.#hidden,
       holes: [...new Set(this.#holes)],
       hints: this.#listed === 0 || this.#targets > 1 ? [...this.#hints] : [],

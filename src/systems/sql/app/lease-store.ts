@@ -13,6 +13,7 @@ import type { ConventionSet } from '../../../locks/conventions/convention-set.ts
 import type { Dialect } from '../backend/dialect.ts';
 import { lockName, neverMs } from '../backend/row-snapshot.ts';
 import {
+  endedAtMs,
   expireStatement,
   hasKnownZone,
   isUnexpired,
@@ -20,12 +21,15 @@ import {
   type LeaseRow,
 } from '../backend/row-statements.ts';
 import { readRows } from '../backend/rows.ts';
-import { findTables, type Catalogue, type LeaseTable } from '../backend/tables.ts';
+import { everyTable, findTables, type Catalogue, type LeaseTable } from '../backend/tables.ts';
 import { Rejected, SqlConnection } from '../client/connection.ts';
 import type { SqlConvention } from '../conventions/lease-table.ts';
+import { offsetsInUseMs } from '../conventions/time-zones.ts';
 import { tableUse } from './table-use.ts';
 
 const maxHeldRows = 1000;
+/** Half of the smallest difference between two zones. */
+const maxGrantAgeMs = 450_000;
 /** Makes a write wait one second for a row lock. */
 const writeTimeoutMs = 2000;
 const lockTimeoutCodes = ['55P03', '1205'];
@@ -39,7 +43,9 @@ export class LeaseStore implements LockStore, LeaseTables {
   readonly #conventions: ConventionSet<SqlConvention>;
   readonly #reader: SqlConnection;
   readonly #writer: SqlConnection;
-  #catalogue: Catalogue = { tables: [], gaps: [] };
+  #catalogue: Catalogue = { tables: [], lookalikes: [], gaps: [] };
+  /** By table and acquisition time. A grant keeps the offset of its first read, however old it gets. */
+  readonly #offsetsMs = new Map<string, number>();
 
   constructor(dialect: Dialect, target: Target, conventions: ConventionSet<SqlConvention>) {
     const connection = (requestTimeoutMs: number): SqlConnection =>
@@ -106,11 +112,11 @@ export class LeaseStore implements LockStore, LeaseTables {
     if (call !== undefined)
       return `The program calls ${call}. A session lock has no lease that can expire, so it cannot be tested. Test a lock in a lease table instead.`;
     if (this.#usable.length > 0) return undefined;
-    const { tables, gaps } = this.#catalogue;
+    const { gaps } = this.#catalogue;
     return [
       'No usable lease table was found.',
       ...gaps.map(({ reason }) => `The ${reason}.`),
-      ...tables.map(whyUnusable),
+      ...everyTable(this.#catalogue).map(whyUnusable),
       'Create the table in "setup", and describe your own table in lock.convention.',
     ].join(' ');
   }
@@ -121,7 +127,23 @@ export class LeaseStore implements LockStore, LeaseTables {
   }
 
   get #usable(): readonly LeaseTable[] {
-    return this.#catalogue.tables.filter((table) => whyUnusable(table) === undefined);
+    const isUsable = (table: LeaseTable): boolean => whyUnusable(table) === undefined;
+    const { tables, lookalikes } = this.#catalogue;
+    // The user has said that the lock is in this database.
+    return (tables.some(isUsable) ? tables : lookalikes).filter(isUsable);
+  }
+
+  /** Corrects an expiry in an unknown zone. A grant is seen soon after it is made, which shows its zone. */
+  #inOwnZone(table: LeaseTable, row: LeaseRow): LeaseRow {
+    const { acquired, acquiredMs = NaN, renewalMs } = row;
+    if (endedAtMs(table) === 0 || renewalMs === undefined) return row;
+    const grant = `${table.sql} ${acquired ?? ''}`;
+    const offsetMs =
+      this.#offsetsMs.get(grant) ??
+      offsetsInUseMs.find((one) => Math.abs(acquiredMs - one) < maxGrantAgeMs) ??
+      0;
+    this.#offsetsMs.set(grant, offsetMs);
+    return { ...row, renewalMs: renewalMs - offsetMs };
   }
 
   async #heldRows(): Promise<readonly (readonly [LeaseTable, LeaseRow])[]> {
@@ -138,18 +160,19 @@ export class LeaseStore implements LockStore, LeaseTables {
           },
         );
       }
-      held.push(...rows.map((row) => [table, row] as const));
+      for (const row of rows.map((one) => this.#inOwnZone(table, one)))
+        if ((row.renewalMs ?? Infinity) > 1) held.push([table, row]);
     }
     return held;
   }
 }
 
 function whyUnusable(table: LeaseTable): string | undefined {
-  const { expiry } = table.columns;
+  const { expiry, acquired } = table.columns;
   if (expiry === undefined) return `The table ${table.name} has no expiry column.`;
-  return hasKnownZone(table, expiry)
+  return hasKnownZone(table, expiry) || (acquired !== undefined && !hasKnownZone(table, acquired))
     ? undefined
-    : `The expiry in ${table.name} has no time zone: set lock.convention.time-zone to utc or database.`;
+    : `The expiry in ${table.name} has no time zone: set lock.convention.time-zone to utc, database or the name of a zone.`;
 }
 
 function entryOf({

@@ -4,7 +4,7 @@ import type { LockRef, ServerView } from '../../../domain/lock/lock.ts';
 import type { SqlConnection } from '../client/connection.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
 import type { Claims, Database, Dialect, Reader } from './dialect.ts';
-import { recognitionOf, type Origin } from './row-snapshot.ts';
+import { recognitionOf, tableRecognition, type Origin } from './row-snapshot.ts';
 import { isClaimed } from './row-statements.ts';
 import type { SessionLock } from './session-snapshot.ts';
 import type { Catalogue, LeaseTable } from './tables.ts';
@@ -71,7 +71,7 @@ export async function uncommittedLock(
   const waitersGap = 'id' in holder ? undefined : { reason: holder.reason, remedy: holder.remedy };
   return {
     ref,
-    recognition: recognitionOf(table.convention),
+    recognition: tableRecognition(table),
     claims,
     waitersGap,
     isMigration: true,

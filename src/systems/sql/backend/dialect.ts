@@ -23,8 +23,11 @@ export interface Syntax {
   value(column: Column, text: string): string;
   /** Compares `text(column)` exactly, whatever the column's collation. */
   equals(column: Column, text: string): string;
-  /** The current time, for comparison with a time column. */
-  now(column: Column, inUtc: boolean): string;
+  /**
+   * The current time, for comparison with a time column.
+   * @param offsetMs from UTC; undefined for the zone of the session
+   */
+  now(column: Column, offsetMs: number | undefined): string;
   msBetween(from: string, to: string): string;
   readonly epochMs: string;
 }
@@ -54,6 +57,16 @@ export interface Session {
   readonly host: string | null;
   /** Its user, state and so on. Null values are hidden from this account. */
   readonly details: Readonly<Record<string, string | null>>;
+  /** Undefined if this account may not see it. */
+  readonly isExecuting?: boolean | undefined;
+}
+
+/** A client session of the current database. */
+export interface Activity extends Session {
+  /** It has an open transaction. MySQL does not report this. */
+  readonly isInTransaction: boolean;
+  /** It has locked a table in a mode that schema changes use. */
+  readonly locksSchema: boolean;
 }
 
 /** One session's hold on a lock, or its place in the queue. */
@@ -97,7 +110,7 @@ export interface SessionLocks {
   normalize(name: Text, database: Database): Text;
   /** @param name a lock to look for, even if the server cannot list locks */
   read(reader: Reader, name?: Text): Promise<Claims>;
-  /** The claims of open transactions on a migration table, whose row still reads as free. */
+  /** The claims of open transactions that have changed or locked a row that reads as free. */
   readUncommitted(reader: Reader, table: MigrationTable): Promise<readonly Claim[]>;
   /** The IDs of the sessions that block a session on locks that `read` does not return. */
   otherBlockers?(reader: Reader, sessionId: string): Promise<readonly string[]>;
@@ -111,13 +124,18 @@ export interface Dialect {
   readonly driver: Driver;
   /** How to let an account read every row of a table. */
   readonly readRemedy: string;
+  /** How to let an account see what other sessions do. */
+  readonly activityRemedy: string;
   readonly syntax: Syntax;
   readonly sessions: SessionLocks;
   describe(connection: SqlConnection, signal: AbortSignal): Promise<Database>;
   /**
-   * Reads schema, table, column, type and nullability (`YES`) of the columns with these names.
+   * Reads schema, table, column, type and nullability (`YES`) of every column of the tables that
+   * have a column with one of these names.
    * Partial if tables may be hidden from this account.
    * @param names a SQL list of lower-case literals
    */
   readColumns(reader: Reader, names: string): Promise<Known<readonly Row[]>>;
+  /** The client sessions, including our own. Partial if some are hidden from this account. */
+  readActivity(reader: Reader): Promise<Known<readonly Activity[]>>;
 }

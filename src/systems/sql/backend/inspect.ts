@@ -7,11 +7,12 @@ import { withNamedHolder } from '../../../locks/named-holder.ts';
 import { orUnknown } from '../client/connection.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
 import { sessionLocks, uncommittedLock, type SqlContext } from './context.ts';
-import type { Claim, Claims } from './dialect.ts';
-import { rowSnapshot } from './row-snapshot.ts';
-import { isNameOf, rowsNamed } from './rows.ts';
+import type { Claim, Claims, Session } from './dialect.ts';
+import { migrationEvidence } from './migration-activity.ts';
+import { migrationSnapshot, rowSnapshot } from './row-snapshot.ts';
+import { isNameOf, migrationRows, rowsNamed } from './rows.ts';
 import { describeSession, ownerOf, sessionSnapshot, type SessionLock } from './session-snapshot.ts';
-import type { LeaseTable } from './tables.ts';
+import { everyTable, type LeaseTable } from './tables.ts';
 
 const sessionsKey = stringToText('(sessions)');
 const maxChainLength = 20;
@@ -22,7 +23,7 @@ export async function inspectLock(
 ): Promise<LockDetail | undefined> {
   const isWanted = (id: string, key: string): boolean =>
     (ref.convention ?? id) === id && (ref.key ?? key) === key;
-  const tables = context.catalogue.tables.filter(({ convention, name }) =>
+  const tables = everyTable(context.catalogue).filter(({ convention, name }) =>
     isWanted(convention.id, name),
   );
   const found: LockDetail[] = [];
@@ -81,19 +82,11 @@ async function inspectTable(
   ref: LockRef,
 ): Promise<readonly LockDetail[]> {
   const key = table.name;
-  const uncommitted = isNameOf(table, ref.name) ? await uncommittedLock(context, table) : undefined;
-  if (uncommitted !== undefined) {
-    return [
-      {
-        ...(await sessionDetail(
-          context,
-          uncommitted,
-          await context.dialect.sessions.read(context),
-          ref,
-        )),
-        key,
-      },
-    ];
+  if (table.description.migration === true) {
+    const lock = isNameOf(table, ref.name)
+      ? await inspectMigration(context, table, ref)
+      : undefined;
+    return lock === undefined ? [] : [{ ...lock, key }];
   }
   return (await rowsNamed(context, table, ref.name)).map((row) => ({
     ...withNamedHolder(rowSnapshot(table, row, context), ref.holder),
@@ -106,6 +99,26 @@ async function inspectTable(
     ],
     facts: { table: table.name },
   }));
+}
+
+async function inspectMigration(
+  context: SqlContext,
+  table: LeaseTable,
+  ref: LockRef,
+): Promise<LockDetail | undefined> {
+  const uncommitted = await uncommittedLock(context, table);
+  if (uncommitted !== undefined)
+    return sessionDetail(context, uncommitted, await context.dialect.sessions.read(context), ref);
+  const lock = migrationSnapshot(table, await migrationRows(context, table), context);
+  if (lock === undefined) return undefined;
+  const { evidence, notes } =
+    lock.state === 'free' ? { evidence: [], notes: [] } : await migrationEvidence(context, lock);
+  return {
+    ...withNamedHolder(lock, ref.holder),
+    notes: [...notes, ...lock.notes],
+    evidence,
+    facts: { table: table.name },
+  };
 }
 
 async function inspectSessions(context: SqlContext, ref: LockRef): Promise<readonly LockDetail[]> {
@@ -144,12 +157,7 @@ async function sessionDetail(
       )),
     ],
     evidence: [
-      ...sessions.map((session): OwnerEvidence => ({
-        name: 'holder',
-        source: 'server',
-        points: 'none',
-        finding: known(describeSession(session)),
-      })),
+      ...sessions.map((session) => holderEvidence(context, session)),
       unknownLiveness(
         'server',
         'an open session does not show that its client is working: the client may be stopped, behind a pooler, or gone while its last statement runs',
@@ -159,6 +167,22 @@ async function sessionDetail(
       details.flatMap(([name, value]) => (value === null ? [] : [[name, stringToText(value)]])),
     ),
   };
+}
+
+function holderEvidence({ database, dialect }: SqlContext, session: Session): OwnerEvidence {
+  const base = { name: 'holder', source: 'server', points: 'none' } as const;
+  if (session.isExecuting === undefined) {
+    const reason = `this account cannot see whether session ${session.id} is executing a statement`;
+    return { ...base, finding: unknown(reason, dialect.activityRemedy) };
+  }
+  // Behind a pooler, the statement can be our own.
+  return session.isExecuting && session.id !== database.sessionId
+    ? {
+        ...base,
+        points: 'likely-alive',
+        finding: known(`a statement is executing in ${describeSession(session)}`),
+      }
+    : { ...base, finding: known(describeSession(session)) };
 }
 
 /** Follows the sessions that the holders themselves wait for. */

@@ -1,6 +1,6 @@
 /** Lists the session locks, and then each lease table. */
 import { globMatcher, isWholeName } from '../../../domain/glob.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { markMaybeData, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import { sleep } from '../../../domain/waiting.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
@@ -8,10 +8,10 @@ import { Rejected } from '../client/connection.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
 import { sessionLocks, uncommittedLock, type SqlContext } from './context.ts';
 import type { Gap } from './dialect.ts';
-import { rowSnapshot } from './row-snapshot.ts';
-import { rowPages } from './rows.ts';
+import { migrationSnapshot, rowSnapshot } from './row-snapshot.ts';
+import { migrationRows, rowPages } from './rows.ts';
 import { sessionSnapshot } from './session-snapshot.ts';
-import type { LeaseTable } from './tables.ts';
+import { everyTable, type LeaseTable } from './tables.ts';
 
 const maxPageRows = 1000;
 
@@ -40,14 +40,20 @@ function addGap(tally: ListTally, { reason, remedy }: Gap): void {
 }
 
 async function* allPages(context: SqlContext, query: LockQuery, tally: ListTally): Pages {
-  const { tables, gaps } = context.catalogue;
+  const { catalogue } = context;
   const isWanted = (id: string): boolean => query.conventions?.includes(id) ?? true;
-  for (const gap of gaps) addGap(tally, gap);
+  for (const gap of catalogue.gaps) addGap(tally, gap);
   if (context.readsSessions && isWanted(sessionLockId))
     yield await sessionPage(context, query, tally);
-  for (const table of tables.filter(({ convention }) => isWanted(convention.id))) {
+  for (const table of everyTable(catalogue).filter(({ convention }) => isWanted(convention.id))) {
+    const isLookalike = catalogue.lookalikes.includes(table);
+    if (isLookalike && !query.all) {
+      (tally.unreadTables ??= []).push(table.name);
+      continue;
+    }
     try {
-      yield* tablePages(context, table, query, tally);
+      for await (const page of tablePages(context, table, query, tally))
+        yield isLookalike ? page.map(markMaybeData) : page;
     } catch (error) {
       if (!(error instanceof Rejected)) throw error;
       const reason = `table ${table.name} could not be read: ${error.message}`;
@@ -78,6 +84,11 @@ async function* tablePages(
   const uncommitted = await uncommittedLock(context, table);
   if (uncommitted !== undefined) {
     yield [sessionSnapshot(uncommitted, context)];
+    return;
+  }
+  if (table.description.migration === true) {
+    const lock = migrationSnapshot(table, await migrationRows(context, table), context);
+    yield lock === undefined ? [] : [lock];
     return;
   }
   const pageRows = Math.min(maxPageRows, Math.ceil(ratePerSecond));

@@ -6,8 +6,7 @@ import type { Ability } from '../../../domain/lock/server-info.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { partialMigration } from '../conventions/built-in.ts';
 import { GrantIdentity, type RowGrant, type SessionGrant } from './grant.ts';
-import { zoneRemedy } from './row-snapshot.ts';
-import { assignments, comparedColumns, hasKnownZone } from './row-statements.ts';
+import { assignments, comparedColumns } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
 
 export const noHold: Ability = {
@@ -46,7 +45,7 @@ function basePreview(
   { waiters, notes, mode }: LockSnapshot,
   table: LeaseTable | undefined,
 ): ReleasePreview {
-  const sessionless = notes.find(({ code }) => code === 'no-session');
+  const obstacle = notes.find(({ code }) => code === 'no-session' || code === 'extra-rows');
   return {
     deletes: [],
     wakes: [],
@@ -58,17 +57,18 @@ function basePreview(
         : unknown('the clients that wait for this lock cannot be listed'),
     atomicity: 'nothing would be sent',
     warnings: [
+      ...(table?.doubt === undefined ? [] : [table.doubt]),
       ...(table?.description.warnings ?? []),
       ...(notes.some(({ code }) => code === 'migration-lock') ? [partialMigration] : []),
     ],
     possible:
-      mode === 'shared' && sessionless === undefined
+      mode === 'shared' && obstacle === undefined
         ? {
             can: false,
             reason: 'several sessions hold this lock',
             remedy: 'select one with --holder ID',
           }
-        : { can: false, reason: sessionless?.text ?? 'the lock has no holder to release' },
+        : { can: false, reason: obstacle?.text ?? 'the lock has no holder to release' },
   };
 }
 
@@ -140,13 +140,6 @@ function rowAbility(table: LeaseTable, { endSession }: PreviewOptions): Ability 
       reason: '--end-session does not apply: a lock in a table row has no session',
       remedy: 'remove --end-session',
     };
-  if (expiry !== undefined && !hasKnownZone(table, expiry)) {
-    return {
-      can: false,
-      reason: 'the time zone of the expiry column is unknown',
-      remedy: zoneRemedy,
-    };
-  }
   const canClear =
     (held ?? expiry) !== undefined || owner?.nullable === true || owner?.kind === 'text';
   return canClear || table.description.release === 'delete'

@@ -1,8 +1,8 @@
 /** Releases one grant: a row by one conditional statement, a session lock by ending the session. */
 import { FencepostError, Interrupted } from '../../../domain/errors.ts';
-import { known, unknown, valueOf } from '../../../domain/known.ts';
+import { known, valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { EndedSession, Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
+import type { Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { sleep } from '../../../domain/waiting.ts';
 import { orUnknown } from '../client/connection.ts';
@@ -127,34 +127,35 @@ export async function endSession(
     holder: stringToText(session.id),
   };
   const reread = (): Promise<LockSnapshot | undefined> => inspectLock(after, ref);
-  let reply = `termination of session ${session.id} was requested`;
-  let ending: EndedSession = {
-    ended: known(true),
-    text: `session ${session.id} ended, with its transaction and its other locks`,
-  };
+  let lostReply: ReleaseResult | undefined;
   try {
     const allowed = await sessions.mayEnd(context, session);
     if (allowed.result === 'denied') return refused(allowed);
     if (!(await sessions.end(context, session, condition, generation)))
       return unmatched(seen, await reread());
   } catch (error) {
-    // Through a pooler, the statement can end the session that runs it.
-    const result = failed(error);
-    if (result.outcome === 'refused') return result;
-    reply = result.reply;
-    ending = {
-      ended: unknown('the reply was lost'),
-      text: `the reply was lost, and session ${session.id} no longer holds the lock`,
-    };
+    lostReply = failed(error);
+    if (lostReply.outcome === 'refused') return lostReply;
   }
+  const reply = lostReply?.reply ?? `termination of session ${session.id} was requested`;
   const problem = await waitForEnd(reread, timeoutMs, after.signal);
   if (problem !== undefined) return undecided(problem, reply);
+  // Through a pooler, the statement can end the session that runs it. Then no reply is possible.
+  if (lostReply !== undefined && session.id !== context.database.sessionId) {
+    return undecided(
+      `the reply was lost; session ${session.id} no longer holds the lock, but it is unknown whether this release ended it`,
+      reply,
+    );
+  }
   return {
     outcome: 'released',
     reply,
     woken: known(0),
     fenceRaisedTo: undefined,
-    session: ending,
+    session: {
+      ended: known(true),
+      text: `session ${session.id} ended, with its transaction and its other locks`,
+    },
   };
 }
 

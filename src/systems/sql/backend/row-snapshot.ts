@@ -6,8 +6,15 @@ import type { Holder } from '../../../domain/lock/holder.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import type { LockNote, LockSnapshot, Recognition, ServerView } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
+import { maxOffsetMs, minOffsetMs, offsetsInUseMs } from '../conventions/time-zones.ts';
 import { GrantIdentity } from './grant.ts';
-import { hasKnownZone, identifiesGrant, renewalColumn, type LeaseRow } from './row-statements.ts';
+import {
+  endedAtMs,
+  hasKnownZone,
+  identifiesGrant,
+  renewalColumn,
+  type LeaseRow,
+} from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
 
 export interface Origin {
@@ -15,14 +22,11 @@ export interface Origin {
   readonly server: ServerView;
 }
 
-/** No time zone is further behind UTC. */
-const maxZoneLagMs = 12 * 3_600_000;
 /** An expiry this far ahead, such as PostgreSQL's `infinity`, means never. */
 export const neverMs = 1e15;
 const clockToleranceMs = 5000;
 
-export const zoneRemedy =
-  'describe the table in a conventions file, with time-zone: utc or time-zone: database';
+const zoneRemedy = 'set time-zone for this table in a conventions file (docs/sql.md)';
 
 const noPlace = unknown("the lock's row does not identify the holder's connection");
 const noLength = unknown("the lock's row does not store the length of the lease");
@@ -42,6 +46,10 @@ export function recognitionOf({
   return { convention: id, title, confidence: 'high', candidates: [], forced: false };
 }
 
+export function tableRecognition({ convention, doubt }: LeaseTable): Recognition {
+  return { ...recognitionOf(convention), confidence: doubt === undefined ? 'high' : 'low' };
+}
+
 export function lockName(table: LeaseTable, row: LeaseRow): Text {
   return table.description.migration === true
     ? table.name
@@ -53,13 +61,13 @@ export function rowSnapshot(
   row: LeaseRow,
   { clusterId, server }: Origin,
 ): LockSnapshot {
-  const isHeld = row.claimed && (table.columns.held !== undefined || !hasEnded(table, row));
   const lease = leaseOf(table, row);
-  const heldState = lease.kind === 'never' ? 'no-ttl' : 'held';
+  const state = stateOf(table, row, lease);
+  const isHeld = state !== 'free';
   return {
     ref: { name: lockName(table, row) },
-    state: isHeld ? heldState : 'free',
-    recognition: recognitionOf(table.convention),
+    state,
+    recognition: tableRecognition(table),
     mode: 'exclusive',
     holders: isHeld ? holdersOf(row) : known([]),
     lease,
@@ -67,15 +75,35 @@ export function rowSnapshot(
     fence: fenceOf(table, row),
     heldForMs: heldFor(table, row),
     helpers: [],
-    notes: [...endedNotes(table, row), ...(isHeld ? heldNotes(table, row) : [])],
+    notes: [
+      ...(state === 'unknown' ? [zoneNote] : []),
+      ...endedNotes(table, row),
+      ...(isHeld ? [...heldNotes(table), ...skewNotes(table, row)] : []),
+    ],
     identity: isHeld ? new GrantIdentity(clusterId, { table: table.name, row }) : undefined,
     server,
   };
 }
 
+const zoneNote: LockNote = {
+  code: 'zone-unknown',
+  severity: 'warn',
+  text: 'held or free, depending on the time zone that its owner wrote',
+};
+
+function stateOf(table: LeaseTable, row: LeaseRow, lease: Lease): LockSnapshot['state'] {
+  if (!row.claimed) return 'free';
+  const { held, expiry } = table.columns;
+  if (held === undefined && expiry !== undefined) {
+    if (hasEnded(table, row)) return 'free';
+    if (!hasKnownZone(table, expiry) && (row.renewalMs ?? Infinity) <= maxOffsetMs)
+      return 'unknown';
+  }
+  return lease.kind === 'never' ? 'no-ttl' : 'held';
+}
+
 function hasEnded(table: LeaseTable, { renewalMs = Infinity }: LeaseRow): boolean {
-  const { expiry } = table.columns;
-  return expiry !== undefined && renewalMs <= (hasKnownZone(table, expiry) ? 0 : -maxZoneLagMs);
+  return table.columns.expiry !== undefined && renewalMs <= endedAtMs(table);
 }
 
 function holdersOf({ owner }: LeaseRow): Known<readonly Holder[]> {
@@ -87,22 +115,25 @@ function holdersOf({ owner }: LeaseRow): Known<readonly Holder[]> {
 function leaseOf(table: LeaseTable, { renewal, renewalMs = Infinity }: LeaseRow): Lease {
   const column = renewalColumn(table);
   if (column === undefined || renewalMs > neverMs) return { kind: 'never' };
+  const isExpiry = column === table.columns.expiry;
   if (!hasKnownZone(table, column)) {
+    const offsetMs = offsetsInUseMs.findLast((one) => one < renewalMs);
     return {
       kind: 'unknown',
       reason: stringToText(`${column.sql} is ${renewal ?? ''}, in an unknown time zone`),
       remedy: zoneRemedy,
+      ...(isExpiry && offsetMs !== undefined && { minTtlMs: renewalMs - offsetMs }),
     };
   }
-  if (column === table.columns.expiry)
-    return { kind: 'ttl', ttlMs: Math.max(0, renewalMs), grantedMs: noLength };
+  if (isExpiry) return { kind: 'ttl', ttlMs: Math.max(0, renewalMs), grantedMs: noLength };
   return {
     kind: 'unknown',
-    reason: `the last heartbeat was ${ago(renewalMs)}; its timeout is set in the application`,
+    reason: `the last heartbeat ${renewalMs > clockToleranceMs ? 'is' : 'was'} ${ago(renewalMs)}; its timeout is set in the application`,
   };
 }
 
 function ago(relativeMs: number): string {
+  if (relativeMs > clockToleranceMs) return `${formatDuration(relativeMs)} in the future`;
   return Number.isFinite(relativeMs)
     ? `${formatDuration(Math.max(0, -relativeMs))} ago`
     : 'long ago';
@@ -120,13 +151,13 @@ function heldFor(table: LeaseTable, { acquired, acquiredMs = NaN }: LeaseRow): K
   if (column === undefined || !Number.isFinite(acquiredMs)) return noGrantTime;
   if (hasKnownZone(table, column)) {
     return acquiredMs > clockToleranceMs
-      ? unknown('the stored acquisition time is in the future')
+      ? unknown(`the stored acquisition time is ${ago(acquiredMs)}`)
       : known(Math.max(0, -acquiredMs));
   }
   const reason = stringToText(
     `the lock was acquired at ${acquired ?? ''}, in an unknown time zone`,
   );
-  const minMs = -acquiredMs - maxZoneLagMs;
+  const minMs = minOffsetMs - acquiredMs;
   return minMs > 0 ? partial(minMs, reason, zoneRemedy) : unknown(reason, zoneRemedy);
 }
 
@@ -139,12 +170,13 @@ function endedNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
     table.description.release === 'expire'
   )
     return [];
-  const text = `the lease of ${stringToText(row.owner)} ended ${ago(row.renewalMs ?? 0)} by the database's clock, and no other client has acquired the lock`;
+  const bound = endedAtMs(table) === 0 ? '' : 'at least ';
+  const text = `the lease of ${stringToText(row.owner)} ended ${bound}${ago((row.renewalMs ?? 0) - endedAtMs(table))} by the database's clock, and no other client has acquired the lock`;
   return [{ code: 'lease-ended', severity: 'warn', text }];
 }
 
-function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly LockNote[] {
-  const { owner, acquired } = table.columns;
+function heldNotes(table: LeaseTable): readonly LockNote[] {
+  const { owner } = table.columns;
   const notes: LockNote[] = [];
   if (table.description.migration === true) {
     notes.push({
@@ -160,12 +192,45 @@ function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly Lo
         : 'the row has no fencing token or acquire time, so a new acquisition by the same owner looks like a renewal';
     notes.push({ code: 'weak-owner', severity: 'warn', text });
   }
-  if (acquired !== undefined && hasKnownZone(table, acquired) && acquiredMs > clockToleranceMs) {
-    notes.push({
-      code: 'clock-skew',
-      severity: 'warn',
-      text: "the stored acquisition time is in the future: the owner's clock or time zone differs from the database's",
-    });
-  }
   return notes;
+}
+
+/** Reports the first time that should be in the past, but is in the future. */
+function skewNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
+  const { acquired, heartbeat, expiry } = table.columns;
+  const times = [
+    ['acquisition time', acquired, row.acquiredMs],
+    ['last heartbeat', expiry === undefined ? heartbeat : undefined, row.renewalMs],
+  ] as const;
+  for (const [what, column, relativeMs = 0] of times) {
+    if (column === undefined || !hasKnownZone(table, column)) continue;
+    if (relativeMs <= clockToleranceMs || relativeMs > neverMs) continue;
+    const text = `clock skew: the ${what} is ${ago(relativeMs)}, so the owner's clock or time zone differs from the database's`;
+    return [{ code: 'clock-skew', severity: 'warn', text }];
+  }
+  return [];
+}
+
+/** A migration table is one lock, however many rows it has. Undefined if it has none. */
+export function migrationSnapshot(
+  table: LeaseTable,
+  rows: readonly LeaseRow[],
+  origin: Origin,
+): LockSnapshot | undefined {
+  const locks = rows.map((row) => rowSnapshot(table, row, origin));
+  const held = locks.filter(({ state }) => state !== 'free');
+  const lock = held[0] ?? locks[0];
+  if (lock === undefined || rows.length === 1 || table.description.allowsExtraRows === true)
+    return lock;
+  const text = `the table has ${rows.length} rows instead of one, which can make every migration fail; when no migration is running, delete all but one (Knex: knex migrate:unlock)`;
+  const notes = [{ code: 'extra-rows', severity: 'warn', text } as const, ...lock.notes];
+  if (held.length === 1) return { ...lock, notes };
+  const state = held.length === 0 ? 'unknown' : lock.state;
+  return {
+    ...lock,
+    state,
+    holders: unknown('the table has several rows'),
+    notes,
+    identity: undefined,
+  };
 }

@@ -1,6 +1,7 @@
 /** The statements that read and release the rows of a lease table. All times are the database's. */
 import type { Row } from '../client/connection.ts';
 import type { ColumnRole } from '../conventions/lease-table.ts';
+import { currentOffsetMs, minOffsetMs } from '../conventions/time-zones.ts';
 import type { Column } from './dialect.ts';
 import type { LeaseTable } from './tables.ts';
 
@@ -14,7 +15,7 @@ export interface LeaseRow {
   readonly version: string | null;
   /** The stored value of the column that a renewal changes: the expiry, or else the heartbeat. */
   readonly renewal: string | null;
-  /** Relative to now, and so negative in the past. */
+  /** Relative to now, and so negative in the past. A time in an unknown zone is read as UTC. */
   readonly renewalMs: number | undefined;
   readonly acquiredMs: number | undefined;
 }
@@ -24,8 +25,21 @@ const grantRoles = ['owner', 'acquired', 'fence', 'version'] as const;
 /** Larger epoch times are milliseconds (from 1973), and smaller ones are seconds. */
 export const minEpochMs = 100_000_000_000;
 
-export function hasKnownZone({ description }: LeaseTable, column: Column): boolean {
-  return column.kind !== 'local-time' || description['time-zone'] !== undefined;
+export function hasKnownZone({ description }: LeaseTable, { kind }: Column): boolean {
+  const zone = description['time-zone'];
+  if (kind === 'number') return true;
+  return zone === undefined ? kind === 'instant' : zone !== 'unknown';
+}
+
+/** An expiry at or before this time, relative to now, has passed in every possible zone. */
+export function endedAtMs(table: LeaseTable): number {
+  const { expiry } = table.columns;
+  return expiry === undefined || hasKnownZone(table, expiry) ? 0 : minOffsetMs;
+}
+
+/** Follows a time expression. Both databases accept this form. */
+export function plusInterval(ms: number): string {
+  return ms === 0 ? '' : ` ${ms < 0 ? '-' : '+'} INTERVAL '${Math.abs(ms) / 1000}' SECOND`;
 }
 
 /** Whether the columns distinguish two grants of one owner. */
@@ -39,10 +53,9 @@ export function renewalColumn({ columns }: LeaseTable): Column | undefined {
 }
 
 function now(table: LeaseTable, column: Column): string {
-  return table.syntax.now(
-    column,
-    table.description['time-zone'] === 'utc' || !hasKnownZone(table, column),
-  );
+  if (!hasKnownZone(table, column)) return table.syntax.now(column, 0);
+  const zone = table.description['time-zone'] ?? 'database';
+  return table.syntax.now(column, zone === 'database' ? undefined : currentOffsetMs(zone));
 }
 
 function msFromNow(table: LeaseTable, column: Column | undefined): string {
@@ -127,17 +140,19 @@ export function comparedColumns(
 ): readonly (readonly [Column, string | null])[] {
   const pairs = grantRoles.map((role) => [table.columns[role], row[role]] as const);
   // Without a grant column, a renewal cannot be told from a new grant, so both prevent the release.
-  if (!identifiesGrant(table)) pairs.push([renewalColumn(table), row.renewal]);
+  // Without a zone there is no TTL, so only this comparison detects a renewal after the plan.
+  if (!identifiesGrant(table) || endedAtMs(table) !== 0)
+    pairs.push([renewalColumn(table), row.renewal]);
   return pairs.flatMap(([column, value]) =>
     column === undefined ? [] : [[column, value] as const],
   );
 }
 
-/** One second ago: a column with whole seconds could round the current time up. */
+/** One second ago, in every possible zone: a column with whole seconds could round the current time up. */
 function justPast(table: LeaseTable, column: Column): string {
   return column.kind === 'number'
     ? `FLOOR((${table.syntax.epochMs} - 1000) / (CASE WHEN ${column.sql} >= ${minEpochMs} THEN 1 ELSE 1000 END))`
-    : `${now(table, column)} - INTERVAL '1' SECOND`;
+    : `${now(table, column)}${plusInterval(endedAtMs(table) - 1000)}`;
 }
 
 /** The SET list of a release. */
@@ -172,9 +187,9 @@ export function assignments(table: LeaseTable): string {
     .join(', ');
 }
 
-/** The row is held. A release that stores the current time may round it up by a millisecond. */
+/** The row may be held. A release that stores the current time may round it up by a millisecond. */
 export function isUnexpired(table: LeaseTable): string {
-  return `${isClaimed(table)} AND COALESCE(${msFromNow(table, table.columns.expiry)} > 1, TRUE)`;
+  return `${isClaimed(table)} AND COALESCE(${msFromNow(table, table.columns.expiry)} > ${endedAtMs(table) + 1}, TRUE)`;
 }
 
 /** The row still has the grant that was seen. */
@@ -188,7 +203,7 @@ function hasGrant(table: LeaseTable, row: LeaseRow): string {
     ),
   ];
   if (columns.expiry !== undefined && columns.held === undefined) {
-    conditions.push(`COALESCE(${msFromNow(table, columns.expiry)}, 1) > 0`);
+    conditions.push(`COALESCE(${msFromNow(table, columns.expiry)}, 1) > ${endedAtMs(table)}`);
   }
   return conditions.join(' AND ');
 }

@@ -7,6 +7,7 @@ import type { LeaseTable } from './tables.ts';
 
 /** Bounds the statements for a name with many slashes. */
 const maxKeyCandidates = 200;
+export const maxMigrationRows = 1000;
 
 export async function readRows(
   { connection, signal }: Pick<Reader, 'connection' | 'signal'>,
@@ -31,15 +32,16 @@ export async function* rowPages(
   } while (after !== undefined);
 }
 
+export function migrationRows(reader: Reader, table: LeaseTable): Promise<readonly LeaseRow[]> {
+  return readRows(reader, table, isAfter(table, undefined), maxMigrationRows);
+}
+
 /** More than one row means that the name is ambiguous. */
 export async function rowsNamed(
   reader: Reader,
   table: LeaseTable,
   name: Text,
 ): Promise<readonly LeaseRow[]> {
-  if (table.description.migration === true) {
-    return isNameOf(table, name) ? readRows(reader, table, isAfter(table, undefined), 2) : [];
-  }
   const joined = rawText(name.slice(table.prefix.length));
   if (!name.startsWith(table.prefix) || joined.includes('\0')) return [];
   const rows: LeaseRow[] = [];

@@ -39,7 +39,7 @@ import { noHold, previewRelease } from './preview.ts';
 import { endSession, preflightRow, refused, releaseRow } from './release.ts';
 import { renewalColumn } from './row-statements.ts';
 import { sampleRow } from './sample.ts';
-import { findTables, type Catalogue, type LeaseTable } from './tables.ts';
+import { everyTable, findTables, type Catalogue, type LeaseTable } from './tables.ts';
 
 /** How long `watch` takes to notice a new lease table. */
 const catalogueTtlMs = 30_000;
@@ -56,7 +56,7 @@ export class SqlBackend implements Backend {
   readonly columns = {
     NAME: "The key of a session lock, the name columns of a row, or a migration table's name.",
     OWNER: 'The ID of the session, or the owner column.',
-    STATE: 'NO-TTL: the row stays held until someone changes it.',
+    STATE: 'NO-TTL: the row stays held until someone changes it. UNKNOWN: see its note.',
     TTL: "The time until the expiry column, by the database's clock, or `session`.",
     HELD: 'The time since the acquired column. Unknown for session locks.',
     WAITERS: 'Sessions that are blocked on the lock. Clients that poll are not visible.',
@@ -228,7 +228,7 @@ export class SqlBackend implements Backend {
   #tableOf(seen: LockSnapshot): LeaseTable | undefined {
     const grant = GrantIdentity.of(seen);
     const tableName = grant !== undefined && 'row' in grant ? grant.table : seen.ref.name;
-    return this.#catalogue?.tables.find(
+    return (this.#catalogue === undefined ? [] : everyTable(this.#catalogue)).find(
       ({ name, convention }) => name === tableName && convention.id === seen.recognition.convention,
     );
   }

@@ -3,6 +3,7 @@ import { globMatcher } from '../../../domain/glob.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { hasLockWord, namesAccount } from '../../../locks/conventions/lock-names.ts';
 import type { Row } from '../client/connection.ts';
 import {
   columnRoles,
@@ -24,10 +25,14 @@ export interface LeaseTable {
   readonly prefix: string;
   readonly keys: readonly Column[];
   readonly columns: Readonly<Partial<Record<ColumnRole, Column>>>;
+  /** Why this may be application data. Undefined for a library's usual table, or a described one. */
+  readonly doubt: string | undefined;
 }
 
 export interface Catalogue {
   readonly tables: readonly LeaseTable[];
+  /** Tables that only have the columns of a convention. They are read only on request. */
+  readonly lookalikes: readonly LeaseTable[];
   readonly gaps: readonly Gap[];
 }
 
@@ -44,7 +49,14 @@ export async function findTables(
   conventions: ConventionSet<SqlConvention>,
 ): Promise<Catalogue> {
   const { syntax } = dialect;
-  const names = new Set(conventions.every.flatMap(columnNames));
+  const names = new Set([
+    ...conventions.custom.flatMap(columnNames),
+    // Names such as `id` would select every table.
+    ...conventions.every.flatMap(({ description }) => {
+      const { held, expiry, heartbeat } = description?.columns ?? {};
+      return (held ?? expiry ?? heartbeat)?.toLowerCase() ?? [];
+    }),
+  ]);
   const found = await dialect.readColumns(
     reader,
     [...names].map((name) => syntax.literal(name)).join(', '),
@@ -52,7 +64,24 @@ export async function findTables(
   const gaps: Gap[] =
     found.kind === 'known' ? [] : [{ reason: found.reason, remedy: found.remedy ?? '' }];
   const candidates = groupByTable(valueOf(found) ?? [], syntax);
-  const tables = new Map<CatalogueTable, LeaseTable>();
+  return bindConventions(candidates, conventions, {
+    syntax,
+    defaultSchema: reader.database.schema,
+    gaps,
+  });
+}
+
+function bindConventions(
+  candidates: readonly CatalogueTable[],
+  conventions: ConventionSet<SqlConvention>,
+  {
+    syntax,
+    defaultSchema,
+    gaps,
+  }: { readonly syntax: Syntax; readonly defaultSchema: string; readonly gaps: Gap[] },
+): Catalogue {
+  const taken = new Set<CatalogueTable>();
+  const [tables, lookalikes]: [LeaseTable[], LeaseTable[]] = [[], []];
   for (const convention of conventions.all) {
     const { description, id } = convention;
     if (description === undefined) continue;
@@ -66,23 +95,57 @@ export async function findTables(
         remedy:
           'correct the convention (name a table, not a view), or leave it out for this database',
       });
-    for (const table of named.filter((one) => !tables.has(one))) {
+    for (const table of named.filter((one) => !taken.has(one))) {
       const problem = misfit(table, convention);
-      if (problem === undefined)
-        tables.set(table, {
+      if (problem === undefined) {
+        taken.add(table);
+        const { doubt, isLookalike } = rate(table, convention);
+        const bound = bind(table, description, defaultSchema);
+        (isLookalike ? lookalikes : tables).push({
           convention,
           description,
           syntax,
-          ...bind(table, description, reader.database.schema),
+          doubt,
+          ...bound,
         });
-      else if (isCustom)
+      } else if (isCustom)
         gaps.push({
           reason: stringToText(`table ${table.name} ${problem}`),
           remedy: `correct the convention "${id}"`,
         });
     }
   }
-  return { tables: [...tables.values()], gaps };
+  return { tables, lookalikes, gaps };
+}
+
+/** Columns such as `locked_by` or `expiration` are also common in lockouts and ban lists. */
+function rate(
+  table: CatalogueTable,
+  convention: SqlConvention,
+): Pick<LeaseTable, 'doubt'> & { readonly isLookalike: boolean } {
+  const usual = convention.description?.usual;
+  if (usual === undefined) return { doubt: undefined, isLookalike: false };
+  const name = stringToText(table.name);
+  const hasUsualName = globMatcher(usual.names)(name);
+  const expected = [...columnNames(convention), ...(usual.otherColumns ?? [])];
+  const further = [...table.columns.keys()].filter((column) => !expected.includes(column));
+  const differences = [
+    ...(hasUsualName ? [] : ['another name']),
+    ...(further.length === 0 ? [] : [`further columns (${further.slice(0, 5).join(', ')})`]),
+  ];
+  const isRenamed = further.length === 0 && hasLockWord(name) && !namesAccount(name);
+  return {
+    doubt:
+      differences.length === 0
+        ? undefined
+        : `table ${name} has the columns of the convention "${convention.id}", but ${stringToText(differences.join(' and '))}`,
+    isLookalike: !hasUsualName && !isRenamed,
+  };
+}
+
+/** For a lock that is asked for by name, and for `ls --all`. */
+export function everyTable({ tables, lookalikes }: Catalogue): readonly LeaseTable[] {
+  return [...tables, ...lookalikes];
 }
 
 export function columnNames({ description }: SqlConvention): readonly string[] {
@@ -145,7 +208,7 @@ function bind(
   table: CatalogueTable,
   description: TableDescription,
   defaultSchema: string,
-): Omit<LeaseTable, 'convention' | 'description' | 'syntax'> {
+): Omit<LeaseTable, 'convention' | 'description' | 'syntax' | 'doubt'> {
   const qualified = `${table.schema}.${table.name}`;
   const name = stringToText(table.schema === defaultSchema ? table.name : qualified);
   const isPrimary = [name, qualified].some(

@@ -10,16 +10,19 @@ const spring = {
   'time-zone': 'utc',
   clock: 'client',
   release: 'delete',
+  usual: { names: ['int_lock', '*_int_lock'], otherColumns: ['created_date'] },
 } as const;
 
 /** The first description that fits a table applies. */
-const tables: readonly TableDescription[] = [
+const tables = (isMysql: boolean): readonly TableDescription[] => [
   {
     name: 'shedlock',
     title: 'ShedLock',
     table: ['shedlock', '*'],
     columns: { name: ['name'], owner: 'locked_by', expiry: 'lock_until', acquired: 'locked_at' },
-    'time-zone': 'utc',
+    usual: { names: ['*shedlock*', '*shed_lock*'] },
+    // By default it writes the JVM's local time, and MySQL's driver sends no zone even for a TIMESTAMP.
+    'time-zone': isMysql ? 'unknown' : undefined,
     // A running process never inserts a row again once it has seen it.
     release: 'expire',
   },
@@ -29,13 +32,17 @@ const tables: readonly TableDescription[] = [
     table: ['databasechangeloglock', '*'],
     // LOCKGRANTED is in the time zone of the JVM.
     columns: { name: ['id'], held: 'locked', owner: 'lockedby', acquired: 'lockgranted' },
+    usual: { names: ['*changeloglock*', '*changelog_lock*', '*change_log_lock*'] },
     migration: true,
+    // Keycloak adds two rows, and locks them with SELECT FOR UPDATE.
+    allowsExtraRows: true,
   },
   {
     name: 'knex',
     title: 'Knex migration lock',
     table: ['knex_migrations_lock', '*_lock'],
     columns: { name: ['index'], held: 'is_locked' },
+    usual: { names: ['*migration*_lock', 'knex*_lock'] },
     migration: true,
   },
   {
@@ -62,6 +69,18 @@ const tables: readonly TableDescription[] = [
       heartbeat: 'last_heartbeat',
       version: 'version',
     },
+    usual: {
+      names: ['*scheduled_tasks'],
+      otherColumns: [
+        'task_data',
+        'execution_time',
+        'last_success',
+        'last_failure',
+        'consecutive_failures',
+        'priority',
+      ],
+    },
+    'time-zone': isMysql ? 'utc' : undefined,
     clock: 'client',
     warnings: ['another scheduler will run the task again'],
   },
@@ -70,6 +89,7 @@ const tables: readonly TableDescription[] = [
     title: 'Laravel database lock',
     table: ['cache_locks', '*lock*'],
     columns: { name: ['key'], owner: 'owner', expiry: 'expiration' },
+    usual: { names: ['*cache_locks'] },
     clock: 'client',
     release: 'delete',
     'unique-owner': true,
@@ -84,6 +104,6 @@ export function builtInConventions(system: string): readonly SqlConvention[] {
       system,
       recognises: 'an advisory lock or GET_LOCK name that a session holds',
     },
-    ...tables.map((table) => tableConvention(system, table)),
+    ...tables(system === 'mysql').map((table) => tableConvention(system, table)),
   ];
 }

@@ -3,6 +3,7 @@ import type { ConventionCatalog } from '../../../locks/conventions/catalog.ts';
 import { commonFields } from '../../../locks/conventions/custom/entry.ts';
 import { builtInConventions } from './built-in.ts';
 import { tableConvention } from './lease-table.ts';
+import { isZoneSetting } from './time-zones.ts';
 
 const identifier = z.string().min(1).max(200);
 const identifiers = z.preprocess(
@@ -30,7 +31,10 @@ const entryShape = z
     'time-zone': z
       .string()
       .toLowerCase()
-      .pipe(z.enum(['utc', 'database']))
+      .refine(
+        isZoneSetting,
+        'time-zone must be utc, database, unknown, or a name such as America/New_York',
+      )
       .optional(),
     values: z
       .strictObject({ held: statusValue, free: statusValue })

@@ -24,8 +24,8 @@ export interface TableDescription {
   >;
   /** For a status column as `held`: its value while the row is held, and after a release. */
   readonly values?: { readonly held: string; readonly free: string } | undefined;
-  /** The zone of the time columns that store none. */
-  readonly 'time-zone'?: 'utc' | 'database' | undefined;
+  /** The zone of the time columns that store none: `database`, `unknown`, or a name such as `utc`. */
+  readonly 'time-zone'?: string | undefined;
   /** Whose clock writes the times. */
   readonly clock?: 'client' | 'database' | undefined;
   readonly release?: 'clear' | 'expire' | 'delete' | undefined;
@@ -35,6 +35,10 @@ export interface TableDescription {
   readonly migration?: boolean | undefined;
   readonly 'never-release'?: string | undefined;
   readonly warnings?: readonly string[] | undefined;
+  /** What a library's own table looks like. Without it, every matching table is a lock table. */
+  readonly usual?: { readonly names: readonly string[]; readonly otherColumns?: readonly string[] };
+  /** A migration table may have further rows. */
+  readonly allowsExtraRows?: boolean;
 }
 
 export interface SqlConvention extends ConventionInfo {

@@ -129,6 +129,7 @@ export function useDatabase(system: SqlSystem, options: Record<string, string> =
     user === undefined ? lab.target : lab.target.replace(/\w+@/, `${user}@`);
   return {
     system,
+    lab,
     url,
     query: (statement: string, ...values: string[]) => admin.query(statement, ...values),
     /** Closed after the test. */

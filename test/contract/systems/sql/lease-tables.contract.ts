@@ -107,8 +107,7 @@ export function describeLeaseTables(database: TestDatabase) {
       const entry = 'table: zoned, columns: { name: id, owner: worker, expiry: ends }';
       const unsure = await database.backend({ entry });
       const lock = await inspect(unsure, '0');
-      expect(lock.lease.kind).toBe('unknown');
-      expect(await unsure.release(lock, how, forever)).toMatchObject({ outcome: 'refused' });
+      expect(lock).toMatchObject({ state: 'unknown', lease: { kind: 'unknown' } });
       await expect(inspect(unsure, 'no-number')).rejects.toThrow('was not found');
       for (const [zone, hours] of [
         ['database', 1],

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { describeBackend } from '../../locks/backend/backend.contract.ts';
 import { listAll, openSql, sqlSystems, useDatabase } from './database.ts';
+import { describeEvidence } from './evidence.contract.ts';
 import { describeLeaseTables } from './lease-tables.contract.ts';
 import { describeSessionLocks } from './session-locks.contract.ts';
 import { sqlSubject } from './subject.ts';
@@ -14,6 +15,7 @@ describe.each(sqlSystems)('%s', (system) => {
   describeBackend(system, sqlSubject(database));
   describeLeaseTables(database);
   describeSessionLocks(database);
+  describeEvidence(database);
 
   test('does not fall back to clear text when TLS is required', async () => {
     await expect(listAll(await openSql(`${database.url()}?sslmode=require`))).rejects.toMatchObject(

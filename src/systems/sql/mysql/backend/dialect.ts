@@ -4,6 +4,7 @@ import type { Dialect } from '../../backend/dialect.ts';
 import { SqlBackend } from '../../backend/sql-backend.ts';
 import { orUnknown } from '../../client/connection.ts';
 import { driver } from '../client/driver.ts';
+import { activityRemedy, readActivity } from './activity.ts';
 import { readPrivileges } from './grants.ts';
 import { namedLocks } from './named-locks.ts';
 import { syntax } from './syntax.ts';
@@ -11,9 +12,11 @@ import { syntax } from './syntax.ts';
 export const dialect: Dialect = {
   system: 'mysql',
   readRemedy: 'grant SELECT on it',
+  activityRemedy,
   driver,
   syntax,
   sessions: namedLocks,
+  readActivity,
   async describe(connection, signal) {
     const row = await connection.readRow(
       `SELECT VERSION(), DATABASE(), CONCAT(@@read_only, @@innodb_read_only), ${syntax.epochMs}, CONNECTION_ID(), CONCAT(@@hostname, ':', @@port, '/', @@server_id)`,
@@ -41,7 +44,8 @@ export const dialect: Dialect = {
     const columns = await orUnknown(
       connection.read(
         `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, IS_NULLABLE FROM information_schema.COLUMNS
-        WHERE TABLE_SCHEMA ${schemas} AND LOWER(COLUMN_NAME) IN (${names}) ORDER BY 1, 2`,
+        JOIN (SELECT DISTINCT TABLE_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA ${schemas} AND LOWER(COLUMN_NAME) IN (${names})) t USING (TABLE_NAME)
+        WHERE TABLE_SCHEMA ${schemas} ORDER BY 1, 2`,
         signal,
       ),
     );

@@ -3,13 +3,14 @@ import { valueOf } from '../../../../domain/known.ts';
 import { stringToText, type Text } from '../../../../domain/text.ts';
 import type { Claim, Database, Gap, Reader, Session, SessionLocks } from '../../backend/dialect.ts';
 import { golangMigrateKey, javaHashCode, railsKey } from '../../backend/known-keys.ts';
-import { rawText } from '../../backend/rows.ts';
+import { maxMigrationRows, rawText } from '../../backend/rows.ts';
 import { orUnknown, Rejected, type Row } from '../../client/connection.ts';
-import { normalizeStatement } from '../../statement.ts';
+import { readProcessList } from './activity.ts';
 import { readPrivileges } from './grants.ts';
 import { syntax } from './syntax.ts';
 
 const unknownThreadError = '1094';
+const rowLockedErrors = ['1205', '3572'];
 const maxClaims = 100_000;
 
 const isMariaDb = ({ version }: Database): boolean => version.startsWith('MariaDB');
@@ -79,33 +80,34 @@ async function readByName(
   return holders.flatMap((id, index) => (id === null ? [] : [[names[index] ?? '', id, 'GRANTED']]));
 }
 
-/** By ID, the longest in its current state first. Other users' sessions require PROCESS. */
+/** By ID, the longest in its current state first. */
 async function readSessions(
-  { connection, database, signal }: Reader,
+  reader: Reader,
   ids: ReadonlySet<number>,
 ): Promise<ReadonlyMap<string, Session>> {
   if (ids.size === 0) return new Map();
-  const rows = await connection.read(
-    `SELECT ID, HOST, USER, CONCAT(COMMAND, ' for ', TIME, 's'), LEFT(INFO, 1024) FROM information_schema.PROCESSLIST
-      WHERE ID IN (${[...ids].join(', ')}) ORDER BY ${isMariaDb(database) ? 'TIME_MS' : 'TIME'} DESC, ID`,
-    signal,
-  );
-  return new Map(
-    rows.map(([id, address = null, user = null, state = null, query = null]) => [
-      String(id),
-      {
-        id: String(id),
-        incarnation: address,
-        host: address?.replace(/:\d+$/, '') ?? null,
-        details: { user, state, statement: query && firstWords(query) },
-      },
-    ]),
-  );
+  const sessions = await readProcessList(reader, `ID IN (${[...ids].join(', ')})`);
+  return new Map(sessions.map((session) => [session.id, session]));
 }
 
-/** The start of a statement, before any value. */
-function firstWords(statement: string): string {
-  return normalizeStatement(statement.replace(/['"].*/s, '…'));
+/**
+ * InnoDB does not list row locks that nobody waits for. A shared lock, held for one statement,
+ * finds them without any privilege beyond SELECT.
+ */
+async function hasLockedRow(
+  { connection, database, signal }: Reader,
+  table: string,
+): Promise<boolean> {
+  let clause = isMariaDb(database) ? 'LOCK IN SHARE MODE NOWAIT' : 'FOR SHARE NOWAIT';
+  // These versions wait for the lock timeout instead.
+  if (/ (?:5|10\.[0-2])\./.test(database.version)) clause = 'LOCK IN SHARE MODE';
+  try {
+    await connection.read(`SELECT * FROM ${table} LIMIT ${maxMigrationRows} ${clause}`, signal);
+    return false;
+  } catch (error) {
+    if (error instanceof Rejected && rowLockedErrors.includes(error.serverCode)) return true;
+    throw error;
+  }
 }
 
 function knownKeys(database: Database): ReadonlyMap<string, string> {
@@ -181,18 +183,15 @@ export const namedLocks: SessionLocks = {
           : undefined,
     };
   },
-  async readUncommitted({ connection, signal }, { name, sql, isHeld }) {
-    const count = `SELECT COUNT(*) FROM ${sql} WHERE ${isHeld}`;
-    // Queued together, so that no other statement comes between them. The level applies to one statement.
-    const [, [dirty], [committed]] = await Promise.all([
-      connection.read('SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED', signal),
-      connection.readRow(count, signal),
-      connection.readRow(count, signal),
-    ]);
-    if (dirty === '0' || committed !== '0') return [];
+  async readUncommitted(reader, { name, sql, isHeld }) {
+    const held = await reader.connection.read(
+      `SELECT 1 FROM ${sql} WHERE ${isHeld} LIMIT 1`,
+      reader.signal,
+    );
+    if (held.length > 0 || !(await hasLockedRow(reader, sql))) return [];
     const session = {
       label: 'open transaction',
-      reason: 'an uncommitted transaction has marked the lock row as held',
+      reason: 'an open transaction has changed or locked a row of the lock table',
       remedy:
         'stop the migration process, or find its session in information_schema.INNODB_TRX and KILL it',
     };

@@ -1,4 +1,5 @@
 import type { Column, Syntax } from '../../backend/dialect.ts';
+import { plusInterval } from '../../backend/row-statements.ts';
 
 const kinds: readonly (readonly [RegExp, Column['kind']])[] = [
   [/^timestamp$/, 'instant'],
@@ -23,7 +24,8 @@ export const syntax: Syntax = {
   equals: (column, text) =>
     `CAST(${syntax.text(column)} AS BINARY) = CAST(${literal(text)} AS BINARY)`,
   // The server converts a TIMESTAMP on write and on read, so one that was written in UTC reads as UTC.
-  now: (_column, inUtc) => (inUtc ? 'UTC_TIMESTAMP(6)' : 'NOW(6)'),
+  now: (_column, offsetMs) =>
+    offsetMs === undefined ? 'NOW(6)' : `(UTC_TIMESTAMP(6)${plusInterval(offsetMs)})`,
   msBetween: (from, to) => `(TIMESTAMPDIFF(MICROSECOND, ${from}, ${to}) / 1000)`,
   epochMs: "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) / 1000)",
 };

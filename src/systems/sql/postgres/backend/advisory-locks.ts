@@ -3,8 +3,8 @@ import { stringToText, type Text } from '../../../../domain/text.ts';
 import type { Claim, Reader, SessionLocks } from '../../backend/dialect.ts';
 import { golangMigrateKey, javaHashCode, railsKey } from '../../backend/known-keys.ts';
 import type { Row } from '../../client/connection.ts';
-import { normalizeStatement } from '../../statement.ts';
 import { escapeIdentifier, escapeLiteral } from '../client/driver.ts';
+import { sessionColumns, sessionStart, toSession } from './activity.ts';
 
 /** The bytes of "Flyway". */
 const flywayBase = 0x46_6c_79_77_61_79;
@@ -14,8 +14,6 @@ const lockKey = `CASE l.objsubid WHEN 1 THEN (l.classid::int8 << 32 | l.objid::i
 const thisDatabase =
   'l.database = (SELECT oid FROM pg_database WHERE datname = current_database())';
 const isAdvisory = `l.locktype = 'advisory' AND ${thisDatabase}`;
-/** As text, because a JavaScript date loses the microseconds. */
-const sessionStart = `to_char(a.backend_start AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US')`;
 
 const preparedTransaction = {
   label: 'prepared transaction',
@@ -31,33 +29,20 @@ function selectClaims(
 ): Promise<readonly Row[]> {
   const arrival = Number(/\d+/.exec(database.version)?.[0]) >= 14 ? 'l.waitstart' : 'a.query_start';
   return connection.read(
-    `SELECT ${key}, l.granted, l.locktype = 'advisory' AND l.mode = 'ShareLock', l.pid, ${sessionStart}, host(a.client_addr), a.usename, a.application_name,
-      a.state || ' for ' || greatest(date_trunc('second', now() - a.state_change), '0'), CASE WHEN a.state IS NOT NULL THEN a.query END
+    `SELECT ${key}, l.granted, l.locktype = 'advisory' AND l.mode = 'ShareLock', l.pid, ${sessionColumns}
       FROM pg_locks l LEFT JOIN pg_stat_activity a ON a.pid = l.pid WHERE ${condition} ORDER BY 1, ${arrival}, l.pid`,
     signal,
   );
 }
 
 function toClaim(row: Row, name: Text, condition: string): Claim {
-  const [
-    ,
-    granted,
-    shared,
-    id = null,
-    incarnation = null,
-    host = null,
-    user = null,
-    application = null,
-    state = null,
-    query = null,
-  ] = row;
-  const details = { user, application, state, statement: query && normalizeStatement(query) };
+  const [, granted, shared, id = null, ...columns] = row;
   return {
     name,
     condition,
     granted: granted === 't',
     shared: shared === 't',
-    session: id === null ? preparedTransaction : { id, incarnation, host, details },
+    session: id === null ? preparedTransaction : toSession(id, columns),
   };
 }
 

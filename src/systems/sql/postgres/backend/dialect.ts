@@ -1,8 +1,10 @@
 import type { OpenBackend } from '../../../../locks/backend.ts';
 import type { Column, Dialect, Syntax } from '../../backend/dialect.ts';
+import { plusInterval } from '../../backend/row-statements.ts';
 import { SqlBackend } from '../../backend/sql-backend.ts';
 import { orUnknown } from '../../client/connection.ts';
 import { driver, escapeIdentifier, escapeLiteral } from '../client/driver.ts';
+import { activityRemedy, readActivity } from './activity.ts';
 import { advisoryLocks } from './advisory-locks.ts';
 
 const kinds = new Map<string, Column['kind']>([
@@ -24,9 +26,10 @@ const syntax: Syntax = {
       ? `(${escapeLiteral(text)}::timestamp AT TIME ZONE 'UTC')`
       : escapeLiteral(text),
   equals: (column, text) => `${syntax.text(column)} = ${escapeLiteral(text)} COLLATE "C"`,
-  now({ kind }, inUtc) {
+  now({ kind }, offsetMs) {
     if (kind === 'instant') return 'now()';
-    return inUtc ? "(now() AT TIME ZONE 'UTC')" : 'LOCALTIMESTAMP';
+    if (offsetMs === undefined) return 'LOCALTIMESTAMP';
+    return `(now() AT TIME ZONE 'UTC'${plusInterval(offsetMs)})`;
   },
   // Unlike a subtraction of timestamps, this accepts `infinity`.
   msBetween: (from, to) =>
@@ -38,9 +41,11 @@ export const dialect: Dialect = {
   system: 'postgres',
   readRemedy:
     'grant USAGE on its schema and SELECT on it; with row-level security, the account also needs BYPASSRLS',
+  activityRemedy,
   driver,
   syntax,
   sessions: advisoryLocks,
+  readActivity,
   async describe(connection, signal) {
     const row = await connection.readRow(
       `SELECT split_part(current_setting('server_version'), ' ', 1), current_database(), current_schema(), pg_is_in_recovery(),
@@ -73,7 +78,8 @@ export const dialect: Dialect = {
         `SELECT n.nspname, c.relname, a.attname, COALESCE(b.typname, t.typname), CASE WHEN NOT a.attnotnull THEN 'YES' END
       FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace
       JOIN pg_type t ON t.oid = a.atttypid LEFT JOIN pg_type b ON b.oid = t.typbasetype
-      WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND lower(a.attname) IN (${names})
+      WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND a.attnum > 0 AND NOT a.attisdropped
+        AND c.oid IN (SELECT attrelid FROM pg_attribute WHERE lower(attname) IN (${names}))
       ORDER BY 1, 2`,
         signal,
       ),

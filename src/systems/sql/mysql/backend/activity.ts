@@ -1,0 +1,43 @@
+/** What sessions are doing, from the process list. Other users' sessions require PROCESS. */
+import { known, partial, type Known } from '../../../../domain/known.ts';
+import type { Activity, Reader, Session } from '../../backend/dialect.ts';
+import { normalizeStatement } from '../../statement.ts';
+import { readPrivileges } from './grants.ts';
+
+export const activityRemedy = 'grant PROCESS';
+
+/** The longest in its current state comes first. */
+export async function readProcessList(
+  { connection, database, signal }: Reader,
+  condition: string,
+): Promise<readonly Session[]> {
+  const rows = await connection.read(
+    `SELECT ID, HOST, USER, CONCAT(COMMAND, ' for ', TIME, 's'), LEFT(INFO, 1024) FROM information_schema.PROCESSLIST
+      WHERE ${condition} ORDER BY ${database.version.startsWith('MariaDB') ? 'TIME_MS' : 'TIME'} DESC, ID`,
+    signal,
+  );
+  return rows.map(([id, address = null, user = null, state = null, query = null]) => ({
+    id: String(id),
+    incarnation: address,
+    host: address?.replace(/:\d+$/, '') ?? null,
+    details: { user, state, statement: query && firstWords(query) },
+    isExecuting: query !== null,
+  }));
+}
+
+/** The start of a statement, before any value. */
+function firstWords(statement: string): string {
+  const withoutComments = statement.replace(/^(?:\s+|\/\*.*?\*\/|(?:#|--\s)[^\n]*)+/s, '');
+  return normalizeStatement(withoutComments.replace(/['"].*/s, '…'));
+}
+
+export async function readActivity(reader: Reader): Promise<Known<readonly Activity[]>> {
+  const sessions = await readProcessList(
+    reader,
+    "COALESCE(DB = DATABASE(), TRUE) AND COMMAND NOT IN ('Daemon', 'Connect') AND COMMAND NOT LIKE 'Binlog%' AND USER <> 'system user'",
+  );
+  const activity = sessions.map((one) => ({ ...one, isInTransaction: false, locksSchema: false }));
+  return (await readPrivileges(reader))('global', 'PROCESS')
+    ? known(activity)
+    : partial(activity, "this account cannot see other users' sessions", activityRemedy);
+}

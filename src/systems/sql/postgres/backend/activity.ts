@@ -1,0 +1,53 @@
+/** What sessions are doing, from pg_stat_activity under the alias `a`. */
+import { known, partial, type Known } from '../../../../domain/known.ts';
+import type { Activity, Reader, Session } from '../../backend/dialect.ts';
+import type { Row } from '../../client/connection.ts';
+import { normalizeStatement } from '../../statement.ts';
+
+export const activityRemedy = 'grant pg_read_all_stats';
+
+/** As text, because a JavaScript date loses the microseconds. */
+export const sessionStart = `to_char(a.backend_start AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US')`;
+
+export const sessionColumns = `${sessionStart}, host(a.client_addr), a.usename, a.application_name,
+  a.state || ' for ' || greatest(date_trunc('second', now() - a.state_change), '0'), CASE WHEN a.state IS NOT NULL THEN a.query END`;
+
+/** @param columns the values of `sessionColumns` */
+export function toSession(id: string, columns: Row): Session {
+  const [
+    incarnation = null,
+    host = null,
+    user = null,
+    application = null,
+    state = null,
+    query = null,
+  ] = columns;
+  return {
+    id,
+    incarnation,
+    host,
+    details: { user, application, state, statement: query && normalizeStatement(query) },
+    isExecuting: state === null ? undefined : /^(?:active|fastpath)/.test(state),
+  };
+}
+
+export async function readActivity({
+  connection,
+  signal,
+}: Reader): Promise<Known<readonly Activity[]>> {
+  // Background workers have no user. Every account may read pg_locks.
+  const rows = await connection.read(
+    `SELECT a.pid, a.xact_start IS NOT NULL, a.pid IN (SELECT l.pid FROM pg_locks l LEFT JOIN pg_class c ON c.oid = l.relation
+        WHERE l.locktype = 'relation' AND l.mode IN ('AccessExclusiveLock', 'ShareRowExclusiveLock', 'ShareLock') AND c.relpersistence IS DISTINCT FROM 't'),
+      ${sessionColumns} FROM pg_stat_activity a WHERE a.datname = current_database() AND a.usesysid IS NOT NULL ORDER BY a.xact_start, a.pid`,
+    signal,
+  );
+  const sessions = rows.map(([id, inTransaction, locksSchema, ...columns]) => ({
+    ...toSession(String(id), columns),
+    isInTransaction: inTransaction === 't',
+    locksSchema: locksSchema === 't',
+  }));
+  return sessions.some(({ isExecuting }) => isExecuting === undefined)
+    ? partial(sessions, "this account cannot see what other users' sessions do", activityRemedy)
+    : known(sessions);
+}
