@@ -100,10 +100,11 @@ test('a JDBC URL works as a context, with the usual password variable, and in a 
 // The servers stay read-only, so this test comes last.
 test('a standby refuses a release, and does not say that the lock is gone', async () => {
   const { lab } = databases.postgres.lab;
-  const [{ name, dataDir }] = lab.servers;
-  await lab.kill(name);
-  writeFileSync(join(dataDir, 'standby.signal'), '');
-  await lab.start(name);
+  for (const { name, dataDir } of lab.servers) {
+    await lab.kill(name);
+    writeFileSync(join(dataDir, 'standby.signal'), '');
+    await lab.start(name);
+  }
   await databases.mysql.query('SET GLOBAL read_only = 1');
   for (const { url } of Object.values(databases)) {
     const { code, stdout } = await fencepost(

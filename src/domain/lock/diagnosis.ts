@@ -1,7 +1,7 @@
 /** Decides whether a lock needs attention, why, and how to fix it. Shared by `ls` and `show`. */
 import { formatDuration } from '../duration.ts';
 import { valueOf } from '../known.ts';
-import type { RenewalSample } from './lease.ts';
+import type { Lease, RenewalSample } from './lease.ts';
 import { judgeLiveness } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
 
@@ -110,8 +110,8 @@ const noTtl = warning('no-ttl', 'never expires');
 function leaseNote(lock: LockSnapshot): LockNote | undefined {
   const { state, lease } = lock;
   if (state === 'no-ttl') return noTtl;
-  if (state !== 'held' || lease.kind === 'never' || lease.kind === 'session') return undefined;
-  if ((lease.kind === 'ttl' ? lease.ttlMs : (lease.minTtlMs ?? 0)) > dayMs)
+  if (state !== 'held') return undefined;
+  if (minTtlMs(lease) > dayMs)
     return warning(
       'implausible-ttl',
       'TTL is over a day; the client may confuse seconds and milliseconds',
@@ -124,6 +124,11 @@ function leaseNote(lock: LockSnapshot): LockNote | undefined {
         `held for ${formatDuration(heldMs)}; the holder may be renewing it indefinitely`,
       )
     : undefined;
+}
+
+function minTtlMs(lease: Lease): number {
+  if (lease.kind === 'ttl') return lease.ttlMs;
+  return lease.kind === 'unknown' ? (lease.minTtlMs ?? 0) : 0;
 }
 
 /** In a fair queue, each deadline is a few minutes after the previous one. */

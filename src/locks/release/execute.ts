@@ -162,12 +162,15 @@ async function pollAgain(
 
 /** A holder that was idle during the plan may be working now. */
 function lateActivity(
-  { request, sample, preview }: ReleasePlan,
+  { request, sample, preview, guards }: ReleasePlan,
   now: LockDetail,
 ): ReleaseResult | undefined {
   const input = { detail: now, preview, sample, liveness: judgeLiveness(now.evidence, sample) };
+  const isNew = (name: string): boolean =>
+    !request.overrides.has(name) &&
+    !guards.some((one) => one.name === name && one.state === 'refused');
   const objection = [noMigration(input), ownerGone(input)].find(
-    (guard) => guard?.state === 'refused' && !request.overrides.has(guard.name),
+    (guard) => guard?.state === 'refused' && isNew(guard.name),
   );
   return (
     objection && refusal(`after the plan was made: ${objection.text}`, 'run the command again')

@@ -32,16 +32,7 @@ export async function waitForExpiry(
   until: 'expiry' | 'expiry-or-renewal' = 'expiry',
 ): Promise<WaitedExpiry> {
   const { ref } = request;
-  const first = await inspectNamed(backend, ref, signal);
-  if (first === undefined || isAbsent(first, ref.holder)) {
-    requirePrimary(ref, first?.server ?? (await backend.probe(signal)).server);
-    const what = ref.holder === undefined ? 'the lock is free' : `${ref.holder} does not hold it`;
-    throw new LockChanged(`"${ref.name}": ${what}`, {
-      code: 'lock-gone',
-      hint: 'nothing was deleted; check the lock with `fencepost show`',
-      definite: true,
-    });
-  }
+  const first = await inspectHeld(backend, ref, signal);
   requireExpected(request, first);
   const startedAt = performance.now();
   const lease = watchedLease({ ...first, ref });
@@ -64,6 +55,24 @@ export async function waitForExpiry(
     if (isRenewed && until === 'expiry-or-renewal') break;
   }
   throw stillHeld(first, latest);
+}
+
+async function inspectHeld(
+  backend: Backend,
+  ref: LockRef,
+  signal: AbortSignal,
+): Promise<LockDetail> {
+  const lock = await inspectNamed(backend, ref, signal);
+  if (lock === undefined || isAbsent(lock, ref.holder)) {
+    requirePrimary(ref, lock?.server ?? (await backend.probe(signal)).server);
+    const what = ref.holder === undefined ? 'the lock is free' : `${ref.holder} does not hold it`;
+    throw new LockChanged(`"${ref.name}": ${what}`, {
+      code: 'lock-gone',
+      hint: 'nothing was deleted; check the lock with `fencepost show`',
+      definite: true,
+    });
+  }
+  return lock;
 }
 
 function grantOrState(lock: LockDetail | undefined): string {

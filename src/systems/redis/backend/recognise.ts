@@ -143,17 +143,19 @@ function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confide
   const { key, value } = record;
   // An operator's hold is a lock, regardless of its name.
   if (value?.startsWith(operatorHoldPrefix) === true) return 'high';
-  if (isLockName(key)) {
-    // The user's own pattern is evidence. The word "lock" is not.
-    const isDeclared = isLockName !== hasLockWord;
-    return hasLockValue(record) && (isDeclared || isUsedAsLock(record)) ? 'medium' : 'low';
-  }
+  if (isLockName(key)) return clearNameConfidence(record, isLockName);
   if (value === undefined) return undefined;
   if (!isNamedLock(record, isLockName))
     return !value.startsWith('{') && weakness(value) === undefined ? 'low' : undefined;
   return record.ttlMs !== undefined && looksLikeOwner(value) && isUsedAsLock(record)
     ? 'medium'
     : 'low';
+}
+
+/** The user's own pattern is evidence. The word "lock" is not. */
+function clearNameConfidence(record: RedisRecord, isLockName: LockNameTest): Confidence {
+  const isDeclared = isLockName !== hasLockWord;
+  return hasLockValue(record) && (isDeclared || isUsedAsLock(record)) ? 'medium' : 'low';
 }
 
 /** Documents and numbers are data, unless they carry an owner token or the key's own expiry. */

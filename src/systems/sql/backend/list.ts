@@ -46,14 +46,10 @@ async function* allPages(context: SqlContext, query: LockQuery, tally: ListTally
   if (context.readsSessions && isWanted(sessionLockId))
     yield await sessionPage(context, query, tally);
   for (const table of everyTable(catalogue).filter(({ convention }) => isWanted(convention.id))) {
-    const isLookalike = catalogue.lookalikes.includes(table);
-    if (isLookalike && !query.all) {
-      (tally.unreadTables ??= []).push(table.name);
-      continue;
-    }
     try {
-      for await (const page of tablePages(context, table, query, tally))
-        yield isLookalike ? page.map(markMaybeData) : page;
+      yield* catalogue.lookalikes.includes(table)
+        ? lookalikePages(context, table, query, tally)
+        : tablePages(context, table, query, tally);
     } catch (error) {
       if (!(error instanceof Rejected)) throw error;
       const reason = `table ${table.name} could not be read: ${error.message}`;
@@ -73,6 +69,20 @@ async function sessionPage(
   if (claims.locksGap !== undefined) addGap(tally, claims.locksGap);
   tally.hints = [...(claims.hints ?? [])];
   return sessionLocks(context, claims).map((lock) => sessionSnapshot(lock, context));
+}
+
+/** Such a table can have millions of rows, so only `--all` reads it. */
+async function* lookalikePages(
+  context: SqlContext,
+  table: LeaseTable,
+  query: LockQuery,
+  tally: ListTally,
+): Pages {
+  if (!query.all) {
+    (tally.unreadTables ??= []).push(table.name);
+    return;
+  }
+  for await (const page of tablePages(context, table, query, tally)) yield page.map(markMaybeData);
 }
 
 async function* tablePages(

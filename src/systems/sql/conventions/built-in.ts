@@ -14,15 +14,13 @@ const spring = {
 } as const;
 
 /** The first description that fits a table applies. */
-const tables = (isMysql: boolean): readonly TableDescription[] => [
+const tables: readonly TableDescription[] = [
   {
     name: 'shedlock',
     title: 'ShedLock',
     table: ['shedlock', '*'],
     columns: { name: ['name'], owner: 'locked_by', expiry: 'lock_until', acquired: 'locked_at' },
     usual: { names: ['*shedlock*', '*shed_lock*'] },
-    // By default it writes the JVM's local time, and MySQL's driver sends no zone even for a TIMESTAMP.
-    'time-zone': isMysql ? 'unknown' : undefined,
     // A running process never inserts a row again once it has seen it.
     release: 'expire',
   },
@@ -80,7 +78,6 @@ const tables = (isMysql: boolean): readonly TableDescription[] => [
         'priority',
       ],
     },
-    'time-zone': isMysql ? 'utc' : undefined,
     clock: 'client',
     warnings: ['another scheduler will run the task again'],
   },
@@ -96,6 +93,18 @@ const tables = (isMysql: boolean): readonly TableDescription[] => [
   },
 ];
 
+/** MySQL's driver sends a time without its zone, even for a TIMESTAMP column. */
+const mysqlZones: Readonly<Record<string, string>> = {
+  // By default, the local time of the JVM.
+  shedlock: 'unknown',
+  'db-scheduler': 'utc',
+};
+
+function forSystem(system: string, table: TableDescription): TableDescription {
+  const zone = system === 'mysql' ? mysqlZones[table.name] : undefined;
+  return zone === undefined ? table : { ...table, 'time-zone': zone };
+}
+
 export function builtInConventions(system: string): readonly SqlConvention[] {
   return [
     {
@@ -104,6 +113,6 @@ export function builtInConventions(system: string): readonly SqlConvention[] {
       system,
       recognises: 'an advisory lock or GET_LOCK name that a session holds',
     },
-    ...tables(system === 'mysql').map((table) => tableConvention(system, table)),
+    ...tables.map((table) => tableConvention(system, forSystem(system, table))),
   ];
 }

@@ -129,7 +129,9 @@ describe('a plain lock in a migrating slot', () => {
     await move.send(name);
     const open = (port: number | undefined) => {
       const connection = new RedisConnection(parseTarget(`redis://127.0.0.1:${port}`), testOptions);
-      onTestFinished(() => connection.close());
+      onTestFinished(() => {
+        connection.close();
+      });
       return connection;
     };
     const [destination, replica] = [open(move.to.options.port), open(lab.lab.servers.at(-1)?.port)];
