@@ -7,8 +7,9 @@ import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef } from '../../domain/lock/lock.ts';
 import { valueOf } from '../../domain/known.ts';
 import { watchedLease } from '../../domain/lock/lock-now.ts';
+import { latestDeadlineMs, outlivesDeadline } from './deadline.ts';
 import { requireExpected, type PlanRequest } from './plan.ts';
-import { inspectAgain, inspectNamed, isAbsent } from './presence.ts';
+import { inspectAgain, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 
 const marginMs = 2_000;
 
@@ -28,17 +29,10 @@ export async function waitForExpiry(
   request: PlanRequest,
   signal: AbortSignal,
   onProgress: (leftMs: number) => void,
+  until: 'expiry' | 'expiry-or-renewal' = 'expiry',
 ): Promise<WaitedExpiry> {
   const { ref } = request;
-  const first = await inspectNamed(backend, ref, signal);
-  if (first === undefined || isAbsent(first, ref.holder)) {
-    const what = ref.holder === undefined ? 'the lock is free' : `${ref.holder} does not hold it`;
-    throw new LockChanged(`"${ref.name}": ${what}`, {
-      code: 'lock-gone',
-      hint: 'nothing was deleted; check the lock with `fencepost show`',
-      definite: true,
-    });
-  }
+  const first = await inspectHeld(backend, ref, signal);
   requireExpected(request, first);
   const startedAt = performance.now();
   const lease = watchedLease({ ...first, ref });
@@ -48,6 +42,7 @@ export async function waitForExpiry(
   while (performance.now() < deadlineAt) {
     onProgress(Math.max(0, startedAt + lease.ttlMs - performance.now()));
     await delay(Math.min(250, lease.ttlMs + 20), undefined, { signal });
+    const sentAtMs = performance.now();
     const now = await inspectAgain(backend, { ...first, ref }, signal);
     if (now === undefined || hasEnded(first, now, ref)) {
       return {
@@ -56,8 +51,28 @@ export async function waitForExpiry(
       };
     }
     latest = watchedLease({ ...now, ref });
+    const isRenewed = outlivesDeadline(now, sentAtMs, latestDeadlineMs(first, startedAt));
+    if (isRenewed && until === 'expiry-or-renewal') break;
   }
   throw stillHeld(first, latest);
+}
+
+async function inspectHeld(
+  backend: Backend,
+  ref: LockRef,
+  signal: AbortSignal,
+): Promise<LockDetail> {
+  const lock = await inspectNamed(backend, ref, signal);
+  if (lock === undefined || isAbsent(lock, ref.holder)) {
+    requirePrimary(ref, lock?.server ?? (await backend.probe(signal)).server);
+    const what = ref.holder === undefined ? 'the lock is free' : `${ref.holder} does not hold it`;
+    throw new LockChanged(`"${ref.name}": ${what}`, {
+      code: 'lock-gone',
+      hint: 'nothing was deleted; check the lock with `fencepost show`',
+      definite: true,
+    });
+  }
+  return lock;
 }
 
 function grantOrState(lock: LockDetail | undefined): string {
