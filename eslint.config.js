@@ -53,6 +53,10 @@ export default tseslint.config(
     languageOptions: { globals: { console: 'readonly', fetch: 'readonly' } },
   },
   {
+    files: ['test/fixtures/apps/reports/knex-migrate/**/*.js'],
+    languageOptions: { sourceType: 'commonjs' },
+  },
+  {
     // Runs in the browser, inside the report.
     files: ['src/reports/page/*.js'],
     languageOptions: {

@@ -32,9 +32,9 @@ export class Workspace {
   readonly folder = mkdtempSync(join(tmpdir(), 'fencepost-compat-'));
   readonly #labs: Lab[] = [];
 
-  constructor() {
-    for (const kind of ['authored', 'generated'])
-      cpSync(join(fixtures, kind), this.folder, { recursive: true });
+  constructor(kinds = ['authored', 'generated']) {
+    for (const kind of kinds) cpSync(join(fixtures, kind), this.folder, { recursive: true });
+    if (!kinds.includes('authored')) return;
     const day = (ahead: number): string =>
       new Date(Date.now() + ahead * 86_400_000).toISOString().slice(0, 10);
     for (const file of ['waivers.yaml', 'checklist.yaml'])

@@ -74,7 +74,7 @@ function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Outcome
       outcome: 'passed',
       evidence: [...ranMeanwhile(turn), ...leaseKept(held)],
     };
-  return { ...outcome, pairs, busy: busyOutcome(turn.B) };
+  return { ...outcome, pairs, busy: timedOut ? 'waited' : busyOutcome(turn.B) };
 }
 
 function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {

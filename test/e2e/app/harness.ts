@@ -114,3 +114,9 @@ export const exampleViolations = {
   'refund-job': ['paid-once'],
   'invoice-worker': ['unique-numbers'],
 };
+
+/** An application file for racer.js, with the default faults. */
+export function racer(variants: string, { app = {}, ...rest }: Record<string, object> = {}) {
+  const command = [process.execPath, fixture('racer.js'), ...variants.split(' ')];
+  return { ...mailer('', { app: { command, ...app }, ...rest }), faults: undefined };
+}

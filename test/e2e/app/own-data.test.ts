@@ -55,7 +55,9 @@ it("does not run setup beside other clients' locks", async () => {
 
 it('runs setup without a terminal on a shared server, if no step deletes the locks', async () => {
   await redis.set('lock:theirs', token, 'EX', 600);
-  const { code } = await fencepost(project(mailer('', seed)).args, { FENCEPOST_TARGET: server.target });
+  const { code } = await fencepost(project(mailer('', seed)).args, {
+    FENCEPOST_TARGET: server.target,
+  });
   expect(code).toBe(0);
   expect(await redis.mget('lock:theirs', 'stock')).toEqual([token, '1']);
 });

@@ -130,10 +130,11 @@ describe('overlap', () => {
   });
 
   test('says so if B does not give up within the bound', () => {
-    const { outcome, note } = play(at('overlap', { variant: 'gives-up' }), program(), {
-      'wait B gives-up': { timedOut: true, B: waits },
+    const { outcome, note, busy } = play(at('overlap', { variant: 'gives-up' }), program(), {
+      'wait B gives-up': { timedOut: true, B: { requests: [request('SELECT')] } },
     });
-    expect([outcome, note]).toEqual(['not-reached', expect.stringContaining('15s')]);
+    expect([outcome, busy]).toEqual(['not-reached', 'waited']);
+    expect(note).toContain('15s');
   });
 
   test('sends the second trigger to the same process', () => {

@@ -84,7 +84,12 @@ export const boundedLeases: Check<SqlFacts> = {
       (table) => !isMigration(table) && renewalColumn(table) === table.columns.expiry,
       (facts) =>
         eachRow(facts, ({ ref, lease }) => {
-          if (lease.kind === 'unknown') return lease;
+          if (lease.kind === 'unknown') {
+            const { minTtlMs = 0 } = lease;
+            return minTtlMs > limit(limits, maxTtl)
+              ? known(`row "${ref.name}" expires in at least ${formatDuration(minTtlMs)}`)
+              : lease;
+          }
           if (lease.kind !== 'ttl') return known(`row "${ref.name}" never expires`);
           return lease.ttlMs > limit(limits, maxTtl)
             ? known(`row "${ref.name}" expires in ${formatDuration(lease.ttlMs)}`)

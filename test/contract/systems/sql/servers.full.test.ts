@@ -40,6 +40,12 @@ function testTableChecks({ query, url, system }: TestDatabase) {
     await query(`UPDATE job_lease SET lease_until = NULL; INSERT INTO databasechangeloglock VALUES (1, TRUE, '2020-01-01', 'deploy');
       CREATE TABLE cache_locks (${quoted('key')} text, owner text, expiration int); CREATE TABLE knex_migrations_lock (${quoted('index')} int, is_locked int)`);
     await expectAudit(url(), 'fail', 'Q01 Q02 Q03 Q06 Q07 X03');
+    // No time zone can bring this expiry within a day.
+    await query(`DELETE FROM job_lease;
+      CREATE TABLE shedlock (name varchar(64) PRIMARY KEY, lock_until timestamp NULL, locked_at timestamp NULL, locked_by text);
+      INSERT INTO shedlock VALUES ('far', ${inSeconds(9 * 86_400)}, ${inSeconds(0)}, 'host')`);
+    await expectAudit(url(), 'fail', 'Q01');
+    await query('DROP TABLE shedlock');
   });
 }
 
