@@ -49,7 +49,12 @@ export default tseslint.config(
   },
   {
     // Programs that `fencepost test` runs.
-    files: ['scenarios/apps/**/*.js', 'test/fixtures/apps/*.js', 'test/libraries/programs/*.js'],
+    files: [
+      'scenarios/apps/**/*.js',
+      'test/fixtures/apps/*.js',
+      'test/compat/fixtures/application/*.js',
+      'test/libraries/programs/*.js',
+    ],
     languageOptions: { globals: { console: 'readonly', fetch: 'readonly' } },
   },
   {

@@ -77,7 +77,7 @@ class BaselineRuns {
     const a = await warmUp(this.#context, 'A', this.#direct);
     const b = file.app.b && (await warmUp(this.#context, 'B', this.#direct));
     const both = b === undefined ? [a] : [a, b];
-    const { faults, skippedFaults, problem } = missingLock(this.#context, selection, a, b);
+    const { faults, skippedFaults, problem } = missingLock(this.#context, selection, a, b ?? a);
     requireDependenciesUsed(file, a.instance, b?.instance);
     const scope = joinScopes(both.map((one) => one.scope));
     const model = { scope, profile: { ...a.profile, ...(b && { b: b.profile }) } };

@@ -5,15 +5,13 @@ import { UsageError } from '../domain/errors.ts';
 import {
   appFaultNames,
   defaultAppFaults,
+  minServers,
+  serverFaults,
   type AppFaultName,
   type SkippedFault,
 } from '../domain/run/app-faults.ts';
-import { minServers } from './engine/server-faults.ts';
 import type { EnvironmentRequest } from './environment.ts';
 import { strategies } from './strategies/registry.ts';
-
-/** These act on the lock servers. On a live target, that requires permission. */
-export const serverFaults: readonly AppFaultName[] = ['lose-primary', 'change-leader'];
 
 export interface FaultSelection {
   readonly faults: readonly AppFaultName[];

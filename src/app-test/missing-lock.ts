@@ -12,23 +12,23 @@ export interface RunnableFaults extends Pick<FaultSelection, 'faults' | 'skipped
 }
 
 /**
- * @param b set if B has its own command, environment or trigger
+ * @param b the same as `a` unless B has its own command, environment or trigger
  * @throws {Inconclusive} no fault can run
  */
 export function missingLock(
   { file, environment }: TestContext,
   { faults, namedFaults, skippedFaults }: FaultSelection,
   a: WarmUp,
-  b: WarmUp | undefined,
+  b: WarmUp,
 ): RunnableFaults {
-  const shared = a.lockNames.some((name) => (b ?? a).lockNames.includes(name));
+  const shared = a.lockNames.some((name) => b.lockNames.includes(name));
   if (shared || environment.lock === undefined) return { faults, skippedFaults };
   const impossible = faults.filter((fault) => strategies[fault].needsLock);
-  const noLock = (b ?? a).noLock && a.noLock;
-  const failure = noLock ?? differentLocks(a, b ?? a);
+  const noLock = b.noLock && a.noLock;
+  const failure = noLock ?? differentLocks(a, b);
   if (impossible.length === faults.length) throw failure;
   const isUsed = [a, b].some((one) =>
-    one?.instance.gate.trace.exchanges.some(({ channel }) => channel === lockChannel),
+    one.instance.gate.trace.exchanges.some(({ channel }) => channel === lockChannel),
   );
   const preventsPass =
     noLock === undefined

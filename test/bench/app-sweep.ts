@@ -12,7 +12,7 @@ const leaseMs = 30_000;
 
 export const appSweep: Bench = {
   name: 'app-sweep',
-  about: 'test --lab of a correct five-point job, beside its lease of 30 s',
+  about: 'test --fault pause of a correct five-point job, beside its lease of 30 s',
   async run(options) {
     const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));
     try {
@@ -23,7 +23,8 @@ export const appSweep: Bench = {
           {
             name: 'test --lab',
             goal: { ratio: 1, peakMib: 250 },
-            measure: () => measure(fencepost(['test', file, '--lab', '--out', out])),
+            measure: () =>
+              measure(fencepost(['test', file, '--lab', '--fault', 'pause', '--out', out])),
           },
         ],
         options,

@@ -65,7 +65,7 @@ function mailerRepository(variant: string) {
 
 function exampleRepository(version: 'faulty' | 'fixed') {
   const folder = emptyRepository();
-  const example = join(root, 'scenarios/apps/order-service');
+  const example = join(root, 'scenarios/apps/wallet-service');
   symlinkSync(join(root, 'node_modules'), join(folder, '../node_modules'));
   for (const file of [`${version}.js`, 'setup.sql'])
     copyFileSync(join(example, file), join(folder, file));

@@ -27,13 +27,19 @@ export async function expire(
   if (held.length > 0) scene.contested = held;
   const shortened = mayShorten && only !== 'wait' && (await shorten(scene, instance));
   if (shortened === 'row-locked') return shortened;
-  if (shortened) scene.expiry = 'shortened';
-  else if (only === 'shorten') return undefined;
-  if (scene.expiry === 'none') scene.expiry = 'natural';
-  if (only !== 'shorten') await scene.execution.waitForExpiry(instance, scene.contested);
-  if (!shortened && scene.context.environment.store.tables) await sleep(rowPrecisionMs);
-  scene.addEvent(instance, 'expire', shortened ? 'shortened' : 'natural');
+  if (shortened) {
+    scene.expiry = 'shortened';
+    if (only !== 'shorten') await scene.execution.waitForExpiry(instance, scene.contested);
+    scene.addEvent(instance, 'expire', 'shortened');
+  } else if (only !== 'shorten') await expireNaturally(scene, instance);
   return undefined;
+}
+
+async function expireNaturally(scene: Scene, instance: InstanceName): Promise<void> {
+  if (scene.expiry === 'none') scene.expiry = 'natural';
+  await scene.execution.waitForExpiry(instance, scene.contested);
+  if (scene.context.environment.store.tables) await sleep(rowPrecisionMs);
+  scene.addEvent(instance, 'expire', 'natural');
 }
 
 /** Deleting a lock that clients expire would skip the program's own takeover code. */

@@ -2,6 +2,7 @@
  * Two triggers to one process. While the first is held, every new request belongs to the second.
  * Afterwards a proxy cannot tell them apart, so their order decides.
  */
+import type { InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
 import type { RecordedViolation } from './record.ts';
@@ -12,11 +13,12 @@ export function separateTriggers(scene: Scene): void {
   if (!scene.sharesProcess) return;
   const { gate, triggers } = scene.instance('A');
   const resumedMs = gate.hold?.toMs ?? Infinity;
-  if ((triggers.get('B')?.atMs ?? Infinity) < resumedMs) return;
+  const answeredMs = (name: InstanceName): number => triggers.get(name)?.atMs ?? Infinity;
+  if (answeredMs('B') < resumedMs) return;
   const { acquires } = profileFor(scene.baseline.profile, 'B');
   const later = gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs > resumedMs);
   const fromMs = Math.min(
-    triggers.get('A')?.atMs ?? Infinity,
+    answeredMs('A'),
     later.find(({ lockEffect }) => lockEffect === 'acquire')?.arrivedMs ?? Infinity,
   );
   for (const exchange of later) {

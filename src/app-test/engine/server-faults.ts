@@ -5,15 +5,13 @@ import { changeLeader } from '../../chaos/faults/change-leader.ts';
 import type { ActiveFault, ServerFault, ServerFaultContext } from '../../chaos/faults/fault.ts';
 import { permittedMs } from '../../chaos/run/live-permission.ts';
 import { FaultNotApplied, InternalError } from '../../domain/errors.ts';
+import { minServers } from '../../domain/run/app-faults.ts';
 import type { Target } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import type { PrimaryLoss } from '../services.ts';
 import type { ServerFaultName } from './action.ts';
 import type { Scene } from './scene.ts';
-
-/** A primary with two replicas, or an ensemble that keeps its quorum without one member. */
-export const minServers = 3;
 
 export class ServerFaults {
   readonly #scene: Scene;

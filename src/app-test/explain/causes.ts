@@ -2,7 +2,7 @@
 import type { Cause, CauseCode } from '../../domain/run/app-report.ts';
 import type { TrialRecord } from '../engine/record.ts';
 import { findRaces, type Race, type Write } from './races.ts';
-import { heldAt, isLockWrite, sectionsOf, type Section } from './sections.ts';
+import { checkThenSet, heldAt, isLockWrite, sectionsOf, type Section } from './sections.ts';
 
 export interface Diagnosis {
   readonly cause: Cause;
@@ -32,6 +32,11 @@ const rules: readonly Rule[] = [
 ];
 
 export function diagnose(record: TrialRecord, sameProcess: boolean): Diagnosis | undefined {
+  const [check, ...others] = checkThenSet(record);
+  if (check !== undefined) {
+    const text = 'The acquire is not atomic: both instances read the lock before either wrote it.';
+    return found('acquire-not-atomic', text, ...[check, ...others].map(({ atMs }) => atMs));
+  }
   const races = findRaces(record);
   for (const rank of [...new Set(races.map((race) => race.rank))].sort()) {
     for (const rule of rules) {

@@ -69,6 +69,6 @@ function raceWith(
     return { ...race, read: last, own, bySnapshot: true, rank: 1 };
   const read = earlier.findLast(isStale);
   if (read !== undefined) return { ...race, read, own, rank: 2 };
-  const overlaps = own.arrivedMs < theirs.committedMs || requests.some(isStale);
+  const overlaps = requests.some(({ arrivedMs }) => arrivedMs < theirs.committedMs);
   return overlaps && conflicts(own, theirs) ? { ...race, read, own, rank: 4 } : undefined;
 }

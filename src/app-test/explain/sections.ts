@@ -32,6 +32,26 @@ export function sectionsOf(
   return [{ instance: name, name: 'its lock', fromMs: acquire.atMs, ...end, apparent: true }];
 }
 
+/** Two reads of an apparent lock, followed by the same successful write from each instance. */
+export function checkThenSet({ requests }: TrialRecord): readonly RecordedRequest[] {
+  const uses = requests.filter(
+    ({ role, text, rerun }) => role === 'data' && rerun !== true && isApparentLock(text),
+  );
+  const writes = uses.filter((one) => one.writes && one.reply?.status === 'accepted');
+  for (const [index, first] of writes.entries()) {
+    const second = writes[index + 1];
+    if (second?.signature !== first.signature || second.instance === first.instance) continue;
+    const checks = [first, second].flatMap(
+      ({ instance, atMs }) =>
+        uses.findLast((one) => one.instance === instance && one.atMs < atMs) ?? [],
+    );
+    const areEarly = checks.every((one) => !one.writes && one.atMs < (first.committedMs ?? 0));
+    if (checks.length === 2 && areEarly && first.reply?.text === second.reply?.text)
+      return [...checks, first, second];
+  }
+  return [];
+}
+
 export function isLockWrite({ role, writes, text }: RecordedRequest): boolean {
   return writes && (role === 'lock' || (role === 'data' && isApparentLock(text)));
 }

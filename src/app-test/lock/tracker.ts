@@ -296,10 +296,14 @@ export class LockTracker {
       if (own !== undefined) own.lockEffect = 'release';
       else if (effectOn(owner, change) === 'release') grant.taken = true;
     } else {
-      grant.leaseMs ??= this.#leaseMs(entry);
-      grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
+      this.#updateLease(grant, entry);
       if (own !== undefined && effectOn(owner, change) === 'renew') own.lockEffect ??= 'renew';
     }
+  }
+
+  #updateLease(grant: Grant, entry: OwnedEntry): void {
+    grant.leaseMs ??= this.#leaseMs(entry);
+    grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
   }
 
   #beginGrant(owner: InstanceName, record: string, entry: OwnedEntry): void {

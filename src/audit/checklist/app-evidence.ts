@@ -8,6 +8,7 @@ import {
   type Finding,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
+import { serverFaults } from '../../domain/run/app-faults.ts';
 import { isAcceptable, isFailure } from '../../domain/run/app-verdicts.ts';
 import type { SavedEvidence } from './sources.ts';
 import { staleText } from './staleness.ts';
@@ -23,7 +24,7 @@ interface Rule {
   readonly requires?: string;
 }
 
-const failoverFaults: readonly string[] = ['lose-primary', 'change-leader'];
+const failoverFaults: readonly string[] = serverFaults;
 const isAboutData = ({ kind }: Finding): boolean => kind !== 'lock';
 const always = (): boolean => true;
 

@@ -16,6 +16,11 @@ export type AppFaultName = (typeof appFaultNames)[number];
 
 export const defaultAppFaults: readonly AppFaultName[] = ['overlap', 'pause'];
 
+/** These act on the lock servers. On a live target, that requires permission. */
+export const serverFaults: readonly AppFaultName[] = ['lose-primary', 'change-leader'];
+/** For those: a primary with two replicas, or an ensemble that keeps its quorum without one member. */
+export const minServers = 3;
+
 /** The values of `--fault` and `faults:`. */
 export const appFaultChoices = [...appFaultNames, 'all'] as const;
 

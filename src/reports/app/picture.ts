@@ -18,11 +18,8 @@ const stepMarks: Partial<Record<TrialEvent['kind'], Pick<PictureMark, 'tone' | '
 };
 
 /** Requests are milliseconds apart and a lease lasts seconds, so events are evenly spaced. */
-export function trialPicture({
-  events,
-  omittedRequests = 0,
-  record = '',
-}: TrialReport): RunPicture {
+export function trialPicture(trial: TrialReport): RunPicture {
+  const { events } = trial;
   const channels = [...new Set(events.flatMap(({ channel }) => channel ?? []))];
   const lanes: PictureLane[] = [
     { kind: 'worker', title: 'A' },
@@ -72,13 +69,15 @@ export function trialPicture({
     links,
     marks,
     arrows: [],
-    leftOut:
-      omittedRequests === 0
-        ? []
-        : [
-            `Not drawn: ${amount(omittedRequests, 'request')} of setup, timers and loops. See ${record}.`,
-          ],
+    leftOut: leftOut(trial),
   };
+}
+
+function leftOut({ omittedRequests = 0, record = '' }: TrialReport): readonly string[] {
+  const requests = amount(omittedRequests, 'request');
+  return omittedRequests === 0
+    ? []
+    : [`Not drawn: ${requests} of setup, timers and loops. See ${record}.`];
 }
 
 function requestMark({

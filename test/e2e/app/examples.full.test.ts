@@ -7,11 +7,11 @@ describe.each(Object.entries(exampleViolations))('%s', (name, invariants) => {
     const faulty = await expectExit(
       1,
       example(`${name}/faulty`),
-      '--fail-fast',
+      ...['--fault', 'pause', '--fail-fast'],
       '--max-pairs',
       '4',
     );
     expect(faulty.findings.map(({ invariant }) => invariant)).toEqual(invariants);
-    await expectExit(0, example(`${name}/fixed`), '--max-pairs', '1');
+    await expectExit(0, example(`${name}/fixed`), '--fault', 'pause', '--max-pairs', '1');
   });
 });

@@ -5,7 +5,14 @@ import { databaseLock } from '../../../src/app-test/engine/waiting.ts';
 import { allSavedText, expectExit, fixture, trialBefore } from './harness.ts';
 
 it('detects a B that waits for a row lock, and a held request that is never delivered', async () => {
-  const report = await expectExit(0, fixture('ledger.yaml'), '--max-pairs', '1');
+  const report = await expectExit(
+    0,
+    fixture('ledger.yaml'),
+    '--fault',
+    'pause',
+    '--max-pairs',
+    '1',
+  );
   expect(report.points.map(({ request }) => request.split(' ')[0])).toEqual([
     'BEGIN',
     'INSERT',

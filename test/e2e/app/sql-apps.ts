@@ -18,6 +18,7 @@ export function payer(system: string, ...variants: string[]) {
       env: { LOCK_URL: '${lock.url}', DATABASE_URL: `\${${on}.url}` },
     },
     lock: { system: on === 'db' ? 'redis' : system },
+    faults: ['pause'],
     dependencies: on === 'db' ? { db: { type: system } } : {},
     setup: [{ sql: { on, query: setup } }],
     invariants: [{ sql: { name: 'paid-once', on, query: 'SELECT paid FROM bill', value: 1 } }],

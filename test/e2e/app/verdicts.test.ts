@@ -17,7 +17,7 @@ it('passes a correct job that tries the lock once, whatever its exit code', asyn
       takeover: true,
       delivered: true,
     });
-    expect(trial.evidence.map(({ holds }) => holds)).toEqual([true, true, true]);
+    expect(trial.evidence.map(({ holds }) => holds)).toEqual([true, true]);
     expect(trial.instances.map(({ ended }) => ended)).toEqual(['exit code 1', 'exit code 1']);
   }
 });

@@ -32,7 +32,7 @@ function recordOf(steps: string) {
       busy: () => add('SET', { ...attempt, busyLock: name }),
       error: () =>
         add('SET', { ...attempt, reply: { text: '', status: 'rejected', injected: true } }),
-      snapshot: () => begun.set(instance, atMs) && add('SELECT', { objects: ['settings'] }),
+      snapshot: () => [begun.set(instance, atMs), add('SELECT', { objects: ['settings'] })],
       read: () => add('SELECT'),
       write: () => add('UPDATE'),
       update: () => add('UPDATE', { committedMs: undefined }),
@@ -41,6 +41,7 @@ function recordOf(steps: string) {
           Object.assign(one, { committedMs: one.committedMs ?? atMs });
         add('COMMIT', { role: 'transaction', writes: false });
       },
+      check: () => add('SELECT held FROM job_lock'),
       lock: () => add('CALL pg_advisory_lock(?)'),
       unlock: () => add('CALL pg_advisory_unlock(?)'),
     };
@@ -69,6 +70,8 @@ test.each([
   ['write-outside-lock', `A acquire, A read, A release, ${wholeB}, A write`],
   ['different-locks', `A acquire y, A read, ${wholeB}, A write, A release`],
   ['acquire-not-atomic', `A acquire, A read, ${wholeB}, A write, A release`],
+  ['acquire-not-atomic', 'A check, B check, B lock, A lock'],
+  [undefined, 'A check, B check, B lock, B unlock, A lock'],
   ['write-after-lease', `A acquire, A read, A expire, ${wholeB}, A write`],
   ['not-excluded', 'A lock, A read, B lock, B read, B write, B unlock, A write, A unlock'],
   [undefined, `A acquire, A read, A write, A release, ${wholeB}`],

@@ -71,7 +71,7 @@ type Change = Partial<Omit<WorldState, 'A' | 'B'>> & {
 function describe(action: Action) {
   const { type, instance } = action;
   const detail = ['until', 'when', 'fault', 'only'].flatMap((key) =>
-    key in action ? String(action[key as keyof Action]) : [],
+    key in action ? action[key as keyof Action] : [],
   );
   const flags = ['standby', 'sameProcess'].filter((key) => Boolean(action[key as keyof Action]));
   return [type, instance, ...detail, ...flags].join(' ');

@@ -245,7 +245,9 @@ describe('the faults that end a lease', () => {
 
   test('cut waits for a short lease, and shortens a long one', () => {
     const expiry = (leaseMs: number) =>
-      play(at('cut'), program({ profile: { leaseMs } })).schedule.find((one) => /expire/.test(one));
+      play(at('cut'), program({ profile: { leaseMs } })).schedule.find((one) =>
+        one.startsWith('expire'),
+      );
     expect([expiry(3000), expiry(60_000)]).toEqual(['expire A wait', 'expire A']);
   });
 });

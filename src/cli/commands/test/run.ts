@@ -1,15 +1,12 @@
 /** Implements `test`: read the file, check consent, run, and write the reports. */
 import { labServers, labSpecOf, type EnvironmentRequest } from '../../../app-test/environment.ts';
-import {
-  selectFaults,
-  serverFaults,
-  type FaultSelection,
-} from '../../../app-test/fault-selection.ts';
+import { selectFaults, type FaultSelection } from '../../../app-test/fault-selection.ts';
 import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
 import { runAppTest } from '../../../app-test/runner.ts';
 import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
+import { serverFaults } from '../../../domain/run/app-faults.ts';
 import type { ExitCode } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
