@@ -1,8 +1,8 @@
 /** The `at-most-once` invariant: a fault must not repeat an HTTP request. */
 import { amount } from '../domain/amount.ts';
-import type { Violation } from '../domain/run/app-report.ts';
 import { globMatcher } from '../domain/glob.ts';
 import { stringToText } from '../domain/text.ts';
+import type { RecordedViolation } from './engine/record.ts';
 import type { Invariant } from './file/schema.ts';
 import { Inconclusive } from './inconclusive.ts';
 import type { Exchange } from './instance/trace.ts';
@@ -48,7 +48,7 @@ export function checkAtMostOnce(
   spec: AtMostOnce,
   exchanges: readonly Exchange[],
   faultFree: readonly Exchange[],
-): Violation | undefined {
+): RecordedViolation | undefined {
   const digests = effects(spec, exchanges);
   const duplicates = digests.length - new Set(digests).size;
   const allowed = effects(spec, faultFree).length;
@@ -60,6 +60,9 @@ export function checkAtMostOnce(
   return {
     invariant: spec.name,
     kind: 'at-most-once',
+    requestsMs: matching(spec, exchanges)
+      .filter(({ reply }) => reply?.status === 'accepted')
+      .map(({ repliedMs }) => repliedMs),
     detail: `"${spec.on}" received ${spec.request} ${amount(digests.length, 'time')}, ${excess}`,
   };
 }

@@ -20,6 +20,7 @@ import { requireNoBypass, unproxiedDatabase } from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
 import { profileFor, type Profile } from './instance/profile.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange } from './instance/trace.ts';
+import { emptyTransactions } from './instance/transactions.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { joinScopes } from './lock/no-locks.ts';
 import type { LockScope } from './lock/tracker.ts';
@@ -105,7 +106,7 @@ class BaselineRuns {
       ...replyPoints(first, instance),
       ...this.#facts(),
       lockNames,
-      work: first.filter(({ ordinal }) => ordinal > 0),
+      work: workOf(first),
       notCovered: [...this.#limits(a, both), ...notCovered],
       problems: [
         unproxiedDatabase(this.#direct, this.#context),
@@ -241,17 +242,25 @@ function* serviceLimits(
     yield `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).`;
 }
 
+function workOf(run: readonly Exchange[]): readonly Exchange[] {
+  const empty = emptyTransactions(run);
+  return run.filter((one) => one.ordinal > 0 && !empty.has(one));
+}
+
 function pointsOf(runs: readonly (readonly Exchange[])[]): Points & Pick<Baseline, 'notCovered'> {
   const underLock = selectPoints(runs.map((run) => run.map(pointOf)));
   const anywhere = selectPoints(runs.map((run) => run.map(anyPointOf)));
   const work = new Set(
     runs.flat().flatMap(({ ordinal, signature }) => (ordinal > 0 ? signature : [])),
   );
+  const workIds = new Set(runs.flatMap(workOf).map((one) => anyPointOf(one).id));
   const background = new Map([...underLock.background, ...anywhere.background]);
   return {
     points: underLock.points.filter((point) => work.has(signatureOf(point))),
     setupPoints: underLock.points.filter((point) => !work.has(signatureOf(point))),
-    anyPoints: anywhere.points.filter((point) => !underLock.background.has(signatureOf(point))),
+    anyPoints: anywhere.points.filter(
+      (point) => workIds.has(point.id) && !underLock.background.has(signatureOf(point)),
+    ),
     stable: [...underLock.stable, ...anywhere.stable],
     background,
     notCovered: [...new Map([...anywhere.skipped, ...underLock.skipped]).values()],

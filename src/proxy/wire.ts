@@ -35,7 +35,7 @@ export interface WireRequest {
   readonly setup?: boolean;
   /** Database: the server's ID of the connection. */
   readonly backendId?: number | undefined;
-  /** Database: the bytes that contain the statement's values. Never stored. */
+  /** Database: the statement and its values, without the ID of a prepared statement. Never stored. */
   readonly payloads?: readonly Buffer[];
   /** HTTP: what identifies a duplicate. Never stored. */
   readonly http?: HttpRequestFacts;

@@ -7,7 +7,7 @@ import type { Waiting } from './waiting.ts';
 /** A shorter wait may end with a back-off. PostgreSQL ends a deadlock itself after one second. */
 const deadlockMs = 500;
 /** The codes with which PostgreSQL and MySQL reject the victim of a deadlock. */
-const deadlockError = /^error (?:40P01|1213)$/;
+const deadlockError = /^error (?:40P01|1213|3058)$/;
 
 export class DeadlockWatch {
   /** Set once both instances have waited long enough. */

@@ -43,9 +43,15 @@ export interface RecordedRequest {
   readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
   /** When its write became visible. Absent if it had no effect, or was rolled back. */
   readonly committedMs?: number | undefined;
-  /** When the first statement of its transaction read or wrote data. */
+  /** When the first statement of its transaction was sent. */
   readonly snapshotMs?: number | undefined;
   readonly lockEffect?: LockEffect | undefined;
+  /** The server's ID of its connection to a database. */
+  readonly connection?: number | undefined;
+  /** Its connection is still in a transaction afterwards. */
+  readonly inTransaction?: boolean | undefined;
+  /** For an apparent lock: a number that is equal for requests with equal keys or values. */
+  readonly values?: number | undefined;
   /** The lock that it addressed while the other instance held it. */
   readonly busyLock?: string | undefined;
   /** It names the record of a lock that A held when the fault began, or writes a lease table. */
@@ -66,8 +72,12 @@ export interface RecordedGrant {
   readonly leaseMs?: number | undefined;
 }
 
-/** A violation of a built-in invariant has the time of the request that caused it. */
-export type RecordedViolation = Violation & { readonly atMs?: number | undefined };
+export interface RecordedViolation extends Violation {
+  /** For a built-in invariant: the time of the request that caused it. */
+  readonly atMs?: number | undefined;
+  /** For `at-most-once`: those of the requests that count. */
+  readonly requestsMs?: readonly (number | undefined)[];
+}
 
 export interface TrialRecord {
   readonly schedule: readonly Action[];

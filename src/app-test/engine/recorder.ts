@@ -1,28 +1,33 @@
 /** Turns the exchanges and grants of a trial into plain data without values. */
+import { createHash } from 'node:crypto';
 import { maskName } from '../../proxy/mask.ts';
 import { anyPointOf, pointOf, type Exchange } from '../instance/trace.ts';
+import { emptyTransactions, isTransactionControl } from '../instance/transactions.ts';
+import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { RecordedGrant, RecordedRequest, RequestRole } from './record.ts';
 import type { Scene } from './scene.ts';
 
 const tableName =
   /\b(?:from|join|(?<!(?:for|key|do) )update|into|truncate) (?:only |ignore )?([^ (),;]+)/g;
 const commit = /(?:^|; ?)(?:commit|end)\b/i;
-const transactionControl =
-  /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate|sync)\b[^;]*$/i;
 
 type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;
 
 /** Times are from `performance.now()`. */
 export function recordedRequests(scene: Scene): readonly RecordedRequest[] {
   const firstRuns = new Set(scene.actors.values());
+  const digests: string[] = [];
   return scene.execution.instances
     .flatMap((instance) => {
       const exchanges = instance.gate.trace.exchanges.filter(
         ({ original, reply }) => original === undefined && reply?.status !== 'resend',
       );
       const visibility = visibilityOf(exchanges);
+      const empty = emptyTransactions(exchanges);
       return exchanges.map((exchange) => ({
         ...recorded(scene, exchange),
+        ...(empty.has(exchange) && ({ role: 'setup' } as const)),
+        values: valuesOf(exchange, digests),
         ...visibility.get(exchange),
         ...(!firstRuns.has(instance) && { rerun: true }),
       }));
@@ -62,10 +67,23 @@ function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
     atMs: repliedMs ?? sentMs ?? arrivedMs,
     reply: reply && { text: reply.text, status: reply.status, injected: reply.injected === true },
     lockEffect,
+    connection: request.backendId,
+    inTransaction: reply?.uncommitted,
     busyLock: busyRecord && scene.context.environment.store.nameOf(busyRecord),
     contests: tableUse?.writesLease ?? namesContested(scene, exchange),
     awaitsReplicas: request.awaitsReplicas,
   };
+}
+
+/** Numbers the distinct values, so that they can be compared without being saved. */
+function valuesOf({ request }: Exchange, digests: string[]): number | undefined {
+  const { text, payloads, records } = request;
+  if (!isApparentLock(text)) return undefined;
+  const hash = createHash('sha256');
+  for (const part of payloads ?? records ?? []) hash.update(part);
+  const digest = hash.digest('hex');
+  if (!digests.includes(digest)) digests.push(digest);
+  return digests.indexOf(digest);
 }
 
 function namesContested({ contested }: Scene, { request }: Exchange): boolean {
@@ -73,10 +91,10 @@ function namesContested({ contested }: Scene, { request }: Exchange): boolean {
 }
 
 function roleOf(scene: Scene, exchange: Exchange): RequestRole {
-  const { ordinal, signature, request } = exchange;
+  const { ordinal, signature } = exchange;
   if (ordinal === 0) return 'setup';
   if (scene.baseline.background.has(signature)) return 'timer';
-  if (request.transactional === true && transactionControl.test(request.text)) return 'transaction';
+  if (isTransactionControl(exchange)) return 'transaction';
   return scene.isData(exchange) ? 'data' : 'lock';
 }
 
@@ -105,8 +123,8 @@ function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Vis
     const { channel, request, reply, repliedMs, sentMs } = exchange;
     const connection = `${channel} ${request.backendId ?? ''}`;
     const statements = [...(open.get(connection) ?? []), exchange];
-    const first = statements.find((one) => !transactionControl.test(one.request.text));
-    const snapshotMs = first?.repliedMs;
+    const first = statements.find((one) => !isTransactionControl(one));
+    const snapshotMs = first?.sentMs;
     result.set(exchange, { snapshotMs });
     if (reply?.uncommitted === true && !commit.test(request.text)) {
       open.set(connection, statements);

@@ -33,6 +33,8 @@ export function secondTriggerViolations(scene: Scene): readonly RecordedViolatio
   return scene.execution.tracker.grantsToActor('A').flatMap(({ releasedBy: request, record }) => {
     if (request?.actor !== 'B' || request.arrivedMs > resumedMs) return [];
     const lock = scene.context.environment.store.nameOf(record);
-    return foreignWrite({ request, owner: 'A', lock, effect: 'release', hasEntry: false });
+    const text = `The second request to the process could release ${lock} for the first, because the lock does not tell them apart.`;
+    const write = { request, owner: 'A', lock, effect: 'release', hasEntry: false } as const;
+    return { ...foreignWrite(write), cause: { code: 'shared-owner', text } } as const;
   });
 }

@@ -32,6 +32,8 @@ export class Waiting {
     if (this.lockAwaitedBy(name, eager) !== undefined) return { kind: 'lock', text: 'the lock' };
     if ((await this.blockedStatement(name)) !== undefined)
       return { kind: 'database', text: databaseLock };
+    if (eager && this.#isAcquiring(name))
+      return { kind: 'polling', text: 'what seems to be a lock' };
     if (eager && this.#isPolling(name))
       return { kind: 'polling', text: 'a request that it keeps repeating' };
     const { execution } = this.#scene;
@@ -97,6 +99,14 @@ export class Waiting {
     }
     // The latest one may yet succeed.
     return attempts.filter(({ reply, request }) => reply !== undefined || request.blocking);
+  }
+
+  /** A server need not report who waits for a session lock. */
+  #isAcquiring(name: InstanceName): boolean {
+    return [...this.#scene.instance(name).gate.trace.inFlight].some(
+      ({ actor, request, sentMs = Infinity }) =>
+        actor === name && performance.now() - sentMs > subscriberMs && isApparentLock(request.text),
+    );
   }
 
   /** Its latest requests are more than it sends when it runs alone, and are not new. */

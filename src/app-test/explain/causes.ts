@@ -2,7 +2,14 @@
 import type { Cause, CauseCode } from '../../domain/run/app-report.ts';
 import type { TrialRecord } from '../engine/record.ts';
 import { findRaces, type Race, type Write } from './races.ts';
-import { checkThenSet, heldAt, isLockWrite, sectionsOf, type Section } from './sections.ts';
+import {
+  checkThenSet,
+  heldAt,
+  isLockWrite,
+  sectionsOf,
+  whyNotExcluded,
+  type Section,
+} from './sections.ts';
 
 export interface Diagnosis {
   readonly cause: Cause;
@@ -158,7 +165,7 @@ function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
   );
   if (lock === undefined) return undefined;
   const what = bySnapshot ? "The transaction's snapshot" : 'The read';
-  const text = `${what} precedes the acquire: ${theirs.instance} changed the data before ${own.instance} took ${lock.name}.`;
+  const text = `${what} precedes the acquire: ${theirs.instance} changed the data before ${own.instance} took ${lock.name}.${bySnapshot ? ' The snapshot is taken when the first statement starts.' : ''}`;
   return found('read-before-acquire', text, readMs, lock.fromMs);
 }
 
@@ -187,19 +194,18 @@ function withoutLock(
   );
 }
 
-function heldTogether({ record, race: { own, theirs } }: Case): Diagnosis | undefined {
-  const others = sectionsOf(record, theirs.instance);
+function heldTogether({ record, race, sameProcess }: Case): Diagnosis | undefined {
+  const others = sectionsOf(record, race.theirs.instance);
   const overlaps = (a: Section, b: Section): boolean =>
     a.name === b.name && a.fromMs < (b.toMs ?? Infinity) && b.fromMs < (a.toMs ?? Infinity);
-  for (const lock of locksOf(record, own)) {
+  for (const lock of locksOf(record, race.own)) {
     const other = others.find((one) => overlaps(one, lock));
     if (other === undefined) continue;
-    const stepsMs = [lock.fromMs, other.fromMs];
-    if (lock.apparent === undefined)
-      return found('acquire-not-atomic', `A and B held ${lock.name} at the same time.`, ...stepsMs);
-    const text =
-      'Both instances asked for a lock that fencepost does not follow, and it did not keep them apart.';
-    return found('not-excluded', text, ...stepsMs);
+    const cause: Cause =
+      lock.apparent === undefined || other.apparent === undefined
+        ? { code: 'acquire-not-atomic', text: `A and B held ${lock.name} at the same time.` }
+        : whyNotExcluded(lock.apparent, other.apparent, sameProcess);
+    return { cause, stepsMs: [lock.fromMs, other.fromMs] };
   }
   return undefined;
 }

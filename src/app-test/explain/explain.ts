@@ -9,11 +9,15 @@ export interface Explanation {
   readonly steps: readonly Step[];
 }
 
+/** Of a batch, only the first requests are marked. */
+const maxDuplicates = 4;
+
 export function explain(record: TrialRecord, sameProcess: boolean): Explanation {
   const concernsData = record.violations.some(({ kind }) => kind !== 'lock');
   const diagnosis = concernsData ? diagnose(record, sameProcess) : undefined;
   const conflictsMs = [
     ...(diagnosis?.stepsMs ?? []),
+    ...record.violations.flatMap(({ requestsMs = [] }) => requestsMs.slice(0, maxDuplicates)),
     ...record.violations.flatMap((violation) => lockStepsMs(violation, record)),
   ];
   return {

@@ -15,7 +15,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'read-before-acquire': [
     'read-before-the-acquire',
-    'Take the lock first. Then begin the transaction and read the data again',
+    'Take the lock first. Then begin the transaction, or use READ COMMITTED, and read the data again',
   ],
   'ignored-failed-acquire': [
     withoutLock,
@@ -35,7 +35,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'different-locks': [
     'different-locks',
-    'Name the lock after the data that is written, and lock all of it',
+    'Name the lock after the data that is written, in the same way in every process, and lock all of it',
   ],
   'not-excluded': [
     'different-locks',
@@ -43,7 +43,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'shared-owner': [
     'shared-owner-token',
-    'Create a new owner token for every acquire, not one per process',
+    'Give every request its own owner: a new token, session or connection for each acquire',
   ],
   'acquire-not-atomic': [
     'acquire-that-is-not-atomic',

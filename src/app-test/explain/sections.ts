@@ -1,12 +1,12 @@
 /** The times during which an instance held a lock, or seemed to. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Cause, InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedGrant, RecordedRequest, TrialRecord } from '../engine/record.ts';
 import { isSchemaChange } from '../instance/profile.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 
 export interface Section extends RecordedGrant {
-  /** It is inferred from the text of requests. */
-  readonly apparent?: true;
+  /** Set if the section is inferred from the text of requests: its acquire. */
+  readonly apparent?: RecordedRequest;
 }
 
 const releaseWord = /unlock|release|^(?:del|delete|unlink)\b/i;
@@ -25,11 +25,14 @@ export function sectionsOf(
     ({ text, atMs }) => !releaseWord.test(text) && atMs < (firstWriteMs ?? Infinity),
   );
   if (acquire === undefined) return [];
-  const release = uses.find(
-    ({ atMs, signature }) => atMs > acquire.atMs && signature !== acquire.signature,
-  );
+  const release = /_xact_/i.test(acquire.text)
+    ? own.find(
+        (one) =>
+          one.atMs >= acquire.atMs && one.connection === acquire.connection && !one.inTransaction,
+      )
+    : uses.find(({ atMs, signature }) => atMs > acquire.atMs && signature !== acquire.signature);
   const end = release && ({ toMs: release.atMs, end: 'released' } as const);
-  return [{ instance: name, name: 'its lock', fromMs: acquire.atMs, ...end, apparent: true }];
+  return [{ instance: name, name: 'its lock', fromMs: acquire.atMs, ...end, apparent: acquire }];
 }
 
 /** Two reads of an apparent lock, followed by the same successful write from each instance. */
@@ -58,4 +61,31 @@ export function isLockWrite({ role, writes, text }: RecordedRequest): boolean {
 
 export function heldAt(sections: readonly Section[], atMs: number): readonly Section[] {
   return sections.filter(({ fromMs, toMs = Infinity }) => fromMs <= atMs && atMs < toMs);
+}
+
+/** Why two acquires of an apparent lock were both followed by work. Their replies are not decoded. */
+export function whyNotExcluded(
+  a: RecordedRequest,
+  b: RecordedRequest,
+  sameProcess: boolean,
+): Cause {
+  const isComparable = a.signature === b.signature && !/^(?:insert|update) /i.test(a.text);
+  if (isComparable && a.values !== b.values) {
+    const text =
+      'The instances held different locks: they sent the same acquire with different keys.';
+    return { code: 'different-locks', text };
+  }
+  if (sameProcess && a.connection !== undefined && a.connection === b.connection) {
+    const text =
+      'Both requests took the lock on one pooled connection, and a session may take its own lock again.';
+    return { code: 'shared-owner', text };
+  }
+  if (isComparable && /_try_(?!.*shared)|get_lock/i.test(a.text)) {
+    const { instance } = a.atMs > b.atMs ? a : b;
+    const text = `${instance} wrote without the lock: it ignored the result of an acquire while the other held the same key.`;
+    return { code: 'ignored-failed-acquire', text };
+  }
+  const text =
+    'Both asked for a lock whose holder fencepost cannot see, and it did not keep them apart.';
+  return { code: 'not-excluded', text };
 }

@@ -12,13 +12,16 @@ interface Line extends Step {
 
 /** Later grants, such as those of a batch, are folded unless they conflict. */
 const maxGrants = 6;
+/** More writes than these would hide the ones that conflict. */
+const maxWrites = 8;
 
 /** @param conflictsMs the times of the steps to mark */
 export function stepsOf(record: TrialRecord, conflictsMs: ReadonlySet<number>): readonly Step[] {
   const requests = record.requests.filter(
     (one) => conflictsMs.has(one.atMs) || (one.sentMs !== undefined && isOwnStep(one, record)),
   );
-  const showsWrites = !requests.some(({ atMs }) => conflictsMs.has(atMs));
+  const hasConflicts = requests.some(({ atMs }) => conflictsMs.has(atMs));
+  const showsWrites = !hasConflicts || requests.filter(isWrite).length <= maxWrites;
   const lines: Line[] = [
     ...requests.map((request) => requestLine(request, showsWrites)),
     ...record.grants
@@ -51,15 +54,18 @@ function isOwnStep({ role, lockEffect, reply }: RecordedRequest, { grants }: Tri
   return role !== 'setup' && role !== 'timer' && !isGrant && reply?.injected !== true;
 }
 
+function isWrite({ role, writes, text }: RecordedRequest): boolean {
+  return (role === 'data' && writes) || /^(?:commit|rollback)/i.test(text);
+}
+
 function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
-  const { instance, atMs, channel, text, reply, role, writes, anyPoint } = request;
+  const { instance, atMs, channel, text, reply, anyPoint } = request;
   const answer = reply?.text ?? 'no reply';
-  const isWrite = (role === 'data' && writes) || /^(?:commit|rollback)/i.test(text);
   return {
     instance,
     atMs,
     text: `${channel}: ${text.slice(0, maxTextChars)}${answer === 'ok' ? '' : ` (${answer})`}`,
-    matters: showsWrites && isWrite && (anyPoint?.occurrence ?? 0) <= 2,
+    matters: showsWrites && isWrite(request) && (anyPoint?.occurrence ?? 0) <= 2,
   };
 }
 

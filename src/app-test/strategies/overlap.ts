@@ -2,6 +2,7 @@
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, WorldState } from '../engine/state.ts';
+import { onlyBegins } from '../instance/transactions.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 import { priority } from '../points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
@@ -65,9 +66,7 @@ function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Outcome
     : wait('B', 'turn');
   const turn = yield { type: 'check', instance: 'B', when: 'during' };
   const end = yield* takeTurns(turn, program);
-  const isFirst = point.id === program.anyPoints[0]?.id;
-  // With equal instances, the pairs of the first point are the single trials with A and B swapped.
-  const pairs = isFirst && !program.profile.b ? [] : anyPointsOf(turn.B.requests).slice(1);
+  const pairs = hasPairs(plan, program) ? anyPointsOf(turn.B.requests).slice(1) : [];
   const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
   const outcome = notInterleaved(turn, end, program) ??
     (timedOut ? notReached(impatient) : pairNotReached(plan, end)) ?? {
@@ -75,6 +74,12 @@ function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Outcome
       evidence: [...ranMeanwhile(turn), ...leaseKept(held)],
     };
   return { ...outcome, pairs, busy: timedOut ? 'waited' : busyOutcome(turn.B) };
+}
+
+/** With equal instances, the pairs of the first point are the single trials with A and B swapped. */
+function hasPairs({ point }: TrialPlan, { anyPoints, profile }: ProgramFacts): boolean {
+  const first = anyPoints.find(({ request }) => !onlyBegins(request));
+  return !onlyBegins(point.request) && (point.id !== first?.id || profile.b !== undefined);
 }
 
 function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {

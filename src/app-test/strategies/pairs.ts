@@ -2,6 +2,7 @@
 import type { PausePoint, TrialReport } from '../../domain/run/app-report.ts';
 import type { RecordedRequest } from '../engine/record.ts';
 import type { WorldState } from '../engine/state.ts';
+import { onlyBegins } from '../instance/transactions.ts';
 import { selectPoints } from '../points.ts';
 import type { FinishedTrial, ProgramFacts, TrialPlan } from './strategy.ts';
 
@@ -21,13 +22,19 @@ export function pointsAfterTakeover({
 
 /** Renewals are not held, and retries of a busy lock are all alike. */
 export function anyPointsOf(requests: readonly RecordedRequest[]): readonly PausePoint[] {
-  const work = inOrder(requests).filter(
-    ({ role, lockEffect, busyLock, anyPoint }) =>
-      role !== 'timer' &&
-      lockEffect !== 'renew' &&
-      (busyLock === undefined || anyPoint?.occurrence === 1),
+  const candidates = inOrder(requests).filter(({ role }) => role !== 'timer');
+  const isUseful = ({ id }: PausePoint): boolean =>
+    candidates.some(
+      ({ role, text, lockEffect, busyLock, anyPoint }) =>
+        anyPoint?.id === id &&
+        role !== 'setup' &&
+        lockEffect !== 'renew' &&
+        !onlyBegins(text) &&
+        (busyLock === undefined || anyPoint.occurrence === 1),
+    );
+  return selectPoints([candidates.flatMap(({ anyPoint }) => anyPoint ?? [])]).points.filter(
+    isUseful,
   );
-  return selectPoints([work.flatMap(({ anyPoint }) => anyPoint ?? [])]).points;
 }
 
 function inOrder(requests: readonly RecordedRequest[]): readonly RecordedRequest[] {

@@ -103,11 +103,13 @@ export function resultOf(
   const violations = trials.flatMap((trial) => trial.violations);
   const open = violations.filter(({ tolerated }) => tolerated === undefined);
   const names = [...new Set((open.length > 0 ? open : violations).map((one) => one.invariant))];
+  // The row of a point also stands for the trials that followed from it.
+  const later = trials.length > 1 && trials[0]?.violations.length === 0 ? ' (follow-up)' : '';
   if (open.length > 0) {
     return findings.some(
       (one) => isFailure(one) && one.fault === trials[0]?.fault && names.includes(one.invariant),
     )
-      ? { result: `VIOLATED ${names.join(', ')}`, tone: 'bad' }
+      ? { result: `VIOLATED ${names.join(', ')}${later}`, tone: 'bad' }
       : { result: `unconfirmed ${names.join(', ')}`, tone: 'warn' };
   }
   if (names.length > 0) return { result: `tolerated ${names.join(', ')}`, tone: 'warn' };

@@ -53,6 +53,7 @@ describe('pause points', () => {
     expect(report.trials.map(({ outcome }) => outcome)).toEqual(Array(7 + 2).fill('passed'));
     expect(report.notCovered).toEqual([
       expect.stringContaining('50'),
+      expect.stringContaining('SET busy:*'),
       expect.stringContaining('47 of 49'),
     ]);
   });

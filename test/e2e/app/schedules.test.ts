@@ -44,8 +44,10 @@ it('finds a read before the acquire, shows its steps in every format, and replay
   const marked = finding?.steps?.filter(({ conflict }) => conflict) ?? [];
   expect(marked.map(({ instance, text }) => `${instance} ${text}`)).toEqual([
     'A lock: GET sent (nil)',
+    'B mail: POST /send (status 200)',
     'B lock: SET sent',
     'A acquired lock:mail',
+    'A mail: POST /send (status 200)',
     'A lock: SET sent',
   ]);
   for (const format of ['md', 'html']) {

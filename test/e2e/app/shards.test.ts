@@ -8,11 +8,7 @@ import { appResults } from '../../../src/audit/checklist/app-evidence.ts';
 import { readMergedRuns } from '../../../src/chaos/shards/saved-shards.ts';
 import { mergeTrialShards, type TrialShard } from '../../../src/chaos/shards/trial-shards.ts';
 import type { PointId } from '../../../src/domain/audit/checklist.ts';
-import {
-  builtInInvariants,
-  type AppReport,
-  type Finding,
-} from '../../../src/domain/run/app-report.ts';
+import { type AppReport, type Finding } from '../../../src/domain/run/app-report.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { mailer } from './harness.ts';
 
@@ -103,14 +99,65 @@ test('the checklist credits only what the trials tested', () => {
   expect(
     states('owner', { ...merged, trials: merged.trials.filter(({ pair }) => pair === undefined) }),
   ).toEqual(['unknown']);
-  expect(states('fence-checked', { ...merged, invariants: builtInInvariants })).toEqual([
-    'unknown',
-  ]);
+  expect(
+    states('fence-checked', {
+      ...merged,
+      verdicts: merged.verdicts?.filter(({ builtIn }) => builtIn),
+    }),
+  ).toEqual(['unknown']);
   expect(states('fence-checked', { ...merged, trials: merged.trials.slice(1) })).toEqual([
     'unknown',
   ]);
   expect(states('owner', { ...merged, startedAt: '2020-01-01T00:00:00Z' })).toEqual(['stale']);
   expect(states('owner', { ...merged, origin: { example: true } })).toEqual([]);
+});
+
+test.each([
+  ['different-locks', 'contradicted', 'unknown'],
+  ['no-lock', 'unknown', 'contradicted'],
+  [undefined, 'ok', 'ok'],
+] as const)(
+  'an overlap with the cause %s makes scope %s and writers %s',
+  (code, scope, writers) => {
+    const finding = { fault: 'overlap', invariant: 'sum', kind: 'sql', confirmed: true } as Finding;
+    const findings = code === undefined ? [] : [{ ...finding, cause: { code, text: '' } }];
+    const outcome = code === undefined ? 'passed' : 'violated';
+    const overlap: AppReport = {
+      ...merged,
+      ...{
+        faults: ['overlap'],
+        planned: [],
+        findings,
+        origin: { example: false, distinctB: true },
+      },
+      trials: merged.trials.map((one) => ({
+        ...one,
+        fault: 'overlap',
+        outcome,
+        violations: findings,
+      })),
+    };
+    expect([...states('scope', overlap), ...states('writers', overlap)]).toEqual([scope, writers]);
+    expect(states('scope', { ...overlap, origin: { example: false } })).not.toEqual(['ok']);
+  },
+);
+
+test('the checklist shows an accepted risk with its reason', () => {
+  const finding = {
+    fault: 'pause',
+    invariant: 'one-mail',
+    kind: 'sql',
+    confirmed: true,
+  } as Finding;
+  const accepted = {
+    ...merged,
+    findings: [{ ...finding, tolerated: 'a second mail is harmless' }],
+  };
+  expect(
+    appResults('fence-checked', [accepted], { maxAgeMs: 3_600_000, nowMs: Date.now() }),
+  ).toMatchObject([
+    { state: 'tolerated', text: expect.stringContaining('a second mail is harmless') as string },
+  ]);
 });
 
 test('a violation outranks a missing shard, and only a complete test clears it', () => {

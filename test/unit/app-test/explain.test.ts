@@ -42,7 +42,8 @@ function recordOf(steps: string) {
         add('COMMIT', { role: 'transaction', writes: false });
       },
       check: () => add('SELECT held FROM job_lock'),
-      lock: () => add('CALL pg_advisory_lock(?)'),
+      lock: () => add('CALL pg_advisory_lock(?)', { values: name.length }),
+      try: () => add('CALL GET_LOCK(?)', { connection: Number(name) }),
       unlock: () => add('CALL pg_advisory_unlock(?)'),
     };
     verbs[verb]?.();
@@ -73,6 +74,8 @@ test.each([
   ['acquire-not-atomic', 'A check, B check, B lock, A lock'],
   [undefined, 'A check, B check, B lock, B unlock, A lock'],
   ['write-after-lease', `A acquire, A read, A expire, ${wholeB}, A write`],
+  ['different-locks', 'A lock, A read, B lock longer, B read, B write, B unlock, A write'],
+  ['ignored-failed-acquire', 'A try 1, A read, B try 2, B read, B write, A write'],
   ['not-excluded', 'A lock, A read, B lock, B read, B write, B unlock, A write, A unlock'],
   [undefined, `A acquire, A read, A write, A release, ${wholeB}`],
   [undefined, `A acquire, A read, A write, A expire, ${wholeB}`],
@@ -85,10 +88,13 @@ test('a check before the lock is not the cause if the data is read again under i
   expect(violations[0]?.cause?.code).toBe('commit-after-release');
 });
 
-test('a second request that enters in the same process shares the owner', () => {
-  const record = recordOf('A acquire, A read, B busy, B read, B write, A write');
-  expect(explain(record, true).violations[0]?.cause?.code).toBe('shared-owner');
-});
+test.each(['A acquire, A read, B busy', 'A try 1, A read, B try 1'])(
+  'a second request to a process shares the owner: %s',
+  (steps) => {
+    const record = recordOf(`${steps}, B read, B write, A write`);
+    expect(explain(record, true).violations[0]?.cause?.code).toBe('shared-owner');
+  },
+);
 
 test('the schedule marks the conflict, includes reads before the grant, and folds the rest', () => {
   const steps = `A read, B acquire, B read, B read, B read, B write, B release, A acquire, A write`;

@@ -158,7 +158,11 @@ export class MysqlCodec implements WireCodec {
     }
     if ([command.execute, command.bulkExecute].includes(code)) {
       const sql = this.#statements.get(payload.readUInt32LE(1))?.sql;
-      return this.#expect(responses.results(), [sql ?? Buffer.from('prepared statement'), payload]);
+      const parameters = payload.subarray(5);
+      return this.#expect(responses.results(), [
+        sql ?? Buffer.from('prepared statement'),
+        parameters,
+      ]);
     }
     if (code === command.close) this.#statements.delete(payload.readUInt32LE(1));
     if ([command.close, command.longData, command.quit].includes(code)) return undefined;

@@ -24,6 +24,15 @@ interface Message {
   readonly statement: string | undefined;
 }
 
+/** The part of a message after the names of its portal and statement, which a client may choose at random. */
+function valuesIn({ bytes }: Message): readonly Buffer[] {
+  const names = { Q: 0, F: 0, d: 0, P: 1, B: 2 }[typeOf(bytes)];
+  if (names === undefined) return [];
+  let start = 5;
+  for (let name = 0; name < names; name += 1) start = bytes.indexOf(0, start) + 1;
+  return [bytes.subarray(start)];
+}
+
 /** Drivers send these in the same request as the program's statement. */
 const preamble = /^(?:begin|start|savepoint|set|discard|deallocate)\b[^;]*$/i;
 
@@ -89,7 +98,7 @@ export class PostgresCodec implements WireCodec {
     const request: WireRequest = {
       ...this.#describe(statements, syncs),
       backendId: this.#replies.backendId,
-      payloads: [bytes],
+      payloads: batch.flatMap(valuesIn),
     };
     const pending = this.#replies.expect(request, syncs ? Infinity : statements.length);
     return {

@@ -103,6 +103,7 @@ describe('a checklist point', () => {
   test("does not fail on a finding below the audit's --fail-on level", () => {
     const audits = [audit('fail', 1, { severity: 'low' })];
     expect(states(point('isolation', check, { audits }))).toEqual(['answered', 'below-threshold']);
+    expect(point('fence-source', check, { audits }).state).toBe('unanswered');
   });
 
   test('ignores a stale pass but counts a stale failure', () => {
