@@ -65,10 +65,9 @@ function mailerRepository(variant: string) {
 
 function exampleRepository(version: 'faulty' | 'fixed') {
   const folder = emptyRepository();
-  const example = join(root, 'scenarios/apps/wallet-service');
+  const example = join(root, 'scenarios/apps/reminder-job');
   symlinkSync(join(root, 'node_modules'), join(folder, '../node_modules'));
-  for (const file of [`${version}.js`, 'setup.sql'])
-    copyFileSync(join(example, file), join(folder, file));
+  copyFileSync(join(example, `${version}.js`), join(folder, `${version}.js`));
   copyFileSync(join(example, `${version}.yaml`), join(folder, 'fencepost.app.yaml'));
   return folder;
 }

@@ -1,5 +1,5 @@
 /** Correct programs of every shape and lock system must pass every fault on an instance. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { example, expectExit, fixture, mailer } from '../e2e/app/harness.ts';
 import { mailerOn } from '../e2e/app/topology-apps.ts';
 
@@ -10,7 +10,7 @@ const job = (system: string, file: string, ...args: string[]) =>
   });
 const service = { mode: 'service', timeout: '5s' };
 
-it.each(
+describe.each(
   Object.entries({
     'a service that loops': mailer('loop', { app: service }),
     'a leader': mailer('leader timers', { app: service }),
@@ -25,8 +25,10 @@ it.each(
       ]),
     ),
   }),
-)('passes %s', async (_, spec) => {
-  await expectExit(0, spec, '--fault', 'crash,lose-reply,cut', '--max-pairs', '1');
+)('%s', (_, spec) => {
+  it.each(['overlap,error,stop', 'pause,crash,lose-reply,cut'])('passes %s', async (faults) => {
+    await expectExit(0, spec, '--fault', faults, '--max-pairs', '1');
+  });
 });
 
 it('finds a ZooKeeper client that queues behind its own lost node', async () => {

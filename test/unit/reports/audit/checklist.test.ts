@@ -56,6 +56,19 @@ describe('a checklist', () => {
     ]);
   });
 
+  test.each(['below-threshold', 'tolerated'] as const)(
+    'never says yes above a %s failure',
+    (state) => {
+      const sources = [{ source: 'test', state, text: 'the reason' }];
+      const points = report.points.slice(0, 1).map((point) => ({ ...point, sources }));
+      const [, question, detail] = renderChecklist({ ...report, points }, plainPaint);
+      expect([question, detail]).toEqual([
+        'RISK  1  Which one?',
+        expect.stringContaining('the reason'),
+      ]);
+    },
+  );
+
   test('wraps to the terminal width without losing text', () => {
     const question =
       'Which business resource does the lock protect, and is the key exactly its scope?';
