@@ -38,7 +38,7 @@ export interface RecordedRequest {
   readonly arrivedMs: number;
   /** Absent if it was never forwarded. */
   readonly sentMs?: number | undefined;
-  /** When the server answered, or else when the request was sent or arrived. */
+  /** When it took effect: usually, when the server answered. */
   readonly atMs: number;
   readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
   /** When its write became visible. Absent if it had no effect, or was rolled back. */

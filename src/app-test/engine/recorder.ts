@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { maskName } from '../../proxy/mask.ts';
 import { anyPointOf, pointOf, type Exchange } from '../instance/trace.ts';
 import { emptyTransactions, isTransactionControl } from '../instance/transactions.ts';
-import { isApparentLock } from '../lock/apparent-locks.ts';
+import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
 import type { RecordedGrant, RecordedRequest, RequestRole } from './record.ts';
 import type { Scene } from './scene.ts';
 
@@ -50,7 +50,7 @@ export function recordedGrants({ execution, context }: Scene): readonly Recorded
 }
 
 function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
-  const { actor, channel, request, signature, reply, arrivedMs, sentMs, repliedMs } = exchange;
+  const { actor, channel, request, signature, reply, arrivedMs, sentMs } = exchange;
   const { busyRecord, lockEffect, tableUse } = exchange;
   return {
     instance: actor,
@@ -64,7 +64,7 @@ function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
     anyPoint: exchange.ordinal > 0 ? anyPointOf(exchange) : undefined,
     arrivedMs,
     sentMs,
-    atMs: repliedMs ?? sentMs ?? arrivedMs,
+    atMs: effectMs(exchange),
     reply: reply && { text: reply.text, status: reply.status, injected: reply.injected === true },
     lockEffect,
     connection: request.backendId,
@@ -73,6 +73,12 @@ function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
     contests: tableUse?.writesLease ?? namesContested(scene, exchange),
     awaitsReplicas: request.awaitsReplicas,
   };
+}
+
+/** A request that unblocks the other instance may be answered after that instance is. */
+function effectMs(exchange: Exchange): number {
+  const { arrivedMs, sentMs = arrivedMs, repliedMs = sentMs, request } = exchange;
+  return isTransactionControl(exchange) || isApparentRelease(request.text) ? sentMs : repliedMs;
 }
 
 /** Numbers the distinct values, so that they can be compared without being saved. */
@@ -120,7 +126,7 @@ function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Vis
   const result = new Map<Exchange, Visibility>();
   const open = new Map<string, Exchange[]>();
   for (const exchange of exchanges.filter(({ sentMs }) => sentMs !== undefined)) {
-    const { channel, request, reply, repliedMs, sentMs } = exchange;
+    const { channel, request, reply } = exchange;
     const connection = `${channel} ${request.backendId ?? ''}`;
     const statements = [...(open.get(connection) ?? []), exchange];
     const first = statements.find((one) => !isTransactionControl(one));
@@ -133,7 +139,7 @@ function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Vis
     open.delete(connection);
     if (reply?.status === 'rejected') continue;
     for (const one of statements.filter(hadEffect))
-      result.set(one, { ...result.get(one), committedMs: repliedMs ?? sentMs });
+      result.set(one, { ...result.get(one), committedMs: effectMs(exchange) });
   }
   return result;
 }

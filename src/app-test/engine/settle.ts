@@ -133,7 +133,9 @@ export class Settler {
     if (!scene.baseline.profile.keepsLock || scene.expiry !== 'none') return false;
     // The other has finished and keeps the lock, as it does in the baseline.
     if (this.#waiting.lockAwaitedBy(last, true) === undefined) return false;
-    scene.instance(last).gate.suspend('work');
+    const { gate } = scene.instance(last);
+    if (gate.hold !== undefined && gate.trace.inFlight.has(gate.hold.exchange)) return false;
+    gate.suspend('work');
     return true;
   }
 

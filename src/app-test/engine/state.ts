@@ -22,13 +22,19 @@ export interface HeldLock extends Pick<LockEntry, 'expiry'> {
   readonly inSession: boolean;
 }
 
+export interface HeldRequest extends Pick<RecordedRequest, 'channel' | 'text'> {
+  /** The server has answered it, or its retry. */
+  readonly delivered: boolean;
+  /** The program exited while it was held. */
+  readonly abandoned?: boolean;
+}
+
 export interface InstanceState {
   readonly started: boolean;
   /** It is at a breakpoint now. */
   readonly held: boolean;
-  /** The request at its latest breakpoint, and whether the server has answered it or its retry. */
-  readonly lastHeld?:
-    (Pick<RecordedRequest, 'channel' | 'text'> & { readonly delivered: boolean }) | undefined;
+  /** The request at its latest breakpoint. */
+  readonly lastHeld?: HeldRequest | undefined;
   readonly finished: boolean;
   readonly exited: boolean;
   /** Its trigger has returned. */

@@ -1,6 +1,7 @@
 /** Applies actions to the real instances and servers of one trial, and reports their state. */
 import { otherInstance, type InstanceName, type Violation } from '../../domain/run/app-report.ts';
 import { invariantName } from '../file/schema.ts';
+import type { Instance } from '../instance/instance.ts';
 import { checkFinalState, checkInvariants } from '../invariants.ts';
 import type { Action, ActionType } from './action.ts';
 import type { Hold } from './gate.ts';
@@ -213,16 +214,11 @@ export class World {
     const scene = this.#scene;
     const instance = scene.actors.get(name);
     if (instance === undefined) return notStarted;
-    const { gate, program, triggers } = instance;
-    const { exchange } = (instance.name === name ? gate.hold : undefined) ?? {};
+    const { program, triggers } = instance;
     return {
       started: true,
       held: scene.isHeld(name),
-      lastHeld: exchange && {
-        channel: exchange.channel,
-        text: exchange.request.text,
-        delivered: gate.delivered,
-      },
+      lastHeld: instance.name === name ? lastHeldOf(instance) : undefined,
       finished: scene.isFinished(name),
       exited: program.closed,
       answered: triggers.get(name) !== undefined,
@@ -248,6 +244,17 @@ export class World {
         })),
     );
   }
+}
+
+function lastHeldOf({ gate, program }: Instance): InstanceState['lastHeld'] {
+  if (gate.hold === undefined) return undefined;
+  const { exchange, toMs = Infinity } = gate.hold;
+  return {
+    channel: exchange.channel,
+    text: exchange.request.text,
+    delivered: gate.delivered,
+    abandoned: (program.endedMs ?? Infinity) < toMs,
+  };
 }
 
 const notStarted: InstanceState = {

@@ -2,14 +2,12 @@
 import type { Cause, InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedGrant, RecordedRequest, TrialRecord } from '../engine/record.ts';
 import { isSchemaChange } from '../instance/profile.ts';
-import { isApparentLock } from '../lock/apparent-locks.ts';
+import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
 
 export interface Section extends RecordedGrant {
   /** Set if the section is inferred from the text of requests: its acquire. */
   readonly apparent?: RecordedRequest;
 }
-
-const releaseWord = /unlock|release|^(?:del|delete|unlink)\b/i;
 
 export function sectionsOf(
   { grants, requests }: TrialRecord,
@@ -22,7 +20,7 @@ export function sectionsOf(
     (one) => one.role === 'data' && one.writes && !isLockWrite(one) && !isSchemaChange(one.text),
   )?.atMs;
   const acquire = uses.findLast(
-    ({ text, atMs }) => !releaseWord.test(text) && atMs < (firstWriteMs ?? Infinity),
+    ({ text, atMs }) => !isApparentRelease(text) && atMs < (firstWriteMs ?? Infinity),
   );
   if (acquire === undefined) return [];
   const release = /_xact_/i.test(acquire.text)
@@ -69,7 +67,7 @@ export function whyNotExcluded(
   b: RecordedRequest,
   sameProcess: boolean,
 ): Cause {
-  const isComparable = a.signature === b.signature && !/^(?:insert|update) /i.test(a.text);
+  const isComparable = a.signature === b.signature && !/(?:^|; )(?:insert|update) /i.test(a.text);
   if (isComparable && a.values !== b.values) {
     const text =
       'The instances held different locks: they sent the same acquire with different keys.';

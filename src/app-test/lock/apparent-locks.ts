@@ -12,13 +12,19 @@ const sqlNames = /\w+(?= ?\()|(?<=\b(?:from|update|into) )[^ (;]+/gi;
 const notKey = /^(?:[A-Z]+|[\da-f]{8})$/;
 
 export function isApparentLock(text: string): boolean {
-  if (/^(?:select|with|insert|update|delete|do|call) /i.test(text))
+  // A driver may send BEGIN in the same request.
+  if (/(?:^|; )(?:select|with|insert|update|delete|do|call) /i.test(text))
     return (text.match(sqlNames) ?? []).some(isLockName);
   // A script may check the lock and write data in one step.
   const keys = text
     .split(/[ (),]+/)
     .filter((word, at) => at > 0 && word !== '' && !notKey.test(word));
   return keys.some(isLockName) && keys.every((key) => isLockName(key) || /fenc/i.test(key));
+}
+
+/** Whether a request for an apparent lock gives it up. */
+export function isApparentRelease(text: string): boolean {
+  return isApparentLock(text) && /unlock|release|(?:^|; )(?:del|delete|unlink)\b/i.test(text);
 }
 
 function isLockName(name: string): boolean {

@@ -70,6 +70,8 @@ export function undelivered(
 ): Outcome | undefined {
   const lost = names.map((name) => state[name].lastHeld).find((held) => held?.delivered === false);
   if (lost === undefined) return undefined;
+  if (lost.abandoned === true)
+    return { outcome: 'not-delivered', note: 'the program exited without waiting for the request' };
   // ZooKeeper always closes the connection of an expired session.
   if (lost.channel === lockChannel && state.hasSessions) {
     return {

@@ -42,7 +42,7 @@ function recordOf(steps: string) {
         add('COMMIT', { role: 'transaction', writes: false });
       },
       check: () => add('SELECT held FROM job_lock'),
-      lock: () => add('CALL pg_advisory_lock(?)', { values: name.length }),
+      lock: () => add('BEGIN; CALL pg_advisory_lock(?)', { values: name.length }),
       try: () => add('CALL GET_LOCK(?)', { connection: Number(name) }),
       unlock: () => add('CALL pg_advisory_unlock(?)'),
     };

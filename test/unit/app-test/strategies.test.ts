@@ -90,6 +90,19 @@ describe('overlap', () => {
     expect(play(at('overlap'), program(), { 'wait B turn': cutShort }).outcome).toBe('not-reached');
   });
 
+  test('is inconclusive if a held request is lost, unless the program exited without it', () => {
+    const lost = (abandoned: boolean) => () =>
+      play(at('overlap'), program(), {
+        'check A after': {
+          A: { lastHeld: { channel: 'db', text: '', delivered: false, abandoned } },
+        },
+      });
+    expect([problemOf(lost(false)), lost(true)().outcome]).toEqual([
+      'not-delivered',
+      'not-delivered',
+    ]);
+  });
+
   test('checks no data in a deadlock', () => {
     const { outcome, schedule } = play(at('overlap'), program(), {
       'wait A end': { deadlocked: true },
