@@ -16,7 +16,12 @@ import { loopIterations } from './engine/completion.ts';
 import { Execution, type ProgramModel } from './engine/execution.ts';
 import type { FaultSelection } from './fault-selection.ts';
 import { Inconclusive } from './inconclusive.ts';
-import { requireNoBypass, unproxiedDatabase } from './instance/bypass.ts';
+import {
+  requireNoBypass,
+  requireNoStrayDatabase,
+  unproxiedDatabase,
+  watchDirectConnections,
+} from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
 import { profileFor, type Profile } from './instance/profile.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange } from './instance/trace.ts';
@@ -25,6 +30,7 @@ import { checkFinalState, checkInvariants } from './invariants.ts';
 import { joinScopes } from './lock/no-locks.ts';
 import type { LockScope } from './lock/tracker.ts';
 import { missingLock } from './missing-lock.ts';
+import { outsideDatabases } from './outside-databases.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { selectPoints } from './points.ts';
 import { strategies } from './strategies/registry.ts';
@@ -197,8 +203,14 @@ class BaselineRuns {
     delayMs?: (exchange: Exchange) => number,
   ): Promise<Instance> {
     const instance = await startWatched(execution, name, this.#direct, delayMs);
-    await execution.finish();
-    await requireNoBypass(this.#direct, this.#context.environment);
+    const { file, env, environment } = this.#context;
+    // The warm-up may have missed a brief connection.
+    const mayStray = outsideDatabases(file, env).length > 0;
+    await execution
+      .finish()
+      .finally(mayStray ? watchDirectConnections(instance, this.#direct) : null);
+    await requireNoBypass(this.#direct, environment);
+    requireNoStrayDatabase(this.#direct, this.#context);
     if (execution.tracker.grantsOf(name).length > 0) return instance;
     if (hasCrashed(instance)) throw crashed(instance);
     if (!profileFor(profile, name).takesLock) return instance;

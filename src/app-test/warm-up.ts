@@ -5,7 +5,12 @@ import { hasCrashed, lockNotTaken, requireNone } from './baseline-checks.ts';
 import type { TestContext } from './context.ts';
 import { Execution } from './engine/execution.ts';
 import type { Inconclusive } from './inconclusive.ts';
-import { directConnections, requireNoBypass } from './instance/bypass.ts';
+import {
+  directConnections,
+  requireNoBypass,
+  requireNoStrayDatabase,
+  watchDirectConnections,
+} from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
 import { profileOf, type Profile } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
@@ -50,10 +55,14 @@ export async function warmUp(
     const instance = await startWatched(execution, name, direct);
     const { exchanges } = instance.gate.trace;
     const loops = file.app.mode === 'service' && file.app.trigger === undefined;
-    const finished = await execution.waitFor(
-      () => execution.completion.isFinished(instance) || (loops && exchanges.length > maxRequests),
-    );
+    const finished = await execution
+      .waitFor(
+        () =>
+          execution.completion.isFinished(instance) || (loops && exchanges.length > maxRequests),
+      )
+      .finally(watchDirectConnections(instance, direct));
     await requireNoBypass([...direct, ...directConnections(instance)], environment);
+    requireNoStrayDatabase(direct, context);
     const { scope, grants, otherNames } = discovery.identify(execution.tracker.grants);
     const work = exchanges.filter(({ ordinal }) => ordinal > 0);
     const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, context, otherNames);

@@ -4,7 +4,11 @@ import { isIP } from 'node:net';
 import { databaseOnPort } from '../../domain/database-addresses.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../domain/target.ts';
-import { listenerName, outgoingConnections } from '../../platform/processes/connections.ts';
+import {
+  listenerName,
+  outgoingConnections,
+  watchConnections,
+} from '../../platform/processes/connections.ts';
 import { serversOf } from '../../proxy/proxy-group.ts';
 import { topologyOf } from '../services.ts';
 import type { TestContext } from '../context.ts';
@@ -13,10 +17,24 @@ import { Inconclusive } from '../inconclusive.ts';
 import { outsideDatabases } from '../outside-databases.ts';
 import type { Instance } from './instance.ts';
 
-export function directConnections({ program, proxies }: Instance): readonly Endpoint[] {
+export function directConnections(instance: Instance): readonly Endpoint[] {
+  return withoutProxies(outgoingConnections(instance.program.pids()), instance);
+}
+
+/** Adds them to `direct` as they are opened. @returns a function that ends the watch */
+export function watchDirectConnections(instance: Instance, direct: Endpoint[]): () => void {
+  return watchConnections(instance.program.pid ?? -1, (remotes) => {
+    direct.push(...withoutProxies(remotes, instance));
+  });
+}
+
+function withoutProxies(
+  remotes: readonly Endpoint[],
+  { program, proxies }: Instance,
+): readonly Endpoint[] {
   // The connections of a launcher are not those of its container.
   if (program.container !== undefined) return [];
-  return outgoingConnections(program.pids()).filter(
+  return remotes.filter(
     (remote) =>
       !isLoopback(remote) || !proxies.some(({ endpoint }) => endpoint.port === remote.port),
   );
@@ -72,6 +90,23 @@ export function unproxiedDatabase(
     };
   }
   return undefined;
+}
+
+/**
+ * Every further run could change the data of a server that the user did not choose.
+ * @throws {Inconclusive} the program took the address of a database from `.env` or the environment
+ */
+export function requireNoStrayDatabase(
+  connections: readonly Endpoint[],
+  context: Pick<TestContext, 'file' | 'env'>,
+): void {
+  const known = outsideDatabases(context.file, context.env);
+  const stray = connections.filter((remote) => {
+    const sources = known.filter(({ endpoint }) => mayBeSame(endpoint, remote));
+    return sources.length > 0 && sources.every(({ source }) => source !== 'app.env');
+  });
+  const problem = unproxiedDatabase(stray, context);
+  if (problem !== undefined) throw new Inconclusive(problem.code, problem.message, problem.hint);
 }
 
 /** A host name is not resolved: its port is evidence enough. */

@@ -99,6 +99,10 @@ export class Program {
     return line === '' ? state : `${state}, output: ${stringToText(line.trim().slice(0, 300))}`;
   }
 
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
   pids(): readonly number[] {
     return taggedProcesses(this.#tag);
   }

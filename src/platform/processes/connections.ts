@@ -11,14 +11,21 @@ interface Socket {
   readonly state: string | undefined;
 }
 
-function socketsOf(pids: readonly (number | string)[]): readonly Socket[] {
-  const links = new Set(
-    pids.flatMap((pid) =>
+/** A new socket is looked up this often, because it may not be connected yet. */
+const lookupsPerSocket = 3;
+
+function socketLinks(pids: readonly (number | string)[]): readonly string[] {
+  return pids
+    .flatMap((pid) =>
       orNone(() => readdirSync(`/proc/${pid}/fd`)).flatMap((fd) =>
         orNone(() => [readlinkSync(`/proc/${pid}/fd/${fd}`)]),
       ),
-    ),
-  );
+    )
+    .filter((link) => link.startsWith('socket:'));
+}
+
+function socketsOf(pids: readonly (number | string)[]): readonly Socket[] {
+  const links = new Set(socketLinks(pids));
   return ['tcp', 'tcp6']
     .flatMap((table) => orNone(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n')))
     .map((line) => line.trim().split(/\s+/))
@@ -52,6 +59,38 @@ export function outgoingConnections(pids: readonly number[]): readonly Endpoint[
       ({ state, localPort }) => state === states.established && !listening.includes(localPort),
     )
     .map(({ remote }) => parseAddress(remote));
+}
+
+/**
+ * Polls a process and its children every few milliseconds, to see connections that last for one
+ * statement. It uses at most a quarter of the time.
+ * @returns a function that ends the watch
+ */
+export function watchConnections(
+  pid: number,
+  onConnections: (remotes: readonly Endpoint[]) => void,
+): () => void {
+  const lookups = new Map<string, number>();
+  const poll = (): void => {
+    const pids = withChildren(pid);
+    const startedMs = performance.now();
+    const fresh = socketLinks(pids).filter((link) => (lookups.get(link) ?? 0) < lookupsPerSocket);
+    const tookMs = performance.now() - startedMs;
+    for (const link of fresh) lookups.set(link, (lookups.get(link) ?? 0) + 1);
+    if (fresh.length > 0) onConnections(outgoingConnections(pids));
+    timer = setTimeout(poll, Math.max(2, 3 * tookMs));
+  };
+  let timer = setTimeout(poll);
+  return () => {
+    clearTimeout(timer);
+  };
+}
+
+/** Those of the main thread. */
+function withChildren(pid: number): readonly number[] {
+  const file = `/proc/${pid}/task/${pid}/children`;
+  const children = orNone(() => readFileSync(file, 'latin1').match(/\d+/g) ?? []);
+  return [pid, ...children.map(Number).flatMap(withChildren)];
 }
 
 /** `0100007F:1538`: the address in little-endian 32-bit words, and the port. */

@@ -98,10 +98,10 @@ it('asks on a terminal about an address in the environment that the file does no
 });
 
 it.each([
-  ['.env', 'node --env-file=.env'],
-  ['a file of its own', 'DIRECT_URL=$(cat address) node'],
-])('cannot pass a program that uses a database from %s', async (source, launcher) => {
-  const command = `echo ${server.target} > address; ${launcher} ${fixture('mailer.js')}`;
+  ['.env', 'node --env-file=.env', 'brief-connection'],
+  ['a file of its own', 'DIRECT_URL=$(cat address) node', ''],
+])('cannot pass a program that uses a database from %s', async (source, launcher, variant) => {
+  const command = `echo ${server.target} > address; ${launcher} ${fixture('mailer.js')} ${variant}`;
   const dotEnv = source === '.env' ? `DIRECT_URL=${server.target}` : '';
   const { args } = project(mailer('', { app: { command } }), dotEnv);
   const { code, stdout } = await fencepost([...args, '--lab']);

@@ -78,6 +78,8 @@ async function checkOtherLocks(
   if (steps.length === 0) return false;
   const { names, tables, gap } = await findOtherLocks(target, file, options, io);
   if (names.length === 0) {
+    if (steps.some((step) => erasesLocks(step, [])))
+      warn(`"setup" deletes all data on ${displayTarget(target)} before every trial`, io);
     if (gap !== undefined) warn(`the search for other clients' locks is incomplete: ${gap}`, io);
     return false;
   }

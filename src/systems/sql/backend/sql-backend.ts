@@ -161,7 +161,10 @@ export class SqlBackend implements Backend {
         owner,
         fence: lock.fence,
         grantedAt: unknown(noHistory.reason),
-        ended: { how: 'holding' },
+        ended:
+          lock.state === 'unknown'
+            ? { how: 'unknown', reason: 'the lock may be free' }
+            : { how: 'holding' },
         source: 'current grant',
       };
     }
