@@ -47,6 +47,20 @@ it.each([
   expect((await expectExit(3, spec, ...args)).codes).toEqual(['lock-not-taken']);
 });
 
+it('does not take workers that skip a busy partition for a deadlock', async () => {
+  const worker = (...order: string[]) => [process.execPath, fixture('partitions.js'), ...order];
+  const spec = racer('', {
+    app: { command: worker('1', '2'), b: { command: worker('2', '1') } },
+    dependencies: {},
+    env: { MAIL_URL: '' },
+    invariants: [],
+  });
+  const { verdicts } = await expectExit(0, spec, '--fault', 'overlap', '--max-pairs', '8');
+  expect(verdicts).toContainEqual(
+    expect.objectContaining({ invariant: 'no-deadlock', verdict: 'held' }),
+  );
+});
+
 it.each([
   ['wallet-service', 'commit-after-release'],
   ['transfer-job', 'lock-order'],

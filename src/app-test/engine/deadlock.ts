@@ -30,7 +30,11 @@ export class DeadlockWatch {
     }
     const detail = `A waits for ${a}, which B holds, and B waits for ${b}, which A holds`;
     if (this.#mutual?.detail !== detail) this.#mutual = { detail, sinceMs: performance.now() };
-    if (performance.now() - this.#mutual.sinceMs < deadlockMs) return false;
+    const { sinceMs } = this.#mutual;
+    if (performance.now() - sinceMs < deadlockMs) return false;
+    for (const name of ['A', 'B'] as const) {
+      if (!(await this.#waiting.keepsWaiting(name, sinceMs))) return false;
+    }
     this.found = violation(detail, undefined);
     return true;
   }

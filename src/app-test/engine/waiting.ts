@@ -57,6 +57,23 @@ export class Waiting {
     return held.find((record) => record === (last.busyRecord ?? record));
   }
 
+  /**
+   * Whether it is really waiting, and has not gone on without the lock: it is queued, has tried
+   * the same lock again since `sinceMs`, or has been silent for longer than its work takes.
+   */
+  async keepsWaiting(name: InstanceName, sinceMs: number): Promise<boolean> {
+    const { tracker, completion } = this.#scene.execution;
+    const [last, previous] = this.#latestAttempts(name);
+    const hasRetried =
+      last !== undefined && last.arrivedMs > sinceMs && last.busyRecord === previous?.busyRecord;
+    return (
+      hasRetried ||
+      tracker.entriesOf(name).some(({ waiting }) => waiting) ||
+      completion.silenceMs(this.#scene.instance(name)) !== undefined ||
+      (await this.blockedStatement(name)) !== undefined
+    );
+  }
+
   /** Its statement that waits for a database lock of the other actor. */
   async blockedStatement(name: InstanceName): Promise<Exchange | undefined> {
     const scene = this.#scene;
