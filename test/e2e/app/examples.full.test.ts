@@ -1,8 +1,8 @@
-/** Shortened sweeps. The soak tests run the whole of each, ten times. */
+/** Shortened sweeps of the Node.js examples. The soak tests run the whole of every example, ten times. */
 import { describe, expect, it } from 'vitest';
 import { example, exampleViolations, expectExit } from './harness.ts';
 
-describe.each(Object.entries(exampleViolations))('%s', (name, invariants) => {
+describe.each(Object.entries(exampleViolations).slice(0, 2))('%s', (name, invariants) => {
   it('fails, and its fixed version passes', async () => {
     const faulty = await expectExit(
       1,
