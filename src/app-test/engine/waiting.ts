@@ -109,7 +109,9 @@ export class Waiting {
     const attempts: Exchange[] = [];
     for (const one of this.#work(name)) {
       const isAttempt = one.busyRecord !== undefined || acquires.includes(one.signature);
-      if (one.lockEffect !== undefined || releases.includes(one.signature)) break;
+      if (one.lockEffect !== undefined) break;
+      // Some libraries send a release after every failed attempt.
+      if (releases.includes(one.signature)) continue;
       if (isAttempt) attempts.push(one);
       else if (one.channel !== lockChannel || this.#scene.isData(one)) break;
       if (attempts.length > attemptsOfWaiter) break;
