@@ -36,7 +36,7 @@ export async function runTrial(
   const world = new World(scene, naturalExpiry);
   try {
     await scene.execution.setUp();
-    const outcome = await play(world, plan, baseline);
+    const outcome = await play(world, scene, plan);
     const record = completed(world.record(), outcome, baseline, maxLeaseMs);
     const originMs = scene.execution.instances[0]?.startedMs ?? startedMs;
     const { fault, point, timing, variant, pair } = plan;
@@ -62,14 +62,13 @@ export async function runTrial(
   }
 }
 
-async function play(world: World, plan: TrialPlan, baseline: Baseline): Promise<Outcome> {
+async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Outcome> {
   try {
-    const script = strategies[plan.fault].run(plan, baseline);
+    const script = strategies[plan.fault].run(plan, scene.baseline);
     let step = script.next();
     while (step.done !== true) step = script.next(await world.apply(step.value));
     const { outcome, evidence = [] } = step.value;
-    if (outcome === 'passed')
-      requireProof({ evidence: [...world.record().evidence, ...evidence] }, plan);
+    if (outcome === 'passed') requireProof({ evidence: [...scene.evidence, ...evidence] }, plan);
     return step.value;
   } catch (error) {
     if (!(error instanceof Inconclusive)) throw error;

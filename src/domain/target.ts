@@ -112,7 +112,7 @@ export interface Endpoint {
 }
 
 /** Whether the endpoint is reachable only from this machine. */
-export function isLoopback({ host }: Endpoint): boolean {
+export function isLoopback({ host }: Pick<Endpoint, 'host'>): boolean {
   return /^(?:127(?:\.\d+){3}|::1|localhost)$/.test(host);
 }
 

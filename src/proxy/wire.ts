@@ -93,6 +93,13 @@ export interface ServerFrame {
   readonly completed: readonly (readonly [WireRequest, WireReply])[];
 }
 
+export function joinFrames(frames: readonly ServerFrame[]): ServerFrame {
+  return {
+    bytes: Buffer.concat(frames.map(({ bytes }) => bytes)),
+    completed: frames.flatMap(({ completed }) => completed),
+  };
+}
+
 /** Decodes one connection, or one gRPC call. It buffers incomplete frames. */
 export interface WireCodec {
   /** The server executes the requests of a connection one by one, and always replies. */

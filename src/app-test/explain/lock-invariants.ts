@@ -3,7 +3,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
 import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
 import { databaseLock } from '../engine/waiting.ts';
-import type { Profile } from '../instance/profile.ts';
+import { requestedLeaseMs, type Profile } from '../instance/profile.ts';
 
 /** A deadline in the value of a lock is rounded up. */
 const leaseTolerance = 1.02;
@@ -16,8 +16,7 @@ export function leaseViolations(
   const grant = grants.find(({ leaseMs = Infinity }) => leaseMs > maxLeaseMs * leaseTolerance);
   if (grant === undefined) return [];
   const { instance, name, leaseMs, fromMs } = grant;
-  // The time to live is read a moment after it was set.
-  const lease = leaseMs && `a lease of ${formatDuration(Math.ceil(leaseMs / 100) * 100)}`;
+  const lease = leaseMs && `a lease of ${formatDuration(requestedLeaseMs(leaseMs))}`;
   const text = `If ${instance} dies, no other instance can take the lock until its lease ends.`;
   return [
     {

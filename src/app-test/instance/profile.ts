@@ -84,6 +84,11 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
   };
 }
 
+/** Rounds up, because a TTL is read a moment after it was set. */
+export function requestedLeaseMs(ttlMs: number): number {
+  return Math.ceil(ttlMs / 100) * 100;
+}
+
 export function isSchemaChange(statement: string): boolean {
   return /(?:^|; )(?:create|alter|drop|rename) (?!\/)/i.test(statement);
 }
@@ -105,8 +110,7 @@ function lockUse(
       effectsMs.some((atMs) => atMs > fromMs + leaseMs),
   );
   return {
-    // The TTL is read a moment after it was set.
-    leaseMs: leasesMs.length === 0 ? undefined : Math.ceil(Math.max(...leasesMs) / 100) * 100,
+    leaseMs: leasesMs.length === 0 ? undefined : requestedLeaseMs(Math.max(...leasesMs)),
     acquires: [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))],
     releases,
     keepsLock: grants.length > 0 && releases.length === 0 && !outlivesLease,

@@ -57,7 +57,7 @@ export function announceServers(servers: readonly LiveServer[], io: Io): void {
   }
 }
 
-/** Whether somebody can see a question and answer it. */
+/** Whether stderr and stdin are terminals, as a prompt requires. */
 export function canAsk(io: Io): boolean {
   return io.errIsTerminal && io.inIsTerminal;
 }

@@ -2,6 +2,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { LockDetail, LockSnapshot, OwnerEvidence } from '../../../domain/lock/lock.ts';
+import { isLoopback } from '../../../domain/target.ts';
 import type { SqlContext } from './context.ts';
 import type { Activity } from './dialect.ts';
 import { describeSession } from './session-snapshot.ts';
@@ -9,7 +10,6 @@ import { describeSession } from './session-snapshot.ts';
 const maxNamedSessions = 5;
 const schemaChange =
   /(?:^|; ?)(?:create|alter|drop|rename|truncate|reindex) (?!(?:global |local )?temp(?:orary)? )/i;
-const loopback = /^(?:localhost|127\..*|::1)$/;
 
 export async function migrationEvidence(
   context: SqlContext,
@@ -75,5 +75,5 @@ function ownerHostTest(owner: string): (host: string) => boolean {
   const isLocal = [hostname().toLowerCase(), 'localhost', ...addresses].some((one) =>
     names.has(one),
   );
-  return (host) => names.has(host.toLowerCase()) || (isLocal && loopback.test(host));
+  return (host) => names.has(host.toLowerCase()) || (isLocal && isLoopback({ host }));
 }

@@ -2,12 +2,13 @@
 import { amount } from '../../../domain/amount.ts';
 import { splitterBy } from '../../../proxy/framing.ts';
 import { injectedMessage } from '../../../proxy/injected-error.ts';
-import type {
-  ClientFrame,
-  ServerFrame,
-  WireCodec,
-  WireReply,
-  WireRequest,
+import {
+  joinFrames,
+  type ClientFrame,
+  type ServerFrame,
+  type WireCodec,
+  type WireReply,
+  type WireRequest,
 } from '../../../proxy/wire.ts';
 import { describeStatements } from '../request.ts';
 import { endsTransaction, normalizeStatement, withExecutableComments } from '../statement.ts';
@@ -83,12 +84,7 @@ export class MysqlCodec implements WireCodec {
       bytes: this.#pending[0]?.injectedError ?? packet,
       completed: this.#serverPacket(packet.subarray(headerBytes)),
     }));
-    return [
-      {
-        bytes: Buffer.concat(frames.map(({ bytes }) => bytes)),
-        completed: frames.flatMap(({ completed }) => completed),
-      },
-    ];
+    return [joinFrames(frames)];
   }
 
   get #hasAttributes(): boolean {

@@ -6,7 +6,13 @@
 import { serialize } from 'pg-protocol';
 import { splitterBy } from '../../../proxy/framing.ts';
 import { injectedMessage } from '../../../proxy/injected-error.ts';
-import type { ClientFrame, ServerFrame, WireCodec, WireRequest } from '../../../proxy/wire.ts';
+import {
+  joinFrames,
+  type ClientFrame,
+  type ServerFrame,
+  type WireCodec,
+  type WireRequest,
+} from '../../../proxy/wire.ts';
 import { describeStatements } from '../request.ts';
 import { endsTransaction, normalizeStatement } from '../statement.ts';
 import {
@@ -59,12 +65,7 @@ export class PostgresCodec implements WireCodec {
 
   fromServer(chunk: Buffer): readonly ServerFrame[] {
     const frames = this.#serverMessages.push(chunk).map((message) => this.#replies.take(message));
-    return [
-      {
-        bytes: Buffer.concat(frames.map(({ bytes }) => bytes)),
-        completed: frames.flatMap(({ completed }) => completed),
-      },
-    ];
+    return [joinFrames(frames)];
   }
 
   #clientMessage(bytes: Buffer): ClientFrame | undefined {

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { ignoreErrors, readBytes } from '../../../../proxy/relay.ts';
-import { headerBytes, protocolVersion } from './packets.ts';
+import { headerBytes, packetOf, protocolVersion } from './packets.ts';
 
 const tlsCapability = 1 << 11;
 /** The request for TLS is this much of the login packet. */
@@ -23,33 +23,27 @@ export async function logInOverTls(
   tls: ConnectionOptions,
 ): Promise<Socket> {
   const greeting = await readPayload(socket);
-  client.write(packet(0, greeting));
+  client.write(packetOf(0, greeting));
   if (greeting[0] !== protocolVersion) return socket;
   const login = await readPayload(client);
   login.writeUInt16LE(login.readUInt16LE(0) | tlsCapability, 0);
-  socket.write(packet(1, login.subarray(0, tlsRequestBytes)));
+  socket.write(packetOf(1, login.subarray(0, tlsRequestBytes)));
   const server = ignoreErrors(
     connect({ ...tls, socket, host, ...(isIP(host) === 0 && { servername: host }) }),
   );
   await once(server, 'secureConnect');
-  server.write(packet(2, login));
+  server.write(packetOf(2, login));
   for (let sequence = 2; ; sequence += 1) {
     const reply = await readPayload(server);
-    client.write(packet(sequence, reply));
+    client.write(packetOf(sequence, reply));
     if (reply[0] === marker.ok || reply[0] === marker.error) return server;
     if (reply.equals(fastAuthSuccess)) continue;
     sequence += 1;
-    server.write(packet(sequence + 1, await readPayload(client)));
+    server.write(packetOf(sequence + 1, await readPayload(client)));
   }
 }
 
 async function readPayload(socket: Socket): Promise<Buffer> {
   const length = (await readBytes(socket, headerBytes)).readUIntLE(0, 3);
   return length === 0 ? Buffer.alloc(0) : readBytes(socket, length);
-}
-
-function packet(sequence: number, payload: Buffer): Buffer {
-  const header = Buffer.alloc(headerBytes, sequence);
-  header.writeUIntLE(payload.length, 0, 3);
-  return Buffer.concat([header, payload]);
 }

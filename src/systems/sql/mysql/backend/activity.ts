@@ -3,6 +3,7 @@ import { known, partial, type Known } from '../../../../domain/known.ts';
 import type { Activity, Reader, Session } from '../../backend/dialect.ts';
 import { normalizeStatement } from '../../statement.ts';
 import { readPrivileges } from './grants.ts';
+import { isMariaDb } from './version.ts';
 
 export const activityRemedy = 'grant PROCESS';
 
@@ -13,7 +14,7 @@ export async function readProcessList(
 ): Promise<readonly Session[]> {
   const rows = await connection.read(
     `SELECT ID, HOST, USER, CONCAT(COMMAND, ' for ', TIME, 's'), LEFT(INFO, 1024) FROM information_schema.PROCESSLIST
-      WHERE ${condition} ORDER BY ${database.version.startsWith('MariaDB') ? 'TIME_MS' : 'TIME'} DESC, ID`,
+      WHERE ${condition} ORDER BY ${isMariaDb(database) ? 'TIME_MS' : 'TIME'} DESC, ID`,
     signal,
   );
   return rows.map(([id, address = null, user = null, state = null, query = null]) => ({

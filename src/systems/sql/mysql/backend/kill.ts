@@ -5,6 +5,7 @@ import type { Reader, Session } from '../../backend/dialect.ts';
 import { orUnknown, Rejected } from '../../client/connection.ts';
 import { readPrivileges, type HasPrivilege } from './grants.ts';
 import { syntax } from './syntax.ts';
+import { isMariaDb } from './version.ts';
 
 const unknownThreadError = '1094';
 
@@ -30,7 +31,7 @@ export async function mayEndSession(reader: Reader, session: Session): Promise<P
   const method = await methodFor(reader, session, has);
   const { version } = reader.database;
   if (method === 'none') {
-    const privilege = version.startsWith('MariaDB') ? 'CONNECTION ADMIN' : 'CONNECTION_ADMIN';
+    const privilege = isMariaDb(reader.database) ? 'CONNECTION ADMIN' : 'CONNECTION_ADMIN';
     return {
       result: 'denied',
       reason: `this account is not allowed to end session ${session.id}`,

@@ -8,11 +8,10 @@ import { orUnknown, Rejected, type Row } from '../../client/connection.ts';
 import { readProcessList } from './activity.ts';
 import { endSession, mayEndSession } from './kill.ts';
 import { syntax } from './syntax.ts';
+import { isMariaDb } from './version.ts';
 
 const rowLockedErrors = ['1205', '3572'];
 const maxClaims = 100_000;
-
-const isMariaDb = ({ version }: Database): boolean => version.startsWith('MariaDB');
 
 /** MySQL stores names in lower case. MariaDB keeps their case. */
 const storedName = (name: string, database: Database): string =>
