@@ -2,6 +2,7 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { isIP, type Socket } from 'node:net';
+import { Readable, Transform } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { ConnectionOptions } from 'node:tls';
@@ -14,7 +15,7 @@ import { listenOnLoopback, type Listener } from './listen.ts';
 import { maskName } from './mask.ts';
 import { ignoreErrors } from './relay.ts';
 import { relayWebSocket } from './websocket.ts';
-import type { CompleteRequest, ReplyLoss, RequestGate, WireRequest } from './wire.ts';
+import type { CompleteRequest, ReplyLoss, RequestGate, WireReply, WireRequest } from './wire.ts';
 
 export interface StubResponse {
   readonly status: number;
@@ -22,12 +23,24 @@ export interface StubResponse {
   readonly body: string;
 }
 
+/** One call of an API that is carried over HTTP. */
+export interface ApiCall {
+  readonly request: WireRequest;
+  /** Decodes, and may rewrite, the whole body of a reply with status 200. Absent for a stream. */
+  readonly decodeReply?: ((body: Buffer) => DecodedReply) | undefined;
+}
+
+export interface DecodedReply {
+  readonly body: Buffer;
+  readonly reply: WireReply;
+}
+
 export interface HttpProxyOptions {
   readonly upstream: URL | StubResponse;
   readonly tls?: ConnectionOptions | undefined;
   readonly gate: RequestGate;
   /** For an API that is carried over HTTP. By default, the method and path describe a request. */
-  readonly describe?: (path: string, body: Buffer) => WireRequest;
+  readonly decode?: (path: string, body: Buffer) => ApiCall;
 }
 
 /** The body has the form of an error from etcd's gateway, where 14 means UNAVAILABLE. */
@@ -114,15 +127,17 @@ interface Call {
 
 async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
   const { request, response } = call;
-  const { upstream, gate, describe, tls } = options;
+  const { upstream, gate, decode, tls } = options;
   gate.connected?.(request.socket);
   const body = await buffer(request);
-  const decoded = describe?.(request.url ?? '/', body) ?? describeHttpRequest(request, body);
+  const api = decode?.(request.url ?? '/', body);
+  const decoded = api?.request ?? describeHttpRequest(request, body);
   const complete = await gate.admit(decoded);
   if (complete === undefined) response.destroy();
   else if (gate.fails?.(decoded) === true)
     answer(response, injectedResponse, await complete(injectedReply));
-  else if (upstream instanceof URL) await forward(call, body, { upstream, tls, gate }, complete);
+  else if (upstream instanceof URL)
+    await forward(call, body, { ...api, upstream, tls, gate }, complete);
   else answer(response, upstream, await complete(httpReply(upstream.status)));
 }
 
@@ -137,7 +152,7 @@ function answer(
   response.end(body);
 }
 
-interface Route extends Pick<HttpProxyOptions, 'tls' | 'gate'> {
+interface Route extends Pick<HttpProxyOptions, 'tls' | 'gate'>, Pick<ApiCall, 'decodeReply'> {
   readonly upstream: URL;
 }
 
@@ -148,7 +163,7 @@ async function forward(
   complete: CompleteRequest,
 ): Promise<void> {
   const { request, response } = call;
-  const reply = await send(call, body, route).catch(async (error: unknown) => {
+  const { reply, decoded } = await receive(call, body, route).catch(async (error: unknown) => {
     await complete(undefined);
     throw error;
   });
@@ -162,7 +177,8 @@ async function forward(
     route.gate.undecodable(
       `a write was redirected to ${location.url.origin}, which is not the "url" of the dependency`,
     );
-  if (dropReply(await complete(httpReply(status, location?.url)), response) || escapes) {
+  const loss = await complete(decoded?.reply ?? httpReply(status, location?.url));
+  if (dropReply(loss, response) || escapes) {
     reply.socket.destroy();
     response.destroy();
   } else if (status === 101) {
@@ -172,9 +188,32 @@ async function forward(
     response.writeHead(status, {
       ...endToEnd(headers),
       ...(location && { location: location.header }),
+      ...(decoded && { 'content-length': decoded.body.length }),
     });
-    await pipeline(reply, response);
+    const source = decoded ? Readable.from([decoded.body]) : reply;
+    await pipeline(source, whileReachable(route.gate), response);
   }
+}
+
+/** A partition also holds the events of a stream that was opened before it. */
+function whileReachable(gate: RequestGate): Transform {
+  return new Transform({
+    transform(chunk: Buffer, _encoding, done) {
+      void Promise.resolve(gate.untilReachable?.()).then(() => {
+        done(null, chunk);
+      });
+    },
+  });
+}
+
+async function receive(
+  call: Call,
+  body: Buffer,
+  route: Route,
+): Promise<{ reply: http.IncomingMessage; decoded?: DecodedReply }> {
+  const reply = await send(call, body, route);
+  if (route.decodeReply === undefined || reply.statusCode !== 200) return { reply };
+  return { reply, decoded: route.decodeReply(await buffer(reply)) };
 }
 
 function send(

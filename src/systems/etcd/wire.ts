@@ -1,6 +1,5 @@
 /**
- * Decodes etcd calls, over gRPC and over the JSON gateway. A record is a key, or the prefix of a
- * queue with its trailing slash.
+ * Decodes etcd calls over gRPC. A record is a key, or the prefix of a queue with its trailing slash.
  * @see https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto
  */
 import type { ITxnRequest } from 'etcd3';
@@ -27,7 +26,12 @@ const waitingMethods = ['Lock', 'Campaign'];
 const keyMethods = ['Range', 'Put', 'DeleteRange', 'Unlock', 'Leader', ...waitingMethods];
 const dataMethods = [...keyMethods, ...readMethods, 'Txn', 'LeaseRevoke', 'Resign', 'Proclaim'];
 
-function requestOf(method: string, keys: readonly string[]): WireRequest {
+/** The methods that the proxy does more than pass on. */
+export const knownMethods = [...dataMethods, 'LeaseKeepAlive', 'LeaseGrant', 'MemberList'];
+
+export const comparisonFailed: WireReply = { text: 'comparison failed', status: 'rejected' };
+
+export function requestOf(method: string, keys: readonly string[]): WireRequest {
   if (method === 'LeaseKeepAlive') return { text: method, effect: 'control', keepalive: true };
   if (!dataMethods.includes(method)) return { text: method, effect: 'control' };
   const blocking = waitingMethods.includes(method);
@@ -69,7 +73,7 @@ export class EtcdCodec implements WireCodec {
 
   #reply(bytes: Buffer): WireReply {
     if (this.#method === 'Txn' && decodeFrame('TxnResponse', bytes).succeeded !== true) {
-      return { text: 'comparison failed', status: 'rejected' };
+      return comparisonFailed;
     }
     if (this.#method !== 'LeaseGrant') return { text: 'ok', status: 'accepted' };
     const { ID = 0, TTL = 0 } = decodeFrame('LeaseGrantResponse', bytes);
@@ -79,13 +83,15 @@ export class EtcdCodec implements WireCodec {
 }
 
 /** A client with auto-sync replaces its endpoints with the members' client URLs. */
+export function proxyUrl(clientUrl: string, routes: ProxyRoutes): string {
+  return `http://${memberProxy(routes, clientUrl.replace(/^\w+:\/\//, ''))}`;
+}
+
 function rewriteMembers(frame: Buffer, routes: ProxyRoutes): Buffer {
   const list = decodeFrame('MemberListResponse', frame);
   // A member that has not started has no URLs.
   for (const member of list.members?.filter((one) => 'clientURLs' in one) ?? []) {
-    member.clientURLs = member.clientURLs.map(
-      (url) => `http://${memberProxy(routes, url.replace(/^\w+:\/\//, ''))}`,
-    );
+    member.clientURLs = member.clientURLs.map((url) => proxyUrl(url, routes));
   }
   return encodeFrame('MemberListResponse', list);
 }
@@ -106,26 +112,4 @@ function transactionKeys({ success = [], failure = [] }: ITxnRequest): readonly 
       ? keyOf(operation.request_range ?? operation.request_put ?? operation.request_delete_range)
       : transactionKeys(operation.request_txn),
   );
-}
-
-/** A request to the JSON gateway, such as `POST /v3/kv/txn`. Keys are in base64. */
-export function describeGatewayRequest(path: string, body: Buffer): WireRequest {
-  const name = /(?:lease\/)?\w*$/.exec(path.replace(/\?.*/, ''))?.[0].replace('/', '');
-  const method =
-    [...dataMethods, 'LeaseKeepAlive'].find((known) => known.toLowerCase() === name) ?? 'gateway';
-  return requestOf(method, gatewayKeys(body));
-}
-
-function gatewayKeys(body: Buffer): readonly string[] {
-  const keys: string[] = [];
-  try {
-    JSON.parse(body.toString(), (field, value: unknown) => {
-      if (['key', 'name'].includes(field) && typeof value === 'string')
-        keys.push(bytesToText(Buffer.from(value, 'base64')));
-      return value;
-    });
-  } catch {
-    // The server rejects invalid JSON. A stream of keepalives has no keys.
-  }
-  return keys;
 }

@@ -4,7 +4,8 @@ import { displayEndpoint } from '../../../domain/target.ts';
 import { startHttpProxy } from '../../../proxy/http-proxy.ts';
 import { startHttpVersionSwitch } from '../../../proxy/http-version-switch.ts';
 import { Tap } from '../../../proxy/tap.ts';
-import { describeGatewayRequest, EtcdCodec } from '../wire.ts';
+import { EtcdCodec } from '../wire.ts';
+import { decodeGatewayCall } from './gateway.ts';
 import type { OpenWireProxy } from '../../../proxy/wire.ts';
 
 export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate, routes) =>
@@ -21,6 +22,6 @@ export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate, routes) 
       upstream: new URL(`${tls === undefined ? 'http' : 'https'}://${displayEndpoint(endpoint)}`),
       tls,
       gate,
-      describe: describeGatewayRequest,
+      decode: (path, body) => decodeGatewayCall(path, body, routes),
     }),
   );

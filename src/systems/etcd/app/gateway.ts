@@ -1,0 +1,67 @@
+/**
+ * Decodes calls to etcd's JSON gateway, such as `POST /v3/kv/txn`. Older servers use the prefixes
+ * `/v3beta` and `/v3alpha`. Keys are in base64, and 64-bit integers are strings.
+ * @see https://etcd.io/docs/v3.5/dev-guide/api_grpc_gateway/
+ */
+import { z } from 'zod';
+import { bytesToText } from '../../../domain/text.ts';
+import type { ApiCall, DecodedReply } from '../../../proxy/http-proxy.ts';
+import { httpReply } from '../../../proxy/http-wire.ts';
+import type { ProxyRoutes } from '../../../proxy/wire.ts';
+import { comparisonFailed, knownMethods, proxyUrl, requestOf } from '../wire.ts';
+
+const accepted = httpReply(200);
+
+/** The gateway omits a field that has its default value. */
+const txnReply = z.object({ succeeded: z.boolean().default(false) });
+const grantReply = z.object({ ID: z.coerce.bigint(), TTL: z.coerce.number() });
+
+export function decodeGatewayCall(path: string, body: Buffer, routes?: ProxyRoutes): ApiCall {
+  const name = /(?:lease\/|member\/)?\w*$/.exec(path.replace(/\?.*/, ''))?.[0].replace('/', '');
+  const method = knownMethods.find((known) => known.toLowerCase() === name) ?? 'gateway';
+  const decoders: Record<string, ApiCall['decodeReply']> = {
+    Txn: decodeTxn,
+    LeaseGrant: decodeGrant,
+    MemberList: routes && ((reply) => rewriteMembers(reply, routes)),
+  };
+  return { request: requestOf(method, keysOf(body)), decodeReply: decoders[method] };
+}
+
+function keysOf(body: Buffer): readonly string[] {
+  const keys: string[] = [];
+  parseJson(body, (field, value) => {
+    if (['key', 'name'].includes(field) && typeof value === 'string')
+      keys.push(bytesToText(Buffer.from(value, 'base64')));
+    return value;
+  });
+  return keys;
+}
+
+function decodeTxn(body: Buffer): DecodedReply {
+  const failed = txnReply.safeParse(parseJson(body)).data?.succeeded === false;
+  return { body, reply: failed ? comparisonFailed : accepted };
+}
+
+function decodeGrant(body: Buffer): DecodedReply {
+  const { data } = grantReply.safeParse(parseJson(body));
+  const session = data && { id: data.ID, timeoutMs: data.TTL * 1000 };
+  return { body, reply: { ...accepted, ...(session && { session }) } };
+}
+
+function rewriteMembers(body: Buffer, routes: ProxyRoutes): DecodedReply {
+  const list = parseJson(body, (field, value) =>
+    field === 'clientURLs' && Array.isArray(value)
+      ? value.map((url) => proxyUrl(String(url), routes))
+      : value,
+  );
+  return { body: list === undefined ? body : Buffer.from(JSON.stringify(list)), reply: accepted };
+}
+
+/** @returns undefined for invalid JSON, which the server rejects, and for a stream of messages */
+function parseJson(body: Buffer, reviver?: (field: string, value: unknown) => unknown): unknown {
+  try {
+    return JSON.parse(body.toString(), reviver);
+  } catch {
+    return undefined;
+  }
+}
