@@ -177,7 +177,7 @@ async function forward(
     route.gate.undecodable(
       `a write was redirected to ${location.url.origin}, which is not the "url" of the dependency`,
     );
-  const loss = await complete(decoded?.reply ?? httpReply(status, location?.url));
+  const loss = await complete(decoded.reply ?? httpReply(status, location?.url));
   if (dropReply(loss, response) || escapes) {
     reply.socket.destroy();
     response.destroy();
@@ -185,14 +185,23 @@ async function forward(
     response.writeHead(status, headers).flushHeaders();
     await relayWebSocket(request.socket, reply.socket, maskName(pathOf(request)), route.gate);
   } else {
-    response.writeHead(status, {
-      ...endToEnd(headers),
-      ...(location && { location: location.header }),
-      ...(decoded && { 'content-length': decoded.body.length }),
-    });
-    const source = decoded ? Readable.from([decoded.body]) : reply;
-    await pipeline(source, whileReachable(route.gate), response);
+    if (location !== undefined) headers.location = location.header;
+    await deliver(reply, decoded.body, response, route.gate);
   }
+}
+
+/** @param body replaces that of `reply` */
+function deliver(
+  reply: http.IncomingMessage,
+  body: Buffer | undefined,
+  response: http.ServerResponse,
+  gate: RequestGate,
+): Promise<void> {
+  response.writeHead(reply.statusCode ?? 502, {
+    ...endToEnd(reply.headers),
+    ...(body && { 'content-length': body.length }),
+  });
+  return pipeline(body ? Readable.from([body]) : reply, whileReachable(gate), response);
 }
 
 /** A partition also holds the events of a stream that was opened before it. */
@@ -210,9 +219,9 @@ async function receive(
   call: Call,
   body: Buffer,
   route: Route,
-): Promise<{ reply: http.IncomingMessage; decoded?: DecodedReply }> {
+): Promise<{ reply: http.IncomingMessage; decoded: Partial<DecodedReply> }> {
   const reply = await send(call, body, route);
-  if (route.decodeReply === undefined || reply.statusCode !== 200) return { reply };
+  if (route.decodeReply === undefined || reply.statusCode !== 200) return { reply, decoded: {} };
   return { reply, decoded: route.decodeReply(await buffer(reply)) };
 }
 

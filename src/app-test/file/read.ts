@@ -1,19 +1,21 @@
-/** Reads an application file and the SQL files that it names. */
+/** Reads an application file and the SQL files and templates that it names. */
 import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../domain/errors.ts';
 import { readTextSync, writtenByHand } from '../../platform/files/bounded-text.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
 import {
+  joinErrors,
   readYaml,
   throwProblems,
   type FileKind,
   type Problem,
 } from '../../platform/files/yaml-source.ts';
 import { valuesAsTyped } from './as-typed.ts';
+import { fileProblems, templateFileProblems } from './rendered-files.ts';
 import { appShape, type AppSpec } from './schema.ts';
 import { validate, type FileContext } from './validate.ts';
 
-/** Every `sql` step and invariant has its `query`. */
+/** Every `sql` step and invariant has its `query`, and every entry of `app.files` its `content`. */
 export interface AppFile extends AppSpec {
   /** The working directory of every command. */
   readonly folder: string;
@@ -37,9 +39,14 @@ export function readAppFile(file: string, context: FileContext): AppFile {
     [],
     problems,
   );
-  if (spec !== undefined) problems.push(...validate(spec, context), ...loadSql(spec, folder));
+  if (spec !== undefined) {
+    problems.push(...loadSql(spec, folder), ...loadTemplates(spec, folder));
+    problems.push(...validate(spec, context), ...fileProblems(spec, context));
+  }
   throwProblems(problems, source, kind);
   if (spec === undefined) throw new InternalError('an invalid file has a problem', { code: 'bug' });
+  const inTemplates = [...templateFileProblems(spec, context, dirname(file))];
+  if (inTemplates.length > 0) throw joinErrors(inTemplates, kind);
   return { ...spec, folder };
 }
 
@@ -74,12 +81,27 @@ function* loadSql(spec: AppSpec, folder: string): Iterable<Problem> {
       try {
         sql.query = readTextSync(resolve(folder, sql.file), maxSqlBytes).replace(/^\uFEFF/, '');
       } catch (error) {
-        yield {
-          path: [section, index, 'sql', 'file'],
-          message: `cannot read "${sql.file}": ${systemReason(error)}`,
-          hint: 'paths are relative to the application file',
-        };
+        yield unreadable([section, index, 'sql', 'file'], sql.file, error);
       }
     }
   }
+}
+
+function* loadTemplates({ app }: AppSpec, folder: string): Iterable<Problem> {
+  for (const [name, file] of Object.entries(app.files ?? {})) {
+    if (file.template === undefined) continue;
+    try {
+      file.content = readTextSync(resolve(folder, file.template), writtenByHand);
+    } catch (error) {
+      yield unreadable(['app', 'files', name, 'template'], file.template, error);
+    }
+  }
+}
+
+function unreadable(path: Problem['path'], file: string, error: unknown): Problem {
+  return {
+    path,
+    message: `cannot read "${file}": ${systemReason(error)}`,
+    hint: 'paths are relative to the application file',
+  };
 }

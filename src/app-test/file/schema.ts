@@ -80,6 +80,18 @@ const container = z.strictObject({
 });
 export type ContainerSpec = z.infer<typeof container>;
 
+const renderedFile = oneOf(
+  z.strictObject(
+    {
+      template: text.optional().describe('A text file, relative to this file.'),
+      content: z.string().optional().describe('The text of the file.'),
+    },
+    'write { template: PATH } or { content: TEXT }',
+  ),
+  'template',
+  'content',
+);
+
 const on = text.describe('The name of a dependency, or "lock" for the database of a lease table.');
 const sqlSource = {
   on,
@@ -155,6 +167,13 @@ const baseShape = z.strictObject({
       .default('job')
       .describe('A job exits. A service runs until it is stopped.'),
     env: z.record(text, scalar).default({}).describe('Added to the inherited environment.'),
+    files: z
+      .record(text, renderedFile)
+      .optional()
+      .describe('Files whose templates are expanded for each instance. Pass one as ${files.NAME}.'),
+    fileOwner: scalar
+      .optional()
+      .describe('The user who owns the files and ${dir}, if the program changes its user.'),
     b: z
       .strictObject({
         command: command.optional(),

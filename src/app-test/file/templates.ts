@@ -10,10 +10,24 @@ const template = /\$(\$?)\{\s*([^}]*?)\s*\}/g;
 export const addressFields = ['url', 'hosts', 'host', 'port'] as const;
 export const lockTemplates = ['lock.user', 'lock.password', 'lock.path'] as const;
 
-export function variablesIn(text: string): readonly string[] {
-  return [...text.matchAll(template)].flatMap(([, escape, name = '']) =>
-    escape === '' ? [name] : [],
+export function templatesIn(text: string): readonly { name: string; offset: number }[] {
+  return [...text.matchAll(template)].flatMap(({ 1: escape, 2: name = '', index }) =>
+    escape === '' ? [{ name, offset: index }] : [],
   );
+}
+
+export function variablesIn(text: string): readonly string[] {
+  return templatesIn(text).map(({ name }) => name);
+}
+
+/** The variables in all the strings of a value. */
+export function variablesUnder(value: unknown): readonly string[] {
+  if (typeof value === 'string') return variablesIn(value);
+  return Object.values(value ?? {}).flatMap(variablesUnder);
+}
+
+export function isNamedPort(variable: string): boolean {
+  return /^port\.[\w-]+$/.test(variable);
 }
 
 function replaceTemplates(text: string, valueOf: (name: string, offset: number) => string): string {

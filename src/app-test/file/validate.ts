@@ -8,8 +8,10 @@ import {
   addressFields,
   environmentVariables,
   expand,
+  isNamedPort,
   lockTemplates,
   variablesIn,
+  variablesUnder,
   type Variables,
 } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../services.ts';
@@ -31,14 +33,10 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
     };
   }
   yield* conventionProblems(spec, systems);
-  const logins = namesWithType(spec, databases).flatMap((name) =>
-    loginFields.map((field) => `${name}.${field}`),
-  );
-  const addresses = [...addressesOf([lockChannel, ...Object.keys(spec.dependencies)]), ...logins];
-  const perInstance = ['port', 'instance', 'caFile', ...(spec.app.container ? ['container'] : [])];
-  yield* templateProblems(spec.app, ['app'], [...addresses, ...perInstance], env);
-  yield* templateProblems(spec.setup, ['setup'], addresses, env);
-  yield* templateProblems(spec.invariants, ['invariants'], addresses, env);
+  const { shared, perInstance } = knownVariables(spec, systems);
+  yield* templateProblems({ ...spec.app, files: undefined }, ['app'], perInstance, env);
+  yield* templateProblems(spec.setup, ['setup'], shared, env);
+  yield* templateProblems(spec.invariants, ['invariants'], shared, env);
   yield* actionProblems(spec);
   for (const [name, dependency] of Object.entries(spec.dependencies)) {
     yield* dependencyProblems(
@@ -53,6 +51,22 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
   }
   yield* invariantProblems(spec, databases);
   yield* toleranceProblems(spec);
+}
+
+/** The template variables, apart from `env.*`. `perInstance` includes `shared`. */
+export function knownVariables(
+  spec: AppSpec,
+  systems: AppSystems,
+): Record<'addresses' | 'shared' | 'perInstance', readonly string[]> {
+  const { app, dependencies } = spec;
+  const logins = namesWithType(spec, systemsFor(systems, 'sql')).flatMap((name) =>
+    loginFields.map((field) => `${name}.${field}`),
+  );
+  const addresses = [...addressesOf([lockChannel, ...Object.keys(dependencies)]), ...logins];
+  const shared = [...addresses, ...Object.keys(app.files ?? {}).map((name) => `files.${name}`)];
+  const ports = new Set(['port', ...variablesUnder(app).filter(isNamedPort)]);
+  const others = ['dir', 'instance', 'caFile', ...(app.container ? ['container'] : [])];
+  return { addresses, shared, perInstance: [...shared, ...ports, ...others] };
 }
 
 function* toleranceProblems(spec: AppSpec): Iterable<Problem> {
@@ -101,18 +115,27 @@ function* templateProblems(
     }
   }
   if (typeof value !== 'string') return;
-  for (const name of variablesIn(value).filter((one) => !known.includes(one))) {
-    if (!name.startsWith('env.')) {
-      const names = [...known, /^[A-Z_\d]+$/.test(name) ? `env.${name}` : 'env.VARIABLE'];
-      yield { path, ...unknownWord(name, names, 'unknown template variable') };
-    } else if (env[name.slice(4)] === undefined) {
-      yield {
-        path,
-        message: `environment variable ${name.slice(4)} is not set`,
-        hint: 'export it, or write the value here',
-      };
-    }
+  for (const name of variablesIn(value)) {
+    const problem = variableProblem(name, known, env);
+    if (problem !== undefined) yield { path, ...problem };
   }
+}
+
+export function variableProblem(
+  name: string,
+  known: readonly string[],
+  env: Variables,
+): Pick<Problem, 'message' | 'hint'> | undefined {
+  if (known.includes(name)) return undefined;
+  if (!name.startsWith('env.')) {
+    const names = [...known, /^[A-Z_\d]+$/.test(name) ? `env.${name}` : 'env.VARIABLE'];
+    return unknownWord(name, names, 'unknown template variable');
+  }
+  if (env[name.slice(4)] !== undefined) return undefined;
+  return {
+    message: `environment variable ${name.slice(4)} is not set`,
+    hint: 'export it, or write the value here',
+  };
 }
 
 function* actionProblems({ app }: AppSpec): Iterable<Problem> {

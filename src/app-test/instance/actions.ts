@@ -9,6 +9,7 @@ import type { Action, CommandLine } from '../file/schema.ts';
 import { expand, expandValues, type Variables } from '../file/templates.ts';
 import { endpointOf } from '../services.ts';
 import { Program } from './program.ts';
+import { openWorkspace } from './workspace.ts';
 
 export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
@@ -16,8 +17,25 @@ export interface CommandResult {
   readonly summary: string;
 }
 
-/** Runs a command to its end, and kills whatever it left running. */
+/** Runs a setup step or an invariant, with its own copy of `app.files`. */
 export async function runCommand(
+  context: TestContext,
+  command: CommandLine,
+  variables: Variables,
+  timeoutMs: number,
+): Promise<CommandResult> {
+  const workspace = await openWorkspace(context, { ...variables, instance: 'setup' });
+  try {
+    // The command is not an instance, so `app.env` gives it neither a name nor the main port.
+    const own = { ...workspace.variables, instance: undefined, port: undefined };
+    return await runToEnd(workspace.context, command, own, timeoutMs);
+  } finally {
+    await workspace.remove();
+  }
+}
+
+/** Kills whatever the command left running. */
+async function runToEnd(
   context: TestContext,
   command: CommandLine,
   variables: Variables,
@@ -46,7 +64,7 @@ export async function runAction(
   variables: Variables,
 ): Promise<ActionResult> {
   if (action.command !== undefined) {
-    const { exitCode, summary } = await runCommand(context, action.command, variables, Infinity);
+    const { exitCode, summary } = await runToEnd(context, action.command, variables, Infinity);
     return { ok: exitCode === 0, text: summary };
   }
   try {

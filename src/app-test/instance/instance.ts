@@ -1,7 +1,6 @@
 /** One instance of the user's program, with its own proxy to every server. */
-import { createServer } from 'node:net';
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
-import { listenOnLoopback, type Listener } from '../../proxy/listen.ts';
+import type { Listener } from '../../proxy/listen.ts';
 import { openProxyGroup } from '../../proxy/proxy-group.ts';
 import { untilTrue } from '../../chaos/faults/until-true.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
@@ -15,6 +14,7 @@ import { canConnect, runAction, type ActionResult } from './actions.ts';
 import { Container } from './container.ts';
 import { Program } from './program.ts';
 import { contextOf } from './settings.ts';
+import { openWorkspace, type Workspace } from './workspace.ts';
 
 export type TriggerResult = ActionResult & { readonly atMs: number };
 
@@ -33,6 +33,7 @@ export class Instance {
   readonly #context: TestContext;
   readonly #stop = new AbortController();
   readonly #variables: Variables;
+  readonly #workspace: Workspace;
   readonly #allowed = deferred<undefined>();
   readonly #actions: Promise<void>[] = [];
 
@@ -59,18 +60,20 @@ export class Instance {
       proxies.push(...listeners);
       Object.assign(variables, addressVariables(channel, service, seeds));
     }
-    const free = await listenOnLoopback(createServer());
-    await free.close();
-    const programVariables = { ...variables, port: String(free.endpoint.port) };
-    await container?.announce(programVariables);
-    return new Instance(context, { name, gate, proxies, container }, programVariables);
+    const workspace = await openWorkspace(context, variables).catch(async (error: unknown) => {
+      await Promise.all(proxies.map((proxy) => proxy.close()));
+      throw error;
+    });
+    await container?.announce(workspace.variables);
+    return new Instance(workspace, { name, gate, proxies, container });
   }
 
   private constructor(
-    context: TestContext,
+    workspace: Workspace,
     parts: Pick<Instance, 'name' | 'gate' | 'proxies'> & Pick<Program, 'container'>,
-    variables: Variables,
   ) {
+    const { context, variables } = workspace;
+    this.#workspace = workspace;
     this.#context = { ...context, signal: this.#stop.signal };
     this.name = parts.name;
     this.gate = parts.gate;
@@ -112,7 +115,7 @@ export class Instance {
       : `trigger: ${triggered.text}; ${program.summary}`;
   }
 
-  /** Kills the program and saves its output. @param folder relative to the run folder */
+  /** Kills the program, removes its files and saves its output. @param folder relative to the run folder */
   async stop(folder: string, fileName: string = this.name): Promise<InstanceReport> {
     const ended = (this.program.ended ??= 'stopped by fencepost');
     this.gate.close();
@@ -123,6 +126,7 @@ export class Instance {
     } finally {
       await Promise.all(this.#actions);
       await Promise.all(this.proxies.map((proxy) => proxy.close()));
+      await this.#workspace.remove();
     }
     const log = `${folder}/${fileName}.log`;
     writeRunFile(this.#context.folder, log, this.program.output);

@@ -15,6 +15,7 @@ import { withoutPassword } from '../resource/resource-url.ts';
 import { settledWithinMs, startServer, untilDown } from '../drivers/server-command.ts';
 import { removeMarker } from '../run/run-marker.ts';
 import { runContainerCommand, type ContainerCommand } from './container-command.ts';
+import { removeFolder } from './remove-folder.ts';
 import {
   listJournals,
   markDone,
@@ -206,6 +207,9 @@ async function apply(
     case 'kill-tagged':
       signalTagged(undo.tag, 'SIGKILL');
       return;
+    case 'remove-folder':
+      signalTagged(undo.tag, 'SIGKILL');
+      return removeFolder(undo.path);
     case 'stop-container':
       return stopContainer(undo.stop);
     case 'end-resource':

@@ -33,6 +33,12 @@ const undoShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('kill-group'), group: identity }),
   /** Every process whose environment has this tag: the user's program and its descendants. */
   z.object({ type: z.literal('kill-tagged'), tag: z.string().min(1) }),
+  /** The temporary folder of a program. The processes with this tag are killed first. */
+  z.object({
+    type: z.literal('remove-folder'),
+    path: z.string().regex(/^\/(?:.*\/)?fencepost-files-[\da-f]{16}$/),
+    tag: z.string().min(1),
+  }),
   /** The user's program in a container. Like a worker, it is never resumed. */
   z.object({ type: z.literal('stop-container'), stop: containerCommandShape }),
   /** The resource process exits with its run. It is killed if it is suspended or stuck. */

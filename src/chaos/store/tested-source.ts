@@ -11,7 +11,7 @@ const notCode =
   /(?:checklist|waivers)[^/]*\.ya?ml$|audit[^/]*\.json$|\.md$|(?:^|\/)fencepost-runs\//;
 const maxOutputBytes = 256 * 1024 ** 2;
 
-/** @param names the scripts and SQL files that the application file names, relative to it */
+/** @param names the scripts, templates and SQL files that the application file names, relative to it */
 export function testedSource(appFile: string, names: readonly string[]): TestedSource {
   const path = resolve(appFile);
   const folder = dirname(path);

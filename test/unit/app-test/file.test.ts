@@ -105,3 +105,35 @@ setup:
   expect(Object.values(app.env)).toEqual(words);
   expect(setup[0]?.command).toEqual(['seed', '1.10']);
 });
+
+const withFiles = (files: string) => valid.replace('  env:', `  files: ${files}\n  env:`);
+
+it.each([
+  ['{ ../up: { content: x } }', 5, 12],
+  ['{ a: { template: missing.yml } }', 5, 27],
+  ['{ a: { template: app.yaml }, a.yaml: { content: x } }', 5, 39],
+  ['{ a: { content: "${files.b}" } }', 5, 26],
+  ['{ a: a.yml }', 5, 15],
+  ['{}\n  fileOwner: no-such-user', 6, 14],
+])('locates the error in files: %s', (files, line, column) => {
+  expect(() => read(withFiles(files))).toThrow(
+    expect.objectContaining({ position: expect.objectContaining({ line, column }) as object }),
+  );
+});
+
+it('locates an unknown variable in its template, without its default value', () => {
+  const file = join(scratchFolder(), 'spring.yml');
+  writeFileSync(file, 'url: ${db.url}\r\npassword: ${DB_PASSWORD:hunter2}\r\n');
+  expect(() => read(withFiles(`{ a: { template: "${file}" } }`))).toThrow(
+    expect.objectContaining({
+      code: 'bad-app-file',
+      position: { file, line: 2, column: 11 },
+      message: expect.not.stringContaining('hunter2') as string,
+    }),
+  );
+});
+
+it('accepts a dependency that is named "files" or "port"', () => {
+  for (const name of ['files', 'port'])
+    expect(read(valid.replaceAll('db', name)).dependencies).toHaveProperty(name);
+});

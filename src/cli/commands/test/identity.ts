@@ -25,6 +25,7 @@ export function identityOf(
     source: testedSource(path, [
       ...[spec.app.command, spec.app.b?.command ?? []].flatMap(relativeWords),
       ...[...spec.setup, ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
+      ...Object.values(spec.app.files ?? {}).flatMap(({ template }) => template ?? []),
     ]),
   };
   if (shard === undefined) return { origin, shard };

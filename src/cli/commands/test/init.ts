@@ -57,6 +57,8 @@ app:
     # DATABASE_URL: \${db.url}
     # MAIL_URL: \${mail.url}
     # PORT: \${port}
+  # For a program that reads a configuration file; pass it as \${files.config}:
+  # files: { config: { template: config.yml } }
   # For a service that acts on request:
   # ready: { http: "http://127.0.0.1:\${port}/health" }
   # trigger: { http: "http://127.0.0.1:\${port}/close", method: POST }

@@ -1,6 +1,6 @@
 /** Finds the databases that the program could reach although the application file does not declare them. */
 import type { EnvironmentRequest } from '../../../app-test/environment.ts';
-import { variablesIn } from '../../../app-test/file/templates.ts';
+import { variablesUnder } from '../../../app-test/file/templates.ts';
 import { outsideDatabases, type OutsideDatabase } from '../../../app-test/outside-databases.ts';
 import { systemsFor } from '../../../app-test/services.ts';
 import { UsageError } from '../../../domain/errors.ts';
@@ -36,7 +36,7 @@ export function strayAddresses(request: Request, chosen: readonly Endpoint[]): r
 }
 
 function serversNotPassed({ file, lockSystem }: Request): readonly (readonly [string, string])[] {
-  const passed = variablesIn(JSON.stringify(file.app));
+  const passed = variablesUnder(file.app);
   return [
     ...(lockSystem === undefined ? [] : [[lockChannel, systemOf(lockSystem).id] as const]),
     ...Object.entries(file.dependencies).map(([name, { type }]) => [name, type] as const),

@@ -1,0 +1,125 @@
+/** The free ports, the empty folder and the rendered files of one start of a program. */
+import { randomBytes } from 'node:crypto';
+import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { systemReason, UsageError } from '../../domain/errors.ts';
+import { listenOnLoopback, type Listener } from '../../proxy/listen.ts';
+import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
+import type { TestContext } from '../context.ts';
+import { fileNameOf, ownerOf } from '../file/rendered-files.ts';
+import { expand, isNamedPort, variablesUnder, type Variables } from '../file/templates.ts';
+import { createRedactor } from '../redactor.ts';
+
+export interface Workspace {
+  /** Its `redact` also removes the passwords that the files contain. */
+  readonly context: TestContext;
+  readonly variables: Variables;
+  /** Call it after the program has been killed. @throws {UndoFailed} */
+  remove(): Promise<void>;
+}
+
+/** A port stays free until its program listens, so the system could offer it to the other instance. */
+const assignedPorts = new Set<number>();
+
+/** Adds `port`, `port.NAME`, `dir` and `files.NAME` to the variables. */
+export async function openWorkspace(context: TestContext, given: Variables): Promise<Workspace> {
+  const { app } = context.file;
+  const used = variablesUnder(app);
+  // A dependency may be named "port".
+  const names = [...new Set(['port', ...used.filter(isNamedPort)])].filter(
+    (name) => !(name in given),
+  );
+  const ports = await assignPorts(names.length);
+  const variables = {
+    ...given,
+    ...Object.fromEntries(names.map((name, index) => [name, String(ports[index])])),
+  };
+  const needsFolder = used.includes('dir') || Object.keys(app.files ?? {}).length > 0;
+  const folder = needsFolder ? await openFolder(context, variables) : undefined;
+  return {
+    context,
+    variables,
+    ...folder,
+    async remove() {
+      for (const port of ports) assignedPorts.delete(port);
+      await folder?.remove();
+    },
+  };
+}
+
+async function assignPorts(count: number): Promise<readonly number[]> {
+  const listeners: Listener[] = [];
+  const ports: number[] = [];
+  while (ports.length < count) {
+    const listener = await listenOnLoopback(createServer());
+    listeners.push(listener);
+    const { port } = listener.endpoint;
+    if (!assignedPorts.has(port)) ports.push(port);
+  }
+  for (const port of ports) assignedPorts.add(port);
+  await Promise.all(listeners.map((listener) => listener.close()));
+  return ports;
+}
+
+/** The files may contain passwords, so they are not in the run folder, which gets shared. */
+async function openFolder(context: TestContext, given: Variables): Promise<Workspace> {
+  const { file, journal, runId } = context;
+  const path = resolve(tmpdir(), `fencepost-files-${randomBytes(8).toString('hex')}`);
+  const files = Object.entries(file.app.files ?? {}).map(([name, { template, content = '' }]) => ({
+    variable: `files.${name}`,
+    path: join(path, 'files', fileNameOf(name, template)),
+    content,
+  }));
+  const variables = {
+    ...given,
+    ...Object.fromEntries(files.map((one) => [one.variable, one.path])),
+    dir: join(path, 'dir'),
+  };
+  const entry = journal.will(`folder ${path}`, { type: 'remove-folder', path, tag: `${runId}/` });
+  const remove = async (): Promise<void> => {
+    await removeFolder(path);
+    journal.done(entry);
+  };
+  const texts = new Map(files.map((one) => [one.path, expand(one.content, variables)]));
+  try {
+    writeFolder(path, texts, file.app.fileOwner);
+  } catch (cause) {
+    await remove();
+    throw new UsageError(`cannot create the files in ${path}: ${systemReason(cause)}`, {
+      code: 'files-not-written',
+      hint: 'Set TMPDIR to a writable folder, and check app.fileOwner.',
+      cause,
+    });
+  }
+  const env = { ...file.app.env, ...settingsIn([...texts.values()].join('\n')) };
+  const redactSettings = createRedactor({ ...file, app: { ...file.app, env } }, variables);
+  const redact = (text: string): string => context.redact(redactSettings(text));
+  return { context: { ...context, redact }, variables, remove };
+}
+
+/** Only the owner can read the files. They change their owner last, when nothing more is written. */
+function writeFolder(path: string, texts: ReadonlyMap<string, string>, user?: string): void {
+  const folders = [join(path, 'files'), join(path, 'dir')];
+  for (const folder of [path, ...folders]) mkdirSync(folder, 0o700);
+  for (const [file, text] of texts) writeFileSync(file, text, { mode: 0o600 });
+  const owner = user === undefined ? undefined : ownerOf(user);
+  if (owner === undefined) return;
+  for (const one of [...texts.keys(), ...folders]) chownSync(one, owner.uid, owner.gid);
+  chmodSync(path, 0o711);
+}
+
+/** `name: value`, `name = value` or `<name>value`. */
+const setting = /\b([\w.-]{1,64})["']?[ \t]*[:=>][ \t]*(?:"([^"\n]*)"|'([^'\n]*)'|([^\s,{}<]+))/g;
+
+/** The lines and settings of a file, under unique names that end in the name of the setting. */
+function settingsIn(text: string): Record<string, string> {
+  const settings = [
+    ...text.split(/\r?\n/).map((line) => ['line', line]),
+    ...[...text.matchAll(setting)].map(([, name, ...value]) => [name, value.join('')]),
+  ];
+  return Object.fromEntries(
+    settings.map(([name = '', value = ''], index) => [`${index} ${name}`, value]),
+  );
+}
