@@ -96,16 +96,40 @@ async function checkSql(
 
 async function checkCommand(
   context: TestContext,
-  { name, run, exit }: Spec<'command'>,
+  { name, run, exit, value }: Spec<'command'>,
 ): Promise<Violation | undefined> {
-  const { exitCode, summary } = await runCommand(
+  const { exitCode, summary, stdout, redact } = await runCommand(
     context,
     run,
     context.environment.variables,
     context.file.app.timeout,
   );
   if (exitCode === undefined) throw unchecked(name, summary);
-  return exitCode === exit ? undefined : { invariant: name, kind: 'command', detail: summary };
+  const violation = { invariant: name, kind: 'command' } as const;
+  if (exitCode !== exit) return { ...violation, detail: summary };
+  if (value === undefined) return undefined;
+  const actual = normalized(stdout);
+  const expected = normalized(expand(value, context.environment.variables));
+  if (actual === expected) return undefined;
+  const [printed, required] = excerpts(redact(actual), redact(expected));
+  return { ...violation, detail: `the command printed ${printed}, expected ${required}` };
+}
+
+function normalized(text: string): string {
+  return text.replaceAll('\r\n', '\n').trim();
+}
+
+/** Quotes both texts, from shortly before their first difference if they are long. */
+function excerpts(actual: string, expected: string): readonly [string, string] {
+  let common = 0;
+  while (common < actual.length && actual[common] === expected[common]) common += 1;
+  const from = common < maxValueChars ? 0 : common - maxValueChars / 2;
+  const quote = (text: string): string => {
+    if (text === '') return 'nothing';
+    const shown = stringToText(text.slice(from, from + maxValueChars));
+    return `"${from > 0 ? '…' : ''}${shown}${text.length > from + maxValueChars ? '…' : ''}"`;
+  };
+  return [quote(actual), quote(expected)];
 }
 
 async function checkHttp(

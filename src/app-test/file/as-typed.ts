@@ -25,7 +25,7 @@ function isText(value: unknown, path: Path): boolean {
   const isRounded = Number.isInteger(value) && !Number.isSafeInteger(value);
   return (
     (typeof key === 'number' ? commandLists : textMaps).test(parent) ||
-    (key === 'value' && isRounded)
+    (key === 'value' && (isRounded || parent === 'command'))
   );
 }
 

@@ -114,7 +114,15 @@ const sqlInvariant = z.strictObject({
 const invariant = z.strictObject({
   sql: oneOf(oneOf(sqlInvariant, 'file', 'query'), 'rows', 'value').optional(),
   command: z
-    .strictObject({ name, when, run: command, exit: z.int().min(0).max(255).default(0) })
+    .strictObject({
+      name,
+      when,
+      run: command,
+      exit: z.int().min(0).max(255).default(0),
+      value: scalar
+        .optional()
+        .describe('The required standard output, without leading and trailing whitespace.'),
+    })
     .optional(),
   http: z.strictObject({ name, when, url: text, status }).optional(),
   'at-most-once': z

@@ -15,6 +15,9 @@ export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
   readonly exitCode: number | undefined;
   readonly summary: string;
+  /** It may contain credentials, which `redact` removes. */
+  readonly stdout: string;
+  readonly redact: TestContext['redact'];
 }
 
 /** Runs a setup step or an invariant, with its own copy of `app.files`. */
@@ -45,7 +48,8 @@ async function runToEnd(
   try {
     await untilTrue(() => program.ended !== undefined, timeoutMs, context.signal, 5);
     await untilTrue(() => program.closed, 200, context.signal, 5);
-    return { exitCode: program.exitCode, summary: program.summary };
+    const { exitCode, summary, stdout } = program;
+    return { exitCode, summary, stdout, redact: context.redact };
   } finally {
     await program.kill();
   }

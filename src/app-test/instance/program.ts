@@ -41,6 +41,7 @@ export class Program {
   readonly #journalEntry: Promise<number | undefined>;
   #killed: Promise<void> | undefined;
   #output = '';
+  #stdout = '';
   #truncated = false;
 
   /** Starts the command, with `app.env` added to its environment. */
@@ -72,6 +73,9 @@ export class Program {
         this.#append(text);
       });
     }
+    this.#child.stdout?.on('data', (text: string) => {
+      if (this.#stdout.length < maxOutputChars) this.#stdout += text;
+    });
     this.#child
       .on('error', (error) => (this.ended = `cannot start "${executable}": ${systemReason(error)}`))
       .on('exit', (code, signal) => {
@@ -86,6 +90,11 @@ export class Program {
   /** The end of its standard output and error, without credentials. */
   get output(): string {
     return `${this.#truncated ? '[earlier output omitted]\n' : ''}${this.#context.redact(this.#output)}`;
+  }
+
+  /** The beginning of its standard output. It may contain credentials. */
+  get stdout(): string {
+    return this.#stdout;
   }
 
   /** How it ended, with the line of output that most likely gives the cause. */

@@ -137,3 +137,8 @@ it('accepts a dependency that is named "files" or "port"', () => {
   for (const name of ['files', 'port'])
     expect(read(valid.replaceAll('db', name)).dependencies).toHaveProperty(name);
 });
+
+it('reads the value of a command as typed', () => {
+  const { invariants } = read(`${valid}  - command: { name: price, run: a, value: 1.10 }\n`);
+  expect(invariants[1]?.command?.value).toBe('1.10');
+});

@@ -81,6 +81,6 @@ setup:
 invariants:
   # - sql: { name: no-negative-stock, on: db, query: "SELECT * FROM stock WHERE available < 0", rows: 0 }
   # - at-most-once: { name: one-mail, on: mail, request: POST /send, idempotencyHeader: Idempotency-Key }
-  # - command: { name: books-balance, run: [./check.sh] }
+  # - command: { name: books-balance, run: [./balance.sh], value: 100 }
 `;
 }

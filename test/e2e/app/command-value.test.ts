@@ -1,0 +1,34 @@
+/** `value` in a command invariant. Each case fails before the program starts. */
+import { expect, it } from 'vitest';
+import { expectExit, mailer } from './harness.ts';
+
+const check = (name: string, run: string, value: string | number) => ({
+  command: { name, run, value, when: ['before', 'after'] },
+});
+
+it.for([
+  ['echo 120', 110, 'the command printed "120", expected "110"'],
+  ['echo 110 >&2', 110, 'the command printed nothing, expected "110"'],
+  ['echo 110; exit 4', 110, 'exit code 4, output: 110'],
+  [
+    'printf %0900d 0; echo " $API_TOKEN"',
+    `${'0'.repeat(900)} ok`,
+    `the command printed "…${'0'.repeat(99)} ***", expected "…${'0'.repeat(99)} ok"`,
+  ],
+] as const)('reports the result of: %s', async ([run, value, detail]) => {
+  const invariants = [
+    check('trimmed', String.raw`printf ' a\r\nb\n\n'; echo warning >&2`, 'a\nb\n'),
+    check('secret', 'echo $API_TOKEN', 'hunter2'),
+    check('balance', run, value),
+  ];
+  const { problems } = await expectExit(
+    3,
+    mailer('', { env: { API_TOKEN: 'hunter2' }, invariants }),
+  );
+  expect(problems).toMatchObject([
+    {
+      code: 'baseline-violation',
+      message: `balance is violated before the program started: ${detail}`,
+    },
+  ]);
+});
