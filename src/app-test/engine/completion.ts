@@ -118,9 +118,11 @@ export class Completion {
       const mayLackLock = name === 'B' || this.#context.environment.lock === undefined;
       return triggered !== undefined && wrote && mayLackLock ? firstIdleMs : Infinity;
     }
-    const { startupMs, sectionMs } = profile;
-    const acquired = this.#tracker.grantsOf(name).length > 0;
-    return minIdleMs + 2 * (sectionMs + (acquired ? 0 : startupMs));
+    const { startupMs, sectionMs, acquires } = profile;
+    const hasStartedUp =
+      this.#tracker.grantsOf(name).length > 0 ||
+      gate.trace.exchanges.some(({ signature }) => acquires.includes(signature));
+    return minIdleMs + 2 * (sectionMs + (hasStartedUp ? 0 : startupMs));
   }
 
   /** Repeated writes extend the wait, but only up to a limit: they may be a heartbeat. */

@@ -92,7 +92,9 @@ export class Trace {
     const signature = `${channel}:${createHash('sha256').update(request.text).digest('hex').slice(0, 6)}`;
     const original =
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
-    const isWork = original === undefined && !this.startingUp && request.setup !== true;
+    // A pool may open connections at any time, so their setup is no point even under the lock.
+    const isOwn = original === undefined && request.setup !== true;
+    const isWork = isOwn && !this.startingUp;
     const exchange = {
       original,
       instance,
@@ -102,7 +104,7 @@ export class Trace {
       signature,
       arrivedMs: performance.now(),
       repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
-      occurrence: holdsLock && original === undefined ? count(this.#occurrences, signature, 1) : 0,
+      occurrence: holdsLock && isOwn ? count(this.#occurrences, signature, 1) : 0,
       ordinal: isWork ? count(this.#ordinals, signature, 1) : 0,
     };
     this.exchanges.push(exchange);

@@ -12,6 +12,7 @@ import type {
   WireReply,
   WireRequest,
 } from '../../proxy/wire.ts';
+import { isHelperKey, isHousekeeping } from './app/housekeeping.ts';
 import { redirection, rewriteAddresses } from './app/rewrite-addresses.ts';
 import { Subscriptions, subscriptionOf, type Subscription } from './app/subscriptions.ts';
 import { respFraming } from './framing.ts';
@@ -146,8 +147,10 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   return {
     text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
     effect: known && isRead(command) ? 'read' : 'write',
-    setup: setupCommand.test(`${command} ${words[0]?.toLowerCase() ?? ''}`),
-    records: named.map((key) => `${database}:${key}`),
+    setup:
+      setupCommand.test(`${command} ${words[0]?.toLowerCase() ?? ''}`) ||
+      isHousekeeping(command, keys),
+    records: named.filter((key) => !isHelperKey(key)).map((key) => `${database}:${key}`),
     tokens,
     unconditional:
       /^(?:m?set|p?setex)$/.test(command) && !tokens.some((word) => /^nx$/i.test(word)),

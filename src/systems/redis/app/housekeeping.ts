@@ -1,0 +1,13 @@
+/** Keys that a lock library uses for itself. They are neither locks nor the program's data. */
+
+/** Redisson stores the result of an unlock here, in case it retries, and then deletes it. */
+export function isHelperKey(key: string): boolean {
+  return key.startsWith('redisson_unlock_latch:');
+}
+
+/** Whether the command does nothing but the library's own bookkeeping. */
+export function isHousekeeping(command: string, keys: readonly string[]): boolean {
+  // Redisson detects a Cluster by calling a script with keys of two slots.
+  if (command === 'eval' && keys.join(' ') === 'test1 test2') return true;
+  return keys.length > 0 && keys.every(isHelperKey);
+}
