@@ -93,8 +93,9 @@ export function isSchemaChange(statement: string): boolean {
   return /(?:^|; )(?:create|alter|drop|rename) (?!\/)/i.test(statement);
 }
 
-function isSetup({ request }: Exchange): boolean {
-  return request.setup === true || request.transactional === true;
+/** A request that must be sent again, as after NOSCRIPT, has only prepared the next attempt. */
+function isSetup({ request, reply }: Exchange): boolean {
+  return request.setup === true || request.transactional === true || reply?.status === 'resend';
 }
 
 function lockUse(
