@@ -1,5 +1,6 @@
 /** Evidence that fault-free runs must provide before a trial can mean anything. */
 import { lockChannel, type AppProblem, type Violation } from '../domain/run/app-report.ts';
+import { shortRequest } from '../domain/run/short-request.ts';
 import type { TestContext } from './context.ts';
 import type { AppFile } from './file/read.ts';
 import { Inconclusive } from './inconclusive.ts';
@@ -26,10 +27,10 @@ export function hasCrashed({ program }: Instance): boolean {
   return program.ended !== undefined && program.exitCode !== 0;
 }
 
-export function crashed({ name, summary }: Instance): Inconclusive {
+export function crashed({ name, summary, program }: Instance): Inconclusive {
   const hint = /EADDRINUSE|already in use/i.test(summary)
     ? 'Give each instance its own port with ${port}.'
-    : 'Its output is in the run folder.';
+    : `${program.couldNotRun ? 'Correct app.command or its script, and check PATH. ' : ''}Its output is in the run folder.`;
   return new Inconclusive(
     'program-crashed',
     `the program crashed before it took the lock (instance ${name}, ${summary})`,
@@ -43,6 +44,7 @@ export function lockNotTaken(
   { file: { lock, app }, environment }: TestContext,
   otherNames: readonly string[],
 ): Inconclusive {
+  if (instance.program.couldNotRun) return crashed(instance);
   if (environment.lock === undefined) return didNothing(instance, app);
   const { tables } = environment.store;
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
@@ -56,7 +58,8 @@ export function lockNotTaken(
   const reason = tables?.whyNoLock(
     instance.gate.trace.exchanges.map(({ request }) => request.text),
   );
-  if (reason !== undefined)
+  // A program that crashed before its first request says nothing about its lock.
+  if (reason !== undefined && !(hasCrashed(instance) && instance.gate.trace.exchanges.length === 0))
     return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, reason);
   if (hasCrashed(instance)) return crashed(instance);
   const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
@@ -141,7 +144,7 @@ export function requireRepeatable(
   if (lost === undefined) return;
   throw new Inconclusive(
     'state-not-reset',
-    `only the first run of the program changed data with ${lost.channel} ${lost.request.text}`,
+    `only the first run of the program changed data with ${lost.channel} ${shortRequest(lost.request.text)}`,
     'Make "setup" restore all the data that the program changes.',
   );
 }

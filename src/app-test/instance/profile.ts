@@ -86,7 +86,11 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
 
 /** Rounds up, because a TTL is read a moment after it was set. */
 export function requestedLeaseMs(ttlMs: number): number {
-  return Math.ceil(ttlMs / 100) * 100;
+  const roundUp = (stepMs: number): number => Math.ceil(ttlMs / stepMs) * stepMs;
+  if (ttlMs > 900) return roundUp(100);
+  // A rounder value is more likely, but only if the delay of the read explains the difference.
+  const maxDelayMs = Math.min(40, ttlMs / 6);
+  return [100, 50].map(roundUp).find((ms) => ms - ttlMs <= maxDelayMs) ?? roundUp(10);
 }
 
 export function isSchemaChange(statement: string): boolean {

@@ -24,6 +24,9 @@ import { expandCommand, expandValues, type Variables } from '../file/templates.t
 import type { Container } from './container.ts';
 
 const maxOutputChars = 1024 ** 2;
+/** As dash and bash report a syntax error or a missing command. */
+const shellError =
+  /^\S+: (?:-c: )?(?:line )?\d+: (?:syntax error|unexpected EOF|.+: not found$)|^\S+: .+: command not found$/i;
 
 export class Program {
   /** How the first process ended, such as `exit code 1`. Undefined while it runs. */
@@ -97,11 +100,18 @@ export class Program {
     return this.#stdout;
   }
 
+  /** It did not start, or it ended after an error of its shell. A script may exit 0 even then. */
+  get couldNotRun(): boolean {
+    if (this.ended === undefined) return false;
+    return this.pid === undefined || this.#lastLines().some((line) => shellError.test(line));
+  }
+
   /** How it ended, with the line of output that most likely gives the cause. */
   get summary(): string {
-    const lines = stripVTControlCharacters(this.output).trim().split('\n').slice(-60);
+    const lines = this.#lastLines();
     const line =
       lines.findLast((one) => /^\S*(?:error|exception|fatal|panic)\b/i.test(one)) ??
+      lines.find((one) => shellError.test(one)) ??
       lines.at(-1) ??
       '';
     const state = this.ended ?? 'still running';
@@ -188,6 +198,10 @@ export class Program {
     if (facts === undefined) return undefined;
     const group = { pid: facts.pid, startTime: facts.startTime };
     return this.#context.journal.will(`process group ${facts.pid}`, { type: 'kill-group', group });
+  }
+
+  #lastLines(): readonly string[] {
+    return stripVTControlCharacters(this.output).trim().split('\n').slice(-60);
   }
 
   #append(text: string): void {

@@ -1,6 +1,7 @@
 /** The result of `fencepost test`, as stored in `run.json`. It holds no request values. */
 import type { AppFaultName, Need, SkippedFault } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
+import { shortRequest } from './short-request.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -320,6 +321,7 @@ export function placeText({ fault, point, timing, variant }: TrialSpec): string 
 
 /** Describes the request of a point. */
 export function pointText({ request, occurrence, lockEffect }: PausePoint): string {
-  const text = lockEffect === undefined ? request : `${lockEffect} (${request})`;
+  const short = shortRequest(request);
+  const text = lockEffect === undefined ? short : `${lockEffect} (${short})`;
   return occurrence > 1 ? `#${occurrence} ${text}` : text;
 }

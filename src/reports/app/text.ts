@@ -15,6 +15,7 @@ import { faultHeadings, type AppFaultName } from '../../domain/run/app-faults.ts
 import { isFailure } from '../../domain/run/app-verdicts.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
+import { shortRequest } from '../../domain/run/short-request.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'faint';
 
@@ -155,7 +156,8 @@ export function coverageLines({
     ...skippedFaults.map(({ fault, reason }) => `The fault ${fault} was skipped: ${reason}.`),
     ...notCovered,
     ...background.map(
-      (request) => `${request} appears to be sent by a timer, so no fault was injected at it.`,
+      (request) =>
+        `${shortRequest(request)} appears to be sent by a timer, so no fault was injected at it.`,
     ),
   ];
 }

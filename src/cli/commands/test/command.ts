@@ -46,6 +46,11 @@ function trialValue(text: string): string {
   );
 }
 
+function limitValue(text: string): number {
+  if (/^(?:0|[1-9]\d{0,14})$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('write a whole number, 0 or more');
+}
+
 function faultsValue(text: string, before: readonly string[] | undefined): readonly string[] {
   const add = choiceListValue(appFaultChoices);
   return text.split(',').reduce((faults, name) => add(name.trim(), faults), before ?? []);
@@ -133,8 +138,8 @@ function addTestOptions(command: Command): void {
     )
     .option(
       '--max-pairs <n>',
-      'maximum number of extra trials per fault in which the second program instance is also paused at a request',
-      countValue,
+      'maximum number of extra trials per fault in which the second program instance is also paused at a request; 0 runs none',
+      limitValue,
       100,
     )
     .option('--fail-fast', 'stop at the first confirmed violation')
