@@ -5,8 +5,8 @@ import { databaseOnPort } from '../../domain/database-addresses.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../domain/target.ts';
 import {
+  ConnectionSampler,
   listenerName,
-  outgoingConnections,
   watchConnections,
 } from '../../platform/processes/connections.ts';
 import { serversOf } from '../../proxy/proxy-group.ts';
@@ -17,8 +17,12 @@ import { Inconclusive } from '../inconclusive.ts';
 import { outsideDatabases } from '../outside-databases.ts';
 import type { Instance } from './instance.ts';
 
-export function directConnections(instance: Instance): readonly Endpoint[] {
-  return withoutProxies(outgoingConnections(instance.program.pids()), instance);
+/** @param sampler leaves out the connections that it has already reported */
+export function directConnections(
+  instance: Instance,
+  sampler = new ConnectionSampler(),
+): readonly Endpoint[] {
+  return withoutProxies(sampler.sample(instance.program.pids()), instance);
 }
 
 /** Adds them to `direct` as they are opened. @returns a function that ends the watch */

@@ -6,6 +6,7 @@ import type { Endpoint } from '../../domain/target.ts';
 const states = { established: '01', listening: '0A' };
 
 interface Socket {
+  readonly link: string;
   readonly localPort: number;
   readonly remote: string;
   readonly state: string | undefined;
@@ -30,7 +31,8 @@ function socketsOf(pids: readonly (number | string)[]): readonly Socket[] {
     .flatMap((table) => orNone(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n')))
     .map((line) => line.trim().split(/\s+/))
     .filter((fields) => links.has(`socket:[${fields[9] ?? ''}]`))
-    .map(([, local = '', remote = '', state]) => ({
+    .map(([, local = '', remote = '', state, ...rest]) => ({
+      link: `socket:[${rest[5] ?? ''}]`,
       localPort: parseAddress(local).port,
       remote,
       state,
@@ -48,17 +50,24 @@ export function listenerName(port: number, names: RegExp): string | undefined {
   return undefined;
 }
 
-/** @returns the remote addresses; none on a system without /proc */
-export function outgoingConnections(pids: readonly number[]): readonly Endpoint[] {
-  const sockets = socketsOf(pids);
-  const listening = sockets
-    .filter(({ state }) => state === states.listening)
-    .map(({ localPort }) => localPort);
-  return sockets
-    .filter(
-      ({ state, localPort }) => state === states.established && !listening.includes(localPort),
-    )
-    .map(({ remote }) => parseAddress(remote));
+/** Reading the kernel's table of connections can take 100 ms, so it is read only for new sockets. */
+export class ConnectionSampler {
+  readonly #lookups = new Map<string, number>();
+
+  /** @returns the remote addresses, if there may be a new one; none on a system without /proc */
+  sample(pids: readonly number[], links = socketLinks(pids)): readonly Endpoint[] {
+    const fresh = links.filter((link) => (this.#lookups.get(link) ?? 0) < lookupsPerSocket);
+    if (fresh.length === 0) return [];
+    for (const link of fresh) this.#lookups.set(link, (this.#lookups.get(link) ?? 0) + 1);
+    const sockets = socketsOf(pids);
+    const listening = sockets.filter(({ state }) => state === states.listening);
+    const established = sockets.filter(({ state }) => state === states.established);
+    for (const { link } of [...listening, ...established])
+      this.#lookups.set(link, lookupsPerSocket);
+    return established
+      .filter(({ localPort }) => !listening.some((one) => one.localPort === localPort))
+      .map(({ remote }) => parseAddress(remote));
+  }
 }
 
 /**
@@ -70,14 +79,13 @@ export function watchConnections(
   pid: number,
   onConnections: (remotes: readonly Endpoint[]) => void,
 ): () => void {
-  const lookups = new Map<string, number>();
+  const sampler = new ConnectionSampler();
   const poll = (): void => {
     const pids = withChildren(pid);
     const startedMs = performance.now();
-    const fresh = socketLinks(pids).filter((link) => (lookups.get(link) ?? 0) < lookupsPerSocket);
+    const links = socketLinks(pids);
     const tookMs = performance.now() - startedMs;
-    for (const link of fresh) lookups.set(link, (lookups.get(link) ?? 0) + 1);
-    if (fresh.length > 0) onConnections(outgoingConnections(pids));
+    onConnections(sampler.sample(pids, links));
     timer = setTimeout(poll, Math.max(2, 3 * tookMs));
   };
   let timer = setTimeout(poll);
