@@ -9,6 +9,13 @@ import type { Exchange } from './instance/trace.ts';
 
 export type AtMostOnce = NonNullable<Invariant['at-most-once']>;
 
+export interface UsualRequests {
+  /** The requests of A and B when they ran one after the other. */
+  readonly faultFree: readonly Exchange[];
+  /** The invariants over periodic work, whose number of requests depends on the time. */
+  readonly periodic: readonly string[];
+}
+
 /** The matching requests, and their repetitions after a redirect. */
 function matching(
   { on, request }: AtMostOnce,
@@ -41,17 +48,16 @@ function effects(spec: AtMostOnce, exchanges: readonly Exchange[]): readonly str
 
 /**
  * A duplicate may differ from the original, for example by a timestamp. So there must also be no
- * more requests than without a fault.
- * @param faultFree the requests of A and B when they ran one after the other
+ * more requests than without a fault, unless the work is periodic.
  */
 export function checkAtMostOnce(
   spec: AtMostOnce,
   exchanges: readonly Exchange[],
-  faultFree: readonly Exchange[],
+  { faultFree, periodic }: UsualRequests,
 ): RecordedViolation | undefined {
   const digests = effects(spec, exchanges);
   const duplicates = digests.length - new Set(digests).size;
-  const allowed = effects(spec, faultFree).length;
+  const allowed = periodic.includes(spec.name) ? Infinity : effects(spec, faultFree).length;
   if (duplicates === 0 && digests.length <= allowed) return undefined;
   const excess =
     duplicates > 0
@@ -69,13 +75,16 @@ export function checkAtMostOnce(
 
 /**
  * @param alone the requests of a baseline with one instance
+ * @param recurring for a service without a trigger, the signatures that it keeps sending
+ * @returns whether the requests are periodic work
  * @throws {Inconclusive} the invariant could not detect a duplicate
  */
 export function requireDetectable(
   spec: AtMostOnce,
   faultFree: readonly Exchange[],
   alone: readonly Exchange[],
-): void {
+  recurring: readonly string[] | undefined,
+): boolean {
   const both = effects(spec, faultFree);
   if (both.length === 0) {
     const seen = faultFree
@@ -91,14 +100,16 @@ export function requireDetectable(
     spec,
     faultFree.filter(({ instance }) => instance === 'A'),
   );
-  if (
-    both.length > first.length &&
-    !effects(spec, alone).every((digest) => first.includes(digest))
-  ) {
+  const differs =
+    both.length > first.length && !effects(spec, alone).every((digest) => first.includes(digest));
+  if (recurring !== undefined)
+    return differs || matching(spec, faultFree).some((one) => recurring.includes(one.signature));
+  if (differs) {
     throw new Inconclusive(
       'baseline-violation',
       `cannot check invariant ${spec.name}: even without a fault, both program instances send ${spec.request}, with different content each time`,
       'Give the program one item of work in "setup", so that a second request is a duplicate.',
     );
   }
+  return false;
 }

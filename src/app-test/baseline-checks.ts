@@ -49,11 +49,18 @@ export function lockNotTaken(
   const { tables } = environment.store;
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
   if (otherNames.length > 0) {
-    return new Inconclusive(
-      'lock-not-taken',
-      message,
-      `It took ${otherNames.join(', ')}. Correct lock.name, or remove it.`,
-    );
+    const names = otherNames.join(', ');
+    return lock.name === undefined
+      ? new Inconclusive(
+          'lock-not-taken',
+          `cannot tell whether the program takes a lock. The candidates are ${names}`,
+          'Set lock.name to the lock. To test without one, use --fault overlap.',
+        )
+      : new Inconclusive(
+          'lock-not-taken',
+          message,
+          `It took ${names}. Correct lock.name, or remove it.`,
+        );
   }
   const reason = tables?.whyNoLock(
     instance.gate.trace.exchanges.map(({ request }) => request.text),

@@ -1,8 +1,7 @@
 /** Runs the program without a fault, to find its lock and its points. */
-import { amount } from '../domain/amount.ts';
 import type { AppProblem, InstanceName, PausePoint, Violation } from '../domain/run/app-report.ts';
-import { displayEndpoint, type Endpoint } from '../domain/target.ts';
-import { requireDetectable } from './at-most-once.ts';
+import type { Endpoint } from '../domain/target.ts';
+import { requireDetectable, type UsualRequests } from './at-most-once.ts';
 import {
   crashed,
   hasCrashed,
@@ -11,8 +10,9 @@ import {
   requireNone,
   requireRepeatable,
 } from './baseline-checks.ts';
+import { limitsOf } from './baseline-limits.ts';
+import { idleSignatures, pointsOf, replyPoints, workOf, type Points } from './baseline-points.ts';
 import type { TestContext } from './context.ts';
-import { loopIterations } from './engine/completion.ts';
 import { Execution, type ProgramModel } from './engine/execution.ts';
 import type { FaultSelection } from './fault-selection.ts';
 import { Inconclusive } from './inconclusive.ts';
@@ -24,28 +24,27 @@ import {
 } from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
 import { profileFor, type Profile } from './instance/profile.ts';
-import { anyPointOf, pointOf, signatureOf, type Exchange } from './instance/trace.ts';
-import { emptyTransactions } from './instance/transactions.ts';
+import type { Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { joinScopes } from './lock/no-locks.ts';
 import type { LockScope } from './lock/tracker.ts';
 import { missingLock } from './missing-lock.ts';
 import { outsideDatabases } from './outside-databases.ts';
 import { requireEffectivePause } from './pause-check.ts';
-import { selectPoints } from './points.ts';
 import { strategies } from './strategies/registry.ts';
 import type { ProgramFacts } from './strategies/strategy.ts';
-import { startWatched, warmUp, type WarmUp } from './warm-up.ts';
+import { startWatched, warmUp } from './warm-up.ts';
 
-export interface Baseline extends ProgramFacts, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
+export interface Baseline
+  extends ProgramFacts, UsualRequests, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
   readonly scope: LockScope;
-  /** Session setup under the lock. It is tested only if `--only` names it. */
+  /** Session setup and idle requests under the lock. They are tested only if `--only` names them. */
   readonly setupPoints: readonly PausePoint[];
   /** Reads that follow a timer: their descriptions, by signature. */
   readonly background: ReadonlyMap<string, string>;
-  /** The requests of A and B when they ran one after the other. */
-  readonly faultFree: readonly Exchange[];
-  /** Those of A's work, before B started. */
+  /** The signatures of what a service sends even without work: its start-up, polls and heartbeats. */
+  readonly idle: ReadonlySet<string>;
+  /** The requests of A's work, before B started. */
   readonly work: readonly Exchange[];
   readonly notCovered: readonly string[];
   /** They prevent a pass, but trials can still find a violation. */
@@ -53,11 +52,11 @@ export interface Baseline extends ProgramFacts, Pick<FaultSelection, 'faults' | 
 }
 
 type Model = ProgramModel & { readonly profile: Profile };
-type Points = Pick<Baseline, 'points' | 'anyPoints' | 'stable' | 'setupPoints' | 'background'>;
 
 interface Sequence {
   /** The requests of the first instance, before the second started. */
   readonly first: readonly Exchange[];
+  readonly second: readonly Exchange[];
   readonly instance: Instance;
   readonly faultFree: readonly Exchange[];
   readonly violations: readonly Violation[];
@@ -65,6 +64,8 @@ interface Sequence {
 
 /** The delay that the slow baseline spreads over the critical section. */
 const maxSlowdownMs = 400;
+/** Silence after which a service that has not been triggered has shown what it does on its own. */
+const idleMs = 2000;
 
 /** @throws {Inconclusive} */
 export function findBaseline(context: TestContext, selection: FaultSelection): Promise<Baseline> {
@@ -87,33 +88,42 @@ class BaselineRuns {
     const { faults, skippedFaults, problem } = missingLock(this.#context, selection, a, b ?? a);
     requireDependenciesUsed(file, a.instance, b?.instance);
     const scope = joinScopes(both.map((one) => one.scope));
-    const model = { scope, profile: { ...a.profile, ...(b && { b: b.profile }) } };
-    const { first, instance, faultFree, violations } = await this.#inSequence(model, 'A');
+    const untriggered = await this.#untriggered({ scope, profile: a.profile });
+    const consumesQueue = untriggered.some(
+      ({ repetition, request }) => repetition > 1 || request.blocking,
+    );
+    const model = { scope, profile: { ...a.profile, consumesQueue, ...(b && { b: b.profile }) } };
+    const { first, second, instance, faultFree, violations } = await this.#inSequence(model, 'A');
     const slow = await this.#slowRun(model, a.section);
-    requireRepeatable(a.section, [...first, ...slow], scope);
+    const loops = this.#facts().kind === 'looping';
+    const foundNoWork = loops && a.profile.takesLock && !second.some((one) => one.lockEffect);
+    const idle = idleSignatures(foundNoWork ? second : untriggered, [...first, ...slow]);
+    const section = a.section.filter(({ signature }) => !idle.has(signature));
+    requireRepeatable(section, [...first, ...slow], scope);
     requireNone(violations, 'after two instances ran one after the other without a fault');
-    for (const { 'at-most-once': spec } of file.invariants) {
-      if (spec !== undefined) requireDetectable(spec, faultFree, slow);
-    }
+    const recurring = loops ? (a.profile.routine?.recurring ?? []) : undefined;
+    const periodic = file.invariants.flatMap(({ 'at-most-once': spec }) =>
+      spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
+    );
     // Otherwise an invariant that depends on the order would look like a race.
     if (b !== undefined && faults.includes('overlap'))
       requireNone(
-        (await this.#inSequence(model, 'B', faultFree)).violations,
+        (await this.#inSequence(model, 'B', { faultFree, periodic })).violations,
         'after B ran before A',
       );
-    const { notCovered, ...points } = pointsOf([first, slow]);
+    const { notCovered, ...points } = pointsOf([first, slow], idle, recurring);
     if (faults.includes('pause')) await this.#checkPause(model, points);
     const lockNames = [...new Set(both.flatMap((one) => one.lockNames))];
     const needsLock = faults.some((fault) => strategies[fault].needsLock);
     return {
-      ...{ faults, skippedFaults, faultFree },
+      ...{ faults, skippedFaults, faultFree, periodic, idle },
       ...model,
       ...points,
       ...replyPoints(first, instance),
       ...this.#facts(),
       lockNames,
       work: workOf(first),
-      notCovered: [...this.#limits(a, both), ...notCovered],
+      notCovered: [...limitsOf(file, a, both, { direct: this.#direct, periodic }), ...notCovered],
       problems: [
         unproxiedDatabase(this.#direct, this.#context),
         problem ??
@@ -145,7 +155,7 @@ class BaselineRuns {
   }
 
   /** A trial runs two instances, so the invariants must hold when two run without a fault. */
-  #inSequence(model: Model, name: InstanceName, usual?: readonly Exchange[]): Promise<Sequence> {
+  #inSequence(model: Model, name: InstanceName, usual?: UsualRequests): Promise<Sequence> {
     return this.#execute(model, name === 'A' ? 'sequence' : 'sequence-b', async (execution) => {
       const instance = await this.#runAlone(execution, model, name);
       const first = [...instance.gate.trace.exchanges];
@@ -160,9 +170,27 @@ class BaselineRuns {
           throw crashed(second);
       }
       const faultFree = execution.exchanges;
-      const after = await checkFinalState(this.#context, execution, usual ?? faultFree);
+      const after = await checkFinalState(
+        this.#context,
+        execution,
+        usual ?? { faultFree, periodic: [] },
+      );
       const during = await checkInvariants(this.#context, 'during');
-      return { first, instance, faultFree, violations: [...after, ...during] };
+      const second = faultFree.filter((one) => one.instance === other);
+      return { first, second, instance, faultFree, violations: [...after, ...during] };
+    });
+  }
+
+  /** What a service sends on its own. A trigger that does not wait may reach it through a queue. */
+  async #untriggered(model: Model): Promise<readonly Exchange[]> {
+    const { triggerWaits, startupMs, takesLock } = model.profile;
+    if (this.#facts().kind !== 'triggered' || triggerWaits || !takesLock) return [];
+    return this.#execute(model, 'idle', async (execution) => {
+      const { gate, startedMs } = await execution.start('A', { untriggered: true });
+      await execution.waitFor(
+        () => performance.now() - Math.max(gate.trace.progressMs, startedMs + startupMs) > idleMs,
+      );
+      return gate.trace.exchanges;
     });
   }
 
@@ -220,72 +248,4 @@ class BaselineRuns {
       'Make "setup" restore all the data that the program changes.',
     );
   }
-
-  *#limits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
-    const { app, invariants } = this.#context.file;
-    const tested = both.flatMap(({ lockNames }) => lockNames);
-    const others = a.otherLockNames.filter((name) => !tested.includes(name));
-    if (invariants.length === 0)
-      yield 'No business invariant is declared. Only the lock was checked.';
-    if (tested.length === 0)
-      yield 'No lock was recognized, so leases and the ownership of locks were not checked.';
-    if (others.length > 0)
-      yield `These locks were not tested: ${others.join(', ')}. To test one of them, set lock.name.`;
-    const direct = [...new Set(this.#direct.map(displayEndpoint))].slice(0, 5);
-    if (direct.length > 0)
-      yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
-    if (app.b !== undefined)
-      yield 'Faults were injected only into instance A. To test the other version, swap app and app.b in the application file.';
-    if (app.container !== undefined)
-      yield 'Connections from the container that bypass the proxies cannot be detected.';
-    if (app.mode === 'service') yield* serviceLimits(a.profile, app);
-  }
-}
-
-function* serviceLimits(
-  { loopStart, keepsLock, takesLock }: Profile,
-  { trigger, rounds }: TestContext['file']['app'],
-): Iterable<string> {
-  if (loopStart !== undefined)
-    yield `The service never releases a lock, so fencepost stopped it after ${loopIterations} iterations of its loop.`;
-  else if (keepsLock)
-    yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
-  else if (trigger === undefined && takesLock)
-    yield `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).`;
-}
-
-function workOf(run: readonly Exchange[]): readonly Exchange[] {
-  const empty = emptyTransactions(run);
-  return run.filter((one) => one.ordinal > 0 && !empty.has(one));
-}
-
-function pointsOf(runs: readonly (readonly Exchange[])[]): Points & Pick<Baseline, 'notCovered'> {
-  const underLock = selectPoints(runs.map((run) => run.map(pointOf)));
-  const anywhere = selectPoints(runs.map((run) => run.map(anyPointOf)));
-  const work = new Set(
-    runs.flat().flatMap(({ ordinal, signature }) => (ordinal > 0 ? signature : [])),
-  );
-  const workIds = new Set(runs.flatMap(workOf).map((one) => anyPointOf(one).id));
-  const background = new Map([...underLock.background, ...anywhere.background]);
-  return {
-    points: underLock.points.filter((point) => work.has(signatureOf(point))),
-    setupPoints: underLock.points.filter((point) => !work.has(signatureOf(point))),
-    anyPoints: anywhere.points.filter(
-      (point) => workIds.has(point.id) && !underLock.background.has(signatureOf(point)),
-    ),
-    stable: [...underLock.stable, ...anywhere.stable],
-    background,
-    notCovered: [...new Map([...anywhere.skipped, ...underLock.skipped]).values()],
-  };
-}
-
-function replyPoints(
-  exchanges: readonly Exchange[],
-  { gate: { keepalive } }: Instance,
-): Pick<Baseline, 'acquirePoints' | 'keepalivePoints'> {
-  const acquire = exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
-  return {
-    acquirePoints: acquire === undefined ? [] : [pointOf(acquire)],
-    keepalivePoints: keepalive === undefined ? [] : [pointOf(keepalive)],
-  };
 }

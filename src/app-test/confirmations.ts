@@ -1,10 +1,18 @@
 /** Chooses the trials to repeat with natural expiry, because they ran with a shortened lease. */
-import type { TrialReport, Violation } from '../domain/run/app-report.ts';
+import type { TrialReport, Unrepeated, Violation } from '../domain/run/app-report.ts';
 import { isConfirmed } from './explain/findings.ts';
 import { priority } from './points.ts';
 
 /** Each attempt waits for a whole lease. */
 const maxConfirmationsPerInvariant = 4;
+const maxWaitMs = 120_000;
+
+/** @param leftMs the time that the deadline leaves for the wait */
+export function whyNotRepeat(leaseMs: number | undefined, leftMs: number): Unrepeated | undefined {
+  if (leaseMs === undefined) return 'unknown-lease';
+  if (leaseMs >= maxWaitMs) return 'long-lease';
+  return leaseMs >= leftMs ? 'deadline' : undefined;
+}
 
 /** The violations that fail the test. */
 export function failures(trials: readonly TrialReport[]): readonly Violation[] {

@@ -1,4 +1,5 @@
 /** What a test did not cover. */
+import { shortRequest } from '../domain/run/short-request.ts';
 import { amount } from '../domain/amount.ts';
 import { placeText, type TrialReport } from '../domain/run/app-report.ts';
 import type { Baseline } from './baseline.ts';
@@ -38,7 +39,7 @@ function unreachedWrites({ work }: Baseline, trials: readonly TrialReport[]): re
   const writes = work.filter(
     ({ request, signature }) => request.effect === 'write' && !tried.has(signature),
   );
-  return [...new Set(writes.map(({ channel, request }) => `${channel} ${request.text}`))].map(
-    (write) => `No trial held or interrupted the write ${write}.`,
-  );
+  return [
+    ...new Set(writes.map(({ channel, request }) => `${channel} ${shortRequest(request.text)}`)),
+  ].map((write) => `No trial held or interrupted the write ${write}.`);
 }

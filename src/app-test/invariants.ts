@@ -5,14 +5,13 @@ import { FencepostError } from '../domain/errors.ts';
 import type { CustomCheckTime } from '../domain/run/scenario.ts';
 import { stringToText } from '../domain/text.ts';
 import { isExpectedResult, queryHttp } from '../chaos/run/custom-checks.ts';
-import { checkAtMostOnce } from './at-most-once.ts';
+import { checkAtMostOnce, type UsualRequests } from './at-most-once.ts';
 import type { TestContext } from './context.ts';
 import type { Execution } from './engine/execution.ts';
 import type { Invariant } from './file/schema.ts';
 import { expand } from './file/templates.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { runCommand } from './instance/actions.ts';
-import type { Exchange } from './instance/trace.ts';
 
 type Spec<Kind extends keyof Invariant> = NonNullable<Invariant[Kind]>;
 
@@ -23,14 +22,17 @@ const maxValueChars = 200;
 export async function checkFinalState(
   context: TestContext,
   execution: Execution,
-  faultFree: readonly Exchange[],
+  usual: UsualRequests,
 ): Promise<readonly Violation[]> {
   const { tracker, instances } = execution;
   await execution.stop();
   await tracker.refresh();
-  for (const { name } of instances) tracker.checkExpiry(name, 'had finished');
+  // A service that loops was stopped wherever it was.
+  const { mode, trigger } = context.file.app;
+  for (const { name } of mode === 'service' && trigger === undefined ? [] : instances)
+    if (!tracker.isAbandonedBy(name)) tracker.checkExpiry(name, 'had finished');
   const duplicates = context.file.invariants.flatMap(({ 'at-most-once': spec }) =>
-    spec === undefined ? [] : (checkAtMostOnce(spec, execution.exchanges, faultFree) ?? []),
+    spec === undefined ? [] : (checkAtMostOnce(spec, execution.exchanges, usual) ?? []),
   );
   return [...(await checkInvariants(context, 'after')), ...duplicates];
 }

@@ -1,4 +1,5 @@
 /** Chooses the points of trials from the requests of fault-free runs. */
+import { shortRequest } from '../domain/run/short-request.ts';
 import type { PausePoint } from '../domain/run/app-report.ts';
 import { signatureOf } from './instance/trace.ts';
 
@@ -41,7 +42,7 @@ export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSel
         .join(', ');
       skipped.set(
         signature,
-        `${channel} ${request} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
+        `${channel} ${shortRequest(request)} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);
@@ -65,9 +66,9 @@ function isRenewal(point: PausePoint, runs: readonly (readonly PausePoint[])[]):
   return runs.flat().some((one) => one.lockEffect === 'renew' && signatureOf(one) === signature);
 }
 
-/** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones. */
-export function priority({ writes, occurrence }: PausePoint): number {
-  return (writes ? 0 : 2) + (occurrence === 1 ? 0 : 1);
+/** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones, and the work before the release. */
+export function priority({ writes, occurrence, lockEffect }: PausePoint): number {
+  return (writes ? 0 : 4) + (occurrence <= 1 ? 0 : 2) + (lockEffect === 'release' ? 1 : 0);
 }
 
 /** Keeps at most `limit` items, in their order: by rank, and evenly spaced within the last rank. */

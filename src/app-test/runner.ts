@@ -1,5 +1,6 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
 import {
+  unrepeatedTexts,
   type AppProblem,
   type AppReport,
   type Finding,
@@ -59,6 +60,8 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   const state: TestState = { startedAt: new Date(), problems: [] };
   const journal = await UndoJournal.open(request.env, request.runId, request.folder);
   const watchdog = startWatchdog(journal.file, { password: undefined, resourceUrl: undefined });
+  // A timer can fire a moment early.
+  const endsAtMs = performance.now() + (request.deadlineMs ?? Infinity) - 5;
   const end = new EarlyEnd(request.signal, request.deadlineMs);
   const undoing = new Undoing(journal);
   let undoFailures: readonly string[];
@@ -78,7 +81,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     };
     state.baseline = await findBaseline(context, request);
     if (!request.listOnly) {
-      state.sweep = new Sweep(context, state.baseline, request);
+      state.sweep = new Sweep(context, state.baseline, { ...request, endsAtMs });
       await state.sweep.run(state.baseline.faults);
     }
   } catch (error) {
@@ -210,10 +213,10 @@ function problemsOf(
   const trials = sweep?.trials ?? [];
   const unconfirmed = findings
     .filter(({ confirmed, tolerated }) => !confirmed && tolerated === undefined)
-    .map(({ invariant }): AppProblem => ({
+    .map(({ invariant, unrepeated }): AppProblem => ({
       code: 'shortened-lease-only',
-      message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed with natural expiry`,
-      hint: 'This can be a false alarm if the program correctly stops at its own lease deadline. To find out, run the test with --natural-expiry.',
+      message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed${unrepeated === undefined ? ' with natural expiry' : `: ${unrepeatedTexts[unrepeated]}`}`,
+      hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'run the test with --natural-expiry'}.`,
     }));
   const problems = [
     ...earlier,

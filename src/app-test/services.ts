@@ -54,27 +54,36 @@ export interface LockEntry {
   readonly waiting: boolean;
   /** Independent servers: it is `waiting` because too few of them have it. */
   readonly minority?: boolean;
-  /** `server`: a TTL, lease or session. `client`: a deadline in the value, which clients compare. */
-  readonly expiry: 'server' | 'client' | 'never';
+  /**
+   * - `server`: a TTL, lease or session, or a time in a row
+   * - `client`: a deadline in the value, which clients compare
+   * - `connection`: a database session, which has no timeout
+   */
+  readonly expiry: 'server' | 'client' | 'connection' | 'never';
   /** Time left, if the server reports it. */
   readonly ttlMs?: number | undefined;
   /** The exact deadline on the server's clock, if the server reports it. */
   readonly expiresAtMs?: number | undefined;
   readonly sessionId?: bigint | undefined;
+  /** The value of a key that has only one. Never stored. */
+  readonly value?: string;
   /** Lease row: its name and owner, which the transaction that acquired it must have sent. */
   readonly values?: readonly string[];
 }
 
+/** What the conventions say about a record. `auxiliary`: a library keeps it for its own purposes. */
+export type RecordKind = 'lock' | 'auxiliary' | undefined;
+
 /** How an SQL statement uses the database that contains the lock. */
 export type TableUse = Readonly<
-  Record<'namesLease' | 'writesLease' | 'business' | 'changesSchema', boolean>
+  Record<'namesLease' | 'writesLease' | 'callsLock' | 'business' | 'changesSchema', boolean>
 >;
 
-/** Locks that are rows in a database. Statements are not parsed for names, so all rows are read. */
+/** Lease rows and session locks. Statements are not parsed for names, so all locks are read. */
 export interface LeaseTables {
   /** Finds the tables again, after the schema may have changed. */
   discover(): Promise<void>;
-  /** The committed rows that are held, by record. */
+  /** The committed rows and the session locks that are held, by record. */
   readAll(): Promise<ReadonlyMap<string, readonly LockEntry[]>>;
   useOf(statement: string): TableUse;
   /** A hint for a program that sent these statements and acquired no row. */
@@ -88,6 +97,8 @@ export interface LeaseTables {
 export interface LockStore {
   readonly tables?: LeaseTables;
   nameOf(record: string): string;
+  /** Absent if the conventions of the system add nothing to the name and the use of a record. */
+  kindOf?(record: string, entry: LockEntry): RecordKind;
   /** Records that may match a name or glob. The search is bounded. */
   find(pattern: string): Promise<readonly string[]>;
   read(record: string): Promise<readonly LockEntry[]>;

@@ -10,11 +10,18 @@ import {
   trialId,
   type PausePoint,
   type TrialReport,
+  type Unrepeated,
 } from '../domain/run/app-report.ts';
 import type { Shard } from '../domain/run/shard.ts';
 import type { Baseline } from './baseline.ts';
-import { confirmationCandidates, failures, unconfirmedInvariants } from './confirmations.ts';
+import {
+  confirmationCandidates,
+  failures,
+  unconfirmedInvariants,
+  whyNotRepeat,
+} from './confirmations.ts';
 import type { TestContext } from './context.ts';
+import { TakeoverTimes } from './engine/takeover.ts';
 import type { AppEnvironment } from './environment.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { isSamePoint, limitByRank, priority } from './points.ts';
@@ -32,10 +39,18 @@ export interface SweepOptions {
   readonly maxPairs: number;
 }
 
+type Options = SweepOptions & {
+  /** The deadline, from `performance.now()`. */
+  readonly endsAtMs: number;
+};
+
 /** The same problem is likely to recur, and each timeout is expensive. */
 const maxTimeouts = 3;
-/** Once the test has failed, it does not wait for a longer lease to confirm a further violation. */
-const maxOptionalWaitMs = 120_000;
+/** With `--fail-fast`, the faults take turns of this length, so that a long sweep hides no other. */
+const turnMs = 60_000;
+
+/** Yields after each trial. */
+type Trials<Result = readonly FinishedTrial[]> = AsyncGenerator<void, Result>;
 
 /** Its results stay available if `run` is interrupted. */
 export class Sweep {
@@ -46,45 +61,59 @@ export class Sweep {
   readonly expected: string[] = [];
   readonly #context: TestContext;
   readonly #baseline: Baseline;
-  readonly #options: SweepOptions;
+  readonly #options: Options;
+  readonly #takeovers = new TakeoverTimes();
 
-  constructor(context: TestContext, baseline: Baseline, options: SweepOptions) {
+  constructor(context: TestContext, baseline: Baseline, options: Options) {
     this.#context = context;
     this.#baseline = baseline;
     this.#options = options;
   }
 
   async run(faults: readonly AppFaultName[]): Promise<void> {
-    const { only } = this.#options;
+    const { only, failFast } = this.#options;
     if (only !== undefined) this.notCovered.push(`--only restricted the test to ${only}.`);
-    for (const fault of faults) {
-      if (only === undefined) await this.#followUp(fault, await this.#runPlanned(fault));
-      else {
-        const plans: TrialPlan[] = [];
-        for (const id of new Set(only.split(','))) {
-          if (id.startsWith(`${fault}:`)) plans.push(await this.#findPlan(fault, id));
-        }
-        await this.#runEach(`${fault} trial`, plans);
+    const queue = faults.map((fault) => this.#runFault(fault));
+    try {
+      for (let turn = queue.shift(); turn !== undefined; turn = queue.shift()) {
+        const endMs = failFast ? performance.now() + turnMs : Infinity;
+        let step = await turn.next();
+        while (step.done !== true && performance.now() < endMs) step = await turn.next();
+        if (step.done !== true) queue.push(turn);
       }
-      await this.#confirm(fault);
+    } finally {
+      if (performance.now() >= this.#options.endsAtMs)
+        for (const fault of faults) this.#acceptUnrepeated(fault, () => 'deadline');
     }
   }
 
-  #runPlanned(fault: AppFaultName): Promise<readonly FinishedTrial[]> {
-    const { maxPoints, shard } = this.#options;
+  async *#runFault(fault: AppFaultName): Trials<void> {
+    const { only } = this.#options;
+    if (only === undefined) yield* this.#followUp(fault, yield* this.#runPlanned(fault));
+    else {
+      const plans: TrialPlan[] = [];
+      for (const id of new Set(only.split(','))) {
+        if (id.startsWith(`${fault}:`)) plans.push(await this.#findPlan(fault, id));
+      }
+      yield* this.#runEach(`${fault} trial`, plans);
+    }
+    await this.#confirm(fault);
+  }
+
+  #runPlanned(fault: AppFaultName): Trials {
+    const { maxPoints, shard, failFast } = this.#options;
     const planned = planTrials([fault], this.#baseline);
     const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
     this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
     const isStable = ({ point }: TrialPlan): boolean =>
       this.#baseline.stable.some((one) => isSamePoint(one, point));
     this.expected.push(...specs.filter(isStable).map(trialId));
-    return this.#runEach(
-      `${fault} point`,
-      specs.filter((spec) => isInShard(spec, shard)),
-    );
+    const own = specs.filter((spec) => isInShard(spec, shard));
+    if (failFast) own.sort((a, b) => priority(a.point) - priority(b.point));
+    return this.#runEach(`${fault} point`, own);
   }
 
-  async #followUp(fault: AppFaultName, singles: readonly FinishedTrial[]): Promise<void> {
+  async *#followUp(fault: AppFaultName, singles: readonly FinishedTrial[]): Trials<void> {
     const finished = [...singles];
     const seen = new Set<string>();
     if (['pause', 'lose-primary'].includes(fault)) this.#noteUnreached(fault, singles);
@@ -101,17 +130,17 @@ export class Sweep {
         arePairs ? this.#options.maxPairs : Infinity,
         ({ point, pair = point }) => priority(point) + priority(pair),
       );
-      const ran = await this.#runEach(noun, chosen);
+      const ran = yield* this.#runEach(noun, chosen);
       finished.push(...ran);
       if (ran.length < chosen.length) return;
       this.#noteLimit(chosen.length, plans.length, noun, '--max-pairs');
     }
   }
 
-  async #runEach(noun: string, plans: readonly TrialPlan[]): Promise<readonly FinishedTrial[]> {
+  async *#runEach(noun: string, plans: readonly TrialPlan[]): Trials {
     const results: FinishedTrial[] = [];
     for (const [index, plan] of plans.entries()) {
-      const reason = await this.#reasonToStop(plan.fault);
+      const reason = this.#reasonToStop();
       if (reason !== undefined) {
         this.notCovered.push(`${amount(plans.length - index, noun)} not run (${reason}).`);
         break;
@@ -126,6 +155,8 @@ export class Sweep {
       });
       results.push(result);
       this.trials.push(result.report);
+      if (this.#options.failFast) await this.#confirm(plan.fault);
+      yield;
     }
     return results;
   }
@@ -147,19 +178,24 @@ export class Sweep {
     const isReported = this.trials.some(({ violations }) =>
       violations.some(({ cause }) => cause?.code === 'lease-too-long'),
     );
-    const options = { naturalExpiry, maxLeaseMs: isReported ? undefined : file.lock.maxLease };
+    const leftMs = this.#options.endsAtMs - performance.now();
+    const options = {
+      naturalExpiry,
+      maxLeaseMs: isReported ? undefined : file.lock.maxLease,
+      takeovers: this.#takeovers,
+      checksBeforeResume: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
+    };
     const run = (servers: AppEnvironment): Promise<FinishedTrial> =>
       runTrial({ ...this.#context, environment: servers }, this.#baseline, plan, options);
     // The primary does not survive its trial.
     return plan.fault === 'lose-primary' ? environment.withNewLockService(run) : run(environment);
   }
 
-  async #reasonToStop(fault: AppFaultName): Promise<string | undefined> {
+  #reasonToStop(): string | undefined {
     if (this.trials.filter(({ problem }) => problem?.code === 'timeout').length >= maxTimeouts)
       return `${maxTimeouts} trials timed out`;
-    if (!this.#options.failFast) return undefined;
-    await this.#confirm(fault);
-    return this.#hasFailed() ? '--fail-fast' : undefined;
+    const hasFailed = failures([...this.trials, ...this.confirmations]).length > 0;
+    return this.#options.failFast && hasFailed ? '--fail-fast' : undefined;
   }
 
   async #findPlan(fault: AppFaultName, id: string): Promise<TrialPlan> {
@@ -188,25 +224,37 @@ export class Sweep {
   }
 
   async #confirm(fault: AppFaultName): Promise<void> {
-    const leaseMs = this.#baseline.profile.leaseMs ?? 0;
+    const { leaseMs } = this.#baseline.profile;
+    const obstacle = ({ tookMs }: TrialReport): Unrepeated | undefined =>
+      whyNotRepeat(leaseMs, this.#options.endsAtMs - performance.now() - tookMs);
     const own = (): readonly TrialReport[] =>
       [...this.trials, ...this.confirmations].filter((trial) => trial.fault === fault);
     for (const invariant of unconfirmedInvariants(own())) {
-      for (const { id, point, timing, variant, pair } of confirmationCandidates(own(), invariant)) {
+      for (const trial of confirmationCandidates(own(), invariant)) {
+        const { id, point, timing, variant, pair } = trial;
         if (!unconfirmedInvariants(own()).includes(invariant)) break;
-        if (leaseMs > maxOptionalWaitMs && this.#hasFailed()) return;
-        if (this.confirmations.some((done) => done.id === id)) continue;
+        if (obstacle(trial) || this.confirmations.some((done) => done.id === id)) continue;
         this.#context.onProgress(
-          `confirming ${invariant}: waiting for the ${formatDuration(leaseMs)} lease to expire`,
+          `confirming ${invariant}: waiting for the ${formatDuration(leaseMs ?? 0)} lease to expire`,
         );
         const { report } = await this.#runTrial({ fault, point, timing, variant, pair }, true);
         this.confirmations.push(report);
       }
     }
+    this.#acceptUnrepeated(fault, obstacle);
   }
 
-  #hasFailed(): boolean {
-    return failures([...this.trials, ...this.confirmations]).length > 0;
+  /** Marks the violations that must stand on their shortened lease. */
+  #acceptUnrepeated(
+    fault: AppFaultName,
+    obstacle: (trial: TrialReport) => Unrepeated | undefined,
+  ): void {
+    for (const [index, trial] of this.trials.entries()) {
+      if (trial.fault !== fault || trial.expiry !== 'shortened' || trial.violations.length === 0)
+        continue;
+      if (this.confirmations.some(({ id }) => id === trial.id)) continue;
+      this.trials[index] = { ...trial, unrepeated: trial.unrepeated ?? obstacle(trial) };
+    }
   }
 
   #noteLimit(kept: number, total: number, noun: string, flag: string): void {

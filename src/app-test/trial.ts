@@ -1,13 +1,19 @@
 /** Runs one trial: applies the actions of a strategy to a world, and saves the record. */
 import { writeRunFile } from '../chaos/store/run-folder.ts';
 import { faultNeeds } from '../domain/run/app-faults.ts';
-import { trialId, type TrialReport, type Violation } from '../domain/run/app-report.ts';
+import {
+  reservedInvariants,
+  trialId,
+  type TrialReport,
+  type Violation,
+} from '../domain/run/app-report.ts';
 import { toJsonText } from '../platform/terminal/json.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import type { TrialRecord } from './engine/record.ts';
 import { Scene } from './engine/scene.ts';
-import { World } from './engine/world.ts';
+import { World, type WorldOptions } from './engine/world.ts';
+import { wasAlreadySent } from './explain/already-sent.ts';
 import { explain } from './explain/explain.ts';
 import { exercisedInvariants, leaseViolations } from './explain/lock-invariants.ts';
 import { timelineOf } from './explain/timeline.ts';
@@ -17,8 +23,10 @@ import { strategies } from './strategies/registry.ts';
 import { requireProof } from './strategies/steps.ts';
 import type { FinishedTrial, Outcome, TrialPlan } from './strategies/strategy.ts';
 
-export interface TrialOptions {
-  readonly naturalExpiry: boolean;
+/** They say nothing about a record that may be no lock. */
+const lockInvariants: readonly string[] = [...reservedInvariants, 'lock-released'];
+
+export interface TrialOptions extends WorldOptions {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
   readonly maxLeaseMs: number | undefined;
 }
@@ -27,13 +35,14 @@ export async function runTrial(
   context: TestContext,
   baseline: Baseline,
   plan: TrialPlan,
-  { naturalExpiry, maxLeaseMs }: TrialOptions,
+  options: TrialOptions,
 ): Promise<FinishedTrial> {
+  const { naturalExpiry, maxLeaseMs } = options;
   const startedMs = performance.now();
   // CI artifact stores reject a colon in a file name.
   const folder = `trials/${trialId(plan).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}`;
   const scene = new Scene(context, baseline, folder);
-  const world = new World(scene, naturalExpiry);
+  const world = new World(scene, options);
   try {
     await scene.execution.setUp();
     const outcome = await play(world, scene, plan);
@@ -80,16 +89,20 @@ async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Outcom
 function completed(
   record: TrialRecord,
   { outcome, violation, invalid, evidence = [], exercised = [] }: Outcome,
-  { profile }: Baseline,
+  { profile, scope }: Baseline,
   maxLeaseMs: number | undefined,
 ): TrialRecord {
   const found = invalid === undefined ? [record.violations, violation ?? []].flat() : [];
-  const all = [...found, ...leaseViolations(record, maxLeaseMs)];
+  const isProven = (invariant: string): boolean =>
+    scope.guessed !== true || !lockInvariants.includes(invariant);
+  const all = [...found, ...leaseViolations(record, maxLeaseMs)].filter(({ invariant }) =>
+    isProven(invariant),
+  );
   const violations = all.filter(
     (one) => all.find(({ invariant }) => invariant === one.invariant) === one,
   );
   const tested = ['passed', 'violated'].includes(outcome)
-    ? [...exercised, ...exercisedInvariants(record, profile, maxLeaseMs)]
+    ? [...exercised, ...exercisedInvariants(record, profile, maxLeaseMs)].filter(isProven)
     : [];
   return {
     ...record,
@@ -109,7 +122,13 @@ function resultOf(
   const { violations, steps } = explain(record, variant === 'same-process');
   const reasonFor = ({ invariant }: Violation): string | undefined =>
     file.tolerate.find((risk) => risk.invariant === invariant && risk.fault === fault)?.reason;
-  const reported = violations.map((one) => ({ ...one, tolerated: reasonFor(one) }));
+  const isAlreadySent = ({ invariant }: Violation): boolean =>
+    record.violations.some((one) => one.invariant === invariant && wasAlreadySent(record, one));
+  const reported = violations.map((one): Violation => ({
+    ...one,
+    ...(isAlreadySent(one) && { alreadySent: true }),
+    tolerated: reasonFor(one),
+  }));
   // A risk that is accepted must not hide that the trial was incomplete.
   const isAccepted = reported.every(({ tolerated }) => tolerated !== undefined);
   return {
@@ -132,7 +151,7 @@ function saveRecord(
     const isViolated = violations.some((one) => one.invariant === invariant);
     return { invariant, verdict: isViolated ? 'violated' : held };
   });
-  const times = /^(?:at|from|to|arrived|sent|committed|snapshot)Ms$/;
+  const times = /^(?:at|from|to|arrived|sent|replied|committed|snapshot)Ms$/;
   const whole = { schemaVersion: 1, id, outcome, verdicts, ...record, violations };
   const relative: unknown = JSON.parse(toJsonText(whole), (key, value: unknown) =>
     typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value,

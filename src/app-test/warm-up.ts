@@ -1,9 +1,10 @@
 /** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
 import type { InstanceName } from '../domain/run/app-report.ts';
 import type { Endpoint } from '../domain/target.ts';
+import { ConnectionSampler } from '../platform/processes/connections.ts';
 import { hasCrashed, lockNotTaken, requireNone } from './baseline-checks.ts';
 import type { TestContext } from './context.ts';
-import { Execution } from './engine/execution.ts';
+import { Execution, type ProgramModel } from './engine/execution.ts';
 import type { Inconclusive } from './inconclusive.ts';
 import {
   directConnections,
@@ -47,7 +48,11 @@ export async function warmUp(
   const label = name === 'A' ? 'warm-up' : 'warm-up-b';
   onProgress(`baseline: ${label}`);
   const discovery = new LockDiscovery(environment.store, file.lock.name);
-  const model = { scope: await discovery.initialScope(), profile: undefined };
+  const model: ProgramModel = {
+    scope: await discovery.initialScope(),
+    profile: undefined,
+    choose: (grants) => discovery.choose(grants).grants,
+  };
   const execution = new Execution(context, model, `baselines/${label}`);
   try {
     await execution.setUp();
@@ -91,10 +96,11 @@ export async function startWatched(
   direct: Endpoint[],
   delayMs: (exchange: Exchange) => number = () => 0,
 ): Promise<Instance> {
+  const sampler = new ConnectionSampler();
   const instance: Instance = await execution.start(name, {
     delayMs: (exchange) => {
       if (exchange.ordinal === 1 || exchange.occurrence === 1)
-        direct.push(...directConnections(instance));
+        direct.push(...directConnections(instance, sampler));
       return delayMs(exchange);
     },
   });

@@ -21,6 +21,12 @@ export interface WireRequest {
   readonly tokens?: readonly string[];
   /** The write replaces any existing value, so it is unlikely to acquire a lock. */
   readonly unconditional?: boolean;
+  /**
+   * Whether the write depends on the state of its record. By default, it does.
+   * - `none`: it does not, or only as a counter does
+   * - `hidden`: it is a script or a watched transaction, which may also write records that it does not name
+   */
+  readonly condition?: 'none' | 'hidden' | undefined;
   /** Independent servers: the same request, which the client sent to another server first. */
   readonly copyOf?: WireRequest;
   /** A control request that renews a lease or a session. */

@@ -26,6 +26,8 @@ export interface Breakpoint {
  *   lease does, and one failed acquire counts as blocked.
  * - `gives-up`: as `turn`, but waiting for a lock does not count as blocked
  * - `quiet`: it has exited, or has made no progress for `quietMs`
+ * - `idle`: it has exited, or has sent nothing at all for `quietMs`
+ * - `takeover`: it has acquired a lock that A lost, or `app.takeover` has passed
  * - `works`: it has sent work under its lock, has lost the lock, or has exited
  * - `unlocked`: it holds no lock, or has exited
  * - `finished`
@@ -38,6 +40,8 @@ export type Condition =
   | 'turn'
   | 'gives-up'
   | 'quiet'
+  | 'idle'
+  | 'takeover'
   | 'works'
   | 'unlocked'
   | 'finished'
@@ -68,7 +72,10 @@ interface InstanceActions {
   /** Closes the connection instead of delivering the held reply. */
   readonly 'lose-reply': unknown;
   /** SIGSTOP. */
-  readonly pause: unknown;
+  readonly pause: {
+    /** After the pause, its timers run before it receives what the lock service sent meanwhile. */
+    readonly timersFirst?: boolean;
+  };
   /** SIGCONT. A held request is delivered first; a held reply is not. */
   readonly resume: unknown;
   /** SIGKILL. */
@@ -81,6 +88,8 @@ interface InstanceActions {
     readonly situation: string;
     /** `wait` does not shorten the lease, and `shorten` does not wait for it. By default, both. */
     readonly only?: 'wait' | 'shorten';
+    /** B is still to run. A lock without expiry is then a violation only if B does not get it. */
+    readonly beforeB?: true;
   };
   /** Holds its traffic to and from the lock service. */
   readonly cut: unknown;

@@ -1,13 +1,14 @@
 /** Decides whether an instance has finished its work. */
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { TestContext } from '../context.ts';
-import type { LockTracker } from '../lock/tracker.ts';
+import type { Grant, LockTracker } from '../lock/tracker.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor, type Profile } from '../instance/profile.ts';
-import type { Exchange } from '../instance/trace.ts';
+import { hasCovered, type Routine } from '../instance/routine.ts';
+import type { Exchange, Trace } from '../instance/trace.ts';
 
-/** Iterations that a service which keeps its lock runs after it starts, and after it resumes. */
-export const loopIterations = 2;
+/** How often a service that keeps its lock repeats its work after it starts, and after it resumes. */
+const minRepetitions = 2;
 /** Silence after a release: in the first execution, and at least in later ones. */
 const firstDrainMs = 1000;
 const minDrainMs = 100;
@@ -15,24 +16,44 @@ const minDrainMs = 100;
 const minIdleMs = 2000;
 /** The same in the first execution, for a triggered service that has written without a lock. */
 const firstIdleMs = 4000;
+/** The same if it has released a lock under which it did no work. Its real lock may be yet to come. */
+const firstWorklessMs = 10_000;
+
+/** Selects the grants of the lock, in the first execution. */
+export type ChooseLock = (grants: readonly Grant[]) => readonly Grant[];
 
 export class Completion {
   readonly #context: TestContext;
   readonly #tracker: LockTracker;
   readonly #profile: Profile | undefined;
+  readonly #choose: ChooseLock;
 
   /** @param profile undefined in the first execution */
-  constructor(context: TestContext, tracker: LockTracker, profile: Profile | undefined) {
+  constructor(
+    context: TestContext,
+    tracker: LockTracker,
+    profile: Profile | undefined,
+    choose: ChooseLock = (grants) => grants,
+  ) {
+    this.#choose = choose;
     this.#context = context;
     this.#tracker = tracker;
     this.#profile = profile;
   }
 
+  /** The longest that an instance may take to finish, beyond `app.timeout`. */
+  get extraMs(): number {
+    const routine = this.#profile?.routine;
+    return routine === undefined ? 0 : routineWaitMs(routine);
+  }
+
   /** Stops a looping service between two iterations, where its data is consistent. */
-  exceedsBound({ instance, signature, repetition }: Exchange): boolean {
+  exceedsBound({ instance, signature, repetition }: Exchange, trace: Trace): boolean {
     const { mode, trigger, rounds } = this.#context.file.app;
     if (mode === 'job' || trigger !== undefined) return false;
-    if (signature === this.#profileOf(instance)?.loopStart) return repetition > loopIterations;
+    const routine = this.#profileOf(instance)?.routine;
+    if (routine?.boundaries.includes(signature) === true)
+      return repetition > minRepetitions && hasCovered(routine, trace);
     const released = this.#released(instance).filter(
       ({ acquiredBy }) => acquiredBy?.signature === signature,
     );
@@ -89,7 +110,8 @@ export class Completion {
   #isServiceFinished(instance: Instance): boolean {
     const profile = this.#profileOf(instance.name);
     const drainMs = profile === undefined ? firstDrainMs : minDrainMs + 2 * profile.tailMs;
-    if (instance.gate.parked) return this.#isQuiet(instance, drainMs);
+    if (instance.gate.parked && !this.#didNoWork(instance)) return this.#isQuiet(instance, drainMs);
+    if (this.#awaitsRoutine(instance)) return false;
     if (this.#holds(instance.name) && profile?.releases.length !== 0) {
       // A trigger that waits for the work has returned, so the lock was left behind.
       return profile?.triggerWaits === true && this.#isQuiet(instance, minIdleMs);
@@ -97,11 +119,35 @@ export class Completion {
     return this.#isQuiet(instance, this.#hasEndedWork(instance) ? drainMs : this.#idleMs(instance));
   }
 
-  #hasEndedWork({ name, gate, triggered, triggers }: Instance): boolean {
+  /** A leader may be silent until its next renewal. One that has been deposed never sends it. */
+  #awaitsRoutine(instance: Instance): boolean {
+    const { routine, takesLock } = this.#profileOf(instance.name) ?? {};
+    if (routine === undefined || hasCovered(routine, instance.gate.trace)) return false;
+    if (takesLock === true && this.#tracker.grantsOf(instance.name).length === 0) return false;
+    return !this.#isQuiet(instance, routineWaitMs(routine));
+  }
+
+  /** In the first execution: the invariants imply work, and none has been seen. */
+  #didNoWork({ name, gate, triggered }: Instance): boolean {
+    const { invariants, app } = this.#context.file;
+    if (this.#profile !== undefined || invariants.length === 0) return false;
+    const released = this.#released(name);
+    const wasAwaited = ({ toMs = Infinity }: Grant): boolean =>
+      app.trigger?.http !== undefined && toMs < (triggered?.atMs ?? 0);
+    return (
+      !released.some((grant) => grant.guardsWork || wasAwaited(grant)) &&
+      gate.trace.exchanges.every(({ channel, ordinal }) => channel === lockChannel || ordinal === 0)
+    );
+  }
+
+  #hasEndedWork(instance: Instance): boolean {
+    const { name, gate, triggered, triggers } = instance;
     const { rounds } = this.#context.file.app;
     const profile = this.#profileOf(name);
-    if (profile === undefined)
-      return this.#released(name).length >= rounds || triggered?.ok === false;
+    if (profile === undefined) {
+      const hasReleased = this.#released(name).length >= rounds;
+      return (hasReleased && !this.#didNoWork(instance)) || triggered?.ok === false;
+    }
     return (
       profile.triggerWaits || gate.trace.repetitions(profile.releases) >= rounds * triggers.size
     );
@@ -112,17 +158,19 @@ export class Completion {
     const profile = this.#profileOf(name);
     if (!started) return Infinity;
     if (profile === undefined) {
+      if (this.#released(name).length >= this.#context.file.app.rounds) return firstWorklessMs;
       const wrote = gate.trace.exchanges.some(
         ({ ordinal, request }) => ordinal > 0 && request.effect === 'write',
       );
       const mayLackLock = name === 'B' || this.#context.environment.lock === undefined;
       return triggered !== undefined && wrote && mayLackLock ? firstIdleMs : Infinity;
     }
-    const { startupMs, sectionMs, acquires } = profile;
+    const { startupMs, startupGapMs, sectionMs, acquires } = profile;
     const hasStartedUp =
       this.#tracker.grantsOf(name).length > 0 ||
-      gate.trace.exchanges.some(({ signature }) => acquires.includes(signature));
-    return minIdleMs + 2 * (sectionMs + (hasStartedUp ? 0 : startupMs));
+      acquires.some((signature) => gate.trace.hasSent(signature));
+    const startingMs = gate.trace.exchanges.length > 0 ? startupGapMs : startupMs;
+    return minIdleMs + 2 * (sectionMs + (hasStartedUp ? 0 : startingMs));
   }
 
   /** Repeated writes extend the wait, but only up to a limit: they may be a heartbeat. */
@@ -136,21 +184,19 @@ export class Completion {
     return silentMs >= forMs && (nowMs - trace.writeMs >= forMs || silentMs >= forMs + minIdleMs);
   }
 
-  #released(name: InstanceName): LockTracker['grants'] {
-    return this.#tracker.grants.filter(
-      ({ owner, releasedBy }) => owner === name && releasedBy !== undefined,
-    );
+  #grantsOf(name: InstanceName): readonly Grant[] {
+    return this.#choose(this.#tracker.grants).filter(({ owner }) => owner === name);
   }
 
-  /** In the first execution, a record that outlives a released lock is taken for cached data. */
-  #holds(name: InstanceName): boolean {
-    const held = this.#tracker.heldBy(name);
-    const [firstReleased] = this.#released(name);
-    if (this.#profile !== undefined || firstReleased === undefined) return held.length > 0;
-    return held.some(
-      ({ fromMs, acquiredBy }) =>
-        fromMs <= firstReleased.fromMs ||
-        acquiredBy?.signature === firstReleased.acquiredBy?.signature,
-    );
+  #released(name: InstanceName): readonly Grant[] {
+    return this.#grantsOf(name).filter(({ releasedBy }) => releasedBy !== undefined);
   }
+
+  #holds(name: InstanceName): boolean {
+    return this.#grantsOf(name).some(({ toMs }) => toMs === undefined);
+  }
+}
+
+function routineWaitMs({ periodMs }: Routine): number {
+  return minIdleMs + 1.25 * periodMs;
 }

@@ -1,4 +1,5 @@
 /** The `no-deadlock` invariant: the instances must not wait for each other's locks. */
+import { shortRequest } from '../../domain/run/short-request.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedViolation } from './record.ts';
 import type { Scene } from './scene.ts';
@@ -47,7 +48,7 @@ export class DeadlockWatch {
     );
     if (victim === undefined) return [];
     const { channel, request, actor, repliedMs } = victim;
-    const detail = `"${channel}" ended a deadlock by rejecting ${actor}'s ${request.text}`;
+    const detail = `"${channel}" ended a deadlock by rejecting ${actor}'s ${shortRequest(request.text)}`;
     return [violation(detail, repliedMs)];
   }
 

@@ -7,7 +7,7 @@ import { untilTrue } from '../../chaos/faults/until-true.ts';
 import type { TestContext } from '../context.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { runCommand } from '../instance/actions.ts';
-import { Completion } from './completion.ts';
+import { Completion, type ChooseLock } from './completion.ts';
 import type { Breakpoint, Suspension } from './action.ts';
 import { InstanceGate, type GateRules } from './gate.ts';
 import { Instance } from '../instance/instance.ts';
@@ -19,12 +19,15 @@ import { LockTracker, type LockScope } from '../lock/tracker.ts';
 export interface ProgramModel {
   readonly scope: LockScope;
   readonly profile: Profile | undefined;
+  /** Set until the lock is identified. */
+  readonly choose?: ChooseLock;
 }
 
 export interface StartOptions extends Pick<GateRules, 'delayMs'> {
   readonly breakpoint?: Breakpoint | undefined;
   /** It is not triggered, and its work is suspended. */
   readonly standby?: boolean | undefined;
+  readonly untriggered?: boolean;
 }
 
 /** Servers notice an expired lease or session a little late. */
@@ -41,14 +44,17 @@ export class Execution {
   readonly #stopped: Promise<InstanceReport>[] = [];
 
   /** @param folder for the output of the instances, relative to the run folder */
-  constructor(context: TestContext, { scope, profile }: ProgramModel, folder: string) {
+  constructor(context: TestContext, { scope, profile, choose }: ProgramModel, folder: string) {
     const { store, live } = context.environment;
     this.#context = context;
     this.#folder = folder;
     const readsCatalog = [profile, profile?.b].some((one) => one?.changesSchema);
-    this.#standbySuspends = readsCatalog && !context.file.app.trigger ? 'requests' : 'work';
+    // A worker that is triggered through a queue could take the task of the other instance.
+    const startsWork =
+      context.file.app.trigger === undefined ? readsCatalog : profile?.consumesQueue;
+    this.#standbySuspends = startsWork === true ? 'requests' : 'work';
     this.tracker = new LockTracker(store, scope, live);
-    this.completion = new Completion(context, this.tracker, profile);
+    this.completion = new Completion(context, this.tracker, profile, choose);
   }
 
   get exchanges(): readonly Exchange[] {
@@ -78,7 +84,7 @@ export class Execution {
     const gate = new InstanceGate(name, this.tracker, {
       delayMs: options.delayMs,
       mayRenew: (exchange) => this.completion.mayRenew(exchange),
-      exceedsBound: (exchange) => this.completion.exceedsBound(exchange),
+      exceedsBound: (exchange, trace) => this.completion.exceedsBound(exchange, trace),
       onError: (error) => {
         this.#failure.abort(error);
       },
@@ -86,7 +92,7 @@ export class Execution {
     gate.breakpoint = options.breakpoint;
     if (options.standby === true) gate.suspend(this.#standbySuspends);
     const instance = await Instance.start(this.#context, name, gate);
-    if (options.standby !== true) instance.allowTrigger();
+    if (options.standby !== true && options.untriggered !== true) instance.allowTrigger();
     this.instances.push(instance);
     return instance;
   }
@@ -94,7 +100,7 @@ export class Execution {
   /** @returns whether the condition became true in time @throws what a proxy reported */
   waitFor(
     condition: () => boolean | Promise<boolean>,
-    timeoutMs = this.#context.file.app.timeout,
+    timeoutMs = this.#context.file.app.timeout + this.completion.extraMs,
     everyMs = 5,
   ): Promise<boolean> {
     const check = (): boolean | Promise<boolean> => {

@@ -18,7 +18,7 @@ import type { Breakpoint, Suspension } from './action.ts';
 
 export interface GateRules {
   /** Whether the request begins work beyond what a trial runs. It is never forwarded. */
-  readonly exceedsBound: (exchange: Exchange) => boolean;
+  readonly exceedsBound: (exchange: Exchange, trace: Trace) => boolean;
   /** Whether the request may be needed to keep a lease. */
   readonly mayRenew: (exchange: Exchange) => boolean;
   /** Called before a request is forwarded. @returns a delay for it */
@@ -48,6 +48,8 @@ export class InstanceGate {
   keepalive: Exchange | undefined;
   /** A request exceeded the bound. */
   parked = false;
+  /** When it last sent any request, or received a reply. */
+  activeMs = 0;
   readonly #name: InstanceName;
   readonly #tracker: LockTracker;
   readonly #rules: GateRules;
@@ -68,10 +70,12 @@ export class InstanceGate {
 
   forChannel(channel: string): RequestGate {
     return {
-      admit: (request) =>
-        request.effect === 'control'
+      admit: (request) => {
+        this.activeMs = performance.now();
+        return request.effect === 'control'
           ? this.#admitControl(channel, request)
-          : this.#admit(channel, request),
+          : this.#admit(channel, request);
+      },
       fails: (request) => request === this.#failing,
       untilReachable: async () => {
         // The tracker is waiting for the replies to requests from before the partition.
@@ -115,7 +119,8 @@ export class InstanceGate {
       if (outcome === 'fail') this.#failing = hold.exchange.request;
       if (hold.point.anywhere !== true) this.trace.restartRepetitions(hold.exchange);
     }
-    if (this.isHolding || this.hasSuspendedRequests) this.trace.progressMs = performance.now();
+    if (this.isHolding || this.hasSuspendedRequests)
+      this.activeMs = this.trace.progressMs = performance.now();
     this.#endHold?.(outcome === 'fail' ? undefined : outcome);
     this.#endHold = undefined;
     this.suspend(undefined);
@@ -188,7 +193,7 @@ export class InstanceGate {
     const holdsLock = this.#tracker.heldBy(this.#name).length > 0;
     const exchange = this.trace.add(this.#name, channel, request, holdsLock);
     exchange.actor = this.actor;
-    if (this.#rules.exceedsBound(exchange)) {
+    if (this.#rules.exceedsBound(exchange, this.trace)) {
       this.parked = true;
       exchange.occurrence = exchange.ordinal = 0;
       await this.#closed.promise;
@@ -236,6 +241,8 @@ export class InstanceGate {
       .catch(this.#rules.onError)
       .finally(() => {
         this.trace.complete(exchange);
+        this.activeMs = performance.now();
+        this.#tracker.noteWork(exchange);
         admitted.resolve(false);
       });
     if (!(await admitted.promise)) return undefined;

@@ -3,36 +3,62 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import { RowLocked } from '../inconclusive.ts';
 import type { Exchange } from '../instance/trace.ts';
+import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { Action } from './action.ts';
 import type { Hold } from './gate.ts';
 import type { Scene } from './scene.ts';
-import type { WorldState } from './state.ts';
+import type { Obstacle, WorldState } from './state.ts';
 
 /** A program may compare the expiry of a lease row in whole seconds. */
 const rowPrecisionMs = 1000;
 /** A program that moves on sooner than this did not wait for its held request. */
 const minTimeoutMs = 400;
 
-/** Ends the leases of an instance, or waits until they expire. A lock without expiry is a violation. */
+/** Ends the leases of an instance, or waits until they expire. */
 export async function expire(
   scene: Scene,
-  { instance, situation, only }: Action<'expire'>,
+  { instance, situation, only, beforeB }: Action<'expire'>,
   mayShorten: boolean,
 ): Promise<WorldState['unexpired']> {
   const { tracker } = scene.execution;
   await tracker.refresh();
-  scene.checked.add('lock-expires');
-  if (tracker.checkExpiry(instance, situation)) return 'no-expiry';
+  if (scene.baseline.scope.guessed !== true) scene.checked.add('lock-expires');
+  if (beforeB !== true && tracker.checkExpiry(instance, situation)) return 'no-expiry';
   const held = tracker.heldBy(instance).map(({ record }) => record);
   if (held.length > 0) scene.contested = held;
-  const shortened = mayShorten && only !== 'wait' && (await shorten(scene, instance));
-  if (shortened === 'row-locked') return shortened;
+  const entries = held.flatMap((record) => tracker.entriesOf(instance, record));
+  const leftMs = Math.max(0, ...entries.map((entry) => tracker.leftMs(entry)));
+  scene.vacancy = { owner: instance, situation, dueMs: performance.now() + leftMs };
+  if (tracker.abandon(instance)) return undefined;
+  // Nothing ends a database session, or a lease of unknown length, in a known time.
+  const mustEnd = leftMs === Infinity;
+  const shortened =
+    (mustEnd || (mayShorten && only !== 'wait')) && (await shorten(scene, instance));
+  if (shortened === 'row-locked') {
+    scene.vacancy = undefined;
+    return shortened;
+  }
   if (shortened) {
-    scene.expiry = 'shortened';
+    scene.expiry = entries.every(({ expiry }) => expiry === 'connection') ? 'session' : 'shortened';
     if (only !== 'shorten') await scene.execution.waitForExpiry(instance, scene.contested);
-    scene.addEvent(instance, 'expire', 'shortened');
+    scene.addEvent(instance, 'expire', scene.expiry);
   } else if (only !== 'shorten') await expireNaturally(scene, instance);
   return undefined;
+}
+
+/** Call it when B has had its chance. A lock without expiry that B asked for in vain is a violation. */
+export function judgeVacancy(scene: Scene, blockedBy?: Obstacle): WorldState['unexpired'] {
+  const { vacancy, takeover, execution } = scene;
+  if (vacancy === undefined) return undefined;
+  if (takeover !== undefined) {
+    // B took so long that the shortening made no difference to A.
+    if (scene.expiry === 'shortened' && takeover.fromMs > vacancy.dueMs) scene.expiry = 'natural';
+    return undefined;
+  }
+  const asked = scene.exchangesOf('B').some((one) => scene.contests(one));
+  const failed = asked && blockedBy?.kind !== 'database';
+  if (!failed || !execution.tracker.isAbandonedBy(vacancy.owner)) return undefined;
+  return execution.tracker.checkExpiry(vacancy.owner, vacancy.situation) ? 'no-expiry' : undefined;
 }
 
 async function expireNaturally(scene: Scene, instance: InstanceName): Promise<void> {
@@ -45,7 +71,9 @@ async function expireNaturally(scene: Scene, instance: InstanceName): Promise<vo
 /** Deleting a lock that clients expire would skip the program's own takeover code. */
 async function shorten(scene: Scene, instance: InstanceName): Promise<boolean | 'row-locked'> {
   try {
-    return await scene.execution.tracker.endLeases(instance, ({ expiry }) => expiry === 'server');
+    return await scene.execution.tracker.endLeases(instance, ({ expiry }) =>
+      ['server', 'connection'].includes(expiry),
+    );
   } catch (error) {
     if (error instanceof RowLocked) return 'row-locked';
     throw error;
@@ -59,7 +87,7 @@ export function disturbanceOf(scene: Scene): string | undefined {
     if (hasLapsed(scene, name)) return `the lease of ${name} expired while it was working`;
     if (hold === undefined || instance.name !== name) continue;
     if (hasTimedOut(scene, name, hold)) return `${name} stopped waiting for its held request`;
-    if (retrySucceeded(scene.exchangesOf(otherInstance(name)), hold))
+    if (retrySucceeded(possibleAcquires(scene, otherInstance(name)), hold))
       return `a lock that fencepost does not follow may have expired while ${name} was held`;
   }
   return undefined;
@@ -81,7 +109,8 @@ function hasTimedOut(scene: Scene, name: InstanceName, hold: Hold): boolean {
   const movesMs = scene
     .exchangesOf(name)
     .filter(
-      ({ signature, lockEffect }) => signature === exchange.signature || lockEffect === 'release',
+      ({ signature, lockEffect }) =>
+        signature === exchange.signature || (lockEffect === 'release' && exchange.occurrence > 0),
     )
     .filter((one) => one !== exchange)
     .map(({ arrivedMs }) => arrivedMs);
@@ -89,6 +118,15 @@ function hasTimedOut(scene: Scene, name: InstanceName, hold: Hold): boolean {
     .filter((atMs) => atMs > fromMs)
     .sort((a, b) => a - b);
   return firstMs > fromMs + minTimeoutMs && firstMs < toMs;
+}
+
+/** Beside a recognized lock, another one needs a lock's name. Polls change their answers anyway. */
+function possibleAcquires(scene: Scene, name: InstanceName): readonly Exchange[] {
+  const { lockNames, idle } = scene.baseline;
+  return scene
+    .exchangesOf(name)
+    .filter(({ signature }) => !idle.has(signature))
+    .filter(({ request }) => lockNames.length === 0 || isApparentLock(request.text));
 }
 
 /** A write that is retried and then gets another answer, while its rival is held, saw a timer fire. */

@@ -1,7 +1,8 @@
 /** The actions on the processes of an instance, with their evidence. */
 import { amount } from '../../domain/amount.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import type { Action } from './action.ts';
 import { heldPlace } from './proxy-faults.ts';
 import type { Scene } from './scene.ts';
 
@@ -9,15 +10,25 @@ import type { Scene } from './scene.ts';
 const lateRequestMs = 1000;
 /** How long an instance stays stopped for the reply to its held request, so that it cannot cancel it. */
 const deliveryMs = 200;
+/** An overdue timer leads to a request within this time. */
+const timersMs = 1000;
 /** The operating system closes the connections of a killed process within this time. */
 const disconnectMs = 3000;
 
-/** @returns a function that ends the pause */
-export async function pause(scene: Scene, name: InstanceName): Promise<() => Promise<void>> {
+/**
+ * @param onDelivered called when the held request has been delivered, and the process is still stopped
+ * @returns a function that ends the pause
+ */
+export async function pause(
+  scene: Scene,
+  { instance: name, timersFirst }: Action<'pause'>,
+  onDelivered: () => Promise<void>,
+): Promise<() => Promise<void>> {
   const { program, gate } = scene.instance(name);
   const beforeRequest = gate.isHolding && gate.hold?.at === 'request';
   if (beforeRequest) scene.addFault(name, 'pause', heldPlace(gate));
   else scene.addFault(name, 'pause', 'its next step');
+  if (timersFirst === true) gate.partition.delayIncoming([lockChannel]);
   const readEvidence = await program.pause();
   const stoppedMs = performance.now();
   return async () => {
@@ -31,7 +42,12 @@ export async function pause(scene: Scene, name: InstanceName): Promise<() => Pro
       () => hold?.exchange.sentMs !== undefined && !trace.inFlight.has(hold.exchange),
       deliveryMs,
     );
+    await onDelivered();
     await program.resume();
+    if (timersFirst === true) {
+      await scene.execution.waitFor(() => !gate.partition.delaysIncoming, timersMs);
+      gate.partition.heal();
+    }
     // The time that a container takes to resume is not idle time.
     trace.progressMs = performance.now();
   };

@@ -38,6 +38,7 @@ export interface RecordedRequest {
   readonly arrivedMs: number;
   /** Absent if it was never forwarded. */
   readonly sentMs?: number | undefined;
+  readonly repliedMs?: number | undefined;
   /** When it took effect: usually, when the server answered. */
   readonly atMs: number;
   readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
@@ -54,8 +55,10 @@ export interface RecordedRequest {
   readonly values?: number | undefined;
   /** The lock that it addressed while the other instance held it. */
   readonly busyLock?: string | undefined;
-  /** It names the record of a lock that A held when the fault began, or writes a lease table. */
+  /** It names the record of a lock that A held when the fault began, or a lease table. */
   readonly contests?: boolean;
+  /** An instance without work sends it too. */
+  readonly idle?: boolean;
   readonly awaitsReplicas?: boolean | undefined;
   /** It belongs to a run after the others had stopped. */
   readonly rerun?: boolean;
@@ -68,13 +71,16 @@ export interface RecordedGrant {
   readonly toMs?: number | undefined;
   /** `taken`: a request of the other instance removed or replaced it. */
   readonly end?: 'released' | 'taken' | 'expired' | undefined;
-  /** The longest that it had. Absent if it had no expiry. */
+  readonly expires?: boolean;
+  /** The longest that it had. Absent if it had no expiry, or one of unknown length. */
   readonly leaseMs?: number | undefined;
 }
 
 export interface RecordedViolation extends Violation {
   /** For a built-in invariant: the time of the request that caused it. */
   readonly atMs?: number | undefined;
+  /** It had already occurred when A resumed. */
+  readonly beforeResume?: boolean;
   /** For `at-most-once`: those of the requests that count. */
   readonly requestsMs?: readonly (number | undefined)[];
 }

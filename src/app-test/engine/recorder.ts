@@ -4,6 +4,7 @@ import { maskName } from '../../proxy/mask.ts';
 import { anyPointOf, pointOf, type Exchange } from '../instance/trace.ts';
 import { emptyTransactions, isTransactionControl } from '../instance/transactions.ts';
 import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
+import { expires } from '../lock/tracker.ts';
 import type { RecordedGrant, RecordedRequest, RequestRole } from './record.ts';
 import type { Scene } from './scene.ts';
 
@@ -44,14 +45,15 @@ export function recordedGrants({ execution, context }: Scene): readonly Recorded
       const ended = taken === true || releasedBy?.busyRecord === record ? 'taken' : 'expired';
       const end = releasedBy?.actor === instance ? 'released' : ended;
       const name = store.nameOf(record);
-      return { instance, name, fromMs, toMs, leaseMs, end: toMs === undefined ? undefined : end };
+      const lease = { expires: expires(grant), leaseMs };
+      return { instance, name, fromMs, toMs, ...lease, end: toMs === undefined ? undefined : end };
     }),
   );
 }
 
 function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
   const { actor, channel, request, signature, reply, arrivedMs, sentMs } = exchange;
-  const { busyRecord, lockEffect, tableUse } = exchange;
+  const { busyRecord, lockEffect } = exchange;
   return {
     instance: actor,
     channel,
@@ -64,13 +66,15 @@ function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
     anyPoint: exchange.ordinal > 0 ? anyPointOf(exchange) : undefined,
     arrivedMs,
     sentMs,
+    repliedMs: exchange.repliedMs,
     atMs: effectMs(exchange),
     reply: reply && { text: reply.text, status: reply.status, injected: reply.injected === true },
     lockEffect,
     connection: request.backendId,
     inTransaction: reply?.uncommitted,
     busyLock: busyRecord && scene.context.environment.store.nameOf(busyRecord),
-    contests: tableUse?.writesLease ?? namesContested(scene, exchange),
+    contests: scene.contests(exchange),
+    idle: scene.baseline.idle.has(signature),
     awaitsReplicas: request.awaitsReplicas,
   };
 }
@@ -90,10 +94,6 @@ function valuesOf({ request }: Exchange, digests: string[]): number | undefined 
   const digest = hash.digest('hex');
   if (!digests.includes(digest)) digests.push(digest);
   return digests.indexOf(digest);
-}
-
-function namesContested({ contested }: Scene, { request }: Exchange): boolean {
-  return request.records?.some((record) => contested.includes(record)) === true;
 }
 
 function roleOf(scene: Scene, exchange: Exchange): RequestRole {

@@ -11,6 +11,14 @@ import type { Exchange } from '../instance/trace.ts';
 import type { Grant } from '../lock/tracker.ts';
 import { Execution } from './execution.ts';
 
+export interface Vacancy {
+  readonly owner: InstanceName;
+  /** Completes "the lock had no expiry when A". */
+  readonly situation: string;
+  /** When the leases would have ended on their own. */
+  readonly dueMs: number;
+}
+
 export class Scene {
   readonly context: TestContext;
   readonly baseline: Baseline;
@@ -26,6 +34,8 @@ export class Scene {
   /** The records that A held when the fault began. */
   contested: readonly string[] = [];
   expiry: Expiry = 'none';
+  /** Set once A has lost them, or has stopped while they had no expiry. */
+  vacancy: Vacancy | undefined;
 
   /** @param folder for the output of the instances, relative to the run folder */
   constructor(context: TestContext, baseline: Baseline, folder: string) {
@@ -72,10 +82,27 @@ export class Scene {
     const { scope, profile, lockNames } = this.baseline;
     // The row of a job can be both its lease and its data.
     if (tableUse !== undefined)
-      return tableUse.writesLease ? tableUse.business : !tableUse.namesLease;
+      return tableUse.writesLease || tableUse.callsLock ? tableUse.business : !tableUse.namesLease;
     const { acquires, releases } = profileFor(profile, actor);
     if (lockEffect !== undefined || [...acquires, ...releases].includes(signature)) return false;
     return lockNames.length === 0 || isBusiness(exchange, scope);
+  }
+
+  /** Whether a request may be an attempt to get a contested record. */
+  contests({ actor, signature, request, tableUse }: Exchange): boolean {
+    if (tableUse !== undefined && (tableUse.namesLease || tableUse.callsLock)) return true;
+    const { scope, profile } = this.baseline;
+    // The request of a queue does not name the job that it takes.
+    const isBlind = scope.undeclared === true || tableUse !== undefined;
+    if (isBlind && profileFor(profile, actor).acquires.includes(signature)) return true;
+    return request.records?.some((record) => this.contested.includes(record)) === true;
+  }
+
+  /** The first grant of a contested record to B. */
+  get takeover(): Grant | undefined {
+    return this.execution.tracker
+      .grantsOf('B')
+      .find(({ record }) => this.contested.includes(record));
   }
 
   addEvent(instance: InstanceName, kind: TrialEvent['kind'], text: string): void {

@@ -38,6 +38,11 @@ export class Settler {
       const { program, gate } = this.#scene.instance(instance);
       return program.closed || performance.now() - gate.trace.progressMs > quietMs;
     },
+    idle: ({ instance, quietMs = 0 }) => {
+      const { program, gate } = this.#scene.instance(instance);
+      return program.closed || performance.now() - gate.activeMs > quietMs;
+    },
+    takeover: ({ instance }) => this.#hasTakenOver(instance),
     works: async ({ instance }) => (await this.#isUnlocked(instance)) || this.#works(instance),
     unlocked: ({ instance }) => this.#isUnlocked(instance),
     finished: async ({ instance }) => {
@@ -66,6 +71,13 @@ export class Settler {
     if (settled || wait.withinMs !== undefined) return { timedOut: !settled, blockedBy };
     const running = [wait.instance, ...actors.keys()].find((one) => !this.#scene.isFinished(one));
     throw execution.timedOut(this.#scene.instance(running ?? wait.instance));
+  }
+
+  async #hasTakenOver(name: InstanceName): Promise<boolean | Obstacle> {
+    const scene = this.#scene;
+    if (scene.takeover !== undefined || scene.instance(name).program.closed) return true;
+    const obstacle = await this.#waiting.obstacleOf(name, false);
+    return obstacle?.kind === 'database' && obstacle;
   }
 
   #hasStopped(name: InstanceName): boolean {

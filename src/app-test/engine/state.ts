@@ -57,13 +57,17 @@ export interface WorldState extends Readonly<Record<InstanceName, InstanceState>
   /** B had acquired one of them at the `during` check. */
   readonly takeover: boolean;
   readonly takeoverMs?: number | undefined;
-  /** Why the latest `expire` did not end the lease. */
+  /** B is polling for the work that A has lost, and a timer of its own may yet recover it. */
+  readonly recovering?: boolean;
+  /** Why the latest `expire` did not end the lease. `no-expiry` is a violation. */
   readonly unexpired?: 'no-expiry' | 'row-locked' | undefined;
   /** Why a lease may have ended, or a request timed out, although no action caused it. */
   readonly disturbance?: string | undefined;
   readonly deadlocked: boolean;
   /** The lock service has sessions, whose end closes a connection. */
   readonly hasSessions: boolean;
+  /** An `expire` has ended a database session. */
+  readonly endedSession?: boolean;
   readonly evidence: readonly Evidence[];
   /** The declared invariants that the latest `after` check found violated. */
   readonly violated: readonly Violation[];

@@ -1,11 +1,12 @@
 /** Applies actions to the real instances and servers of one trial, and reports their state. */
+import { formatDuration } from '../../domain/duration.ts';
 import { otherInstance, type InstanceName, type Violation } from '../../domain/run/app-report.ts';
 import { invariantName } from '../file/schema.ts';
 import type { Instance } from '../instance/instance.ts';
 import { checkFinalState, checkInvariants } from '../invariants.ts';
 import type { Action, ActionType } from './action.ts';
 import type { Hold } from './gate.ts';
-import { disturbanceOf, expire } from './leases.ts';
+import { disturbanceOf, expire, judgeVacancy } from './leases.ts';
 import { crash, pause, stop } from './process-faults.ts';
 import { cut, deliver, fail, loseReply, noteHold } from './proxy-faults.ts';
 import type { RecordedRequest, RecordedViolation, TrialRecord } from './record.ts';
@@ -15,8 +16,16 @@ import type { Scene } from './scene.ts';
 import { ServerFaults } from './server-faults.ts';
 import { Settler } from './settle.ts';
 import type { InstanceState, Obstacle, WorldState } from './state.ts';
+import { isRecovering, type TakeoverTimes } from './takeover.ts';
 
 type Handlers = { readonly [Type in ActionType]: (action: Action<Type>) => unknown };
+
+export interface WorldOptions {
+  readonly naturalExpiry: boolean;
+  readonly takeovers: TakeoverTimes;
+  /** Checks the invariants once more, between the delivery of A's request and A's next step. */
+  readonly checksBeforeResume: boolean;
+}
 
 export class World {
   /** What B was waiting for at the `during` check. */
@@ -24,7 +33,7 @@ export class World {
   /** When B had acquired a contested record, as of that check. */
   takeoverMs: number | undefined;
   readonly #scene: Scene;
-  readonly #naturalExpiry: boolean;
+  readonly #options: WorldOptions;
   readonly #settler: Settler;
   readonly #servers: ServerFaults;
   readonly #schedule: Action[] = [];
@@ -33,12 +42,14 @@ export class World {
   readonly #violations = { during: [] as readonly Violation[], after: [] as readonly Violation[] };
   readonly #undo = new Map<ActionType, () => Promise<void>>();
   #timedOut = false;
+  #violatedBeforeResume: readonly Violation[] = [];
   #unexpired: WorldState['unexpired'];
   #disturbance: string | undefined;
 
   readonly #handlers: Handlers = {
     start: (action) => this.#start(action),
-    wait: (action) => this.#wait(action),
+    wait: (action) =>
+      action.until === 'takeover' ? this.#awaitTakeover(action) : this.#wait(action),
     suspend: ({ instance, what }) => {
       if (!this.#scene.sharesProcess) this.#scene.instance(instance).gate.suspend(what);
     },
@@ -47,14 +58,15 @@ export class World {
     },
     fail: (action) => fail(this.#scene, action),
     'lose-reply': ({ instance }) => loseReply(this.#scene, instance),
-    pause: async ({ instance }) => this.#undo.set('pause', await pause(this.#scene, instance)),
+    pause: async (action) =>
+      this.#undo.set('pause', await pause(this.#scene, action, () => this.#checkBeforeResume())),
     resume: () => this.#undo.get('pause')?.(),
     crash: ({ instance }) => crash(this.#scene, instance),
     stop: ({ instance }) => {
       stop(this.#scene, instance);
     },
     expire: async (action) =>
-      (this.#unexpired = await expire(this.#scene, action, !this.#naturalExpiry)),
+      (this.#unexpired = await expire(this.#scene, action, !this.#options.naturalExpiry)),
     cut: ({ instance }) => this.#undo.set('cut', cut(this.#scene, instance)),
     heal: () => this.#undo.get('cut')?.(),
     server: async ({ fault }) => {
@@ -68,9 +80,9 @@ export class World {
     rerun: ({ instance }) => this.#rerun(instance),
   };
 
-  constructor(scene: Scene, naturalExpiry: boolean) {
+  constructor(scene: Scene, options: WorldOptions) {
     this.#scene = scene;
-    this.#naturalExpiry = naturalExpiry;
+    this.#options = options;
     this.#settler = new Settler(scene);
     this.#servers = new ServerFaults(scene);
   }
@@ -135,14 +147,33 @@ export class World {
     noteHold(scene, name, hold);
   }
 
+  async #awaitTakeover(action: Action<'wait'>): Promise<void> {
+    const scene = this.#scene;
+    const { takeovers } = this.#options;
+    const { file, onProgress } = scene.context;
+    const withinMs = takeovers.limitMs(file.app.takeover);
+    if (withinMs > 0) onProgress(`waiting up to ${formatDuration(withinMs)} for B to take over`);
+    await this.#wait({ ...action, withinMs });
+    const { startedMs } = scene.instance(action.instance);
+    if (scene.takeover !== undefined) takeovers.add(scene.takeover.fromMs - startedMs);
+    else if (this.#timedOut) takeovers.add(undefined);
+  }
+
   async #checkDuring(): Promise<void> {
-    const { context, execution, contested } = this.#scene;
-    this.takeoverMs = execution.tracker
-      .grantsOf('B')
-      .find(({ record }) => contested.includes(record))?.fromMs;
+    const scene = this.#scene;
+    this.takeoverMs = scene.takeover?.fromMs;
     this.blocked = this.#obstacles.get('B')?.text;
-    this.#violations.during = await checkInvariants(context, 'during');
+    this.#unexpired = judgeVacancy(scene, this.#obstacles.get('B')) ?? this.#unexpired;
+    this.#violations.during = await checkInvariants(scene.context, 'during');
     this.#markChecked('during');
+  }
+
+  /** A B that is held has done only part of its work. */
+  async #checkBeforeResume(): Promise<void> {
+    const scene = this.#scene;
+    if (!this.#options.checksBeforeResume || scene.expiry !== 'shortened') return;
+    if (scene.isFinished('B'))
+      this.#violatedBeforeResume = await checkInvariants(scene.context, 'after');
   }
 
   async #checkAfter(): Promise<void> {
@@ -151,7 +182,7 @@ export class World {
       this.#disturbance = disturbanceOf(this.#scene);
       separateTriggers(this.#scene);
     }
-    this.#violations.after = await checkFinalState(context, execution, baseline.faultFree);
+    this.#violations.after = await checkFinalState(context, execution, baseline);
     this.#markChecked('after');
   }
 
@@ -163,7 +194,7 @@ export class World {
   }
 
   async #rerun(name: InstanceName): Promise<void> {
-    const { execution, baseline, context } = this.#scene;
+    const { execution, baseline } = this.#scene;
     await execution.stop();
     this.#violations.after = [];
     for (const owner of ['A', 'B'] as const) {
@@ -174,17 +205,19 @@ export class World {
     }
     this.#scene.addEvent(name, 'fault', 'had written nothing, so it ran once more, alone');
     const instance = await execution.start(name);
-    const finished = await execution.waitFor(
-      () => execution.completion.isFinished(instance),
-      context.file.app.timeout,
-    );
+    const finished = await execution.waitFor(() => execution.completion.isFinished(instance));
     if (!finished) throw execution.timedOut(instance);
   }
 
   #allViolations(): readonly RecordedViolation[] {
     return [
       ...this.#violations.during,
-      ...this.#violations.after,
+      ...this.#violations.after.map((one) => ({
+        ...one,
+        beforeResume: this.#violatedBeforeResume.some(
+          ({ invariant }) => invariant === one.invariant,
+        ),
+      })),
       ...this.#scene.execution.tracker.violations,
       ...secondTriggerViolations(this.#scene),
       ...this.#settler.deadlock.violations,
@@ -201,10 +234,14 @@ export class World {
       contested: scene.contested,
       takeover: this.takeoverMs !== undefined,
       takeoverMs: this.takeoverMs,
+      recovering: isRecovering(scene, this.#obstacles.get('B')),
       unexpired: this.#unexpired,
       disturbance: this.#disturbance,
       deadlocked: this.#settler.deadlock.found !== undefined,
-      hasSessions: scene.execution.tracker.sessions.length > 0,
+      hasSessions: scene.execution.tracker.sessions.some(
+        ({ timeoutMs }) => timeoutMs !== undefined,
+      ),
+      endedSession: scene.expiry === 'session',
       evidence: [...scene.evidence],
       violated: this.#violations.after,
     };
@@ -239,7 +276,7 @@ export class World {
         .map(({ expiry, ttlMs, sessionId }) => ({
           name: context.environment.store.nameOf(record),
           expiry,
-          leftMs: ttlMs ?? leaseMs,
+          leftMs: ttlMs ?? leaseMs ?? (expiry === 'never' ? undefined : 0),
           inSession: sessionId !== undefined,
         })),
     );

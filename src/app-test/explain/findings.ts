@@ -4,21 +4,23 @@ import { bestFindings } from '../../domain/run/app-verdicts.ts';
 import { fixFor } from './fixes.ts';
 
 /** A shortened lease does not advance A's clock, so it can defeat a correct deadline check. */
-export function isConfirmed({ expiry }: TrialReport, { cause }: Violation): boolean {
-  return expiry !== 'shortened' || cause?.code === 'lease-too-long';
+export function isConfirmed(trial: TrialReport, { cause, alreadySent }: Violation): boolean {
+  if (trial.expiry !== 'shortened' || cause?.code === 'lease-too-long') return true;
+  return trial.unrepeated !== undefined && alreadySent === true;
 }
 
 /** @param command the `fencepost test` command line, without `--only` */
 export function findingsOf(trials: readonly TrialReport[], command: string): readonly Finding[] {
   return bestFindings(
     trials.flatMap((trial) => {
-      const { id, fault, expiry, need, steps = [] } = trial;
+      const { id, fault, expiry, unrepeated, need, steps = [] } = trial;
       return trial.violations.map((violation) => ({
         ...violation,
         fault,
         need,
         trial: id,
         expiry,
+        unrepeated,
         confirmed: isConfirmed(trial, violation),
         steps,
         interleaving: steps.map(({ instance, text }) => `${instance}: ${text}`),

@@ -13,7 +13,10 @@ export function leaseViolations(
   { grants }: TrialRecord,
   maxLeaseMs = Infinity,
 ): readonly RecordedViolation[] {
-  const grant = grants.find(({ leaseMs = Infinity }) => leaseMs > maxLeaseMs * leaseTolerance);
+  const grant = grants.find(
+    ({ expires, leaseMs = expires === true ? 0 : Infinity }) =>
+      leaseMs > maxLeaseMs * leaseTolerance,
+  );
   if (grant === undefined) return [];
   const { instance, name, leaseMs, fromMs } = grant;
   const lease = leaseMs && `a lease of ${formatDuration(requestedLeaseMs(leaseMs))}`;

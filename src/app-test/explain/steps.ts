@@ -1,8 +1,8 @@
 /** The schedule of a trial, one step per line, with the requests that do not matter folded. */
 import { amount } from '../../domain/amount.ts';
 import type { Step, TrialEvent } from '../../domain/run/app-report.ts';
+import { shortRequest } from '../../domain/run/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
-import { maxTextChars } from './timeline.ts';
 
 interface Line extends Step {
   readonly atMs: number;
@@ -14,6 +14,11 @@ interface Line extends Step {
 const maxGrants = 6;
 /** More writes than these would hide the ones that conflict. */
 const maxWrites = 8;
+
+const expiryTexts: Readonly<Record<string, string>> = {
+  natural: 'its lease expired',
+  session: 'fencepost ended its database session',
+};
 
 /** @param conflictsMs the times of the steps to mark */
 export function stepsOf(record: TrialRecord, conflictsMs: ReadonlySet<number>): readonly Step[] {
@@ -64,16 +69,16 @@ function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
   return {
     instance,
     atMs,
-    text: `${channel}: ${text.slice(0, maxTextChars)}${answer === 'ok' ? '' : ` (${answer})`}`,
+    text: `${channel}: ${shortRequest(text)}${answer === 'ok' ? '' : ` (${answer})`}`,
     matters: showsWrites && isWrite(request) && (anyPoint?.occurrence ?? 0) <= 2,
   };
 }
 
 function phrase({ kind, text }: TrialEvent): string {
-  const short = text.slice(0, maxTextChars);
+  const short = shortRequest(text);
   const phrases: Partial<Record<TrialEvent['kind'], string>> = {
     pause: `was paused before ${short}`,
-    expire: `lost the lock: ${text === 'natural' ? 'its lease expired' : 'fencepost ended its lease early'}`,
+    expire: `lost the lock: ${expiryTexts[text] ?? 'fencepost ended its lease early'}`,
     hold: `was held before ${short}`,
     blocked: `waited for ${text}`,
     resume: 'resumed',

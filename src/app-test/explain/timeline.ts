@@ -6,7 +6,7 @@ const maxRequestsPerInstance = 100;
 /** Of one request, before and after each event of its instance. */
 const maxRepetitions = 2;
 const maxGrants = 40;
-export const maxTextChars = 500;
+const maxTextChars = 500;
 
 export function timelineOf(
   record: TrialRecord,

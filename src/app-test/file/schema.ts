@@ -204,6 +204,11 @@ const baseShape = z.strictObject({
     timeout: waitShape
       .prefault('30s')
       .describe('The longest wait for the program to start and do its work.'),
+    takeover: waitShape
+      .optional()
+      .describe(
+        'The longest wait for B to recover the work of A. Default: 3m for a service without a trigger.',
+      ),
   }),
   lock: z
     .strictObject({

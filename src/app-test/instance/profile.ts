@@ -2,11 +2,14 @@
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Grant } from '../lock/tracker.ts';
 import type { Instance } from './instance.ts';
-import { isNovel, type Exchange } from './trace.ts';
+import { routineOf, type Routine } from './routine.ts';
+import { isNovel, longestGapMs, type Exchange } from './trace.ts';
 
 export interface Profile {
   /** From the start of the process to the first grant or, without one, to the first work. */
   readonly startupMs: number;
+  /** The longest silence in that time, once it has sent a request. */
+  readonly startupGapMs: number;
   /** From then to the end of the work. */
   readonly sectionMs: number;
   /** From the first request of the work to its end. */
@@ -29,8 +32,10 @@ export interface Profile {
   readonly changesSchema: boolean;
   /** The trigger returns only after the release. */
   readonly triggerWaits: boolean;
-  /** For a service that loops and releases no lock: the signature that begins an iteration. */
-  readonly loopStart: string | undefined;
+  /** Its trigger does not wait, and it polls a server, where the trigger may leave a task for any instance. */
+  readonly consumesQueue?: boolean;
+  /** Set for a service without a trigger that releases no lock. */
+  readonly routine?: Routine | undefined;
   /** The requests of its work, by signature. */
   readonly requests: ReadonlyMap<string, UsualRequest>;
   /** Set if B has its own command, environment or trigger. */
@@ -56,16 +61,21 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
   const firstMs = work[0]?.arrivedMs ?? instance.startedMs;
   const acquiredMs = grants[0]?.fromMs ?? firstMs;
   const releasesMs = grants.flatMap(({ releasedBy }) => releasedBy?.arrivedMs ?? []);
+  const releases = releasesMs.length > 0;
+  const isEndless = !releases && !instance.program.closed && instance.triggered === undefined;
   const novel = exchanges.filter(
-    (one) => isNovel(one) && one.sentMs !== undefined && one.lockEffect !== 'renew',
+    (one) =>
+      (isEndless ? one.repetition === 1 : isNovel(one)) &&
+      one.sentMs !== undefined &&
+      one.lockEffect !== 'renew',
   );
   const lastMs = Math.max(acquiredMs, ...releasesMs, ...novel.map(({ arrivedMs }) => arrivedMs));
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
     .map(({ arrivedMs }) => arrivedMs);
-  const releases = releasesMs.length > 0;
   return {
     startupMs: acquiredMs - instance.startedMs,
+    startupGapMs: longestGapMs(exchanges.filter(isNovel), acquiredMs),
     sectionMs: lastMs - acquiredMs,
     workMs: lastMs - firstMs,
     tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - Math.min(...releasesMs)),
@@ -79,7 +89,7 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
     ),
     changesSchema: work.some(({ request }) => isSchemaChange(request.text)),
     triggerWaits: (instance.triggered?.atMs ?? 0) > (releases ? Math.max(...releasesMs) : lastMs),
-    loopStart: releases ? undefined : findLoopStart(instance, grants),
+    routine: isEndless ? routineOf(work, acquiredMs) : undefined,
     requests: usualRequests(work, grants[0]?.fromMs ?? 0),
   };
 }
@@ -133,18 +143,4 @@ function usualRequests(work: readonly Exchange[], acquiredMs: number): Profile['
     });
   }
   return requests;
-}
-
-/** The first request that repeats as often as the first repeated write. */
-function findLoopStart({ gate, program }: Instance, grants: readonly Grant[]): string | undefined {
-  if (program.ended !== undefined) return undefined;
-  const numberOf = (one: Exchange): number => (grants.length > 0 ? one.occurrence : one.ordinal);
-  const work = gate.trace.exchanges.filter(
-    (one) => numberOf(one) > 0 && one.lockEffect !== 'renew',
-  );
-  const counts = new Map(work.map((one) => [one.signature, numberOf(one)]));
-  const countOf = ({ signature }: Exchange): number => counts.get(signature) ?? 0;
-  const write = work.find((one) => one.request.effect === 'write' && countOf(one) > 2);
-  if (write === undefined) return undefined;
-  return work.find((one) => Math.abs(countOf(one) - countOf(write)) <= 1)?.signature;
 }

@@ -42,6 +42,12 @@ export function isNovel({ repetition }: Exchange): boolean {
   return repetition <= novelRepetitions;
 }
 
+/** The longest silence from the first of these requests until `untilMs`. */
+export function longestGapMs(exchanges: readonly Exchange[], untilMs: number): number {
+  const timesMs = exchanges.map(({ arrivedMs }) => arrivedMs).filter((atMs) => atMs < untilMs);
+  return timesMs.reduce((max, atMs, at) => Math.max(max, (timesMs[at + 1] ?? untilMs) - atMs), 0);
+}
+
 export function pointOf({
   channel,
   request,
@@ -92,9 +98,7 @@ export class Trace {
     const signature = `${channel}:${createHash('sha256').update(request.text).digest('hex').slice(0, 6)}`;
     const original =
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
-    // A pool may open connections at any time, so their setup is no point even under the lock.
-    const isOwn = original === undefined && request.setup !== true;
-    const isWork = isOwn && !this.startingUp;
+    const isWork = original === undefined && !this.startingUp && request.setup !== true;
     const exchange = {
       original,
       instance,
@@ -104,7 +108,7 @@ export class Trace {
       signature,
       arrivedMs: performance.now(),
       repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
-      occurrence: holdsLock && isOwn ? count(this.#occurrences, signature, 1) : 0,
+      occurrence: holdsLock && original === undefined ? count(this.#occurrences, signature, 1) : 0,
       ordinal: isWork ? count(this.#ordinals, signature, 1) : 0,
     };
     this.exchanges.push(exchange);
@@ -127,13 +131,19 @@ export class Trace {
     this.#repetitions.set(held.signature, 1);
   }
 
+  /** Whether the request was part of its work so far. */
+  hasSent(signature: string): boolean {
+    return (this.#ordinals.get(signature) ?? 0) > 0;
+  }
+
   /** How often any of these requests was sent since the instance started or resumed. */
   repetitions(signatures: readonly string[]): number {
     return signatures.reduce((sum, signature) => sum + (this.#repetitions.get(signature) ?? 0), 0);
   }
 
   #touch(exchange: Exchange): void {
-    if (isNovel(exchange) || exchange.lockEffect === 'release') this.progressMs = performance.now();
+    const changesLock = exchange.lockEffect !== undefined && exchange.lockEffect !== 'renew';
+    if (isNovel(exchange) || changesLock) this.progressMs = performance.now();
     if (exchange.request.effect === 'write') this.writeMs = performance.now();
   }
 }

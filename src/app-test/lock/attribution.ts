@@ -11,7 +11,9 @@ export interface OwnedEntry extends LockEntry {
   readonly verified?: boolean | undefined;
 }
 
-export interface OwnedSession extends LockSession {
+/** A database connection has no timeout. */
+export interface OwnedSession extends Omit<LockSession, 'timeoutMs'> {
+  readonly timeoutMs?: number;
   readonly owner: InstanceName;
 }
 
@@ -59,7 +61,7 @@ export function attribute(
     if (cause === undefined || cause.reply?.status === 'rejected') return entry;
     if (entry.sessionId === undefined)
       return { ...entry, owner: cause.instance, verified: carriesToken(cause, entry) };
-    // Leases from etcd's JSON gateway are not decoded. Otherwise the session is another client's.
+    // The program may have been given its lease. If it has sessions, this one is another client's.
     return sessions.length === 0 ? { ...entry, owner: cause.instance } : entry;
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the request that changed a lease row. A change becomes visible when its transaction commits.
- * A statement can wait for a row lock, so several requests may be in flight.
+ * Finds the request that changed a lease row or a session lock. A row changes when its transaction
+ * commits. A statement can wait for a lock, so several requests may be in flight.
  */
 import { untilAborted } from '../../domain/waiting.ts';
 import type { Exchange } from '../instance/trace.ts';
@@ -8,6 +8,14 @@ import type { LeaseTables, LockEntry } from '../services.ts';
 import { sentValues, type RecordChange } from './attribution.ts';
 
 type HeldRows = ReadonlyMap<string, readonly LockEntry[]>;
+
+/** The requests that may have changed a lock since the last read. */
+interface Causes {
+  /** In the order sent. */
+  readonly commits: readonly Exchange[];
+  /** The latest write of each connection. */
+  readonly statements: ReadonlyMap<number | undefined, Exchange>;
+}
 
 /** A statement that takes longer is slow or blocked. */
 const replyMs = 200;
@@ -23,7 +31,9 @@ export class CommitLog {
   readonly #open = new Map<number | undefined, Exchange[]>();
   /** Since the last read. */
   readonly #commits: Exchange[] = [];
+  readonly #answered = new Map<number | undefined, Exchange>();
   #state = '';
+  #callsLocks = false;
 
   constructor(tables: LeaseTables) {
     this.#tables = tables;
@@ -32,17 +42,24 @@ export class CommitLog {
   /** @param replied resolves when `exchange.reply` is set */
   follow(exchange: Exchange, replied: Promise<void>): Promise<void> {
     exchange.tableUse = this.#tables.useOf(exchange.request.text);
+    this.#callsLocks ||= exchange.tableUse.callsLock;
     if (exchange.request.effect !== 'write') return replied;
     const recorded = replied.then(() => {
       this.#inFlight.delete(exchange);
+      this.#answered.set(exchange.request.backendId, exchange);
       this.#record(exchange);
     });
     this.#inFlight.set(exchange, recorded);
     return recorded;
   }
 
-  /** The held rows, and the requests that committed since the last call, in the order sent. */
-  async read(): Promise<{ rows: HeldRows; commits: readonly Exchange[] }> {
+  /** Whether an answered write may have changed a lock. A rollback ends the locks of a transaction. */
+  mayHaveChanged({ committed, tableUse, reply }: Exchange): boolean {
+    if (committed !== undefined || tableUse?.callsLock === true) return true;
+    return this.#callsLocks && reply?.uncommitted !== true;
+  }
+
+  async read(): Promise<Causes & { readonly rows: HeldRows }> {
     const count = this.#commits.length;
     if (
       this.#commits.some(({ committed }) =>
@@ -56,7 +73,10 @@ export class CommitLog {
     if (state !== this.#state) await waitBriefly(Promise.all(this.#inFlight.values()));
     if (this.#commits.length > count) return this.read();
     this.#state = state;
-    return { rows, commits: this.#commits.splice(0) };
+    const latest = [...this.#inFlight.keys()].map((one) => [one.request.backendId, one] as const);
+    const statements = new Map([...this.#answered, ...latest]);
+    this.#answered.clear();
+    return { rows, commits: this.#commits.splice(0), statements };
   }
 
   #record(exchange: Exchange): void {
@@ -75,11 +95,44 @@ export class CommitLog {
   }
 }
 
-/** Divides the change of one row among the requests that may have made it. */
+type Change = Pick<RecordChange, 'before' | 'after'>;
+type Steps = readonly Pick<RecordChange, 'after' | 'cause'>[];
+
+/** Divides the change of one lock among the requests that may have made it. */
 export function stepsOf(
-  { before, after }: Pick<RecordChange, 'before' | 'after'>,
+  change: Change,
   commits: readonly Exchange[],
-): readonly Pick<RecordChange, 'after' | 'cause'>[] {
+  statements: Causes['statements'] = new Map(),
+): Steps {
+  const isSession = [...change.before, ...change.after].some((one) => one.expiry === 'connection');
+  return isSession ? sessionSteps(change, statements) : rowSteps(change, commits);
+}
+
+/** Only a session itself can take or release its lock. */
+function sessionSteps({ before, after }: Change, statements: Causes['statements']): Steps {
+  const isIn = (entries: readonly LockEntry[], { id }: LockEntry): boolean =>
+    entries.some((one) => one.id === id);
+  const [left, joined] = [
+    before.filter((one) => !isIn(after, one)),
+    after.filter((one) => !isIn(before, one)),
+  ];
+  const changed = [...left, ...joined];
+  const steps = changed.map((entry, index) => {
+    const cause = statements.get(Number(entry.sessionId));
+    const pending = changed.slice(index + 1);
+    return {
+      after: [
+        ...left.filter((one) => pending.includes(one)),
+        ...after.filter((one) => !pending.includes(one)),
+      ],
+      // A statement without a reply did not release the lock: its connection closed.
+      cause: left.includes(entry) && cause?.reply === undefined ? undefined : cause,
+    };
+  });
+  return steps.length > 0 ? steps : [{ after, cause: undefined }];
+}
+
+function rowSteps({ before, after }: Change, commits: readonly Exchange[]): Steps {
   const writers = commits.filter((commit) => leaseWriteOf(commit) !== undefined);
   // A stored procedure changes the table without naming it.
   const causes = writers.length > 0 ? writers : commits;

@@ -1,14 +1,10 @@
 /** Identifies the lock among the records that a program wrote, by how the program used them. */
 import { globMatcher, isWholeName } from '../../domain/glob.ts';
 import { parseText, stringToText } from '../../domain/text.ts';
+import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { LockStore } from '../services.ts';
 import { lockInUse, type Grant, type LockScope } from './tracker.ts';
-import { hasLockWord } from '../../locks/conventions/lock-names.ts';
-
-/** Only a hint: a record must also expire or be released. */
-const hasLockName = (record: string): boolean =>
-  hasLockWord(stringToText(record), true) || /semaphore/i.test(record);
 
 export interface IdentifiedLock {
   readonly scope: LockScope;
@@ -17,10 +13,26 @@ export interface IdentifiedLock {
   readonly otherNames: readonly string[];
 }
 
+/** The records that look most like the lock. */
+export interface Choice {
+  readonly grants: readonly Grant[];
+  readonly guessed: boolean;
+}
+
+/**
+ * How well the use of a record shows that it is a lock.
+ * - `clear`: it has a lock's name or format, or both expires and is released
+ * - `likely`: it was created only if absent, as an idempotency key is too
+ * - `guess`: it could as well be a list of active jobs, a cache entry or a rate limit
+ */
+const certainties = ['none', 'guess', 'likely', 'clear'] as const;
+type Certainty = (typeof certainties)[number];
+
 export class LockDiscovery {
   readonly #store: LockStore;
   readonly #pattern: string | undefined;
   readonly #matches: (record: string) => boolean;
+  readonly #labels = new WeakMap<Grant, 'lock' | 'auxiliary' | 'other'>();
   #records: readonly string[] = [];
 
   /** @param pattern `lock.name` */
@@ -29,7 +41,7 @@ export class LockDiscovery {
     this.#pattern = pattern;
     const glob = globMatcher([pattern ?? '*'], 'exact');
     this.#matches = (record) =>
-      ['', '/'].some((end) => glob(parseText(store.nameOf(record) + end)));
+      pattern === undefined || ['', '/'].some((end) => glob(parseText(store.nameOf(record) + end)));
   }
 
   /** The scope of the first execution. @throws {GuardRefused} another client holds the lock */
@@ -48,29 +60,45 @@ export class LockDiscovery {
       if (entries.some(({ expiry }) => isLock(record, expiry !== 'never')))
         throw lockInUse(this.#store.nameOf(record));
     }
-    return { records: this.#records, includes: () => true, isLock };
+    return { records: this.#records, includes: () => true, isLock, undeclared: true };
   }
 
-  /**
-   * Selects the records that look most like a lock. This excludes a fencing counter or a cache entry
-   * even if it matches the glob.
-   */
-  identify(all: readonly Grant[]): IdentifiedLock {
+  /** The grants so far that rank highest. This excludes a fencing counter even if it matches the glob. */
+  choose(all: readonly Grant[]): Choice {
     const candidates = all.filter(
-      (grant) => this.#matches(grant.record) && (this.#pattern !== undefined || isLockLike(grant)),
+      (grant) => this.#matches(grant.record) && this.#isCandidate(grant),
     );
-    const best = candidates.reduce((max, grant) => Math.max(max, score(grant)), -Infinity);
-    const chosen = shapesOf(candidates.filter((grant) => score(grant) === best));
+    const best = candidates.reduce((max, grant) => Math.max(max, this.#rank(grant)), -Infinity);
+    const first = candidates.filter((grant) => this.#rank(grant) === best);
+    const shapes = shapesOf(first);
+    const guessed =
+      this.#pattern === undefined && first.every((grant) => this.#certainty(grant) === 'guess');
+    const isUnsure = guessed && (shapes.size > 1 || !first.some(({ guardsWork }) => guardsWork));
+    const isChosen = ({ record }: Grant): boolean =>
+      this.#matches(record) && shapes.has(maskName(record));
+    return { grants: isUnsure ? [] : all.filter(isChosen), guessed };
+  }
+
+  identify(all: readonly Grant[]): IdentifiedLock {
+    const { grants, guessed } = this.choose(all);
+    const shapes = shapesOf(grants);
     const includes = (record: string): boolean =>
-      this.#matches(record) && chosen.has(maskName(record));
-    const grants = all.filter(({ record }) => includes(record));
+      this.#matches(record) && shapes.has(maskName(record));
     // A lock can have several records, such as a ZooKeeper parent node and its children.
     const names = new Set(grants.map(({ record }) => this.#store.nameOf(record)));
+    const minimum = certainties.indexOf(guessed || grants.length === 0 ? 'guess' : 'likely');
     const others = all.filter(
-      (grant) => !names.has(this.#store.nameOf(grant.record)) && isLockLike(grant),
+      (grant) =>
+        !names.has(this.#store.nameOf(grant.record)) &&
+        certainties.indexOf(this.#certainty(grant)) >= minimum,
     );
+    const undeclared = grants.some(
+      ({ record, acquiredBy }) =>
+        acquiredBy?.request.condition === 'hidden' && !acquiredBy.request.records?.includes(record),
+    );
+    const records = this.#records.filter(includes);
     return {
-      scope: { records: this.#records.filter(includes), includes, isLock: includes },
+      scope: { records, includes, isLock: includes, undeclared, guessed },
       grants,
       otherNames: this.namesOf(others),
     };
@@ -79,22 +107,50 @@ export class LockDiscovery {
   namesOf(grants: readonly Grant[]): readonly string[] {
     return [...new Set(grants.map(({ record }) => this.#store.nameOf(record)))].slice(0, 10);
   }
+
+  #isCandidate(grant: Grant): boolean {
+    return this.#pattern !== undefined || this.#certainty(grant) !== 'none';
+  }
+
+  /** By certainty, then by whether the work happens under it, then by the number of signs. */
+  #rank(grant: Grant): number {
+    const { releasedBy, entry, acquiredBy, guardsWork } = grant;
+    const signs =
+      (releasedBy === undefined ? 0 : 2.5) +
+      (entry.expiry === 'never' ? 0 : 2) +
+      (this.#labelOf(grant) === 'lock' ? 2 : 0) +
+      (acquiredBy?.request.condition === 'none' ? 0 : 3);
+    return certainties.indexOf(this.#certainty(grant)) * 100 + (guardsWork ? 10 : 0) + signs;
+  }
+
+  #certainty(grant: Grant): Certainty {
+    const { entry, releasedBy, acquiredBy } = grant;
+    const [expires, released] = [entry.expiry !== 'never', releasedBy !== undefined];
+    const condition = acquiredBy?.request.condition;
+    const label = this.#labelOf(grant);
+    if (label === 'auxiliary' || !(expires || released)) return 'none';
+    if (condition === 'none') {
+      if (label === 'lock' && released) return 'clear';
+      return released || label === 'lock' ? 'guess' : 'none';
+    }
+    if (label === 'lock' || (expires && released)) return 'clear';
+    return condition === 'hidden' ? 'guess' : 'likely';
+  }
+
+  /** What its name and the inspector's conventions say. */
+  #labelOf(grant: Grant): 'lock' | 'auxiliary' | 'other' {
+    const { record, entry } = grant;
+    const hasLockName = (): boolean =>
+      hasLockWord(stringToText(record), true) || /semaphore/i.test(record);
+    const label =
+      this.#labels.get(grant) ??
+      this.#store.kindOf?.(record, entry) ??
+      (hasLockName() ? 'lock' : 'other');
+    this.#labels.set(grant, label);
+    return label;
+  }
 }
 
 function shapesOf(grants: readonly Grant[]): ReadonlySet<string> {
   return new Set(grants.map(({ record }) => maskName(record)));
-}
-
-/** It expires or is released, and has another of the signs that `score` counts. */
-function isLockLike(grant: Grant): boolean {
-  return (grant.leaseMs !== undefined || grant.releasedBy !== undefined) && score(grant) > 4;
-}
-
-function score({ record, releasedBy, leaseMs, acquiredBy }: Grant): number {
-  return (
-    (releasedBy === undefined ? 0 : 2.5) +
-    (leaseMs === undefined ? 0 : 2) +
-    (hasLockName(record) ? 2 : 0) +
-    (acquiredBy?.request.unconditional === true ? 0 : 3)
-  );
 }

@@ -1,4 +1,5 @@
 /** Describes a request that changed the lock of another instance. */
+import { shortRequest } from '../../domain/run/short-request.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedViolation } from '../engine/record.ts';
 import type { Exchange } from '../instance/trace.ts';
@@ -20,13 +21,13 @@ export function foreignWrite({
   hasEntry,
 }: ForeignWrite): RecordedViolation {
   const verb = effect === 'renew' ? 'extended' : hasEntry ? 'overwrote' : 'deleted';
-  const act = `${request.text} ${verb} ${lock} without checking`;
+  const act = `${shortRequest(request.text)} ${verb} ${lock} without checking`;
   // Overwriting a lock with the same value looks like a renewal.
   const acquires = hasEntry || request.unconditional === true;
   return {
     invariant: effect === 'renew' ? 'no-foreign-renewal' : 'no-foreign-release',
     kind: 'lock',
-    detail: `${actor} ${verb} ${lock} with ${request.text} while ${owner} held it`,
+    detail: `${actor} ${verb} ${lock} with ${shortRequest(request.text)} while ${owner} held it`,
     atMs: repliedMs,
     cause: acquires
       ? {

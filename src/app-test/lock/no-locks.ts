@@ -14,5 +14,7 @@ export function joinScopes(scopes: readonly LockScope[]): LockScope {
     records: [...new Set(scopes.flatMap(({ records }) => records))],
     includes: (record) => scopes.some((scope) => scope.includes(record)),
     isLock: (record, expires) => scopes.some((scope) => scope.isLock(record, expires)),
+    undeclared: scopes.some(({ undeclared }) => undeclared),
+    guessed: scopes.some(({ guessed }) => guessed),
   };
 }

@@ -3,12 +3,17 @@
  * request through and again before the reply is delivered, for one request at a time.
  */
 import pLimit from 'p-limit';
-import type { BuiltInInvariant, Cause, InstanceName } from '../../domain/run/app-report.ts';
+import {
+  lockChannel,
+  type BuiltInInvariant,
+  type Cause,
+  type InstanceName,
+} from '../../domain/run/app-report.ts';
 import { GuardRefused, TargetError } from '../../domain/errors.ts';
 import { untilAborted } from '../../domain/waiting.ts';
 import type { RecordedViolation } from '../engine/record.ts';
 import type { Exchange } from '../instance/trace.ts';
-import { serviceTimeoutMs, type LockStore } from '../services.ts';
+import { serviceTimeoutMs, type LockEntry, type LockStore } from '../services.ts';
 import {
   attribute,
   effectOn,
@@ -26,11 +31,15 @@ export interface Grant {
   readonly fromMs: number;
   /** The request that created the owner's entry. */
   readonly acquiredBy: Exchange | undefined;
+  /** As it was first read. */
+  readonly entry: LockEntry;
+  /** Its owner changed other data meanwhile. */
+  guardsWork: boolean;
   toMs?: number;
   releasedBy?: Exchange | undefined;
   /** A request of the other instance removed or replaced it. */
   taken?: true;
-  /** Undefined while it has no expiry. */
+  /** Undefined while it has no expiry, or one of unknown length. */
   leaseMs?: number | undefined;
   /** The longest time to live that a renewal gave it. */
   renewedMs?: number;
@@ -43,6 +52,10 @@ export interface LockScope {
   includes(record: string): boolean;
   /** Until the lock is identified, `includes` accepts everything and this is a guess. */
   isLock(record: string, expires: boolean): boolean;
+  /** A script may create the lock under a name that it builds. */
+  readonly undeclared?: boolean;
+  /** The records may be no lock at all, so nothing that happens to them is a violation. */
+  readonly guessed?: boolean;
 }
 
 /** Records that are read although the request does not name them. */
@@ -72,6 +85,10 @@ export class LockTracker {
   readonly #creators = new Map<string, Exchange>();
   readonly #blocking = new Set<Exchange>();
   readonly #commits: CommitLog | undefined;
+  /** Open grants under which no work has been seen. */
+  readonly #unused = new Set<Grant>();
+  /** Their locks have no expiry, so another instance may reclaim them by a rule of its own. */
+  readonly #abandoned = new Set<InstanceName>();
 
   constructor(store: LockStore, scope: LockScope, live: boolean) {
     this.#store = store;
@@ -82,8 +99,7 @@ export class LockTracker {
 
   grantsOf(owner: InstanceName): readonly Grant[] {
     return this.grants.filter(
-      (grant) =>
-        grant.owner === owner && this.#scope.isLock(grant.record, grant.leaseMs !== undefined),
+      (grant) => grant.owner === owner && this.#scope.isLock(grant.record, expires(grant)),
     );
   }
 
@@ -123,9 +139,19 @@ export class LockTracker {
     await this.#exclusive(async () => {
       const read = await this.#readBefore(named);
       this.#markBusy(exchange, (record) => named.includes(record));
+      const existing = new Set(await this.#listAround(exchange));
       await withinTimeout(send(), exchange);
-      await this.#read(read, effect === 'write' ? exchange : undefined);
+      const created = (await this.#listAround(exchange)).filter((one) => !existing.has(one));
+      await this.#read([...read, ...created], effect === 'write' ? exchange : undefined);
     });
+  }
+
+  /** Marks the grants under which a completed request changed data. */
+  noteWork(exchange: Exchange): void {
+    for (const grant of this.#unused) {
+      grant.guardsWork = grant.toMs === undefined && isWorkUnder(grant, exchange);
+      if (grant.guardsWork || grant.toMs !== undefined) this.#unused.delete(grant);
+    }
   }
 
   /** Delays all reads and lock requests during `work`, when the servers may be unavailable. */
@@ -150,9 +176,9 @@ export class LockTracker {
       for (const record of await this.#read([])) {
         const entries = this.entriesOf(owner, record).filter((entry) => selects(entry, record));
         if (!entries.some(({ verified }) => verified === true || !this.#live)) continue;
-        const sessions = this.sessions.filter(({ id }) =>
-          entries.some(({ sessionId }) => sessionId === id),
-        );
+        const sessions = this.sessions
+          .filter(({ id }) => entries.some(({ sessionId }) => sessionId === id))
+          .map((session) => ({ timeoutMs: 0, ...session }));
         await this.#store.end(record, entries, sessions);
         ended = true;
       }
@@ -160,18 +186,44 @@ export class LockTracker {
     });
   }
 
-  /** Records a violation for each lock of `owner` that has no expiry. @returns whether there is one */
+  /** The longest time until an entry that is not renewed expires. */
+  leftMs(entry: LockEntry): number {
+    return this.#leaseMs(entry) ?? Infinity;
+  }
+
+  /** Lets the other instance reclaim the locks of `owner` that have no expiry. @returns whether there is one */
+  abandon(owner: InstanceName): boolean {
+    if (this.#withoutExpiry(owner) === undefined) return false;
+    this.#abandoned.add(owner);
+    return true;
+  }
+
+  isAbandonedBy(owner: InstanceName): boolean {
+    return this.#abandoned.has(owner);
+  }
+
+  /** Records a violation if a lock of `owner` has no expiry. @returns whether it did */
   checkExpiry(owner: InstanceName, situation: string): boolean {
-    const grant = this.heldBy(owner).find(({ record }) =>
-      this.entriesOf(owner, record).some(({ expiry }) => expiry === 'never'),
-    );
-    if (grant === undefined) return false;
+    const grant = this.#withoutExpiry(owner);
+    if (grant === undefined || this.#scope.guessed === true) return false;
     const name = this.#store.nameOf(grant.record);
     this.#violate('lock-expires', `${name} had no expiry when ${owner} ${situation}`, {
       code: 'no-expiry',
       text: `${owner} held ${name} without an expiry, so the lock remains if ${owner} dies.`,
     });
     return true;
+  }
+
+  #withoutExpiry(owner: InstanceName): Grant | undefined {
+    return this.heldBy(owner).find(({ record }) =>
+      this.entriesOf(owner, record).some(({ expiry }) => expiry === 'never'),
+    );
+  }
+
+  /** The records that a script may have created. Only a temporary server is searched. */
+  async #listAround({ request }: Exchange): Promise<readonly string[]> {
+    if (this.#live || this.#scope.undeclared !== true || request.condition !== 'hidden') return [];
+    return (await this.#store.find('*')).filter((record) => this.#scope.includes(record));
   }
 
   /** A statement may wait for another transaction, so it delays other requests only briefly. */
@@ -184,9 +236,11 @@ export class LockTracker {
       const replied = log.follow(exchange, send());
       // A statement does not name its row, so it may be for the holder's own lock.
       const isFree = this.heldBy(exchange.instance).every((one) => actorOf(one) !== exchange.actor);
-      this.#markBusy(exchange, () => isFree && exchange.tableUse?.namesLease === true);
+      const { namesLease = false, callsLock = false } = exchange.tableUse ?? {};
+      this.#markBusy(exchange, () => isFree && (namesLease || callsLock));
       return replied;
     };
+    this.#addConnection(exchange);
     if (exchange.request.effect !== 'write') return follow();
     const { replied } = await this.#exclusive(async () => {
       await this.#readBefore([]);
@@ -195,7 +249,12 @@ export class LockTracker {
       return sent;
     });
     await replied;
-    if (exchange.committed !== undefined) await this.refresh();
+    if (log.mayHaveChanged(exchange)) await this.refresh();
+  }
+
+  #addConnection({ request: { backendId }, instance }: Exchange): void {
+    if (backendId === undefined || this.sessions.some(({ id }) => id === BigInt(backendId))) return;
+    this.sessions.push({ id: BigInt(backendId), owner: instance });
   }
 
   #markBusy(exchange: Exchange, addresses: (record: string) => boolean): void {
@@ -208,14 +267,13 @@ export class LockTracker {
 
   async #readBefore(named: readonly string[]): Promise<readonly string[]> {
     const records = await this.#read(named);
-    const used = records.find((record) =>
-      this.#records
-        .get(record)
-        ?.entries.some(
-          ({ owner, expiry }) =>
-            owner === undefined && this.#scope.isLock(record, expiry !== 'never'),
-        ),
-    );
+    const used = records.find((record) => {
+      const entries = this.#records.get(record)?.entries ?? [];
+      const other = entries.find(({ owner }) => owner === undefined);
+      // All session locks of a database are read, and their names are mere numbers.
+      if (other?.expiry === 'connection') return entries.some(({ owner }) => owner !== undefined);
+      return other !== undefined && this.#scope.isLock(record, other.expiry !== 'never');
+    });
     if (this.#live && used !== undefined) throw lockInUse(this.#store.nameOf(used));
     return records;
   }
@@ -244,13 +302,13 @@ export class LockTracker {
 
   async #readRows(log: CommitLog): Promise<readonly string[]> {
     const readMs = performance.now();
-    const { rows, commits } = await log.read();
+    const { rows, commits, statements } = await log.read();
     const records = [...new Set([...this.#records.keys(), ...rows.keys()])].filter((record) =>
       this.#scope.includes(record),
     );
     for (const record of records) {
       const before = this.#records.get(record)?.entries ?? [];
-      for (const step of stepsOf({ before, after: rows.get(record) ?? [] }, commits))
+      for (const step of stepsOf({ before, after: rows.get(record) ?? [] }, commits, statements))
         this.#apply({ record, ...step }, readMs);
     }
     return records;
@@ -309,14 +367,18 @@ export class LockTracker {
   #beginGrant(owner: InstanceName, record: string, entry: OwnedEntry): void {
     const acquiredBy = operationOf(owner, this.#creators.get(owner + record));
     if (acquiredBy !== undefined) acquiredBy.lockEffect = 'acquire';
-    this.grants.push({
+    const grant: Grant = {
       record,
       owner,
+      entry,
+      guardsWork: false,
       // Every COMMIT looks the same, so the statement that began the attempt identifies it.
       acquiredBy: acquiredBy?.committed?.find(({ tableUse }) => tableUse?.namesLease) ?? acquiredBy,
       fromMs: performance.now(),
       leaseMs: this.#leaseMs(entry),
-    });
+    };
+    this.grants.push(grant);
+    this.#unused.add(grant);
   }
 
   #leaseMs({ sessionId, ttlMs }: OwnedEntry): number | undefined {
@@ -326,6 +388,7 @@ export class LockTracker {
   #checkOwnership(owner: InstanceName, change: RecordChange): void {
     const { cause, record } = change;
     if (cause === undefined || cause.instance === owner) return;
+    if (this.#scope.guessed === true || this.#abandoned.has(owner)) return;
     const effect = effectOn(owner, change);
     const hasEntry = this.entriesOf(cause.instance, record).length > 0;
     // The holders of a shared lock share its TTL.
@@ -338,6 +401,20 @@ export class LockTracker {
   #violate(invariant: BuiltInInvariant, detail: string, cause: Cause): void {
     this.violations.push({ invariant, kind: 'lock', detail, cause });
   }
+}
+
+export function expires({ entry, leaseMs }: Grant): boolean {
+  return leaseMs !== undefined || entry.expiry !== 'never';
+}
+
+function isWorkUnder({ owner, record, fromMs }: Grant, exchange: Exchange): boolean {
+  const { instance, channel, request, reply, tableUse, sentMs = 0 } = exchange;
+  if (instance !== owner || sentMs < fromMs || reply?.status !== 'accepted') return false;
+  // A GET may have side effects.
+  if (request.http !== undefined && channel !== lockChannel) return true;
+  if (request.effect !== 'write' || request.transactional || request.setup) return false;
+  if (channel !== lockChannel) return true;
+  return tableUse?.business ?? request.records?.some((other) => other !== record) ?? false;
 }
 
 function actorOf({ owner, acquiredBy }: Grant): InstanceName {

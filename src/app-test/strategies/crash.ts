@@ -1,6 +1,6 @@
 /** `crash`: A is killed before or after a request, its lease ends, and B redoes the work. */
 import { neverExpires, noTakeover, passed, pointNotReached, shutOut } from './outcomes.ts';
-import { conclude, requireProof, runTo, takeOver } from './steps.ts';
+import { conclude, expireBeforeB, requireProof, runTo, takeOver } from './steps.ts';
 import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 export const crash: Strategy = {
@@ -27,9 +27,9 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
     'The program must run as a child process of app.command, or be declared in app.container.';
   requireProof(state, plan, survived ? hint : undefined);
   const heldLock = held.A.locks.length > 0;
-  if (heldLock) state = yield { type: 'expire', instance: 'A', situation: 'was killed' };
-  if (state.unexpired === 'no-expiry') return neverExpires;
+  if (heldLock) state = yield expireBeforeB('was killed');
   const taken = yield* takeOver(state);
+  if (taken.unexpired === 'no-expiry') return neverExpires;
   const end = yield* conclude(program);
   if (heldLock && !taken.takeover) return noTakeover(taken, end);
   return shutOut(end, program) ?? passed;

@@ -12,7 +12,7 @@ import {
   undelivered,
 } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
-import { delayedReply, finish, runTo, takeOver } from './steps.ts';
+import { delayedReply, expireBeforeB, finish, runTo, takeOver } from './steps.ts';
 import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 /** A program notices a cut by its timers, so a lease of up to this length is never shortened. */
@@ -36,9 +36,8 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
   yield { type: 'cut', instance: 'A' };
   yield { type: 'deliver', instance: 'A', breakpoint: { point, at: 'reply' } };
   const natural = leaseMs <= maxNaturalLeaseMs && ({ only: 'wait' } as const);
-  const expired = yield { type: 'expire', instance: 'A', situation: 'was cut off', ...natural };
-  if (expired.unexpired === 'no-expiry') return neverExpires;
-  const taken = yield* takeOver(expired, pair);
+  const taken = yield* takeOver(yield { ...expireBeforeB('was cut off'), ...natural }, pair);
+  if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'deliver', instance: 'A' };
   if (point.channel !== lockChannel) {
     yield delayedReply(point);

@@ -54,7 +54,7 @@ export function noTakeover({ unexpired, B }: WorldState, end: WorldState): Outco
   throw new Inconclusive(
     'no-takeover',
     `no takeover: the second program instance (B) did not acquire the lock after the first instance's lease ended (${summary})`,
-    'Two instances must be able to run at once, and use the same lock name.',
+    `Two instances must be able to run at once, and use the same lock name.${B.exited ? '' : ' If B recovers the work on a timer, raise app.takeover.'}`,
   );
 }
 
@@ -72,6 +72,8 @@ export function undelivered(
   if (lost === undefined) return undefined;
   if (lost.abandoned === true)
     return { outcome: 'not-delivered', note: 'the program exited without waiting for the request' };
+  // The end of a database session is the fault itself, and it protects whatever the session sends.
+  if (lost.channel === lockChannel && state.endedSession === true) return undefined;
   // ZooKeeper always closes the connection of an expired session.
   if (lost.channel === lockChannel && state.hasSessions) {
     return {

@@ -52,7 +52,7 @@ function untilGivingUp(finished: readonly FinishedTrial[]): readonly TrialPlan[]
 }
 
 function rank({ point }: TrialPlan): number {
-  return priority(point) + (point.lockEffect === undefined ? 0 : 4);
+  return priority(point) + (point.lockEffect === undefined ? 0 : 8);
 }
 
 function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {

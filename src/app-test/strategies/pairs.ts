@@ -15,14 +15,15 @@ export function pointsAfterTakeover({
   B,
 }: WorldState): readonly PausePoint[] {
   const work = B.requests.filter(
-    ({ role, arrivedMs }) => role !== 'timer' && role !== 'setup' && arrivedMs >= takeoverMs,
+    ({ role, idle, arrivedMs }) =>
+      !idle && !['timer', 'setup'].includes(role) && arrivedMs >= takeoverMs,
   );
   return selectPoints([inOrder(work).flatMap(({ point }) => point ?? [])]).points;
 }
 
 /** Renewals are not held, and retries of a busy lock are all alike. */
 export function anyPointsOf(requests: readonly RecordedRequest[]): readonly PausePoint[] {
-  const candidates = inOrder(requests).filter(({ role }) => role !== 'timer');
+  const candidates = inOrder(requests).filter(({ role, idle }) => !idle && role !== 'timer');
   const isUseful = ({ id }: PausePoint): boolean =>
     candidates.some(
       ({ role, text, lockEffect, busyLock, anyPoint }) =>

@@ -9,27 +9,29 @@ import {
   undelivered,
 } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
-import { finish, runTo, takeOver } from './steps.ts';
+import { expireBeforeB, finish, runTo, takeOver } from './steps.ts';
 import type { Outcome, Place, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
-/** A leader that has sent nothing for this long is idle. */
-const idleMs = 15;
+/** A leader is idle once it has sent nothing for a third of its longest silence, within these bounds. */
+const [minIdleMs, maxIdleMs] = [15, 700];
 const maxBusyMs = 1000;
 
 export const pause: Strategy = {
   needsLock: true,
-  plan: (program) => [...program.points.map((point) => ({ point })), ...idlePlaces(program)],
+  plan: (program) => [...idlePlaces(program), ...program.points.map((point) => ({ point }))],
   followUps: pairsOf,
   run,
   fix: 'Make the write conditional on a fencing token, or on the state that was read',
 };
 
-/** A held request can time out and warn a leader. One that is paused between requests has no warning. */
+/** A held request can time out and warn a leader. One that is paused between requests has no warning.
+ * The last write comes first, because a leader is most settled after it. */
 function idlePlaces({ kind, profile, acquirePoints, points }: ProgramFacts): readonly Place[] {
   if (kind === 'job' || !profile.keepsLock) return [];
   return [...acquirePoints, ...points]
     .filter(({ writes, occurrence }) => writes && occurrence <= 1)
-    .map((point) => ({ point, timing: 'after' }));
+    .map((point): Place => ({ point, timing: 'after' }))
+    .reverse();
 }
 
 function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
@@ -39,13 +41,20 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
   if (!held.A.held) return pointNotReached(plan, program, held);
   if (isIdle) {
     yield { type: 'deliver', instance: 'A' };
-    yield { type: 'wait', instance: 'A', until: 'quiet', quietMs: idleMs, withinMs: maxBusyMs };
+    const gapMs = program.profile.routine?.gapMs ?? 0;
+    const quietMs = Math.min(maxIdleMs, Math.max(minIdleMs, gapMs / 3));
+    yield {
+      type: 'wait',
+      instance: 'A',
+      until: 'idle',
+      quietMs,
+      withinMs: maxBusyMs + 3 * quietMs,
+    };
     yield { type: 'suspend', instance: 'A', what: 'all' };
   }
-  yield { type: 'pause', instance: 'A' };
-  const expired = yield { type: 'expire', instance: 'A', situation: 'was paused' };
-  if (expired.unexpired === 'no-expiry') return neverExpires;
-  const taken = yield* takeOver(expired, pair);
+  yield { type: 'pause', instance: 'A', ...(isIdle && { timersFirst: true }) };
+  const taken = yield* takeOver(yield expireBeforeB('was paused'), pair);
+  if (taken.unexpired === 'no-expiry') return neverExpires;
   const end = yield* finish(yield { type: 'resume', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
   const missing = end.evidence.find(({ holds }) => !holds);

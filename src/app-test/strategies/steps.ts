@@ -10,6 +10,11 @@ export function wait(instance: InstanceName, until: Condition, withinMs?: number
   return { type: 'wait', instance, until, ...(withinMs !== undefined && { withinMs }) };
 }
 
+/** @param situation completes "the lock had no expiry when A" */
+export function expireBeforeB(situation: string): Action<'expire'> {
+  return { type: 'expire', instance: 'A', situation, beforeB: true };
+}
+
 export function before(point: PausePoint | undefined): Breakpoint | undefined {
   return point && { point, at: 'request' };
 }
@@ -32,8 +37,10 @@ export function* beginB({ B }: WorldState, holdAt?: PausePoint): Script {
  */
 export function* takeOver(state: WorldState, holdAt?: PausePoint): Script {
   yield* beginB(state, holdAt);
-  const { B } = yield wait('B', 'stuck');
-  if (holdAt !== undefined && !B.held) yield { type: 'deliver', instance: 'B' };
+  let stuck = yield wait('B', 'stuck');
+  if (stuck.recovering === true && !(yield wait('B', 'takeover')).timedOut)
+    stuck = yield wait('B', 'stuck');
+  if (holdAt !== undefined && !stuck.B.held) yield { type: 'deliver', instance: 'B' };
   return yield { type: 'check', instance: 'B', when: 'during' };
 }
 
@@ -76,8 +83,7 @@ export function* recover({ kind, timeoutMs }: ProgramFacts): Script {
 export function* succeed(state: WorldState): Script {
   if (state.A.locks.length > 0) {
     yield { type: 'note', instance: 'A', kind: 'fault', text: 'left its lock behind' };
-    const expired = yield { type: 'expire', instance: 'A', situation: 'had finished' };
-    if (expired.unexpired === 'no-expiry') return expired;
+    yield expireBeforeB('had finished');
   }
   return yield* takeOver(state);
 }

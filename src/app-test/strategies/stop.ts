@@ -11,7 +11,7 @@ import {
   pointNotReached,
   shutOut,
 } from './outcomes.ts';
-import { conclude, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
+import { conclude, expireBeforeB, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
 import type { Outcome, Place, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 /** Silence after which the signal handler has done what it can do without the reply. */
@@ -48,9 +48,9 @@ function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<Outcome> 
   const held = yield* runTo({ point: plan.point, at: 'reply', suspends: 'all' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'pause', instance: 'A' };
-  const expired = yield { type: 'expire', instance: 'A', situation: 'was paused' };
-  if (expired.unexpired === 'no-expiry') return neverExpires;
+  const expired = yield expireBeforeB('was paused');
   const taken = yield* takeOver(expired, program.profile.keepsLock ? undefined : program.points[0]);
+  if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'stop', instance: 'A' };
   yield { type: 'resume', instance: 'A' };
   yield* handleSignal();

@@ -101,6 +101,8 @@ export interface Violation {
   readonly rows?: readonly Readonly<Record<string, string | null>>[];
   /** Set if the record of the trial shows it. */
   readonly cause?: Cause | undefined;
+  /** It needed nothing that A sent after its lease was shortened, so A could not have prevented it. */
+  readonly alreadySent?: true | undefined;
   /** The reason under `tolerate` in the application file. */
   readonly tolerated?: string | undefined;
 }
@@ -156,8 +158,15 @@ export interface InstanceReport {
   readonly log: string;
 }
 
-/** `none`: the trial did not end a lease. */
-export type Expiry = 'shortened' | 'natural' | 'none';
+/**
+ * - `natural`: the time of the lease had passed when B took over
+ * - `session`: the lock has no lease, and its database session was ended
+ * - `none`: the trial did not end a lease
+ */
+export type Expiry = 'shortened' | 'natural' | 'session' | 'none';
+
+/** Why a trial with a shortened lease was not repeated with natural expiry. */
+export type Unrepeated = 'long-lease' | 'unknown-lease' | 'deadline';
 
 export const trialVariants = ['same-process', 'gives-up', 'expired'] as const;
 export type TrialVariant = (typeof trialVariants)[number];
@@ -186,6 +195,7 @@ export interface TrialReport extends TrialSpec {
   readonly note?: string | undefined;
   readonly problem?: AppProblem | undefined;
   readonly expiry: Expiry;
+  readonly unrepeated?: Unrepeated | undefined;
   readonly takeover: boolean;
   /** Whether the server answered A's held request. */
   readonly delivered: boolean;
@@ -216,8 +226,9 @@ export interface Finding extends Violation {
   readonly fault: AppFaultName;
   readonly trial: string;
   readonly expiry: Expiry;
-  /** False if it was seen only with a shortened lease. */
+  /** False if a shortened lease may have caused it. */
   readonly confirmed: boolean;
+  readonly unrepeated?: Unrepeated | undefined;
   /** These two are absent in older reports. */
   readonly need?: Need | undefined;
   readonly steps?: readonly Step[] | undefined;
@@ -304,6 +315,12 @@ export function trialId({ fault, point, timing, variant, pair }: TrialSpec): str
 export function plannedId(id: string): string {
   return id.replace(/:gives-up$|\+.*/, '');
 }
+
+export const unrepeatedTexts: Readonly<Record<Unrepeated, string>> = {
+  'long-lease': 'the lease is too long to wait for',
+  'unknown-lease': 'the length of the lease is unknown',
+  deadline: 'there was no time to wait for the lease before --deadline',
+};
 
 export const variantTexts: Readonly<Record<TrialVariant, string>> = {
   'same-process': 'in one process',

@@ -1,7 +1,13 @@
 /** The violations and verdicts of an application report, as every format shows them. */
 import { amount } from '../../domain/amount.ts';
 import { faultNeeds, needs, type Need } from '../../domain/run/app-faults.ts';
-import type { AppReport, Finding, Step, TrialReport } from '../../domain/run/app-report.ts';
+import {
+  unrepeatedTexts,
+  type AppReport,
+  type Finding,
+  type Step,
+  type TrialReport,
+} from '../../domain/run/app-report.ts';
 import { isFailure, needOf } from '../../domain/run/app-verdicts.ts';
 import type { Tone } from './text.ts';
 
@@ -85,12 +91,16 @@ export function adviceLines(finding: Finding): readonly string[] {
   ];
 }
 
-function expiryNote({ expiry, confirmed }: Finding): readonly string[] {
-  if (!confirmed)
+function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string[] {
+  const shortened = `fencepost ended the lease early, and ${unrepeated === undefined ? 'did not see this with natural expiry' : unrepeatedTexts[unrepeated]}.`;
+  if (!confirmed) return [`Not confirmed: ${shortened}`];
+  if (unrepeated !== undefined)
     return [
-      'Not confirmed: fencepost ended the lease early, and did not see this with natural expiry.',
+      `Shortened lease: ${shortened} A had already sent the request, so no check in the program could have stopped it.`,
     ];
-  return expiry === 'natural' ? ['Confirmed: the lease expired on its own.'] : [];
+  if (expiry === 'session')
+    return ['Ended session: fencepost ended the session that held the lock.'];
+  return expiry === 'natural' ? ['Confirmed: the lease had run its full time.'] : [];
 }
 
 export interface VerdictRow {

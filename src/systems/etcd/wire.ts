@@ -40,6 +40,7 @@ export function requestOf(method: string, keys: readonly string[]): WireRequest 
     effect: readMethods.includes(method) ? 'read' : 'write',
     records: keys.map((key) => (blocking ? `${key}/` : recordOf(key))),
     blocking,
+    ...(method === 'Put' && { condition: 'none' }),
   };
 }
 

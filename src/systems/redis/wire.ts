@@ -44,6 +44,7 @@ export class RedisCodec implements WireCodec {
   readonly #subscriptions = new Subscriptions();
   #database = 0;
   #started = false;
+  #watches = false;
   /** The commands since MULTI. */
   #queued: WireRequest[] | undefined;
   readonly #routes: ProxyRoutes | undefined;
@@ -113,17 +114,22 @@ export class RedisCodec implements WireCodec {
     const queued = this.#queued;
     if (command === 'multi') this.#queued = [];
     if (['exec', 'discard', 'reset'].includes(command)) this.#queued = undefined;
+    const watched = this.#watches;
+    if (/^(?:watch|unwatch|exec|discard|reset)$/.test(command)) this.#watches = command === 'watch';
     if (controlCommands.test(command)) return { text: command.toUpperCase(), effect: 'control' };
     const request = decodeCommand(command, args, this.#database);
     if (queued === undefined) return request;
-    if (command === 'exec') return transaction(queued);
+    if (command === 'exec') return transaction(queued, watched);
     queued.push(request);
     return { text: 'queued command', effect: 'control' };
   }
 }
 
-function transaction(commands: readonly WireRequest[]): WireRequest {
+function transaction(commands: readonly WireRequest[], watched: boolean): WireRequest {
+  const conditions = commands.map(({ condition }) => condition);
+  const isHidden = watched || conditions.includes('hidden');
   return {
+    ...(!conditions.includes(undefined) && { condition: isHidden ? 'hidden' : 'none' }),
     text: `EXEC (${[...new Set(commands.map(({ text }) => text))].join(', ')})`,
     effect: commands.some(({ effect }) => effect === 'write') ? 'write' : 'read',
     records: commands.flatMap(({ records }) => records ?? []).slice(0, maxArguments),
@@ -144,6 +150,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   const tokens = words.filter((_, index) => !indexes.includes(index) && !(isScript && index < 2));
   // A script that declares no keys receives them as arguments.
   const named = isScript && keys.length === 0 ? tokens : keys;
+  const requiresAbsence = command.endsWith('nx') || tokens.some((word) => /^nx$/i.test(word));
   return {
     text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
     effect: known && isRead(command) ? 'read' : 'write',
@@ -152,8 +159,8 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
       isHousekeeping(command, keys),
     records: named.filter((key) => !isHelperKey(key)).map((key) => `${database}:${key}`),
     tokens,
-    unconditional:
-      /^(?:m?set|p?setex)$/.test(command) && !tokens.some((word) => /^nx$/i.test(word)),
+    unconditional: /^(?:m?set|p?setex)$/.test(command) && !requiresAbsence,
+    condition: isScript ? 'hidden' : requiresAbsence ? undefined : 'none',
     awaitsReplicas: command.startsWith('wait'),
     blocking: command.startsWith('wait') || (known && hasFlag(command, 'blocking')),
   };

@@ -115,6 +115,17 @@ export const exampleViolations = {
   'invoice-worker': ['unique-numbers'],
 };
 
+/** An application file for a service in test/fixtures/apps that has no trigger, under `pause`. */
+export function service(
+  program: string,
+  variants = '',
+  { app = {}, ...rest }: Record<string, object> = {},
+) {
+  const command = [process.execPath, fixture(program), ...variants.split(' ')];
+  const setup = program === 'queue-worker.js' ? [{ command: [...command, 'add'] }] : [];
+  return mailer('', { app: { command, mode: 'service', ...app }, setup, ...rest });
+}
+
 /** An application file for racer.js, with the default faults. */
 export function racer(variants: string, { app = {}, ...rest }: Record<string, object> = {}) {
   const command = [process.execPath, fixture('racer.js'), ...variants.split(' ')];

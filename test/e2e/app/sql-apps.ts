@@ -2,8 +2,10 @@
 import { Trace } from '../../../src/app-test/instance/trace.ts';
 import { fixture } from './harness.ts';
 
-const setup = `DROP TABLE IF EXISTS shedlock, bill;
+const setup = `DROP TABLE IF EXISTS shedlock, claim, bill;
   CREATE TABLE shedlock (name varchar(64) PRIMARY KEY, lock_until timestamp(3) NULL, locked_at timestamp(3) NULL, locked_by varchar(255));
+  CREATE TABLE claim (id int PRIMARY KEY, locked_by varchar(255), locked_at timestamp(3) NULL);
+  INSERT INTO claim VALUES (1, NULL, NULL);
   CREATE TABLE bill (paid int);
   INSERT INTO shedlock VALUES ('bill', '2020-01-01', '2020-01-01', 'nobody');
   INSERT INTO bill VALUES (0);`;
@@ -23,6 +25,16 @@ export function payer(system: string, ...variants: string[]) {
     setup: [{ sql: { on, query: setup } }],
     invariants: [{ sql: { name: 'paid-once', on, query: 'SELECT paid FROM bill', value: 1 } }],
   };
+}
+
+/** An application file for a variant that takes the row of `claim`. */
+export function claimer(system: string, variant: string, more: object = {}, columns: object = {}) {
+  const convention = {
+    table: 'claim',
+    columns: { name: 'id', owner: 'locked_by', acquired: 'locked_at', ...columns },
+    ...more,
+  };
+  return { ...payer(system, ...variant.split(' ')), lock: { system, convention } };
 }
 
 /** The ID of the trial that pauses A before a statement. */

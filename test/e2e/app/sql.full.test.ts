@@ -37,8 +37,8 @@ it('finds a stale write to a MySQL dependency', async () => {
   expect(report.trials).toMatchObject([{ blocked: databaseLock }]);
 });
 
-it('explains that a session lock cannot be tested', async () => {
-  const { problems } = await expectExit(3, payer('postgres', 'session-lock'));
-  expect(problems).toMatchObject([{ code: 'lock-not-taken' }]);
-  expect(problems[0]?.hint).toContain('pg_advisory_lock');
+it('ends the session that holds an advisory lock', async () => {
+  const { findings, lock } = await expectExit(1, payer('postgres', 'own-session'), '--fail-fast');
+  expect(lock.names).toEqual(['1']);
+  expect(findings).toMatchObject([{ invariant: 'paid-once', expiry: 'session', confirmed: true }]);
 });

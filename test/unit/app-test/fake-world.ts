@@ -28,10 +28,10 @@ export function program({
 }: Partial<Omit<ProgramFacts, 'profile'>> & { profile?: object } = {}): ProgramFacts {
   return {
     profile: {
-      ...{ startupMs: 100, sectionMs: 10, workMs: 20, tailMs: 0, leaseMs: 3000 },
+      ...{ startupMs: 100, startupGapMs: 0, sectionMs: 10, workMs: 20, tailMs: 0, leaseMs: 3000 },
       ...{ acquires: [acquire.id], renewals: [], releases: [release.id], requests: new Map() },
       ...{ takesLock: true, keepsLock: false, outlivesLease: false, writesAtStartup: false },
-      ...{ triggerWaits: false, changesSchema: false, loopStart: undefined },
+      ...{ triggerWaits: false, changesSchema: false },
       ...profile,
     },
     lockNames: ['lock'],

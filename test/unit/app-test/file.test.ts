@@ -41,7 +41,7 @@ it.each([
   ['postgres }', 'postgres, url: "redis://example.com" }', 8, 30],
   ['on: db', 'on: lock', 10, 29],
   ['redis', 'redis, convention: {}', 6, 36],
-  ['redis', 'mysql, convention: { table: t, columns: { name: k, owner: o } }', 6, 57],
+  ['redis', 'mysql, convention: { table: t, columns: { name: k, owner: o }, lease: 1m }', 6, 57],
   ['on: db', 'on: mail', 10, 29],
   ['query: SELECT 1', 'file: missing.sql', 10, 39],
   [', rows: 0', '', 10, 10],

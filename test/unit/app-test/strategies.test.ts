@@ -240,11 +240,11 @@ describe('the faults that end a lease', () => {
     expect(play(at(fault), program(), { 'check B during': {} }).outcome).toBe('not-reached');
   });
 
-  test('a lock without expiry ends the trial before B starts', () => {
+  test('a lock without expiry ends the trial once B has failed to get it', () => {
     const { outcome, schedule } = play(at('pause'), program(), {
-      'expire A': { unexpired: 'no-expiry' },
+      'check B during': { unexpired: 'no-expiry' },
     });
-    expect([outcome, schedule.at(-1)]).toEqual(['violated', 'expire A']);
+    expect([outcome, schedule.at(-1)]).toEqual(['violated', 'check B during']);
   });
 
   test('a leader is also paused while it is idle', () => {
@@ -252,7 +252,7 @@ describe('the faults that end a lease', () => {
     expect(ids('pause', leader)).toContain('pause:db:UPDATE:after');
     expect(ids('pause')).not.toContain('pause:db:UPDATE:after');
     expect(play(at('pause', { timing: 'after' }), leader).schedule.slice(2, 6)).toEqual([
-      ...['deliver A', 'wait A quiet', 'suspend A', 'pause A'],
+      ...['deliver A', 'wait A idle', 'suspend A', 'pause A'],
     ]);
   });
 

@@ -1,4 +1,11 @@
-/** Keys that a lock library uses for itself. They are neither locks nor the program's data. */
+/** Keys that a library uses for itself. They are neither the program's lock nor its data. */
+
+/** Celery, RQ and BullMQ take these locks to tidy their queues. */
+const maintenanceLock = /(?:^|:)unacked_mutex$|^rq:clean_registries:|:stalled-check$/;
+
+export function isMaintenanceLock(key: string): boolean {
+  return maintenanceLock.test(key);
+}
 
 /** Redisson stores the result of an unlock here, in case it retries, and then deletes it. */
 export function isHelperKey(key: string): boolean {

@@ -1,9 +1,13 @@
 /** Reads any Redis key as a lock: a string has one entry, and a collection has one per member. */
-import type { LockEntry, LockStore } from '../../../app-test/services.ts';
+import type { LockEntry, LockStore, RecordKind } from '../../../app-test/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { isWholeName } from '../../../domain/glob.ts';
-import { textToBytes } from '../../../domain/text.ts';
+import { unknown } from '../../../domain/known.ts';
+import { parseText, textToBytes } from '../../../domain/text.ts';
+import { redisConventions } from '../conventions/built-in.ts';
+import type { RedisRecord } from '../conventions/types.ts';
+import { isMaintenanceLock } from './housekeeping.ts';
 import { maxTokenBytes } from '../wire.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';
@@ -53,6 +57,23 @@ export class RedisLockStore implements LockStore {
     return record.slice(record.indexOf(':') + 1);
   }
 
+  /** A format that ordinary data can have too does not count. */
+  kindOf(record: string, { value, ttlMs }: LockEntry): RecordKind {
+    const key = parseText(this.nameOf(record));
+    if (isMaintenanceLock(key) || redisConventions.some((one) => one.helperOf(key) !== undefined))
+      return 'auxiliary';
+    if (value === undefined) return undefined;
+    const read: RedisRecord = {
+      ...{ system: 'redis', key, type: 'string', ttlMs, value: parseText(value) },
+      ...{ siblings: new Map(), serverTimeMs: unknown('it was not read') },
+    };
+    const isLock = redisConventions.some((convention) => {
+      const confidence = convention.types.includes('string') && convention.matches(read);
+      return confidence === 'high' && convention.shapeOnly?.confidence !== 'high';
+    });
+    return isLock ? 'lock' : undefined;
+  }
+
   async find(pattern: string): Promise<readonly string[]> {
     if (isWholeName(pattern)) return [`${this.#database}:${pattern}`];
     const primaries = await this.#connection.primaries();
@@ -81,7 +102,12 @@ export class RedisLockStore implements LockStore {
     const ttlMs = Number(ttl);
     const expiresAtMs = Number(deadline) > 0 ? Number(deadline) : undefined;
     return items(members).flatMap((member, index): readonly LockEntry[] => {
-      const entry = { id: String(member), waiting: kind === 'list' && index > 0 };
+      const id = String(member);
+      const entry = {
+        id,
+        waiting: kind === 'list' && index > 0,
+        ...(kind === 'string' && { value: id }),
+      };
       if (ttlMs >= 0) return [{ ...entry, expiry: 'server', ttlMs, expiresAtMs }];
       const deadlineMs = this.#clientDeadlineMs(entry.id);
       if (deadlineMs === undefined) return [{ ...entry, expiry: 'never' }];

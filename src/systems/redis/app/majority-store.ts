@@ -8,6 +8,7 @@ export function majorityStore(stores: readonly [LockStore, ...LockStore[]]): Loc
     (await Promise.all(stores.map(read))).flat();
   return {
     nameOf: (record) => stores[0].nameOf(record),
+    kindOf: (record, entry) => stores[0].kindOf?.(record, entry),
     find: async (pattern) => [...new Set(await fromAll((store) => store.find(pattern)))],
     async read(record) {
       const all = (await fromAll((store) => store.read(record))).sort(

@@ -1,4 +1,4 @@
-/** The rows of lease tables as the lock of an application test. A record is a lock name. */
+/** Lease rows and session locks as the lock of an application test. A record is a lock name. */
 import { RowLocked } from '../../../app-test/inconclusive.ts';
 import {
   serviceTimeoutMs,
@@ -10,42 +10,42 @@ import {
 import { TargetError } from '../../../domain/errors.ts';
 import type { Target } from '../../../domain/target.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
-import type { Dialect } from '../backend/dialect.ts';
-import { lockName, neverMs } from '../backend/row-snapshot.ts';
-import {
-  endedAtMs,
-  expireStatement,
-  hasKnownZone,
-  isUnexpired,
-  minEpochMs,
-  type LeaseRow,
-} from '../backend/row-statements.ts';
+import type { Claim, Dialect, Gap, Reader } from '../backend/dialect.ts';
+import { lockName } from '../backend/row-snapshot.ts';
+import { isUnexpired } from '../backend/row-statements.ts';
 import { readRows } from '../backend/rows.ts';
 import { everyTable, findTables, type Catalogue, type LeaseTable } from '../backend/tables.ts';
 import { Rejected, SqlConnection } from '../client/connection.ts';
 import type { SqlConvention } from '../conventions/lease-table.ts';
-import { offsetsInUseMs } from '../conventions/time-zones.ts';
+import { RowEntries, whyUnusable } from './row-entries.ts';
+import { suggestConvention } from './suggest-convention.ts';
 import { tableUse } from './table-use.ts';
 
 const maxHeldRows = 1000;
-/** Half of the smallest difference between two zones. */
-const maxGrantAgeMs = 450_000;
 /** Makes a write wait one second for a row lock. */
 const writeTimeoutMs = 2000;
 const lockTimeoutCodes = ['55P03', '1205'];
-const sessionLockCall = /\b(?:pg_(?:try_)?advisory_(?:xact_)?lock(?:_shared)?|get_lock)(?= ?\()/i;
 /** Every statement has a timeout, and cleanup must work after an interruption. */
 const { signal } = new AbortController();
+
+interface HeldLock {
+  readonly name: string;
+  readonly entry: LockEntry;
+  end(): Promise<unknown>;
+}
 
 export class LeaseStore implements LockStore, LeaseTables {
   readonly tables: LeaseTables = this;
   readonly #dialect: Dialect;
   readonly #conventions: ConventionSet<SqlConvention>;
-  readonly #reader: SqlConnection;
+  readonly #connection: SqlConnection;
   readonly #writer: SqlConnection;
+  readonly #rows = new RowEntries();
+  #reader: Reader | undefined;
   #catalogue: Catalogue = { tables: [], lookalikes: [], gaps: [] };
-  /** By table and acquisition time. A grant keeps the offset of its first read, however old it gets. */
-  readonly #offsetsMs = new Map<string, number>();
+  /** Session locks are read only once the program has asked for one. */
+  #readsSessions = false;
+  #sessionGap: Gap | undefined;
 
   constructor(dialect: Dialect, target: Target, conventions: ConventionSet<SqlConvention>) {
     const connection = (requestTimeoutMs: number): SqlConnection =>
@@ -56,7 +56,7 @@ export class LeaseStore implements LockStore, LeaseTables {
       });
     this.#dialect = dialect;
     this.#conventions = conventions;
-    this.#reader = connection(serviceTimeoutMs);
+    this.#connection = connection(serviceTimeoutMs);
     this.#writer = connection(writeTimeoutMs);
   }
 
@@ -74,10 +74,9 @@ export class LeaseStore implements LockStore, LeaseTables {
   }
 
   async end(record: string, entries: readonly LockEntry[]): Promise<void> {
-    for (const [table, row] of await this.#heldRows()) {
-      if (lockName(table, row) !== record || !entries.some(({ id }) => id === entryOf(row).id))
-        continue;
-      await this.#writer.write(expireStatement(table, row), signal).catch((error: unknown) => {
+    for (const lock of await this.#held()) {
+      if (lock.name !== record || !entries.some(({ id }) => id === lock.entry.id)) continue;
+      await lock.end().catch((error: unknown) => {
         const isLocked = error instanceof Rejected && lockTimeoutCodes.includes(error.serverCode);
         throw isLocked ? new RowLocked(record) : error;
       });
@@ -85,44 +84,43 @@ export class LeaseStore implements LockStore, LeaseTables {
   }
 
   async discover(): Promise<void> {
-    const connection = this.#reader;
+    const connection = this.#connection;
     const database = await this.#dialect.describe(connection, signal);
-    this.#catalogue = await findTables(
-      this.#dialect,
-      { connection, database, signal },
-      this.#conventions,
-    );
+    this.#reader = { connection, database, signal };
+    this.#catalogue = await findTables(this.#dialect, this.#reader, this.#conventions);
   }
 
   async readAll(): Promise<ReadonlyMap<string, readonly LockEntry[]>> {
     const held = new Map<string, readonly LockEntry[]>();
-    for (const [table, row] of await this.#heldRows()) {
-      const name = lockName(table, row);
-      held.set(name, [...(held.get(name) ?? []), entryOf(row)]);
-    }
+    for (const { name, entry } of await this.#held())
+      held.set(name, [...(held.get(name) ?? []), entry]);
     return held;
   }
 
   useOf(statement: string): TableUse {
-    return tableUse(statement, this.#usable);
+    const use = tableUse(statement, this.#usable);
+    this.#readsSessions ||= use.callsLock;
+    return use;
   }
 
   whyNoLock(statements: readonly string[]): string | undefined {
-    const [call] = sessionLockCall.exec(statements.join(';')) ?? [];
-    if (call !== undefined)
-      return `The program calls ${call}. A session lock has no lease that can expire, so it cannot be tested. Test a lock in a lease table instead.`;
-    if (this.#usable.length > 0) return undefined;
-    const { gaps } = this.#catalogue;
+    if (this.#sessionGap !== undefined)
+      return `${this.#sessionGap.reason}. To test them, ${this.#sessionGap.remedy}.`;
+    if (statements.some((statement) => this.useOf(statement).namesLease)) return undefined;
+    const suggestion = suggestConvention(statements);
+    if (this.#usable.length > 0 && suggestion === undefined) return undefined;
     return [
-      'No usable lease table was found.',
-      ...gaps.map(({ reason }) => `The ${reason}.`),
-      ...everyTable(this.#catalogue).map(whyUnusable),
-      'Create the table in "setup", and describe your own table in lock.convention.',
+      'The program used no known lease table.',
+      ...this.#catalogue.gaps.map(({ reason }) => `The ${reason}.`),
+      ...everyTable(this.#catalogue).flatMap((table) => whyUnusable(table) ?? []),
+      suggestion === undefined
+        ? 'Describe your own table in lock.convention.'
+        : `Its statements suggest this entry under "lock": convention: ${suggestion}`,
     ].join(' ');
   }
 
   close(): void {
-    this.#reader.close();
+    this.#connection.close();
     this.#writer.close();
   }
 
@@ -133,70 +131,44 @@ export class LeaseStore implements LockStore, LeaseTables {
     return (tables.some(isUsable) ? tables : lookalikes).filter(isUsable);
   }
 
-  /** Corrects an expiry in an unknown zone. A grant is seen soon after it is made, which shows its zone. */
-  #inOwnZone(table: LeaseTable, row: LeaseRow): LeaseRow {
-    const { acquired, acquiredMs = NaN, renewalMs } = row;
-    if (endedAtMs(table) === 0 || renewalMs === undefined) return row;
-    const grant = `${table.sql} ${acquired ?? ''}`;
-    const offsetMs =
-      this.#offsetsMs.get(grant) ??
-      offsetsInUseMs.find((one) => Math.abs(acquiredMs - one) < maxGrantAgeMs) ??
-      0;
-    this.#offsetsMs.set(grant, offsetMs);
-    return { ...row, renewalMs: renewalMs - offsetMs };
+  async #held(): Promise<readonly HeldLock[]> {
+    const reader = this.#reader;
+    if (reader === undefined) return [];
+    const held: HeldLock[] = [];
+    for (const table of this.#usable) held.push(...(await this.#heldRows(reader, table)));
+    if (!this.#readsSessions) return held;
+    const { claims, locksGap } = await this.#dialect.sessions.read(reader);
+    this.#sessionGap = locksGap;
+    return [...held, ...claims.flatMap((claim) => this.#sessionLock(reader, claim) ?? [])];
   }
 
-  async #heldRows(): Promise<readonly (readonly [LeaseTable, LeaseRow])[]> {
-    const reader = { connection: this.#reader, signal };
-    const held: (readonly [LeaseTable, LeaseRow])[] = [];
-    for (const table of this.#usable) {
-      const rows = await readRows(reader, table, isUnexpired(table), maxHeldRows + 1);
-      if (rows.length > maxHeldRows) {
-        throw new TargetError(
-          `the lock table ${table.name} has more than ${maxHeldRows} held locks`,
-          {
-            code: 'target-refused',
-            hint: 'Use --lab, and give the program less data in "setup".',
-          },
-        );
-      }
-      for (const row of rows.map((one) => this.#inOwnZone(table, one)))
-        if ((row.renewalMs ?? Infinity) > 1) held.push([table, row]);
+  async #heldRows(reader: Reader, table: LeaseTable): Promise<readonly HeldLock[]> {
+    const rows = await readRows(reader, table, isUnexpired(table), maxHeldRows + 1);
+    if (rows.length > maxHeldRows) {
+      throw new TargetError(
+        `the lock table ${table.name} has more than ${maxHeldRows} held locks`,
+        {
+          code: 'target-refused',
+          hint: 'Use --lab, and give the program less data in "setup".',
+        },
+      );
     }
-    return held;
+    return rows.flatMap((row) => {
+      const entry = this.#rows.entryOf(table, row);
+      const end = (): Promise<unknown> =>
+        this.#writer.write(this.#rows.endStatement(table, row), signal);
+      return entry === undefined ? [] : { name: lockName(table, row), entry, end };
+    });
   }
-}
 
-function whyUnusable(table: LeaseTable): string | undefined {
-  const { expiry, acquired } = table.columns;
-  if (expiry === undefined) return `The table ${table.name} has no expiry column.`;
-  return hasKnownZone(table, expiry) || (acquired !== undefined && !hasKnownZone(table, acquired))
-    ? undefined
-    : `The expiry in ${table.name} has no time zone: set lock.convention.time-zone to utc, database or the name of a zone.`;
-}
-
-function entryOf({
-  key,
-  owner,
-  acquired,
-  fence,
-  renewal,
-  renewalMs = Infinity,
-}: LeaseRow): LockEntry {
-  const entry = {
-    id: JSON.stringify([owner, acquired, fence]),
-    waiting: false,
-    // A client may send a numeric key in binary form.
-    values: [...key.filter((part) => /\D/.test(part)), ...(owner === null ? [] : [owner])],
-  };
-  return renewal === null || renewalMs > neverMs
-    ? { ...entry, expiry: 'never' }
-    : { ...entry, expiry: 'server', ttlMs: renewalMs, expiresAtMs: deadlineMs(renewal) };
-}
-
-/** Deadlines are compared only with each other, so their time zone does not matter. */
-function deadlineMs(expiry: string): number {
-  const epoch = Number(expiry);
-  if (Number.isNaN(epoch)) return Date.parse(`${expiry.replace(' ', 'T')}Z`);
-  return epoch < minEpochMs ? epoch * 1000 : epoch;
+  #sessionLock(reader: Reader, { name, granted, session, condition }: Claim): HeldLock | undefined {
+    if (!('id' in session)) return undefined;
+    const { id } = session;
+    const { generation } = reader.connection;
+    return {
+      name,
+      entry: { id, waiting: !granted, expiry: 'connection', sessionId: BigInt(id) },
+      end: () => this.#dialect.sessions.end(reader, session, condition, generation),
+    };
+  }
 }

@@ -21,11 +21,7 @@ export function databaseSupport({ system, urlPattern, open, loadDialect }: Datab
     sqlCatalog(system).parseCustom({ name: 'lock', system, ...value }, entry);
   return {
     dependency: { urlPattern, sql: true, open },
-    checkConvention(value, entry) {
-      const columns = parse(value, entry)?.description?.columns;
-      if (columns !== undefined && columns.expiry === undefined)
-        entry.report(['columns'], 'a test requires an expiry column', 'add "expiry: COLUMN"');
-    },
+    checkConvention: parse,
     async openLock(target, convention) {
       const { LeaseStore } = await import('./lease-store.ts');
       const custom = convention && parse(convention, new FileEntry([], []));

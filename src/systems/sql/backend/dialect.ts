@@ -8,7 +8,8 @@ export interface Column {
   /** Quoted. */
   readonly sql: string;
   /** An `instant` has a time zone; a `local-time` has none. */
-  readonly kind: 'instant' | 'local-time' | 'number' | 'boolean' | 'binary' | 'text' | 'other';
+  readonly kind:
+    'instant' | 'local-time' | 'interval' | 'number' | 'boolean' | 'binary' | 'text' | 'other';
   readonly nullable: boolean;
 }
 

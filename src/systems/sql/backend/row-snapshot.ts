@@ -12,6 +12,7 @@ import {
   endedAtMs,
   hasKnownZone,
   identifiesGrant,
+  leaseStart,
   renewalColumn,
   type LeaseRow,
 } from './row-statements.ts';
@@ -112,7 +113,14 @@ function holdersOf({ owner }: LeaseRow): Known<readonly Holder[]> {
     : known([{ owner: stringToText(owner), place: noPlace, holds: 1 }]);
 }
 
-function leaseOf(table: LeaseTable, { renewal, renewalMs = Infinity }: LeaseRow): Lease {
+function leaseOf(table: LeaseTable, row: LeaseRow): Lease {
+  const { renewal, renewalMs = Infinity, leaseMs } = row;
+  const start = leaseStart(table, row);
+  if (start !== undefined && leaseMs !== undefined) {
+    return hasKnownZone(table, start.column)
+      ? { kind: 'ttl', ttlMs: Math.max(0, start.atMs + leaseMs), grantedMs: known(leaseMs) }
+      : { kind: 'unknown', reason: 'the lease began in an unknown time zone', remedy: zoneRemedy };
+  }
   const column = renewalColumn(table);
   if (column === undefined || renewalMs > neverMs) return { kind: 'never' };
   const isExpiry = column === table.columns.expiry;

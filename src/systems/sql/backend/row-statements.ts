@@ -18,6 +18,8 @@ export interface LeaseRow {
   /** Relative to now, and so negative in the past. A time in an unknown zone is read as UTC. */
   readonly renewalMs: number | undefined;
   readonly acquiredMs: number | undefined;
+  /** Set if the lease is a duration after the heartbeat or the acquisition. */
+  readonly leaseMs?: number | undefined;
 }
 
 const grantRoles = ['owner', 'acquired', 'fence', 'version'] as const;
@@ -66,6 +68,25 @@ function msFromNow(table: LeaseTable, column: Column | undefined): string {
     : table.syntax.msBetween(now(table, column), sql);
 }
 
+function leaseMs({ columns: { lease }, description }: LeaseTable): string {
+  if (lease === undefined) return String(description.lease ?? 'NULL');
+  const length =
+    lease.kind === 'interval'
+      ? `date_part('epoch', ${lease.sql}) * 1000`
+      : `${lease.sql} * ${description['lease-unit'] === 'ms' ? 1 : '1000.0'}`;
+  return `(${length} + ${description.lease ?? 0})`;
+}
+
+/** The column from which a lease that is a duration is counted, and its time relative to now. */
+export function leaseStart(
+  { columns: { heartbeat, acquired, expiry } }: LeaseTable,
+  { renewalMs, acquiredMs }: LeaseRow,
+): { readonly column: Column; readonly atMs: number } | undefined {
+  if (expiry !== undefined) return undefined;
+  if (heartbeat && renewalMs !== undefined) return { column: heartbeat, atMs: renewalMs };
+  return acquired && acquiredMs !== undefined ? { column: acquired, atMs: acquiredMs } : undefined;
+}
+
 export function isClaimed({
   columns: { held, owner, expiry },
   syntax,
@@ -110,6 +131,7 @@ export function selectRows(table: LeaseTable, condition: string, limit: number):
     text(renewalColumn(table)),
     msFromNow(table, renewalColumn(table)),
     msFromNow(table, columns.acquired),
+    leaseMs(table),
     ...keys.map(text),
   ];
   // The alias makes ORDER BY use the indexed column, and not its text of the same name.
@@ -121,7 +143,7 @@ export function parseRow(row: Row): LeaseRow {
   const [claimed, owner = null, acquired = null, fence = null, version = null, renewal = null] =
     row;
   return {
-    key: row.slice(8).map(String),
+    key: row.slice(9).map(String),
     claimed: claimed !== null,
     owner,
     acquired,
@@ -130,6 +152,7 @@ export function parseRow(row: Row): LeaseRow {
     renewal,
     renewalMs: row[6] === null ? undefined : Math.round(Number(row[6])),
     acquiredMs: row[7] === null ? undefined : Math.round(Number(row[7])),
+    leaseMs: row[8] === null ? undefined : Math.round(Number(row[8])),
   };
 }
 
@@ -213,6 +236,19 @@ export function expireStatement(table: LeaseTable, row: LeaseRow): string {
   const { expiry } = table.columns;
   if (expiry === undefined || row.renewal === null) return releaseStatement(table, row);
   return `UPDATE ${table.sql} SET ${expiry.sql} = ${justPast(table, expiry)} WHERE ${hasGrant(table, row)}`;
+}
+
+/** Moves the start of a lease into the past, which needs no time zone. */
+export function backdateStatement(table: LeaseTable, row: LeaseRow, byMs: number): string {
+  const { owners, syntax, columns } = table;
+  const earlier = ({ sql, kind }: Column): string =>
+    kind === 'number'
+      ? `${sql} = ${sql} - (CASE WHEN ${sql} >= ${minEpochMs} THEN ${byMs} ELSE ${Math.ceil(byMs / 1000)} END)`
+      : `${sql} = ${sql}${plusInterval(-byMs)}`;
+  if (owners !== undefined)
+    return `UPDATE ${owners.sql} SET ${earlier(owners.heartbeat)} WHERE ${syntax.equals(owners.owner, row.owner ?? '')}`;
+  const times = [columns.acquired ?? [], columns.heartbeat ?? []].flat();
+  return `UPDATE ${table.sql} SET ${times.map(earlier).join(', ')} WHERE ${hasGrant(table, row)}`;
 }
 
 /** Changes the row only if it still has the grant that was seen. */

@@ -2,7 +2,14 @@
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { Rejected } from '../client/connection.ts';
 import type { Reader } from './dialect.ts';
-import { hasKey, isAfter, parseRow, selectRows, type LeaseRow } from './row-statements.ts';
+import {
+  hasKey,
+  isAfter,
+  isClaimed,
+  parseRow,
+  selectRows,
+  type LeaseRow,
+} from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
 
 /** Bounds the statements for a name with many slashes. */
@@ -26,7 +33,8 @@ export async function* rowPages(
 ): AsyncGenerator<readonly LeaseRow[]> {
   let after: readonly string[] | undefined;
   do {
-    const rows = await readRows(reader, table, isAfter(table, after), pageRows);
+    const only = table.description.isQueue === true ? ` AND ${isClaimed(table)}` : '';
+    const rows = await readRows(reader, table, isAfter(table, after) + only, pageRows);
     after = rows[pageRows - 1]?.key;
     yield rows;
   } while (after !== undefined);

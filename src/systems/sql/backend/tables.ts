@@ -25,8 +25,17 @@ export interface LeaseTable {
   readonly prefix: string;
   readonly keys: readonly Column[];
   readonly columns: Readonly<Partial<Record<ColumnRole, Column>>>;
+  /** Where the heartbeats are, if each owner has one for all its rows. */
+  readonly owners: OwnerTable | undefined;
   /** Why this may be application data. Undefined for a library's usual table, or a described one. */
   readonly doubt: string | undefined;
+}
+
+interface OwnerTable {
+  readonly sql: string;
+  readonly name: string;
+  readonly owner: Column;
+  readonly heartbeat: Column;
 }
 
 export interface Catalogue {
@@ -41,6 +50,7 @@ interface CatalogueTable {
   readonly name: string;
   readonly sql: string;
   readonly columns: Map<string, Column>;
+  readonly owners?: OwnerTable;
 }
 
 export async function findTables(
@@ -51,10 +61,13 @@ export async function findTables(
   const { syntax } = dialect;
   const names = new Set([
     ...conventions.custom.flatMap(columnNames),
+    ...conventions.every.flatMap(({ description }) =>
+      description?.owners === undefined ? [] : (description.columns.owner?.toLowerCase() ?? []),
+    ),
     // Names such as `id` would select every table.
     ...conventions.every.flatMap(({ description }) => {
-      const { held, expiry, heartbeat } = description?.columns ?? {};
-      return (held ?? expiry ?? heartbeat)?.toLowerCase() ?? [];
+      const { lease, held, expiry, heartbeat, owner } = description?.columns ?? {};
+      return (lease ?? held ?? expiry ?? heartbeat ?? owner)?.toLowerCase() ?? [];
     }),
   ]);
   const found = await dialect.readColumns(
@@ -95,10 +108,11 @@ function bindConventions(
         remedy:
           'correct the convention (name a table, not a view), or leave it out for this database',
       });
-    for (const table of named.filter((one) => !taken.has(one))) {
+    for (const candidate of named.filter((one) => !taken.has(one))) {
+      const table = withOwners(candidate, description, candidates);
       const problem = misfit(table, convention);
       if (problem === undefined) {
-        taken.add(table);
+        taken.add(candidate);
         const { doubt, isLookalike } = rate(table, convention);
         const bound = bind(table, description, defaultSchema);
         (isLookalike ? lookalikes : tables).push({
@@ -116,6 +130,41 @@ function bindConventions(
     }
   }
   return { tables, lookalikes, gaps };
+}
+
+/** Adds the columns of the owners' table, as subqueries of a statement in which the table is `t`. */
+function withOwners(
+  table: CatalogueTable,
+  { owners, columns }: TableDescription,
+  candidates: readonly CatalogueTable[],
+): CatalogueTable {
+  if (owners === undefined) return table;
+  const matches = globMatcher([owners.table]);
+  const named = candidates.filter(
+    ({ schema, name }) => schema === table.schema && matches(stringToText(name)),
+  );
+  // One schema may have several sets of tables, each with its own prefix.
+  const prefix = (one: CatalogueTable): string =>
+    one.name.slice(0, Math.max(0, one.name.length - owners.table.replace('*', '').length));
+  const other = named.find((one) => table.name.startsWith(prefix(one))) ?? named[0];
+  const find = (one: CatalogueTable | undefined, name = ''): Column | undefined =>
+    one?.columns.get(name.toLowerCase());
+  const [own, owner, heartbeat] = [
+    find(table, columns.owner),
+    find(other, owners.owner),
+    find(other, columns.heartbeat),
+  ];
+  const merged = new Map(table.columns);
+  merged.delete(columns.heartbeat?.toLowerCase() ?? '');
+  if (!other || !own || !owner || !heartbeat) return { ...table, columns: merged };
+  for (const name of [columns.heartbeat, columns.lease]) {
+    const column = find(other, name);
+    if (name === undefined || column === undefined) continue;
+    const sql = `(SELECT MAX(o.${column.sql}) FROM ${other.sql} o WHERE o.${owner.sql} = t.${own.sql})`;
+    merged.set(name.toLowerCase(), { ...column, sql });
+  }
+  const { sql, name } = other;
+  return { ...table, columns: merged, owners: { sql, name, owner, heartbeat } };
 }
 
 /** Columns such as `locked_by` or `expiration` are also common in lockouts and ban lists. */
@@ -183,6 +232,7 @@ const allowedKinds: Readonly<Partial<Record<ColumnRole, readonly Column['kind'][
   expiry: timeKinds,
   acquired: timeKinds,
   heartbeat: timeKinds,
+  lease: ['interval', 'number'],
   fence: ['number'],
   version: ['number'],
 };
@@ -217,6 +267,7 @@ function bind(
   const find = (column = ''): Column | undefined => table.columns.get(column.toLowerCase());
   return {
     sql: table.sql,
+    owners: table.owners,
     name,
     prefix: isPrimary ? '' : `${name}:`,
     keys: description.columns.name.flatMap((column) => find(column) ?? []),

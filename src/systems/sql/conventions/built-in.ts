@@ -13,6 +13,20 @@ const spring = {
   usual: { names: ['int_lock', '*_int_lock'], otherColumns: ['created_date'] },
 } as const;
 
+const pgBoss = {
+  table: ['pgboss.job', 'job'],
+  values: { held: 'active', free: 'retry' },
+  clock: 'database',
+  isQueue: true,
+  'never-release': 'pg-boss retries the job when its time is up; to end it sooner, call fail()',
+} as const;
+const pgBossColumns = {
+  name: ['name', 'id'],
+  held: 'state',
+  acquired: 'started_on',
+  version: 'retry_count',
+};
+
 /** The first description that fits a table applies. */
 const tables: readonly TableDescription[] = [
   {
@@ -90,6 +104,47 @@ const tables: readonly TableDescription[] = [
     clock: 'client',
     release: 'delete',
     'unique-owner': true,
+  },
+  {
+    ...pgBoss,
+    name: 'pg-boss',
+    title: 'pg-boss job',
+    columns: { ...pgBossColumns, lease: 'expire_seconds' },
+  },
+  {
+    ...pgBoss,
+    name: 'pg-boss-10',
+    title: 'pg-boss job (version 10)',
+    columns: { ...pgBossColumns, lease: 'expire_in' },
+  },
+  {
+    name: 'graphile-worker',
+    title: 'Graphile Worker job',
+    table: ['graphile_worker._private_jobs', '_private_jobs'],
+    columns: { name: ['id'], owner: 'locked_by', acquired: 'locked_at', version: 'attempts' },
+    lease: 4 * 3_600_000,
+    clock: 'database',
+    isQueue: true,
+    'never-release': 'a job can also lock its queue; call force_unlock_workers() to release both',
+  },
+  {
+    name: 'quartz',
+    title: 'Quartz job execution',
+    table: ['qrtz_fired_triggers', '*fired_triggers'],
+    columns: {
+      name: ['sched_name', 'job_group', 'job_name'],
+      held: 'state',
+      owner: 'instance_name',
+      acquired: 'fired_time',
+      heartbeat: 'last_checkin_time',
+      lease: 'checkin_interval',
+    },
+    values: { held: 'EXECUTING', free: 'ACQUIRED' },
+    owners: { table: '*scheduler_state', owner: 'instance_name' },
+    lease: 7500,
+    'lease-unit': 'ms',
+    clock: 'client',
+    isQueue: true,
   },
 ];
 

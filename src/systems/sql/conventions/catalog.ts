@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { ConventionCatalog } from '../../../locks/conventions/catalog.ts';
 import { commonFields } from '../../../locks/conventions/custom/entry.ts';
+import { durationShape } from '../../../platform/files/shapes.ts';
 import { builtInConventions } from './built-in.ts';
 import { tableConvention } from './lease-table.ts';
 import { isZoneSetting } from './time-zones.ts';
@@ -25,9 +26,13 @@ const entryShape = z
       expiry: column,
       acquired: column,
       heartbeat: column,
+      lease: column,
       fence: column,
       version: column,
     }),
+    lease: durationShape.optional(),
+    'lease-unit': z.enum(['s', 'ms']).optional(),
+    owners: z.strictObject({ table: identifier, owner: identifier }).optional(),
     'time-zone': z
       .string()
       .toLowerCase()
@@ -48,6 +53,19 @@ const entryShape = z
   .refine(({ values, columns }) => values === undefined || columns.held !== undefined, {
     path: ['values'],
     error: '"values" requires columns.held',
+  })
+  .refine(
+    ({ lease, columns }) =>
+      (lease ?? columns.lease) === undefined ||
+      (columns.expiry === undefined && (columns.heartbeat ?? columns.acquired) !== undefined),
+    {
+      path: ['columns'],
+      error: 'a lease requires columns.acquired or columns.heartbeat, instead of columns.expiry',
+    },
+  )
+  .refine(({ owners, columns }) => !owners || (columns.owner && columns.heartbeat), {
+    path: ['owners'],
+    error: '"owners" requires columns.owner and columns.heartbeat',
   });
 
 export function sqlCatalog(system: string): ConventionCatalog {

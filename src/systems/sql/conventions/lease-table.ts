@@ -9,6 +9,7 @@ export const columnRoles = [
   'expiry',
   'acquired',
   'heartbeat',
+  'lease',
   'fence',
   'version',
 ] as const;
@@ -24,6 +25,12 @@ export interface TableDescription {
   >;
   /** For a status column as `held`: its value while the row is held, and after a release. */
   readonly values?: { readonly held: string; readonly free: string } | undefined;
+  /** How long a grant lasts after its heartbeat or its start, in ms. `columns.lease` is added to it. */
+  readonly lease?: number | undefined;
+  /** The unit of a numeric `columns.lease`. Default: seconds. */
+  readonly 'lease-unit'?: 's' | 'ms' | undefined;
+  /** A table with one row per owner. It has `columns.heartbeat` and `columns.lease`. */
+  readonly owners?: { readonly table: string; readonly owner: string } | undefined;
   /** The zone of the time columns that store none: `database`, `unknown`, or a name such as `utc`. */
   readonly 'time-zone'?: string | undefined;
   /** Whose clock writes the times. */
@@ -37,6 +44,8 @@ export interface TableDescription {
   readonly warnings?: readonly string[] | undefined;
   /** What a library's own table looks like. Without it, every matching table is a lock table. */
   readonly usual?: { readonly names: readonly string[]; readonly otherColumns?: readonly string[] };
+  /** Most rows are jobs that are waiting or done. They are not listed as free locks. */
+  readonly isQueue?: boolean;
   /** A migration table may have further rows. */
   readonly allowsExtraRows?: boolean;
 }
@@ -47,7 +56,10 @@ export interface SqlConvention extends ConventionInfo {
 }
 
 export function tableConvention(system: string, description: TableDescription): SqlConvention {
-  const { name, title = name, table, columns, 'never-release': forbidden } = description;
+  const { name, title = name, table, columns, owners } = description;
+  const forbidden =
+    description['never-release'] ??
+    (owners && `the other nodes recover the row when the heartbeat in ${owners.table} stops`);
   return {
     id: name,
     title: stringToText(title),

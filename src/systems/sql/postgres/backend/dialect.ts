@@ -10,6 +10,7 @@ import { advisoryLocks } from './advisory-locks.ts';
 const kinds = new Map<string, Column['kind']>([
   ['timestamptz', 'instant'],
   ['timestamp', 'local-time'],
+  ['interval', 'interval'],
   ['bool', 'boolean'],
   ...['int2', 'int4', 'int8', 'numeric', 'float8'].map((type) => [type, 'number'] as const),
   ...['text', 'varchar', 'bpchar', 'citext'].map((type) => [type, 'text'] as const),

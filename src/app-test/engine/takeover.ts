@@ -1,0 +1,33 @@
+/** Waits for B to recover the work that A has lost. A queue does that on a timer of its own. */
+import type { Scene } from './scene.ts';
+import type { Obstacle } from './state.ts';
+
+/** BullMQ needs up to 90 s with its defaults, and pg-boss 2 minutes. */
+const defaultTakeoverMs = 180_000;
+const marginMs = 10_000;
+
+/** What the trials of one test have shown about the time that a takeover needs. */
+export class TakeoverTimes {
+  #longestMs: number | undefined;
+  #failed = false;
+
+  /** @param configuredMs `app.takeover` */
+  limitMs(configuredMs = defaultTakeoverMs): number {
+    if (this.#longestMs === undefined) return this.#failed ? 0 : configuredMs;
+    return Math.min(configuredMs, 2 * this.#longestMs + marginMs);
+  }
+
+  /** @param tookMs undefined if B did not take over */
+  add(tookMs: number | undefined): void {
+    if (tookMs === undefined) this.#failed = true;
+    else this.#longestMs = Math.max(this.#longestMs ?? 0, tookMs);
+  }
+}
+
+export function isRecovering(scene: Scene, blockedBy: Obstacle | undefined): boolean {
+  const { vacancy, baseline, context, actors } = scene;
+  if (vacancy?.owner !== 'A' || scene.takeover !== undefined || scene.isHeld('B')) return false;
+  if (actors.get('B')?.program.closed !== false || blockedBy?.kind === 'database') return false;
+  if (context.file.app.takeover !== undefined) return true;
+  return baseline.kind === 'looping' && scene.exchangesOf('B').some((one) => scene.contests(one));
+}

@@ -1,0 +1,28 @@
+/** Whether a violation needed a request that A sent after its lease had been shortened. */
+import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
+
+/** If it did not, no check of the clock in A could have prevented it. */
+export function wasAlreadySent(
+  { requests, events }: TrialRecord,
+  { atMs, requestsMs, beforeResume }: RecordedViolation,
+): boolean {
+  const expiry = events.find(({ instance, kind }) => instance === 'A' && kind === 'expire');
+  if (expiry === undefined) return false;
+  const later = requests.filter(
+    ({ instance, role, arrivedMs, sentMs }) =>
+      instance === 'A' && role !== 'setup' && arrivedMs > expiry.atMs && sentMs !== undefined,
+  );
+  const times = requestsMs ?? (atMs === undefined ? undefined : [atMs]);
+  // Each time is that of the reply to a request.
+  const isLater = (timeMs = Infinity): boolean =>
+    later.some(({ sentMs = 0, repliedMs = Infinity }) => sentMs <= timeMs && timeMs <= repliedMs);
+  if (times !== undefined) return !times.some(isLater);
+  const writes = requests.filter(
+    ({ instance, role, writes, committedMs }) =>
+      instance === 'A' && role === 'data' && writes && committedMs !== undefined,
+  );
+  const changedData = later.some((one) =>
+    writes.some((write) => write === one || write.committedMs === one.atMs),
+  );
+  return beforeResume === true || !changedData;
+}

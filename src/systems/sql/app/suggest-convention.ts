@@ -1,0 +1,60 @@
+/** Proposes a `lock.convention` from the statements of a program. It is only ever printed. */
+
+const roles = {
+  owner: /(?:locked|claimed|leased|picked|reserved|taken|attempted)_?by|owner|holder|worker/,
+  expiry: /until|expir|deadline|(?:visible|lease_?ends?)(?:_at)?$/,
+  heartbeat: /heartbeat|(?:last_?)(?:seen|check)|renewed|touched/,
+  acquired:
+    /(?:lock|claim|leas|pick|reserv|start|acquir|fetch|attempt)(?:ed)?_?(?:at|on|time|since)/,
+  held: /^(?:is_?)?(?:locked|running|picked)$|^(?:state|status)$/,
+};
+const update =
+  /\bupdate (?:only )?(?:\w+\.)?(\w+)(?: (?:as )?\w+)? set (.*?)(?: (?:from|where) (.*))?$/;
+const insert = /\binsert (?:ignore )?into (?:\w+\.)?(\w+) ?\(([^)]*)\)/;
+
+interface Guess {
+  readonly table: string;
+  readonly columns: Readonly<Record<string, string>>;
+}
+
+/** @param statements normalized @returns the value of `lock.convention`, on one line of YAML */
+export function suggestConvention(statements: readonly string[]): string | undefined {
+  const [best] = [...new Set(statements)]
+    .flatMap((statement) => guessesOf(statement.toLowerCase().replace(/["`]/g, '')))
+    .filter(({ columns }) => columns['owner'] ?? columns['expiry'] ?? columns['acquired'])
+    .sort((a, b) => Object.keys(b.columns).length - Object.keys(a.columns).length);
+  if (best === undefined) return undefined;
+  const { table, columns } = best;
+  const list = Object.entries(columns).map(([role, column]) => `${role}: ${column}`);
+  const hasStatus = /^stat/.test(columns['held'] ?? '');
+  const hasStart = (columns['heartbeat'] ?? columns['acquired']) !== undefined;
+  return `{ ${[
+    `table: ${table}`,
+    `columns: { ${list.join(', ')} }`,
+    ...(hasStatus ? ['values: { held: VALUE, free: VALUE }'] : []),
+    ...(hasStart && columns['expiry'] === undefined ? ['lease: DURATION'] : []),
+  ].join(', ')} }`;
+}
+
+function guessesOf(statement: string): readonly Guess[] {
+  const compared = (text: string): string[] =>
+    [...text.matchAll(/(\w+) ?=/g)].map(([, name = '']) => name);
+  const [, updated, assigned = '', condition = ''] = update.exec(statement) ?? [];
+  const [, inserted, listed = ''] = insert.exec(statement) ?? [];
+  const names = listed.split(/ ?, ?/).map((name) => name.trim());
+  return [
+    ...(updated === undefined ? [] : [guess(updated, compared(assigned), compared(condition))]),
+    ...(inserted === undefined ? [] : [guess(inserted, names, names)]),
+  ];
+}
+
+function guess(table: string, written: readonly string[], keys: readonly string[]): Guess {
+  const found = new Map<string, string>();
+  for (const column of written) {
+    const [role] = Object.entries(roles).find(([, pattern]) => pattern.test(column)) ?? [];
+    if (role !== undefined && !found.has(role)) found.set(role, column);
+  }
+  const others = keys.filter((key) => ![...found.values()].includes(key));
+  const name = others.find((key) => /^(?:id|name|key)$/.test(key)) ?? others[0] ?? 'id';
+  return { table, columns: { name, ...Object.fromEntries(found) } };
+}
