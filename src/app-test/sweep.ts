@@ -101,7 +101,7 @@ export class Sweep {
   }
 
   #runPlanned(fault: AppFaultName): Trials {
-    const { maxPoints, shard, failFast } = this.#options;
+    const { maxPoints, shard } = this.#options;
     const planned = planTrials([fault], this.#baseline);
     const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
     this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
@@ -109,8 +109,14 @@ export class Sweep {
       this.#baseline.stable.some((one) => isSamePoint(one, point));
     this.expected.push(...specs.filter(isStable).map(trialId));
     const own = specs.filter((spec) => isInShard(spec, shard));
-    if (failFast) own.sort((a, b) => priority(a.point) - priority(b.point));
-    return this.#runEach(`${fault} point`, own);
+    return this.#runEach(`${fault} point`, this.#inOrder(own));
+  }
+
+  /** With `--fail-fast`, the most promising first. Two instances before one write is the classic race. */
+  #inOrder(plans: readonly TrialPlan[]): readonly TrialPlan[] {
+    const rank = ({ point, pair = point }: TrialPlan): number =>
+      priority(point) + priority(pair) + (pair.id === point.id ? 0 : 1);
+    return this.#options.failFast ? plans.toSorted((a, b) => rank(a) - rank(b)) : plans;
   }
 
   async *#followUp(fault: AppFaultName, singles: readonly FinishedTrial[]): Trials<void> {
@@ -130,7 +136,7 @@ export class Sweep {
         arePairs ? this.#options.maxPairs : Infinity,
         ({ point, pair = point }) => priority(point) + priority(pair),
       );
-      const ran = yield* this.#runEach(noun, chosen);
+      const ran = yield* this.#runEach(noun, arePairs ? this.#inOrder(chosen) : chosen);
       finished.push(...ran);
       if (ran.length < chosen.length) return;
       this.#noteLimit(chosen.length, plans.length, noun, '--max-pairs');

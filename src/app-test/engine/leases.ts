@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import { RowLocked } from '../inconclusive.ts';
-import type { Exchange } from '../instance/trace.ts';
+import { profileFor } from '../instance/profile.ts';
+import { signatureOf, type Exchange } from '../instance/trace.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { Action } from './action.ts';
 import type { Hold } from './gate.ts';
@@ -85,6 +86,8 @@ export function disturbanceOf(scene: Scene): string | undefined {
   for (const [name, instance] of scene.actors) {
     const { hold } = instance.gate;
     if (hasLapsed(scene, name)) return `the lease of ${name} expired while it was working`;
+    if (abandonedAcquire(scene, name))
+      return `${name} stopped waiting for its acquire, which fencepost had delayed (raise the timeout of its client)`;
     if (hold === undefined || instance.name !== name) continue;
     if (hasTimedOut(scene, name, hold)) return `${name} stopped waiting for its held request`;
     if (retrySucceeded(possibleAcquires(scene, otherInstance(name)), hold))
@@ -101,6 +104,19 @@ function hasLapsed(scene: Scene, name: InstanceName): boolean {
     .grantsToActor(name)
     .filter(({ releasedBy, taken }) => releasedBy === undefined && taken === undefined)
     .some(({ toMs = Infinity }) => work.some(({ sentMs = 0 }) => sentMs > toMs));
+}
+
+/** A client may time out and keep its connection. Its acquire then gives it a lock that it never uses. */
+function abandonedAcquire(scene: Scene, name: InstanceName): boolean {
+  const { points, profile } = scene.baseline;
+  const section = points.filter(({ lockEffect }) => lockEffect !== 'renew').map(signatureOf);
+  const exchanges = scene.exchangesOf(name);
+  const acquire = exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
+  if (acquire === undefined || section.length === 0 || profileFor(profile, name) !== profile)
+    return false;
+  const wasDelayed = (acquire.sentMs ?? 0) - acquire.arrivedMs > minTimeoutMs;
+  const later = exchanges.slice(exchanges.indexOf(acquire) + 1);
+  return wasDelayed && !later.some(({ signature }) => section.includes(signature));
 }
 
 function hasTimedOut(scene: Scene, name: InstanceName, hold: Hold): boolean {

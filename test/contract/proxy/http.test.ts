@@ -119,8 +119,9 @@ it.each(['POST /charges', 'POST /v2', 'POST /*'])(
     };
     const [first, both] = [await charge(), await charge()];
     const spec = { name: 'once', on: 'api', request };
-    expect(checkAtMostOnce(spec, first, first)).toBeUndefined();
-    expect(checkAtMostOnce(spec, both, first)?.detail).toContain('2 times');
+    const usual = { faultFree: first, periodic: [] };
+    expect(checkAtMostOnce(spec, first, usual)).toBeUndefined();
+    expect(checkAtMostOnce(spec, both, usual)?.detail).toContain('2 times');
   },
 );
 
