@@ -2,7 +2,7 @@ import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
 export default tseslint.config(
-  { ignores: ['dist', 'build', 'coverage', 'fencepost-runs'] },
+  { ignores: ['dist', 'build', 'coverage', 'fencepost-runs', 'test/public-software/*/'] },
   js.configs.recommended,
   {
     files: ['**/*.ts'],
@@ -56,10 +56,6 @@ export default tseslint.config(
       'test/libraries/programs/*.js',
     ],
     languageOptions: { globals: { console: 'readonly', fetch: 'readonly' } },
-  },
-  {
-    files: ['test/fixtures/apps/reports/knex-migrate/**/*.js'],
-    languageOptions: { sourceType: 'commonjs' },
   },
   {
     // Runs in the browser, inside the report.
