@@ -27,6 +27,12 @@ export function hasCrashed({ program }: Instance): boolean {
   return program.ended !== undefined && program.exitCode !== 0;
 }
 
+/** Such a run says nothing about the lock. */
+function neverRan(instance: Instance): boolean {
+  const { program, gate } = instance;
+  return program.couldNotRun || (hasCrashed(instance) && gate.trace.exchanges.length === 0);
+}
+
 export function crashed({ name, summary, program }: Instance): Inconclusive {
   const hint = /EADDRINUSE|already in use/i.test(summary)
     ? 'Give each instance its own port with ${port}.'
@@ -44,7 +50,7 @@ export function lockNotTaken(
   { file: { lock, app }, environment }: TestContext,
   otherNames: readonly string[],
 ): Inconclusive {
-  if (instance.program.couldNotRun) return crashed(instance);
+  if (neverRan(instance)) return crashed(instance);
   if (environment.lock === undefined) return didNothing(instance, app);
   const { tables } = environment.store;
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
@@ -65,10 +71,17 @@ export function lockNotTaken(
   const reason = tables?.whyNoLock(
     instance.gate.trace.exchanges.map(({ request }) => request.text),
   );
-  // A program that crashed before its first request says nothing about its lock.
-  if (reason !== undefined && !(hasCrashed(instance) && instance.gate.trace.exchanges.length === 0))
+  if (reason !== undefined)
     return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, reason);
   if (hasCrashed(instance)) return crashed(instance);
+  return new Inconclusive(
+    'lock-not-taken',
+    `${message} (${instance.summary})`,
+    hintForNoLock(instance, app),
+  );
+}
+
+function hintForNoLock(instance: Instance, app: AppFile['app']): string {
   const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
   const hints = [
     hintForTrigger(instance) ?? hintForIdle(instance, app),
@@ -77,7 +90,7 @@ export function lockNotTaken(
       ? ['Run the container in the foreground, and check app.container.proxyAddress.']
       : []),
   ];
-  return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, hints.join(' '));
+  return hints.join(' ');
 }
 
 function didNothing(instance: Instance, { mode, trigger }: AppFile['app']): Inconclusive {

@@ -85,7 +85,7 @@ function* contentProblems(
   content: string,
   spec: AppSpec,
   { env, systems }: FileContext,
-): Iterable<Explanation & Omit<SourcePosition, 'file'>> {
+): Iterable<Required<Explanation> & Omit<SourcePosition, 'file'>> {
   const { perInstance } = knownVariables(spec, systems);
   for (const { name, offset } of templatesIn(content)) {
     // The program's own syntax may carry a password, as in ${PASSWORD:default}.

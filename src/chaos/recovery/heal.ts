@@ -185,7 +185,8 @@ async function applyUntil(
   if (undo.type === 'ends-with-run') return;
   for (;;) {
     try {
-      await apply(systems, undo, secrets);
+      if (isServerChange(undo)) await revertServer(systems, undo, secrets.password);
+      else await apply(systems, undo, secrets);
       return;
     } catch (error) {
       if (!(error instanceof TargetError) || performance.now() > deadline) throw error;
@@ -196,10 +197,9 @@ async function applyUntil(
 
 async function apply(
   systems: ChaosSystems,
-  undo: Exclude<Undo, { type: 'ends-with-run' }>,
+  undo: Exclude<Undo, ServerChange | { type: 'ends-with-run' }>,
   secrets: HealSecrets,
 ): Promise<void> {
-  if (isServerChange(undo)) return revertServer(systems, undo, secrets.password);
   switch (undo.type) {
     case 'kill-group':
       await signalGroup(undo.group, 'SIGKILL', openProcessReader());
