@@ -184,8 +184,9 @@ function scopeOf(
       planned: [],
       background: [],
     };
+  const { leaseMs, ends } = baseline.profile;
   return {
-    lock: { system, names: baseline.lockNames, leaseMs: baseline.profile.leaseMs },
+    lock: { system, names: baseline.lockNames, leaseMs, ends },
     faults,
     skippedFaults,
     points: baseline.points,

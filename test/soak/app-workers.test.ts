@@ -3,12 +3,25 @@ import { describe, expect, it } from 'vitest';
 import { expectExit, mailer, service, trialBefore } from '../e2e/app/harness.ts';
 
 describe('a queue', () => {
-  it('has its lock found although a script builds the name, and B is awaited', async () => {
-    const spec = service('queue-worker.js', 'no-key');
-    const { lock, findings, confirmations } = await expectExit(1, spec, '--fail-fast');
-    expect(lock.names).toEqual(['jobs:job7:lock']);
-    expect(findings).toMatchObject([{ invariant: 'one-mail', expiry: 'natural' }]);
-    expect(confirmations).toEqual([]);
+  it.each(['no-key', 'no-key peek'])(
+    'has its built key found, and B is awaited: %s',
+    async (variants) => {
+      const spec = service('queue-worker.js', variants);
+      const { lock, findings, confirmations } = await expectExit(1, spec, '--fail-fast');
+      expect(lock.names).toEqual(['jobs:job7:lock']);
+      expect(findings).toMatchObject([{ invariant: 'one-mail', expiry: 'natural' }]);
+      expect(confirmations).toEqual([]);
+    },
+  );
+
+  it('lets B run other jobs before it recovers that of A', async () => {
+    const { trials } = await expectExit(
+      0,
+      service('queue-worker.js', 'two-jobs'),
+      '--max-pairs',
+      '0',
+    );
+    expect(trials.map(({ takeover }) => takeover)).toEqual([true, true]);
   });
 
   it('passes with an idempotent job', async () => {

@@ -23,6 +23,10 @@ const firstWorklessMs = 10_000;
 export type ChooseLock = (grants: readonly Grant[]) => readonly Grant[];
 
 export class Completion {
+  /** Those of all instances so far. */
+  readonly traces: Trace[] = [];
+  /** While it is true for an instance, that instance may take more jobs than `app.rounds`. */
+  needsMoreRounds: (name: InstanceName) => boolean = () => false;
   readonly #context: TestContext;
   readonly #tracker: LockTracker;
   readonly #profile: Profile | undefined;
@@ -53,11 +57,11 @@ export class Completion {
     if (mode === 'job' || trigger !== undefined) return false;
     const routine = this.#profileOf(instance)?.routine;
     if (routine?.boundaries.includes(signature) === true)
-      return repetition > minRepetitions && hasCovered(routine, trace);
+      return repetition > minRepetitions && this.#hasCovered(instance, trace);
     const released = this.#released(instance).filter(
       ({ acquiredBy }) => acquiredBy?.signature === signature,
     );
-    return released.length >= rounds && !this.#holds(instance);
+    return released.length >= rounds && !this.#holds(instance) && !this.needsMoreRounds(instance);
   }
 
   isFinished(instance: Instance): boolean {
@@ -122,9 +126,15 @@ export class Completion {
   /** A leader may be silent until its next renewal. One that has been deposed never sends it. */
   #awaitsRoutine(instance: Instance): boolean {
     const { routine, takesLock } = this.#profileOf(instance.name) ?? {};
-    if (routine === undefined || hasCovered(routine, instance.gate.trace)) return false;
+    if (routine === undefined || this.#hasCovered(instance.name, instance.gate.trace)) return false;
     if (takesLock === true && this.#tracker.grantsOf(instance.name).length === 0) return false;
     return !this.#isQuiet(instance, routineWaitMs(routine));
+  }
+
+  /** Every leader does all its work, whereas workers without a known lock share theirs. */
+  #hasCovered(name: InstanceName, trace: Trace): boolean {
+    const { routine, takesLock } = this.#profileOf(name) ?? {};
+    return routine === undefined || hasCovered(routine, trace, takesLock ? [] : this.traces);
   }
 
   /** In the first execution: the invariants imply work, and none has been seen. */

@@ -89,6 +89,7 @@ export class Execution {
         this.#failure.abort(error);
       },
     });
+    this.completion.traces.push(gate.trace);
     gate.breakpoint = options.breakpoint;
     if (options.standby === true) gate.suspend(this.#standbySuspends);
     const instance = await Instance.start(this.#context, name, gate);

@@ -1,4 +1,6 @@
 /** Waits for B to recover the work that A has lost. A queue does that on a timer of its own. */
+import { lockChannel } from '../../domain/run/app-report.ts';
+import type { Exchange } from '../instance/trace.ts';
 import type { Scene } from './scene.ts';
 import type { Obstacle } from './state.ts';
 
@@ -29,5 +31,22 @@ export function isRecovering(scene: Scene, blockedBy: Obstacle | undefined): boo
   if (vacancy?.owner !== 'A' || scene.takeover !== undefined || scene.isHeld('B')) return false;
   if (actors.get('B')?.program.closed !== false || blockedBy?.kind === 'database') return false;
   if (context.file.app.takeover !== undefined) return true;
-  return baseline.kind === 'looping' && scene.exchangesOf('B').some((one) => scene.contests(one));
+  return baseline.kind === 'looping' && asksForWork(scene);
+}
+
+/** A worker may first run other jobs, such as the one that recovers stalled jobs. */
+export function hasJobToRecover({ vacancy, takeover, baseline, context }: Scene): boolean {
+  const isQueue =
+    baseline.idle.size > 0 ||
+    baseline.scope.undeclared === true ||
+    context.environment.store.tables !== undefined;
+  return isQueue && vacancy?.owner === 'A' && takeover === undefined;
+}
+
+/** The poll of a queue names no job, but it may write. A program that only reads has found the work done. */
+function asksForWork(scene: Scene): boolean {
+  const isPoll = ({ channel, ordinal, request }: Exchange): boolean =>
+    channel === lockChannel && ordinal > 0 && request.effect === 'write' && !request.transactional;
+  const isQueue = scene.baseline.kind === 'looping' && scene.baseline.idle.size > 0;
+  return scene.exchangesOf('B').some((one) => scene.contests(one) || (isQueue && isPoll(one)));
 }

@@ -16,7 +16,7 @@ import type { Scene } from './scene.ts';
 import { ServerFaults } from './server-faults.ts';
 import { Settler } from './settle.ts';
 import type { InstanceState, Obstacle, WorldState } from './state.ts';
-import { isRecovering, type TakeoverTimes } from './takeover.ts';
+import { hasJobToRecover, isRecovering, type TakeoverTimes } from './takeover.ts';
 
 type Handlers = { readonly [Type in ActionType]: (action: Action<Type>) => unknown };
 
@@ -85,6 +85,7 @@ export class World {
     this.#options = options;
     this.#settler = new Settler(scene);
     this.#servers = new ServerFaults(scene);
+    scene.execution.completion.needsMoreRounds = (name) => name === 'B' && hasJobToRecover(scene);
   }
 
   /** @throws {Inconclusive} */

@@ -16,6 +16,7 @@ import type { AppEnvironment } from '../environment.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { outsideDatabases } from '../outside-databases.ts';
 import type { Instance } from './instance.ts';
+import { isAssignedPort } from './workspace.ts';
 
 /** @param sampler leaves out the connections that it has already reported */
 export function directConnections(
@@ -38,10 +39,9 @@ function withoutProxies(
 ): readonly Endpoint[] {
   // The connections of a launcher are not those of its container.
   if (program.container !== undefined) return [];
-  return remotes.filter(
-    (remote) =>
-      !isLoopback(remote) || !proxies.some(({ endpoint }) => endpoint.port === remote.port),
-  );
+  const isOwn = (port: number): boolean =>
+    isAssignedPort(port) || proxies.some(({ endpoint }) => endpoint.port === port);
+  return remotes.filter((remote) => !isLoopback(remote) || !isOwn(remote.port));
 }
 
 /** @throws {Inconclusive} one of `connections` leads to a service that has a proxy */

@@ -1,5 +1,5 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
 import type { Grant } from '../lock/tracker.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
@@ -17,6 +17,7 @@ export interface Profile {
   /** From the first release to the last request that may have an effect. */
   readonly tailMs: number;
   readonly leaseMs: number | undefined;
+  readonly ends?: AppReport['lock']['ends'];
   /** Request signatures. */
   readonly acquires: readonly string[];
   readonly renewals: readonly string[];
@@ -50,6 +51,8 @@ export interface UsualRequest {
   readonly beforeLock: boolean;
 }
 
+const maxOpeningMs = 2000;
+
 export function profileFor(profile: Profile, name: InstanceName): Profile {
   return (name === 'B' ? profile.b : undefined) ?? profile;
 }
@@ -62,22 +65,21 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
   const acquiredMs = grants[0]?.fromMs ?? firstMs;
   const releasesMs = grants.flatMap(({ releasedBy }) => releasedBy?.arrivedMs ?? []);
   const releases = releasesMs.length > 0;
-  const isEndless = !releases && !instance.program.closed && instance.triggered === undefined;
+  const isEndless = !releases && isLooping(instance);
   const novel = exchanges.filter(
-    (one) =>
-      (isEndless ? one.repetition === 1 : isNovel(one)) &&
-      one.sentMs !== undefined &&
-      one.lockEffect !== 'renew',
+    (one) => isNovel(one) && one.sentMs !== undefined && one.lockEffect !== 'renew',
   );
   const lastMs = Math.max(acquiredMs, ...releasesMs, ...novel.map(({ arrivedMs }) => arrivedMs));
+  // The later requests of a service that goes on for ever are timers, which its routine covers.
+  const endMs = isEndless ? Math.min(lastMs, acquiredMs + maxOpeningMs) : lastMs;
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
     .map(({ arrivedMs }) => arrivedMs);
   return {
     startupMs: acquiredMs - instance.startedMs,
     startupGapMs: longestGapMs(exchanges.filter(isNovel), acquiredMs),
-    sectionMs: lastMs - acquiredMs,
-    workMs: lastMs - firstMs,
+    sectionMs: endMs - acquiredMs,
+    workMs: endMs - firstMs,
     tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - Math.min(...releasesMs)),
     takesLock: grants.length > 0,
     ...lockUse(grants, effectsMs),
@@ -112,10 +114,14 @@ function isSetup({ request, reply }: Exchange): boolean {
   return request.setup === true || request.transactional === true || reply?.status === 'resend';
 }
 
+function isLooping({ program, triggered }: Instance): boolean {
+  return !program.closed && triggered === undefined;
+}
+
 function lockUse(
   grants: readonly Grant[],
   effectsMs: readonly number[],
-): Pick<Profile, 'leaseMs' | 'acquires' | 'releases' | 'keepsLock' | 'outlivesLease'> {
+): Pick<Profile, 'leaseMs' | 'ends' | 'acquires' | 'releases' | 'keepsLock' | 'outlivesLease'> {
   const leasesMs = grants.flatMap(({ leaseMs }) => leaseMs ?? []);
   const releases = [...new Set(grants.flatMap(({ releasedBy }) => releasedBy?.signature ?? []))];
   const outlivesLease = grants.some(
@@ -126,11 +132,18 @@ function lockUse(
   );
   return {
     leaseMs: leasesMs.length === 0 ? undefined : requestedLeaseMs(Math.max(...leasesMs)),
+    ends: leasesMs.length === 0 ? endOf(grants) : undefined,
     acquires: [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))],
     releases,
     keepsLock: grants.length > 0 && releases.length === 0 && !outlivesLease,
     outlivesLease,
   };
+}
+
+function endOf(grants: readonly Grant[]): Profile['ends'] {
+  const expiries = grants.map(({ entry }) => entry.expiry);
+  if (expiries.includes('server')) return 'unknown-lease';
+  return expiries.includes('connection') ? 'with-session' : undefined;
 }
 
 function usualRequests(work: readonly Exchange[], acquiredMs: number): Profile['requests'] {

@@ -40,10 +40,17 @@ export function routineOf(work: readonly Exchange[], fromMs: number): Routine {
   };
 }
 
-/** Whether a run has sent every write, and each recurring one since it started or resumed. */
-export function hasCovered({ once, recurring }: Routine, trace: Trace): boolean {
+/**
+ * Whether a run has sent every write, and each recurring one since it started or resumed.
+ * @param others those of instances that share the work, so that a single write is sent by any of them
+ */
+export function hasCovered(
+  { once, recurring }: Routine,
+  trace: Trace,
+  others: readonly Trace[] = [],
+): boolean {
   return (
-    once.every((signature) => trace.hasSent(signature)) &&
+    once.every((signature) => [trace, ...others].some((one) => one.hasSent(signature))) &&
     recurring.every((signature) => trace.repetitions([signature]) > 0)
   );
 }

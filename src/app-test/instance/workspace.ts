@@ -23,6 +23,11 @@ export interface Workspace {
 /** A port stays free until its program listens, so the system could offer it to the other instance. */
 const assignedPorts = new Set<number>();
 
+/** Whether an instance was given this port to listen on. */
+export function isAssignedPort(port: number): boolean {
+  return assignedPorts.has(port);
+}
+
 /** Adds `port`, `port.NAME`, `dir` and `files.NAME` to the variables. */
 export async function openWorkspace(context: TestContext, given: Variables): Promise<Workspace> {
   const { app } = context.file;

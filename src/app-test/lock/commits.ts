@@ -152,3 +152,8 @@ export function leaseWriteOf(commit: Exchange | undefined): Exchange | undefined
     ({ tableUse, reply }) => tableUse?.writesLease === true && reply?.status !== 'rejected',
   );
 }
+
+/** A stored function changes a lock without naming its table. It still says more than the COMMIT. */
+export function lastStatementOf(commit: Exchange | undefined): Exchange | undefined {
+  return commit?.committed?.findLast(({ request }) => request.transactional !== true) ?? commit;
+}

@@ -3,7 +3,7 @@ import { globMatcher, isWholeName } from '../../domain/glob.ts';
 import { parseText, stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
-import type { LockStore } from '../services.ts';
+import type { LockStore, RecordKind } from '../services.ts';
 import { lockInUse, type Grant, type LockScope } from './tracker.ts';
 
 export interface IdentifiedLock {
@@ -28,11 +28,14 @@ export interface Choice {
 const certainties = ['none', 'guess', 'likely', 'clear'] as const;
 type Certainty = (typeof certainties)[number];
 
+/** `named`: only its name suggests a lock. */
+type Label = NonNullable<RecordKind> | 'named' | 'other';
+
 export class LockDiscovery {
   readonly #store: LockStore;
   readonly #pattern: string | undefined;
   readonly #matches: (record: string) => boolean;
-  readonly #labels = new WeakMap<Grant, 'lock' | 'auxiliary' | 'other'>();
+  readonly #labels = new WeakMap<Grant, Label>();
   #records: readonly string[] = [];
 
   /** @param pattern `lock.name` */
@@ -118,37 +121,40 @@ export class LockDiscovery {
     const signs =
       (releasedBy === undefined ? 0 : 2.5) +
       (entry.expiry === 'never' ? 0 : 2) +
-      (this.#labelOf(grant) === 'lock' ? 2 : 0) +
+      (['lock', 'named'].includes(this.#labelOf(grant)) ? 2 : 0) +
       (acquiredBy?.request.condition === 'none' ? 0 : 3);
     return certainties.indexOf(this.#certainty(grant)) * 100 + (guardsWork ? 10 : 0) + signs;
   }
 
   #certainty(grant: Grant): Certainty {
-    const { entry, releasedBy, acquiredBy } = grant;
-    const [expires, released] = [entry.expiry !== 'never', releasedBy !== undefined];
-    const condition = acquiredBy?.request.condition;
+    const signs = Number(grant.entry.expiry !== 'never') + Number(grant.releasedBy !== undefined);
     const label = this.#labelOf(grant);
-    if (label === 'auxiliary' || !(expires || released)) return 'none';
-    if (condition === 'none') {
-      if (label === 'lock' && released) return 'clear';
-      return released || label === 'lock' ? 'guess' : 'none';
-    }
-    if (label === 'lock' || (expires && released)) return 'clear';
+    if (label === 'auxiliary' || signs === 0) return 'none';
+    if (label === 'lock') return 'clear';
+    const condition = grant.acquiredBy?.request.condition;
+    if (condition === 'none') return certaintyOfPlainWrite(grant, label === 'named');
+    if (label === 'named' || signs === 2) return 'clear';
     return condition === 'hidden' ? 'guess' : 'likely';
   }
 
   /** What its name and the inspector's conventions say. */
-  #labelOf(grant: Grant): 'lock' | 'auxiliary' | 'other' {
+  #labelOf(grant: Grant): Label {
     const { record, entry } = grant;
     const hasLockName = (): boolean =>
       hasLockWord(stringToText(record), true) || /semaphore/i.test(record);
     const label =
       this.#labels.get(grant) ??
       this.#store.kindOf?.(record, entry) ??
-      (hasLockName() ? 'lock' : 'other');
+      (hasLockName() ? 'named' : 'other');
     this.#labels.set(grant, label);
     return label;
   }
+}
+
+/** A lock that is taken by a read and then a plain write is faulty, but it is a lock. */
+function certaintyOfPlainWrite({ releasedBy }: Grant, isNamed: boolean): Certainty {
+  const signs = Number(releasedBy !== undefined) + Number(isNamed);
+  return (['none', 'guess', 'clear'] as const)[signs] ?? 'none';
 }
 
 function shapesOf(grants: readonly Grant[]): ReadonlySet<string> {

@@ -22,7 +22,7 @@ import {
   type RecordChange,
 } from './attribution.ts';
 import { foreignWrite } from './foreign-write.ts';
-import { CommitLog, leaseWriteOf, stepsOf, waitBriefly } from './commits.ts';
+import { CommitLog, lastStatementOf, leaseWriteOf, stepsOf, waitBriefly } from './commits.ts';
 
 /** The time during which an instance held a record. */
 export interface Grant {
@@ -350,7 +350,7 @@ export class LockTracker {
       if (entry !== undefined) this.#beginGrant(owner, record, entry);
     } else if (entry === undefined) {
       grant.toMs = performance.now();
-      grant.releasedBy = leaseWriteOf(own) ?? own;
+      grant.releasedBy = leaseWriteOf(own) ?? lastStatementOf(own);
       if (own !== undefined) own.lockEffect = 'release';
       else if (effectOn(owner, change) === 'release') grant.taken = true;
     } else {
@@ -373,7 +373,9 @@ export class LockTracker {
       entry,
       guardsWork: false,
       // Every COMMIT looks the same, so the statement that began the attempt identifies it.
-      acquiredBy: acquiredBy?.committed?.find(({ tableUse }) => tableUse?.namesLease) ?? acquiredBy,
+      acquiredBy:
+        acquiredBy?.committed?.find(({ tableUse }) => tableUse?.namesLease) ??
+        lastStatementOf(acquiredBy),
       fromMs: performance.now(),
       leaseMs: this.#leaseMs(entry),
     };

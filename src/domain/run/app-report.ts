@@ -285,6 +285,8 @@ export interface AppReport extends Sharded<string> {
     readonly system: string;
     readonly names: readonly string[];
     readonly leaseMs?: number | undefined;
+    /** Set if the lock can end, but has no lease of a known length. */
+    readonly ends?: 'with-session' | 'unknown-lease' | undefined;
   };
   readonly invariants: readonly string[];
   /** Absent in older reports. */

@@ -75,6 +75,7 @@ function nothingTested(trials: readonly TrialReport[]): AppProblem {
     return {
       code: 'no-takeover',
       message: `no other instance took over the lock in any ${first.fault} trial: ${first.note ?? ''}`,
+      hint: 'If B recovers the work on a timer, set app.takeover to the time that it needs.',
     };
   return {
     code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',

@@ -40,7 +40,15 @@ export function headline({ name, lock, planned }: AppReport): string {
       ? `${name}: the initial run without faults did not complete`
       : `${name}: no recognized lock, ${points}`;
   }
-  const lease = lock.leaseMs === undefined ? 'no expiry' : `${formatDuration(lock.leaseMs)} lease`;
+  const withoutLease = {
+    'with-session': 'session lock',
+    'unknown-lease': 'lease of unknown length',
+    never: 'no expiry',
+  };
+  const lease =
+    lock.leaseMs === undefined
+      ? withoutLease[lock.ends ?? 'never']
+      : `${formatDuration(lock.leaseMs)} lease`;
   return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease}), ${points}`;
 }
 

@@ -39,6 +39,12 @@ describe('the routine of a leader', () => {
     expect(routine.periodMs).toBe(1700);
   });
 
+  it('counts a single write of another worker', () => {
+    const { trace } = run('BEAT DEBIT CREDIT RENEW');
+    expect(hasCovered(routine, trace)).toBe(false);
+    expect(hasCovered(routine, trace, [run('JOB').trace])).toBe(true);
+  });
+
   it('is covered only with the renewal, and again after a pause', () => {
     expect(hasCovered(routine, run('BEAT JOB DEBIT CREDIT DEBIT CREDIT').trace)).toBe(false);
     const { trace } = run('BEAT JOB DEBIT CREDIT RENEW');

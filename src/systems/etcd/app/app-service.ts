@@ -4,16 +4,18 @@ import {
   type LockEntry,
   type LockStore,
   type LockConnection,
+  type RecordKind,
 } from '../../../app-test/services.ts';
 import { leaseCall, rangeCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
-import { textToBytes } from '../../../domain/text.ts';
+import { parseText, textToBytes } from '../../../domain/text.ts';
 import { dropLease, openEtcdConnection, transact } from '../protocols/client.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import { recordOf } from '../wire.ts';
 import { prefixRange } from '../client/key-range.ts';
-import type { EtcdKey } from '../conventions/types.ts';
+import { etcdConventions } from '../conventions/built-in.ts';
+import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 /** Cleanup also runs after an interruption, so only the timeout ends a call. */
 const uninterrupted = { signal: new AbortController().signal };
@@ -61,6 +63,21 @@ class EtcdLockStore implements LockStore {
     return record.replace(/\/+$/, '');
   }
 
+  kindOf(record: string, { id, value = '', sessionId = 0n }: LockEntry): RecordKind {
+    const key: EtcdKey = {
+      ...{
+        key: parseText(id.slice(id.indexOf(':') + 1)),
+        value: parseText(value),
+        lease: sessionId,
+      },
+      ...{ createRevision: 1n, modRevision: 1n, version: 1n },
+    };
+    const read: EtcdRecord = { system: 'etcd', name: parseText(this.nameOf(record)), keys: [key] };
+    // Any key that ends in its own lease looks like a queue, and a registration can be one.
+    const known = etcdConventions.filter(({ layout }) => layout === 'key');
+    return known.some((convention) => convention.matches(read) === 'high') ? 'lock' : undefined;
+  }
+
   async find(pattern: string): Promise<readonly string[]> {
     const keys = await this.#range(pattern.replace(/[*?[\\].*/s, ''), true);
     return [...new Set(keys.map(({ key }) => recordOf(key)))];
@@ -71,8 +88,8 @@ class EtcdLockStore implements LockStore {
       .filter(({ key }) => recordOf(key) === record)
       .sort((a, b) => Number(a.createRevision - b.createRevision));
     const entries: LockEntry[] = [];
-    for (const { key, createRevision, lease } of queue) {
-      const entry = { id: `${createRevision}:${key}`, waiting: entries.length > 0 };
+    for (const { key, value, createRevision, lease } of queue) {
+      const entry = { id: `${createRevision}:${key}`, value, waiting: entries.length > 0 };
       if (lease === 0n) entries.push({ ...entry, expiry: 'never' });
       else {
         const { ttlS } = await this.#connection.read(leaseCall(lease), uninterrupted);

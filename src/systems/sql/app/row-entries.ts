@@ -61,6 +61,8 @@ export class RowEntries {
     const { renewalMs = Infinity, acquiredMs, leaseMs } = row;
     if (table.columns.expiry !== undefined)
       return renewalMs - (endedAtMs(table) === 0 ? 0 : this.#offsetMs(table, row, acquiredMs));
+    // The other nodes have removed its owner.
+    if (table.owners !== undefined && row.renewal === null) return 0;
     const start = leaseStart(table, row);
     // The time in a migration lock is only for information.
     if (start === undefined || (table.description.migration && leaseMs === undefined))

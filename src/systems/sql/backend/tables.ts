@@ -61,14 +61,10 @@ export async function findTables(
   const { syntax } = dialect;
   const names = new Set([
     ...conventions.custom.flatMap(columnNames),
-    ...conventions.every.flatMap(({ description }) =>
-      description?.owners === undefined ? [] : (description.columns.owner?.toLowerCase() ?? []),
-    ),
     // Names such as `id` would select every table.
-    ...conventions.every.flatMap(({ description }) => {
-      const { lease, held, expiry, heartbeat, owner } = description?.columns ?? {};
-      return (lease ?? held ?? expiry ?? heartbeat ?? owner)?.toLowerCase() ?? [];
-    }),
+    ...conventions.every.flatMap(({ description }) =>
+      description === undefined ? [] : distinctiveColumns(description),
+    ),
   ]);
   const found = await dialect.readColumns(
     reader,
@@ -82,6 +78,13 @@ export async function findTables(
     defaultSchema: reader.database.schema,
     gaps,
   });
+}
+
+/** One column of each table of a convention. */
+function distinctiveColumns({ columns, owners }: TableDescription): readonly string[] {
+  const { lease, held, expiry, heartbeat, owner } = columns;
+  const names = owners ? [owner, heartbeat] : [lease ?? held ?? expiry ?? heartbeat ?? owner];
+  return names.flatMap((name) => name?.toLowerCase() ?? []);
 }
 
 function bindConventions(

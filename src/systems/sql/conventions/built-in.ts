@@ -128,6 +128,17 @@ const tables: readonly TableDescription[] = [
     'never-release': 'a job can also lock its queue; call force_unlock_workers() to release both',
   },
   {
+    name: 'procrastinate',
+    title: 'Procrastinate job',
+    table: ['procrastinate_jobs'],
+    columns: { name: ['id'], held: 'status', owner: 'worker_id', heartbeat: 'last_heartbeat' },
+    values: { held: 'doing', free: 'todo' },
+    owners: { table: 'procrastinate_workers', owner: 'id' },
+    clock: 'database',
+    isQueue: true,
+    'never-release': 'Procrastinate also counts attempts and locks; call retry_job() instead',
+  },
+  {
     name: 'quartz',
     title: 'Quartz job execution',
     table: ['qrtz_fired_triggers', '*fired_triggers'],
