@@ -84,6 +84,16 @@ describe('Redis', () => {
     ]);
   });
 
+  it("takes Redisson's bookkeeping for setup, and its unlock latch for no lock", () => {
+    const latch = 'redisson_unlock_latch:{job}:0d2f';
+    const lines = ['EVAL probe 2 test1 test2', `EVAL unlock 2 job ${latch}`, `DEL ${latch}`];
+    expect(decode(new RedisCodec(), ...lines)).toMatchObject([
+      { setup: true },
+      { setup: false, records: ['0:job'] },
+      { setup: true, records: [] },
+    ]);
+  });
+
   it('does not mistake a pushed message for a reply', () => {
     const codec = new RedisCodec();
     decode(codec, 'SUBSCRIBE c', 'PING');

@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import type { Instance } from '../../../src/app-test/instance/instance.ts';
+import { profileOf } from '../../../src/app-test/instance/profile.ts';
+import { Trace } from '../../../src/app-test/instance/trace.ts';
+
+it('does not count the setup of a connection that a pool opens under the lock', () => {
+  const request = { text: 'SET application_name = ?', effect: 'write', setup: true } as const;
+  expect(new Trace().add('A', 'db', request, true)).toMatchObject({ occurrence: 0, ordinal: 0 });
+});
+
+it('does not take a script that the server had not cached for a write at start-up', () => {
+  const trace = new Trace();
+  const send = (status: 'resend' | 'accepted') => {
+    const exchange = trace.add('A', 'lock', { text: 'EVAL 149c5a8b job', effect: 'write' }, false);
+    exchange.reply = { text: status, status };
+    trace.complete(exchange);
+  };
+  send('resend');
+  send('accepted');
+  const instance = { gate: { trace }, program: { ended: 'exit 0' }, startedMs: 0 };
+  expect(profileOf(instance as unknown as Instance, []).writesAtStartup).toBe(false);
+});
