@@ -12,6 +12,7 @@ const hasPythonModule = (name) =>
 const hasCurator =
   'CURATOR_CLASSPATH' in process.env || existsSync('/usr/share/java/curator-recipes.jar');
 const hasJdbc = 'CURATOR_CLASSPATH' in process.env || existsSync('/usr/share/java/postgresql.jar');
+const hasFaketime = succeeds('sh', '-c', 'find /usr/lib* -maxdepth 3 | grep -q libfaketimeMT');
 const hasBrowser = ['chromium', 'chromium-browser', 'google-chrome'].some(hasCommand);
 
 /** Debian package, purpose, and whether it is present. */
@@ -34,6 +35,7 @@ const requirements = [
   ['procps', 'finding processes with ps and pgrep', hasCommand('pgrep')],
   ['gcc', 'a Redis server with a shifted clock', hasCommand('cc')],
   ['libc6-dev', 'a Redis server with a shifted clock', existsSync('/usr/include/time.h')],
+  ['libfaketime', 'the fault server-clock-jump', hasFaketime],
   ['git', 'installing from a git URL', hasCommand('git')],
 ];
 

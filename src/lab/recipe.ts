@@ -23,6 +23,8 @@ export interface LabRecipe {
   readonly tls: true | { readonly unsupported: string };
   /** Whether the plan copies executables into the lab folder. */
   copiesPrograms?(env: Environment): boolean;
+  /** The libraries that the server must preload after libfaketime. */
+  clockPreloads?(env: Environment): Promise<readonly string[]>;
 }
 
 export interface LabTopology {

@@ -1,6 +1,7 @@
 /** The lab, with recipes looked up by the name of the topology. */
 import type { LabSpec } from '../../src/lab/lab.ts';
 import { parseLabSpec, recipeByTopology, topologyOf } from '../../src/lab/lab-spec.ts';
+import { withMovableClocks } from '../../src/lab/server-clock.ts';
 import { startLab, type StartOptions } from '../../src/lab/start-lab.ts';
 import { labRecipes } from '../../src/systems/registry.ts';
 
@@ -23,4 +24,9 @@ export function parseTestSpec(
 
 export function startTestLab(spec: LabSpec, options?: StartOptions) {
   return startLab(recipeByTopology(recipes, spec.system), spec, options);
+}
+
+export async function startLabWithMovableClocks(spec: LabSpec) {
+  const install = { env: process.env, platform: process.platform, report: () => undefined };
+  return startLab(await withMovableClocks(recipeByTopology(recipes, spec.system), install), spec);
 }

@@ -18,10 +18,13 @@ export function labSpec(spec: Pick<LabSpec, 'system'> & Partial<LabSpec>): LabSp
 }
 
 /** Registers hooks that start and stop a lab around the tests of the enclosing file or describe. */
-export function useLab(spec: Pick<LabSpec, 'system'> & Partial<LabSpec>): LabHandle {
+export function useLab(
+  spec: Pick<LabSpec, 'system'> & Partial<LabSpec>,
+  start: (spec: LabSpec) => Promise<Lab> = startTestLab,
+): LabHandle {
   let running: Lab | undefined;
   beforeAll(async () => {
-    running = await startTestLab(labSpec(spec));
+    running = await start(labSpec(spec));
   });
   afterAll(async () => {
     await running?.stop();

@@ -25,5 +25,7 @@ describeFaultScenarios([
   ['primary-crashes', 'redis-cluster', /A CRASH-PRIMARY/],
   ['record-removed', 'redis', /A REMOVE-RECORD +DEL answered 1 with \d+ ms left/],
   ['key-evicted', 'redis', /A EVICT +1 keys evicted, 0 expired/],
+  ['server-clock-forward', 'redis', /A SERVER-CLOCK-JUMP .*TIME advanced by 6\d{4} ms/],
+  ['redlock-clock-forward', 'redlock', /A SERVER-CLOCK-JUMP .*server 3 +TIME advanced by/],
   ['leader-changed', 'etcd', /A CHANGE-LEADER +the leader changed from etcd-\d to etcd-\d/],
 ]);

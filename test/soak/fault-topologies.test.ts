@@ -6,6 +6,8 @@ import { fillMemory } from '../../src/systems/redis/faults/fill-memory.ts';
 import { keepDataFault } from '../../src/systems/redis/faults/keep-data.ts';
 import { pauseWrites } from '../../src/systems/redis/faults/pause-writes.ts';
 import { removingRecord } from '../../src/chaos/faults/remove-record.ts';
+import { serverClockJump } from '../../src/systems/redis/faults/server-clock-jump.ts';
+import { startLabWithMovableClocks } from '../helpers/lab.ts';
 import { restartEmpty } from '../../src/systems/redis/faults/restart-empty.ts';
 import { restartOlder } from '../../src/systems/redis/faults/restart-older.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
@@ -53,4 +55,7 @@ describeKillConnections(redlock, redlockFenced);
 describeServerFaults(redlock, [
   { fault: pauseWrites, options: { for: '600ms', server: 1 } },
   { fault: restartEmpty, options: { server: 1 } },
+]);
+describeServerFaults(useLab({ system: 'redlock' }, startLabWithMovableClocks), [
+  { fault: serverClockJump, options: { by: '1m', server: 1 } },
 ]);

@@ -14,6 +14,8 @@ export interface DeploymentServers {
   start(name: string, how: { readonly empty: boolean }): Promise<void>;
   /** Redirects a killed server's address to another server, like a virtual IP address. */
   moveAddress(from: Endpoint, to: Endpoint): Promise<void>;
+  /** Sets a server's wall clock forward. Requires `movableClocks`. Undefined for live servers. */
+  advanceClock?(name: string, byMs: number): void;
   /** Promotes a replica with the user's command. Undefined if there is no such command. */
   promote?(name: string): Promise<void>;
   /**
@@ -55,5 +57,6 @@ export interface Driver {
     members: number,
     signal: AbortSignal,
     journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
+    options?: { readonly movableClocks: boolean },
   ): Promise<Deployment>;
 }

@@ -1,5 +1,6 @@
 /** The driver that starts a temporary lab for each cell. */
 import type { Lab } from '../../lab/lab.ts';
+import { advanceClock, withMovableClocks } from '../../lab/server-clock.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
 import { moveAddress, type MovedAddress } from './moved-address.ts';
@@ -7,15 +8,26 @@ import { topologyOf } from '../../lab/lab-spec.ts';
 import type { ChaosSystems } from '../systems.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';
 
-/** @param env locates the servers and lab records */
+/**
+ * @param env locates the servers and lab records
+ * @param report prints one line of progress
+ */
 export function labDriver(
   { parseTarget }: ChaosSystems,
   labRecipe: (topology: string) => Promise<LabRecipe>,
   env: Readonly<Record<string, string | undefined>>,
+  report: (line: string) => void = () => undefined,
 ): Driver {
   return {
-    async open(kind, min, signal) {
-      const recipe = await labRecipe(kind);
+    async open(kind, min, signal, _journal, options) {
+      let recipe = await labRecipe(kind);
+      if (options?.movableClocks === true)
+        recipe = await withMovableClocks(recipe, {
+          env,
+          signal,
+          report,
+          platform: process.platform,
+        });
       const members = Math.max(topologyOf(recipe, kind).members[0], min);
       const lab = await startLab(
         recipe,
@@ -50,6 +62,10 @@ export function labServers(lab: Lab, moved: MovedAddress[]): DeploymentServers {
     shared: false,
     kill: (name) => lab.kill(name),
     start: (name, how) => lab.start(name, how),
+    advanceClock: (name, byMs) => {
+      const server = lab.servers.find((one) => one.name === name);
+      if (server !== undefined) advanceClock(server, byMs);
+    },
     moveAddress: async (from, to) => {
       moved.push(await moveAddress(from, to));
     },

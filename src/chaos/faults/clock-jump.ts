@@ -1,7 +1,6 @@
 /**
- * Shifts a worker's wall clock. Its monotonic clock and timers are unaffected. Server clocks are
- * not shifted: etcd and ZooKeeper time leases with monotonic clocks, and the Redis clock cannot be
- * faked.
+ * Shifts a worker's wall clock. Its monotonic clock and timers are unaffected. For a Redis
+ * server's clock, see `server-clock-jump`.
  */
 import { z } from 'zod';
 import { formatDuration, parseDuration } from '../../domain/duration.ts';

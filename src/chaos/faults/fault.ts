@@ -128,6 +128,8 @@ export interface Fault {
   readonly undo: string;
   /** The minimum number of servers. If set, each execution in the lab gets new servers. */
   readonly needsServers?: number;
+  /** The lab must start its servers so that `advanceClock` works. */
+  readonly needsMovableClocks?: boolean;
   /** The capability that the worker must declare in its `ready` message. */
   readonly capability?: string;
   /**

@@ -52,3 +52,7 @@ export function serversNeeded(scenario: Scenario, catalog: ChaosCatalog, replica
   const counts = faultsOf(scenario, catalog).map(({ needsServers }) => needsServers ?? 0);
   return Math.max(replicas > 0 ? 3 : 0, ...counts);
 }
+
+export function needsMovableClocks(scenario: Scenario, catalog: ChaosCatalog): boolean {
+  return faultsOf(scenario, catalog).some((fault) => fault.needsMovableClocks === true);
+}

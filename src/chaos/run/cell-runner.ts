@@ -16,7 +16,7 @@ import type { Cell } from './cells.ts';
 import { runExecution } from './execution.ts';
 import type { Deployment } from '../drivers/driver.ts';
 import { runDatabaseDeployment } from '../drivers/run-database.ts';
-import { serverFaults, serversNeeded } from '../faults/require-faults.ts';
+import { serverFaults, needsMovableClocks, serversNeeded } from '../faults/require-faults.ts';
 import { planControl, seedOfRound } from './plan.ts';
 import { type EarlyEnd, interrupted } from './early-end.ts';
 import {
@@ -118,7 +118,9 @@ export class CellRunner {
     const { kind } = column;
     if (isRunDatabase(kind)) return Promise.resolve(runDatabaseDeployment);
     const members = serversNeeded(scenario, this.#request.catalog, protocol.replicas);
-    const open = (): Promise<Deployment> => driver.open(kind, members, signal, this.#journal);
+    const movableClocks = needsMovableClocks(scenario, this.#request.catalog);
+    const open = (): Promise<Deployment> =>
+      driver.open(kind, members, signal, this.#journal, { movableClocks });
     // Wait until no other cell's fault has the servers down.
     return this.#shared ? this.#inTurn(open) : open();
   }

@@ -126,7 +126,9 @@ export async function chooseDeployment(
       throw usage('allow-in-lab', message, 'remove them: --lab allows every fault');
     }
     return {
-      driver: labDriver(catalog, labRecipe, io.env),
+      driver: labDriver(catalog, labRecipe, io.env, (line) => {
+        io.err(`fencepost: ${line}\n`);
+      }),
       password: undefined,
       target: undefined,
       means: undefined,

@@ -11,6 +11,7 @@ import { migrateSlot } from './migrate-slot.ts';
 import { pauseWrites } from './pause-writes.ts';
 import { restartEmpty } from './restart-empty.ts';
 import { restartOlder } from './restart-older.ts';
+import { serverClockJump } from './server-clock-jump.ts';
 import type { Fault } from '../../../chaos/faults/fault.ts';
 
 export const redisFaults: readonly Fault[] = [
@@ -26,4 +27,5 @@ export const redisFaults: readonly Fault[] = [
   restartOlder,
   evict,
   fillMemory,
+  serverClockJump,
 ];

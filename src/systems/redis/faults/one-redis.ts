@@ -93,7 +93,7 @@ async function endpointOf(context: FaultContext): Promise<Endpoint | undefined> 
 }
 
 /** Finds the string or hash that contains the owner token. */
-async function holdOn(
+export async function holdOn(
   connection: ServerConnection,
   { lock, owner }: FaultContext,
 ): Promise<OneRedis['held'] | undefined> {

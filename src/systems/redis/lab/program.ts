@@ -17,3 +17,14 @@ export const redisProgram: ServerProgram = {
 export function findRedis(env: Environment): Program | undefined {
   return findProgram(env, 'redis', 'redis-server');
 }
+
+/**
+ * A shared jemalloc reads the clock while it starts, and libfaketime allocates memory while it
+ * starts, so Debian 12's Redis hangs. Preloading the C library replaces jemalloc's `malloc`. That is
+ * unsafe from Redis 7.4 on, which also calls jemalloc directly.
+ */
+export async function clockPreloads(env: Environment): Promise<readonly string[]> {
+  const program = findRedis(env);
+  const version = program && (await redisProgram.version(program));
+  return /^(?:[56]\.|7\.[0-2]\.)/.test(version ?? '') ? ['libc.so.6'] : [];
+}

@@ -1,7 +1,7 @@
 import type { LabRecipe } from '../../../lab/recipe.ts';
 import { planRedisCluster } from './cluster.ts';
 import { planRedis, planRedlock } from './plan.ts';
-import { redisProgram } from './program.ts';
+import { clockPreloads, redisProgram } from './program.ts';
 import { planRedisSentinel } from './sentinel.ts';
 
 export const recipe: LabRecipe = {
@@ -18,4 +18,5 @@ export const recipe: LabRecipe = {
   reservedOptions:
     /^(bind|port|dir|daemonize|logfile|include|tls-.*|replicaof|slaveof|cluster-.*|masterauth|masteruser)$/,
   tls: true,
+  clockPreloads,
 };

@@ -18,9 +18,14 @@ import {
   restartOlder,
   createRestartOlder,
 } from '../../../../src/systems/redis/faults/restart-older.ts';
+import {
+  createServerClockJump,
+  serverClockJump,
+} from '../../../../src/systems/redis/faults/server-clock-jump.ts';
 import { order } from '../../../../src/systems/redis/faults/redis-servers.ts';
 import { setMemory } from '../../../../src/systems/redis/faults/one-redis.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
+import { startLabWithMovableClocks } from '../../../helpers/lab.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { redisPort } from '../../../helpers/redis.ts';
 import { describeLostPrimary } from './replication.ts';
@@ -120,6 +125,21 @@ describeServerFault(lab, redisFenced, {
       },
     }),
     'never gives the memory back': createEvict({ giveBack: nothing }),
+  },
+});
+
+describeServerFault(useLab({ system: 'redis' }, startLabWithMovableClocks), redisFenced, {
+  fault: serverClockJump,
+  options: { by: '1m' },
+  mutants: {
+    'only expires the key': createServerClockJump(async (one) => {
+      const connection = one.connect();
+      await connection.send('PEXPIREAT', one.held.key, '1');
+      connection.close();
+    }),
+    'moves the clock too far': createServerClockJump(({ servers, name }, byMs) => {
+      servers.advanceClock?.(name, 2 * byMs);
+    }),
   },
 });
 

@@ -1,0 +1,82 @@
+/** Runs lab servers under libfaketime, so that a fault can move their wall clocks. Linux only. */
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { installServers, type InstallOptions } from './install/install.ts';
+import type { LabServer } from './lab.ts';
+import type { ServerPlan } from './plan.ts';
+import { childrenOf, requireProgram, treeFolder } from './programs.ts';
+import type { LabRecipe, LabTopology, ServerProgram } from './recipe.ts';
+
+const name = 'libfaketime';
+
+function librariesIn(root: string): readonly string[] {
+  const lib = join(root, 'usr/lib');
+  const triplets = childrenOf(lib).filter((child) => child.includes('-linux-'));
+  const folders = [
+    ...triplets.map((triplet) => join(lib, triplet, 'faketime')),
+    ...['lib/faketime', 'local/lib/faketime', 'lib64/libfaketime'].map((one) =>
+      join(root, 'usr', one),
+    ),
+  ];
+  return folders.map((folder) => join(folder, 'libfaketimeMT.so.1')).filter(existsSync);
+}
+
+const libfaketime: ServerProgram = {
+  name,
+  debianPackages: { needed: [name], wanted: [], dependencies: false },
+  homebrewName: name,
+  location: 'libfaketimeMT.so.1 under /usr/lib or /usr/local/lib',
+  find(env) {
+    const [file] = [...librariesIn('/'), ...librariesIn(treeFolder(env, name))];
+    return file === undefined ? undefined : { file, env: {}, from: 'installed' };
+  },
+  version: () => Promise.resolve(undefined),
+  linkedFiles: (root) => ({ files: librariesIn(root) }),
+};
+
+/** Contains the offset of the server's clock in seconds. libfaketime reads it at every call. */
+function clockFile({ logFile }: Pick<LabServer, 'logFile'>): string {
+  return join(dirname(logFile), 'clock');
+}
+
+/**
+ * Returns a recipe whose servers support `advanceClock`. Unpacks libfaketime if it is missing.
+ * @throws {TargetError} with a hint, if it cannot be installed here
+ */
+export async function withMovableClocks(
+  recipe: LabRecipe,
+  options: InstallOptions,
+): Promise<LabRecipe> {
+  await installServers([{ ...recipe, programs: [libfaketime] }], options);
+  const { file } = requireProgram(libfaketime.find(options.env), name, recipe.id);
+  const preloads = [file, ...((await recipe.clockPreloads?.(options.env)) ?? [])];
+  const preload = (server: ServerPlan): ServerPlan => ({
+    ...server,
+    files: { ...server.files, [clockFile(server)]: '+0' },
+    env: {
+      ...server.env,
+      LD_PRELOAD: preloads.join(':'),
+      FAKETIME_TIMESTAMP_FILE: clockFile(server),
+      FAKETIME_NO_CACHE: '1',
+      FAKETIME_DONT_FAKE_MONOTONIC: '1',
+    },
+  });
+  const wrap = (topology: LabTopology): LabTopology => ({
+    members: topology.members,
+    async plan(deployment) {
+      const plan = await topology.plan(deployment);
+      return { ...plan, servers: plan.servers.map(preload) };
+    },
+  });
+  const topologies = Object.entries(recipe.topologies).map(([id, one]) => [id, wrap(one)] as const);
+  return { ...recipe, topologies: Object.fromEntries(topologies) };
+}
+
+/** Sets the server's wall clock forward until it restarts. Its monotonic clock is unaffected. */
+export function advanceClock(server: LabServer, byMs: number): void {
+  const file = clockFile(server);
+  const offsetSeconds = Number(readFileSync(file, 'utf8')) + byMs / 1000;
+  // The server must never read an empty file.
+  writeFileSync(`${file}.new`, `+${offsetSeconds.toFixed(3)}`);
+  renameSync(`${file}.new`, file);
+}
