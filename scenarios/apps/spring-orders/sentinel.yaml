@@ -1,0 +1,19 @@
+version: 1
+name: spring-orders
+app:
+  command: [java, '@jvm.options', -jar, target/app/orders.jar]
+  mode: service
+  env:
+    SPRING_PROFILES_ACTIVE: lock-around-transaction
+    REDIS_SENTINELS: ${lock.hosts}
+    REDIS_PRIMARY: ${lock.path}
+    JDBC_URL: ${db.jdbcUrl}
+  timeout: 1m
+lock: { system: redis-sentinel }
+faults: [lose-primary]
+dependencies:
+  db: { type: postgres }
+setup:
+  - sql: { on: db, file: setup.sql }
+invariants:
+  - sql: { name: stock-returned-once, on: db, file: stock.sql, rows: 0 }

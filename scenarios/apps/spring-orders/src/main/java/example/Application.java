@@ -1,0 +1,36 @@
+package example;
+
+import org.redisson.Redisson;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+import org.springframework.scheduling.annotation.EnableScheduling;
+
+/** Closes unpaid orders and returns their stock. The active profile selects one of four jobs. */
+@SpringBootApplication
+@EnableScheduling
+public class Application {
+  public static void main(String[] args) {
+    SpringApplication.run(Application.class, args);
+  }
+
+  @Bean(destroyMethod = "shutdown")
+  RedissonClient redisson(Environment env) {
+    Config config = new Config();
+    config.setCheckLockSyncedSlaves(env.getProperty("redis.check-synced", Boolean.class, true));
+    // build.sh starts the application once, without servers.
+    config.setLazyInitialization(env.containsProperty("spring.context.exit"));
+    if (env.containsProperty("redis.sentinels")) {
+      var servers = config.useSentinelServers().setMasterName(env.getRequiredProperty("redis.primary"));
+      for (String host : env.getRequiredProperty("redis.sentinels", String[].class)) {
+        servers.addSentinelAddress("redis://" + host);
+      }
+    } else {
+      config.useSingleServer().setAddress(env.getRequiredProperty("redis.url"));
+    }
+    return Redisson.create(config);
+  }
+}

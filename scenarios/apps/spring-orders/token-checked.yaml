@@ -1,0 +1,18 @@
+version: 1
+name: spring-orders
+app:
+  command: [java, '@jvm.options', -jar, target/app/orders.jar]
+  mode: service
+  env:
+    SPRING_PROFILES_ACTIVE: token-checked
+    REDIS_URL: ${lock.url}
+    JDBC_URL: ${db.jdbcUrl}
+  timeout: 1m
+lock: { system: redis }
+faults: [overlap, pause, crash]
+dependencies:
+  db: { type: postgres }
+setup:
+  - sql: { on: db, file: setup.sql }
+invariants:
+  - sql: { name: stock-returned-once, on: db, file: stock.sql, rows: 0 }
