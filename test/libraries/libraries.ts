@@ -1,13 +1,11 @@
-/** The lock libraries that are compared, and how to run their programs. */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+/** The lock libraries that are compared, and their application files. */
+import { sources } from './sources.ts';
 
 export interface Library {
-  /** A dependency in package.json, or a Debian package. */
+  /** Its name in package.json, pom.xml or go.mod, or a Debian package. */
   readonly id: string;
-  readonly source: 'npm' | 'Debian';
-  readonly system: 'redis' | 'etcd' | 'zookeeper';
+  readonly source: keyof typeof sources;
+  readonly system: 'redis' | 'etcd' | 'zookeeper' | 'postgres';
   /** The calls that its program makes. */
   readonly usage: string;
   /** The library cannot extend a lease. */
@@ -26,9 +24,13 @@ const from =
   });
 const npm = from('npm');
 const debian = from('Debian');
+const maven = from('Maven');
+const go = from('Go');
 
 export const libraries: readonly Library[] = [
   debian('python3-kazoo', 'zookeeper', '`with Lock`, a state listener'),
+  maven('curator-recipes', 'zookeeper', '`InterProcessMutex`, a state listener'),
+  go('etcd/client', 'etcd', '`concurrency.Mutex`, `Session.Done`'),
   npm('etcd3', 'etcd', '`lock().do`'),
   debian('python3-etcd3', 'etcd', '`with lock`, `refresh`, `is_acquired`'),
   debian('python3-etcd3gw', 'etcd', '`acquire`, `refresh`, `is_acquired`, `release`'),
@@ -40,42 +42,28 @@ export const libraries: readonly Library[] = [
   { ...npm('redis-lock', 'redis', '`lock`, `done`'), fixedLease: true },
   npm('simple-redis-mutex', 'redis', '`lock`, `refreshTimeout`, `release`'),
   debian('python3-redis', 'redis', '`with lock`, `reacquire`'),
+  go('redsync', 'redis', '`Lock`, `Extend`, `Unlock`'),
+  maven('redisson', 'redis', '`lock`, `isHeldByCurrentThread`, `unlock`'),
+  maven('shedlock-provider-redis-spring', 'redis', '`executeWithLock`, `extendActiveLock`'),
+  maven('shedlock-provider-jdbc-template', 'postgres', 'The same, with `usingDbTime`'),
 ];
 
-const pathOf = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+export const titleOf = ({ id, source }: Pick<Library, 'id' | 'source'>) =>
+  sources[source].titleOf(id);
 
-export function installNpmLibraries() {
-  execFileSync('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit'], {
-    cwd: pathOf('.'),
-    env: { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS },
-  });
-}
+const shedLockTable = `CREATE TABLE shedlock (name varchar(64) PRIMARY KEY,
+  lock_until timestamp NOT NULL, locked_at timestamp NOT NULL, locked_by varchar(255) NOT NULL)`;
 
-/** The name and the installed version. */
-export function titleOf({ id, source }: Pick<Library, 'id' | 'source'>) {
-  if (source === 'npm') {
-    const text = readFileSync(pathOf(`node_modules/${id}/package.json`), 'utf8');
-    const { name, version } = JSON.parse(text) as { name: string; version: string };
-    return `${name} ${version.replace(/^v/, '')}`;
-  }
-  const { status, stdout } = spawnSync('dpkg-query', ['-Wf', '${Version}', id], {
-    encoding: 'utf8',
-  });
-  if (status !== 0 || stdout === '')
-    throw new Error(`${id} is not installed. Run: sudo apt-get install ${id}`);
-  return `${id} ${stdout}`;
-}
-
-export function appFileOf({ id, source, system }: Library) {
+/** @param program the command of the library's source */
+export function appFileOf({ id, system }: Library, program: readonly string[]) {
+  const isSql = system === 'postgres';
   return {
     version: 1,
     name: id,
     app: {
-      command:
-        source === 'npm'
-          ? [process.execPath, pathOf('programs/node.js'), id]
-          : ['/usr/bin/python3', pathOf('programs/python.py'), id],
+      command: [...program, id],
       env: {
+        ...(isSql && { JDBC_URL: '${lock.jdbcUrl}' }),
         LOCK_URL: '${lock.url}',
         LOCK_HOSTS: '${lock.hosts}',
         WORK_URL: '${work.url}',
@@ -84,6 +72,7 @@ export function appFileOf({ id, source, system }: Library) {
       },
     },
     lock: { system },
+    ...(isSql && { setup: [{ sql: { on: 'lock', query: shedLockTable } }] }),
     faults: ['pause', 'crash', 'lose-reply', 'cut'],
     dependencies: { work: { type: 'http' } },
   };

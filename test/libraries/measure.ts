@@ -26,12 +26,15 @@ const singles = ['crash acquire', 'lose-reply acquire', 'lose-reply renew'];
 const roleOf = ({ fault, point }: TrialSpec) => `${fault} ${point.lockEffect ?? point.channel}`;
 
 /** The run folders stay in build/libraries. */
-export async function measure(library: Library): Promise<readonly MeasuredTrial[]> {
+export async function measure(
+  library: Library,
+  program: readonly string[],
+): Promise<readonly MeasuredTrial[]> {
   const out = fileURLToPath(new URL(`../../build/libraries/${library.id}`, import.meta.url));
   const file = join(out, 'app.yaml');
   rmSync(out, { recursive: true, force: true });
   mkdirSync(out, { recursive: true });
-  writeFileSync(file, stringify(appFileOf(library)));
+  writeFileSync(file, stringify(appFileOf(library, program)));
   const test = async (...args: string[]) => {
     const env = { XDG_STATE_HOME: join(out, 'state') };
     const { stdout, stderr } = await startFencepost(

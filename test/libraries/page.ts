@@ -15,7 +15,32 @@ import type { MeasuredTrial } from './measure.ts';
 
 export interface Measurement {
   readonly library: Library;
-  readonly trials: readonly MeasuredTrial[];
+  /** Undefined if the library keeps its rows of the previous page. */
+  readonly trials: readonly MeasuredTrial[] | undefined;
+}
+
+/** Another test writes this section. */
+const publicSoftware = /<!-- public-software -->[^]*<!-- \/public-software -->/;
+
+/** The cells of each table row, except in the section on public software. */
+export const tableRows = (page: string) =>
+  page
+    .replace(publicSoftware, '')
+    .split('\n')
+    .filter((line) => /^\| [^-]/.test(line))
+    .map((line) =>
+      line
+        .split('|')
+        .slice(1, -1)
+        .map((cell) => cell.trim()),
+    );
+
+function previousRow(page: string, library: Library, tableIndex: number) {
+  const title = titleOf(library);
+  const row = tableRows(page).filter(([first]) => first === title)[tableIndex];
+  if (row === undefined)
+    throw new Error(`The page has no results for ${title}. Add ${library.id} to LIBRARIES.`);
+  return row;
 }
 
 function table(headings: readonly string[], rows: readonly (readonly string[])[]) {
@@ -24,23 +49,24 @@ function table(headings: readonly string[], rows: readonly (readonly string[])[]
     .join('\n');
 }
 
-export function renderPage(measurements: readonly Measurement[]) {
-  const answers = (columns: Record<string, Answer>) =>
+export function renderPage(measurements: readonly Measurement[], previous: string) {
+  const answers = (tableIndex: number, columns: Record<string, Answer>) =>
     table(
       ['Library', ...Object.keys(columns)],
-      measurements.map(({ library, trials }) => [
-        titleOf(library),
-        ...Object.values(columns).map((answer) => answer(trials)),
-      ]),
+      measurements.map(({ library, trials }) =>
+        trials === undefined
+          ? previousRow(previous, library, tableIndex)
+          : [titleOf(library), ...Object.values(columns).map((answer) => answer(trials))],
+      ),
     );
-  const lossTable = answers({
+  const lossTable = answers(0, {
     'Pause: notices': noticesLoss('pause'),
     "Pause: harms B's lock": harmsOther('pause'),
     'Cut: notices': noticesLoss('cut'),
     "Cut: harms B's lock": harmsOther('cut'),
     'Crash: lock remains': afterCrash,
   });
-  const replyTable = answers({
+  const replyTable = answers(1, {
     Acquire: lostAcquire,
     Renewal: lostRenewal,
     "Release: harms B's lock": harmsOther('lose-reply'),
@@ -82,6 +108,8 @@ ${replyTable}
 - Renewal: "not sent" means that the library sent no renewal in a run without faults.
 - Leaves a lock behind: A exited, and its lock remained until it expired.
 
+${publicSoftware.exec(previous)?.[0] ?? '<!-- public-software -->\n<!-- /public-software -->'}
+
 ## Method
 
 Each program acquires a lock with a ${leaseMs / 1000} s lease on one lab server, sends one HTTP request, renews or checks the lock if the
@@ -94,7 +122,8 @@ ${usageTable}
 Leases expire naturally, and each trial runs once. A cell is "unknown" if its trials do not show the answer. The server
 faults are not part of this comparison.
 
-\`npm run libraries\` runs the ${measurements.flatMap(({ trials }) => trials).length} trials and writes this page. It requires the Debian packages above. The programs are in
+\`npm run libraries\` runs the trials and writes this page. It requires the Debian packages above, Maven, JDK 17 and Go 1.26.
+With \`LIBRARIES=redisson,redsync\`, it measures only those libraries and keeps the other rows. The programs are in
 \`test/libraries\`, and the reports are saved in \`build/libraries\`. \`npm run soak\` fails if a known cell has changed.
 Use an idle machine: under load, leases expire too early and more cells are unknown.
 
