@@ -6,6 +6,7 @@ app:
   env:
     SPRING_PROFILES_ACTIVE: lock-in-transaction
     REDIS_URL: ${lock.url}
+    REDIS_TIMEOUT_MS: 30000 # the test holds requests while the other JVM starts
     JDBC_URL: ${db.jdbcUrl}
   timeout: 1m
 lock: { system: redis }

@@ -7,6 +7,7 @@ app:
     SPRING_PROFILES_ACTIVE: lock-around-transaction
     REDIS_SENTINELS: ${lock.hosts}
     REDIS_PRIMARY: ${lock.path}
+    REDIS_TIMEOUT_MS: 30000 # the test holds requests while the other JVM starts
     JDBC_URL: ${db.jdbcUrl}
   timeout: 1m
 lock: { system: redis-sentinel }

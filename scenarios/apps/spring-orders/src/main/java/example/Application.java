@@ -23,13 +23,15 @@ public class Application {
     config.setCheckLockSyncedSlaves(env.getProperty("redis.check-synced", Boolean.class, true));
     // build.sh starts the application once, without servers.
     config.setLazyInitialization(env.containsProperty("spring.context.exit"));
+    int timeoutMs = env.getProperty("redis.timeout-ms", Integer.class, 3000);
     if (env.containsProperty("redis.sentinels")) {
-      var servers = config.useSentinelServers().setMasterName(env.getRequiredProperty("redis.primary"));
+      var servers = config.useSentinelServers().setTimeout(timeoutMs);
+      servers.setMasterName(env.getRequiredProperty("redis.primary"));
       for (String host : env.getRequiredProperty("redis.sentinels", String[].class)) {
         servers.addSentinelAddress("redis://" + host);
       }
     } else {
-      config.useSingleServer().setAddress(env.getRequiredProperty("redis.url"));
+      config.useSingleServer().setTimeout(timeoutMs).setAddress(env.getRequiredProperty("redis.url"));
     }
     return Redisson.create(config);
   }
