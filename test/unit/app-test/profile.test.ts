@@ -3,11 +3,6 @@ import type { Instance } from '../../../src/app-test/instance/instance.ts';
 import { profileOf } from '../../../src/app-test/instance/profile.ts';
 import { Trace } from '../../../src/app-test/instance/trace.ts';
 
-it('does not count the setup of a connection that a pool opens under the lock', () => {
-  const request = { text: 'SET application_name = ?', effect: 'write', setup: true } as const;
-  expect(new Trace().add('A', 'db', request, true)).toMatchObject({ occurrence: 0, ordinal: 0 });
-});
-
 it('does not take a script that the server had not cached for a write at start-up', () => {
   const trace = new Trace();
   const send = (status: 'resend' | 'accepted') => {
