@@ -68,7 +68,7 @@ function isRenewal(point: PausePoint, runs: readonly (readonly PausePoint[])[]):
 
 /** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones, and the work before the release. */
 export function priority({ writes, occurrence, lockEffect }: PausePoint): number {
-  return (writes ? 0 : 4) + (occurrence <= 1 ? 0 : 2) + (lockEffect === 'release' ? 1 : 0);
+  return (writes ? 0 : 4) + (occurrence === 1 ? 0 : 2) + (lockEffect === 'release' ? 1 : 0);
 }
 
 /** Keeps at most `limit` items, in their order: by rank, and evenly spaced within the last rank. */
