@@ -62,7 +62,7 @@ export function pointsOf(
     ),
     background,
     notCovered: [...new Map([...anywhere.skipped, ...underLock.skipped])].flatMap(
-      ([signature, note]) => (idle.has(signature) ? [] : note),
+      ([signature, note]) => (work.has(signature) ? note : []),
     ),
   };
 }

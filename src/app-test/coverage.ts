@@ -41,5 +41,5 @@ function unreachedWrites({ work }: Baseline, trials: readonly TrialReport[]): re
   );
   return [
     ...new Set(writes.map(({ channel, request }) => `${channel} ${shortRequest(request.text)}`)),
-  ].map((write) => `No trial held or interrupted the write ${write}.`);
+  ].map((write) => `No trial held or interrupted this write: ${write}.`);
 }

@@ -130,7 +130,7 @@ export class Sweep {
       if (plans.length === 0) return;
       for (const plan of plans) seen.add(trialId(plan));
       const arePairs = plans.some(({ pair }) => pair !== undefined);
-      const noun = `${fault} ${arePairs ? 'pair' : 'timeout'}`;
+      const noun = `${fault} ${arePairs ? 'pair' : 'follow-up'}`;
       const chosen = limitByRank(
         plans,
         arePairs ? this.#options.maxPairs : Infinity,

@@ -120,7 +120,7 @@ const tables: readonly TableDescription[] = [
   {
     name: 'graphile-worker',
     title: 'Graphile Worker job',
-    table: ['graphile_worker._private_jobs', '_private_jobs'],
+    table: ['_private_jobs'],
     columns: { name: ['id'], owner: 'locked_by', acquired: 'locked_at', version: 'attempts' },
     lease: 4 * 3_600_000,
     clock: 'database',
@@ -130,7 +130,7 @@ const tables: readonly TableDescription[] = [
   {
     name: 'procrastinate',
     title: 'Procrastinate job',
-    table: ['procrastinate_jobs'],
+    table: ['*procrastinate_jobs'],
     columns: { name: ['id'], held: 'status', owner: 'worker_id', heartbeat: 'last_heartbeat' },
     values: { held: 'doing', free: 'todo' },
     owners: { table: 'procrastinate_workers', owner: 'id' },
