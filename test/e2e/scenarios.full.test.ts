@@ -1,31 +1,10 @@
-/**
- * One bundled scenario per invariant and policy type, each on the cheapest suitable topology.
- * test/soak runs all scenarios.
- */
+/** A sample of the bundled scenarios. test/soak runs all of them. */
 import { describeScenarios } from '../helpers/shipped-scenarios.ts';
 
 describeScenarios({
-  redis: [
-    'acquire-abandoned',
-    'batch-half-done',
-    'check-then-write',
-    'deadline-from-send',
-    'full-server-refuses',
-    'lost-update-refused',
-    'outbox-relay',
-    'paid-order-not-closed',
-    'renewal-after-end',
-    'restored-from-snapshot',
-    'retry-jitter',
-    'service-down-refused',
-    'task-taken-over',
-    'too-late-to-begin',
-    'written-twice',
-  ],
+  redis: ['batch-half-done', 'check-then-write', 'outbox-relay', 'paid-order-not-closed'],
   sql: ['reply-lost'],
   none: ['stock-released-once'],
-  redlock: ['redlock-minority-renewal'],
-  'redis-cluster': ['failover-clean', 'primary-lost-unreplicated', 'slot-migrates'],
-  etcd: ['served-in-order', 'waiter-stopped'],
+  etcd: ['served-in-order'],
   zookeeper: ['reconnect-within-session'],
 });

@@ -1,8 +1,8 @@
 /** Runs the Redis protocol contract on Sentinel and Cluster. */
-import { usePatientLab } from '../../../helpers/servers.ts';
-import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
-import { redisProtocol } from './redis-protocols.ts';
-import { catalog } from '../../../helpers/chaos.ts';
+import { usePatientLab } from '../helpers/servers.ts';
+import { describeProtocol } from '../contract/chaos/protocol/protocol.contract.ts';
+import { redisProtocol } from '../contract/systems/redis/redis-protocols.ts';
+import { catalog } from '../helpers/chaos.ts';
 
 for (const system of ['redis-sentinel', 'redis-cluster'] as const) {
   const lab = usePatientLab(system);

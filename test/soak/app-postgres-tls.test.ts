@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { openPostgresService } from '../../../src/systems/sql/postgres/app/app-service.ts';
-import { openProxy } from '../../../src/systems/sql/postgres/app/proxy.ts';
-import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
-import { useLab } from '../../helpers/servers.ts';
-import { until } from '../../helpers/until.ts';
-import { allSavedText, example, expectExit, fixture } from './harness.ts';
+import { openPostgresService } from '../../src/systems/sql/postgres/app/app-service.ts';
+import { openProxy } from '../../src/systems/sql/postgres/app/proxy.ts';
+import { makeAuthority, makeCertificate } from '../helpers/certificates.ts';
+import { useLab } from '../helpers/servers.ts';
+import { until } from '../helpers/until.ts';
+import { allSavedText, example, expectExit, fixture } from '../e2e/app/harness.ts';
 
 const password = 'db p@ss/phrase';
 const server = useLab({ system: 'postgres', options: { password } });

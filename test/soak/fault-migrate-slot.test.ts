@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { labServers } from '../../../../src/chaos/drivers/lab.ts';
-import { migrateSlot } from '../../../../src/systems/redis/faults/migrate-slot.ts';
-import { redisSetNx } from '../../../../src/systems/redis/protocols/set-nx.ts';
-import { useLab } from '../../../helpers/servers.ts';
-import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
+import { labServers } from '../../src/chaos/drivers/lab.ts';
+import { migrateSlot } from '../../src/systems/redis/faults/migrate-slot.ts';
+import { redisSetNx } from '../../src/systems/redis/protocols/set-nx.ts';
+import { useLab } from '../helpers/servers.ts';
+import { openFaultStage, unproven, type FaultStage } from '../contract/chaos/faults/fault-stage.ts';
 
 const lab = useLab({ system: 'redis-cluster' });
 

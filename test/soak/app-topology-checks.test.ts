@@ -1,8 +1,8 @@
 /** Shortened sweeps. The soak tests cover --lab, the ensembles and the server faults. */
 import { describe, expect, it } from 'vitest';
-import { useLab } from '../../helpers/servers.ts';
-import { allSavedText, expectExit } from './harness.ts';
-import { mailerOn } from './topology-apps.ts';
+import { useLab } from '../helpers/servers.ts';
+import { allSavedText, expectExit } from '../e2e/app/harness.ts';
+import { mailerOn } from '../e2e/app/topology-apps.ts';
 
 const password = 'redis-passphrase';
 

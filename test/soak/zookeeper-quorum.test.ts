@@ -1,15 +1,15 @@
 /** An ensemble of three: a member down, no quorum, and an isolated follower. */
 import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import type { Backend } from '../../../../src/locks/backend.ts';
-import { FencepostError } from '../../../../src/domain/errors.ts';
-import { parseText } from '../../../../src/domain/text.ts';
-import { waitUntilStopped } from '../../../../src/platform/processes/pause-evidence.ts';
-import { queryZooKeeper } from '../../../../src/systems/zookeeper/lab/plan.ts';
-import { fencepost } from '../../../helpers/fencepost.ts';
-import { useLab } from '../../../helpers/servers.ts';
-import { until } from '../../../helpers/until.ts';
-import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
-import { openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
+import type { Backend } from '../../src/locks/backend.ts';
+import { FencepostError } from '../../src/domain/errors.ts';
+import { parseText } from '../../src/domain/text.ts';
+import { waitUntilStopped } from '../../src/platform/processes/pause-evidence.ts';
+import { queryZooKeeper } from '../../src/systems/zookeeper/lab/plan.ts';
+import { fencepost } from '../helpers/fencepost.ts';
+import { useLab } from '../helpers/servers.ts';
+import { until } from '../helpers/until.ts';
+import { collect, everyLock, forever } from '../contract/locks/backend/subject.ts';
+import { openTarget, RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
 
 const lab = useLab({ system: 'zookeeper', members: 3 });
 const name = parseText('/locks/a');

@@ -1,6 +1,6 @@
 /** Runs the protocol contract for Redlock on five servers. */
-import { useLab } from '../../../helpers/servers.ts';
-import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
+import { useLab } from '../helpers/servers.ts';
+import { describeProtocol } from '../contract/chaos/protocol/protocol.contract.ts';
 
 const lab = useLab({ system: 'redlock' });
 const shared = {

@@ -1,14 +1,14 @@
 /** A short release race on Sentinel, Cluster, Redlock, and three-member etcd and ZooKeeper. */
 import { describe } from 'vitest';
-import { useLab } from '../../../helpers/servers.ts';
-import { openEtcdArena, queueLayout } from '../../locks/release/arenas/etcd-arenas.ts';
+import { useLab } from '../helpers/servers.ts';
+import { openEtcdArena, queueLayout } from '../contract/locks/release/arenas/etcd-arenas.ts';
 import {
   openZooKeeperArena,
   plainEphemeralLayout,
-} from '../../locks/release/arenas/zookeeper-arenas.ts';
-import { describeReleaseRace } from '../../locks/release/race.contract.ts';
-import { shortRace } from '../../locks/release/race-rounds.ts';
-import { describeRedisTopologyRaces } from './redis-topology-races.ts';
+} from '../contract/locks/release/arenas/zookeeper-arenas.ts';
+import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
+import { shortRace } from '../contract/locks/release/race-rounds.ts';
+import { describeRedisTopologyRaces } from '../contract/systems/redis/redis-topology-races.ts';
 
 describeRedisTopologyRaces(shortRace);
 

@@ -1,13 +1,13 @@
 /** The contract for protocols that wait for a replica, and their behavior when none confirms. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
-import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
-import type { LockClient, LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
-import { useLab } from '../../../helpers/servers.ts';
-import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
-import { redisProtocol } from './redis-protocols.ts';
-import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
+import { openServiceProxies } from '../../src/chaos/workers/open-proxy.ts';
+import type { WorkerProxy } from '../../src/proxy/proxy.ts';
+import { stringToText } from '../../src/domain/text.ts';
+import type { LockClient, LockObserver } from '../../src/chaos/protocol/protocol.ts';
+import { useLab } from '../helpers/servers.ts';
+import { describeProtocol } from '../contract/chaos/protocol/protocol.contract.ts';
+import { redisProtocol } from '../contract/systems/redis/redis-protocols.ts';
+import { parseTarget, openProtocol } from '../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'redis', members: 3 });
 

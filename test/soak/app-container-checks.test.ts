@@ -1,11 +1,11 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { listJournals } from '../../../src/chaos/recovery/undo-journal.ts';
-import { startFencepost } from '../../helpers/fencepost.ts';
-import { until } from '../../helpers/until.ts';
-import { inContainer } from './engine.ts';
-import { allSavedText, expectExit, startTest } from './harness.ts';
+import { listJournals } from '../../src/chaos/recovery/undo-journal.ts';
+import { startFencepost } from '../helpers/fencepost.ts';
+import { until } from '../helpers/until.ts';
+import { inContainer } from '../e2e/app/engine.ts';
+import { allSavedText, expectExit, startTest } from '../e2e/app/harness.ts';
 
 it('tests a container through the proxy address', async () => {
   const { spec, alive } = inContainer('log-secrets', { proxyAddress: '127.0.0.2' });

@@ -1,19 +1,25 @@
 /** Database numbers, announced addresses and restricted accounts on Sentinel and Cluster. */
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { connectToTarget } from '../../../../../src/systems/redis/client/routing.ts';
-import { queryRedis } from '../../../../../src/systems/redis/lab/query.ts';
-import { parseTarget } from '../../../../../src/systems/registry.ts';
-import { fencepost } from '../../../../helpers/fencepost.ts';
-import { redisPort } from '../../../../helpers/redis.ts';
-import { usePatientLab } from '../../../../helpers/servers.ts';
-import { client, numbers, open, release, token } from '../../../locks/release/outcomes/operator.ts';
+import { connectToTarget } from '../../src/systems/redis/client/routing.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
+import { parseTarget } from '../../src/systems/registry.ts';
+import { fencepost } from '../helpers/fencepost.ts';
+import { redisPort } from '../helpers/redis.ts';
+import { usePatientLab } from '../helpers/servers.ts';
+import {
+  client,
+  numbers,
+  open,
+  release,
+  token,
+} from '../contract/locks/release/outcomes/operator.ts';
 import {
   cleanProperty,
   releaseProperties,
-} from '../../../locks/release/outcomes/redis-subjects.ts';
-import { testOptions } from '../redis-seeder.ts';
-import { lockNames } from './server.ts';
+} from '../contract/locks/release/outcomes/redis-subjects.ts';
+import { testOptions } from '../contract/systems/redis/redis-seeder.ts';
+import { lockNames } from '../contract/systems/redis/restricted/server.ts';
 
 describe('Sentinel', () => {
   const group = usePatientLab('redis-sentinel');

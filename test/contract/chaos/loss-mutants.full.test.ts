@@ -1,4 +1,0 @@
-import { describeLossMutants } from './loss-mutants.ts';
-
-// The Cluster mutants are in test/soak.
-describeLossMutants('redis');
