@@ -2,7 +2,7 @@
 import { formatDuration } from '../duration.ts';
 import { valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
-import { judgeLiveness } from './liveness.ts';
+import { judgeLiveness, renewalIsOverdue } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
 
 const hourMs = 3_600_000;
@@ -49,6 +49,7 @@ const causes: readonly Cause[] = [
   { code: 'orphan-waiters', cure: 'clean', advice: removeWaiters },
   { code: 'implausible-ttl', cure: 'release', advice: checkHolder },
   { code: 'dead-holder', cure: 'release', advice: 'Wait for the lock to expire, or release it.' },
+  { code: 'not-renewed', cure: 'show', advice: 'Wait for the lock to expire.' },
   { code: 'split', cure: 'show', advice: 'Select the owner to release.' },
   { code: 'partial', cure: 'release', advice: checkHolder },
   { code: 'long-held', cure: 'show', advice: findHolder },
@@ -96,6 +97,10 @@ export function diagnoseHolder<L extends LockSnapshot>(
   const { verdict } = judgeLiveness(evidence, sample);
   if (verdict === 'dead' || verdict === 'likely-dead')
     return withNotes(lock, [warning('dead-holder', 'the holder has probably stopped')]);
+  if (renewalIsOverdue(sample) && sample?.mayBeFixedLease === true)
+    return withNotes(lock, [
+      warning('not-renewed', 'not renewed: the holder has stopped, or it set a fixed lease'),
+    ]);
   if (sample?.outcome !== 'renewed' || !blocksForUnknownTime(lock)) return lock;
   return withNotes(lock, [
     warning(

@@ -53,6 +53,8 @@ export interface RenewalSample {
   readonly windowMs: number;
   /** When a renewal becomes overdue. If unknown, the absence of a renewal proves nothing. */
   readonly neededMs: Known<number>;
+  /** The library also grants leases that it never renews, so a live holder can be overdue. */
+  readonly mayBeFixedLease?: true;
   readonly observations: readonly LeaseObservation[];
   /** Number of times the deadline moved forward beyond jitter. Unknown where nothing renews. */
   readonly renewals: Known<number>;

@@ -15,7 +15,8 @@ export interface Liveness {
 
 /**
  * `alive` requires an observed renewal or the server's confirmation. `likely-dead` requires an
- * overdue renewal or other evidence of death. Conflicting evidence gives `undecided`.
+ * overdue renewal of a lease that cannot be fixed, or other evidence of death. Conflicting evidence
+ * gives `undecided`.
  */
 export function judgeLiveness(
   evidence: readonly OwnerEvidence[],
@@ -42,7 +43,8 @@ function decide(
   if (outcome === 'gone' || outcome === 'changed-hands' || outcome === 'discarded')
     return 'undecided';
   const { alive, dead: deadByEvidence } = strongestPoints(evidence);
-  const dead = deadByEvidence ?? (renewalIsOverdue(sample) ? 'likely-dead' : undefined);
+  const hasStopped = renewalIsOverdue(sample) && sample?.mayBeFixedLease !== true;
+  const dead = deadByEvidence ?? (hasStopped ? 'likely-dead' : undefined);
   if (alive !== undefined && dead !== undefined) return 'undecided';
   return alive ?? dead ?? 'undecided';
 }
@@ -68,9 +70,11 @@ export function renewalIsOverdue(sample: RenewalSample | undefined): boolean {
 export function explainSilence(sample: RenewalSample): string {
   const { neededMs } = sample;
   if (neededMs.kind === 'unknown') return `the holder may be alive: ${neededMs.reason}`;
-  return renewalIsOverdue(sample)
-    ? 'a renewal is overdue, unless the application changed or disabled automatic renewal'
-    : `the holder may be alive: a renewal is overdue only after ${formatDuration(neededMs.value)}`;
+  if (!renewalIsOverdue(sample))
+    return `the holder may be alive: a renewal is overdue only after ${formatDuration(neededMs.value)}`;
+  return sample.mayBeFixedLease === true
+    ? 'either the holder has stopped, or it set a fixed lease that the library does not renew'
+    : 'a renewal is overdue, unless the application changed or disabled automatic renewal';
 }
 
 /** The result when nothing could be observed. */

@@ -9,11 +9,17 @@ export interface RenewalSchedule {
   readonly afterFraction: number;
   /** A longer lease may have been set by the caller, in which case the library never renews it. */
   readonly maxLeaseMs?: number;
+  /** A shorter lease may have been set by the caller too, and the record does not show it. */
+  readonly mayBeFixedLease?: true;
 }
 
 export const everyThird: RenewalSchedule = { afterFraction: 1 / 3 };
 export const everyHalf: RenewalSchedule = { afterFraction: 1 / 2 };
-export const redissonWatchdog: RenewalSchedule = { ...everyThird, maxLeaseMs: 30_000 };
+export const redissonWatchdog: RenewalSchedule = {
+  ...everyThird,
+  maxLeaseMs: 30_000,
+  mayBeFixedLease: true,
+};
 
 /**
  * Time until a renewal is overdue: halfway between the library's renewal point and expiry. Without

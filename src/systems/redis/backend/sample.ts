@@ -72,7 +72,9 @@ export async function sampleLease(
     },
     pause: (ms) => sleep(ms, context.signal),
   };
-  return sampleTtl(source, forMs, onProgress);
+  const sample = await sampleTtl(source, forMs, onProgress);
+  const mayBeFixedLease = stored.convention.renewal?.mayBeFixedLease;
+  return mayBeFixedLease === undefined ? sample : { ...sample, mayBeFixedLease };
 }
 
 function epochOf(runId: string | undefined, role: string | undefined): string | undefined {

@@ -9,6 +9,7 @@ import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 import { parseText } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import { subscribedWaiters } from './members.ts';
 import { holdCount, prefixed } from './redisson-names.ts';
 import { heldForUnknown } from './string-lock.ts';
@@ -19,6 +20,7 @@ const channelOf = (name: Text): Text => prefixed('redisson_lock__channel', name)
 export const redissonFasterMultiLock: RedisConvention = {
   id: 'redisson-faster-multilock',
   title: 'Redisson faster multilock',
+  renewal: redissonWatchdog,
   recognises: '<name>, hash with …:expire_time and …:lock_count',
   wakes: 'PUBLISH redisson_lock__channel:{<name>} 0',
   system: 'redis',

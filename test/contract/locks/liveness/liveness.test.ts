@@ -48,6 +48,7 @@ test('a missing renewal is evidence only if the renewal schedule is known', asyn
   await redisDo(
     redis,
     ['SET', 'lock:homemade', token, 'PX', '9000'],
+    ['SET', 'bull:mail:9:lock', thread, 'PX', '9000'],
     ['HSET', 'watchdog', thread, '1'],
     ['PEXPIRE', 'watchdog', '9000'],
   );
@@ -55,9 +56,11 @@ test('a missing renewal is evidence only if the renewal schedule is known', asyn
     observe(redis.target, 'lock:homemade'),
     observe(etcd.target, '/locks/homemade'),
     observe(redis.target, 'watchdog'),
+    observe(redis.target, 'bull:mail:9:lock'),
     observe(etcd.target, '/locks/queue'),
   ]);
-  expect(observed).toEqual([expired, expired, dead, dead]);
+  // A Redisson lock with a fixed lease is not renewed either.
+  expect(observed).toEqual([expired, expired, { ...undecided, guard: 'ok' }, dead, dead]);
 });
 
 describe('Redis', () => {
