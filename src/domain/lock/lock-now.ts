@@ -14,6 +14,11 @@ export function watchedLease({
   return (meant.length === 1 ? meant[0]?.lease : undefined) ?? lease;
 }
 
+/** Whether one holder's own lease has ended, while the record that lists it lives on. */
+export function hasLapsed(own: Lease | undefined, { lease }: Pick<LockSnapshot, 'lease'>): boolean {
+  return own?.kind === 'ttl' && own.ttlMs <= 0 && lease.kind === 'ttl' && lease.ttlMs > 0;
+}
+
 /**
  * Updates the watched lease from its last observation, and reduces the others by the elapsed time.
  * Both times are local monotonic time. An observed renewal is applied to every server's copy.
@@ -39,7 +44,8 @@ export function lockNow(
   const { waiters, copies } = lock;
   return {
     ...lock,
-    lease: own(lock.lease),
+    // The other holders keep the record alive after the watched holder's lease has ended.
+    lease: hasLapsed(watched, lock) ? other(lock.lease) : own(lock.lease),
     holders: mapKnown(lock.holders, (holders) =>
       holders.map((holder) =>
         withLease(holder, (lease) => (lease === watched ? own(lease) : other(lease))),

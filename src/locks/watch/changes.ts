@@ -5,6 +5,7 @@
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { Holder, Waiter, Waiters } from '../../domain/lock/holder.ts';
 import { valueOf } from '../../domain/known.ts';
+import { hasLapsed } from '../../domain/lock/lock-now.ts';
 import type { ConventionId, LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import { fenceAnomalies, tokenOf, lastFence, type FenceNews } from './fence-track.ts';
@@ -218,8 +219,9 @@ function nextSight(before: Track, lock: LockSnapshot, poll: Observation): Sight 
 
 /** Reports every holder of a deleted record as freed. */
 function goneNews(track: Track, poll: Observation): readonly LockNews[] {
-  const ended = endOf(track, poll);
-  return holdersOf(track.snapshot).map((holder) => freed(track.snapshot, holder, ended));
+  return holdersOf(track.snapshot).map((one) =>
+    freed(track.snapshot, one, endOf(track, one, poll)),
+  );
 }
 
 function taken(lock: LockSnapshot, holder: Holder): LockNews {
@@ -232,23 +234,23 @@ function freed(lock: LockSnapshot, holder: Holder, ended: Ended): LockNews {
 
 /** A snapshot has only the first holder's token. */
 function holderToken(lock: LockSnapshot, holder: Holder): FencingToken | undefined {
-  return holdersOf(lock)[0] === holder ? tokenOf(lock) : undefined;
+  return valueOf(lock.holders)?.[0] === holder ? tokenOf(lock) : undefined;
 }
 
 function grantNews(before: Track, lock: LockSnapshot, poll: Observation): readonly LockNews[] {
   const [was, is] = [before.snapshot.holders, lock.holders];
   if (was.kind === 'unknown' || is.kind === 'unknown') return [];
-  const [from, to] = [was.value[0], is.value[0]];
-  if (isOnly(was.value, lock) && isOnly(is.value, lock) && from !== undefined && to !== undefined) {
+  const [old, now] = [holdersOf(before.snapshot), holdersOf(lock)];
+  const [from, to] = [old[0], now[0]];
+  if (isOnly(old, lock) && isOnly(now, lock) && from !== undefined && to !== undefined) {
     return successor(before, lock, poll, from, to);
   }
-  const [had, has] = [new Set(was.value.map(holderKey)), new Set(is.value.map(holderKey))];
+  const [had, has] = [new Set(old.map(holderKey)), new Set(now.map(holderKey))];
   // A holder missing from a partial list may still hold the lock.
-  const left = is.kind === 'known' ? was.value.filter((one) => !has.has(holderKey(one))) : [];
-  const came = was.kind === 'known' ? is.value.filter((one) => !had.has(holderKey(one))) : [];
-  const ended = endOf(before, poll);
+  const left = is.kind === 'known' ? old.filter((one) => !has.has(holderKey(one))) : [];
+  const came = was.kind === 'known' ? now.filter((one) => !had.has(holderKey(one))) : [];
   return [
-    ...left.map((one) => freed(before.snapshot, one, ended)),
+    ...left.map((one) => freed(before.snapshot, one, endOf(before, one, poll))),
     ...came.map((one) => taken(lock, one)),
   ];
 }
@@ -263,7 +265,7 @@ function successor(
   const { owner } = to;
   const [oldFence, fence] = [tokenOf(before.snapshot), tokenOf(lock)];
   if (from.owner !== owner) {
-    const ended = endOf(before, poll);
+    const ended = endOf(before, from, poll);
     return [{ kind: 'handed-over', oldOwner: from.owner, oldFence, owner, fence, ended }];
   }
   const tokens = oldFence !== undefined && fence !== undefined;
@@ -280,15 +282,23 @@ function holderKey(holder: Holder): string {
   return `${holder.owner}\n${holder.record ?? ''}`;
 }
 
+/** Omits holders whose lease has ended, and lists a writer that also reads only once. */
 function holdersOf(lock: LockSnapshot): readonly Holder[] {
-  return valueOf(lock.holders) ?? [];
+  const all = valueOf(lock.holders) ?? [];
+  if (all.length < 2) return all;
+  const keys = new Set<string>();
+  return all.filter((one) => {
+    if (hasLapsed(one.lease, lock) || keys.has(holderKey(one))) return false;
+    keys.add(holderKey(one));
+    return true;
+  });
 }
 
 /** Allowance for error in a reported TTL, in addition to the time between polls. */
 const slackMs = 1000;
 
-function endOf(before: Track, poll: Observation): Ended {
-  const { lease } = before.snapshot;
+function endOf(before: Track, holder: Holder, poll: Observation): Ended {
+  const lease = holder.lease?.kind === 'ttl' ? holder.lease : before.snapshot.lease;
   if (lease.kind === 'never') return 'before-its-lease';
   if (lease.kind !== 'ttl') return 'unknown';
   const passedMs = poll.endedMs - before.startedMs;

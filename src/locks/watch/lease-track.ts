@@ -80,6 +80,8 @@ export function nextReading(
   const deadlineMs = reading.endedMs + reading.ttlMs;
   const fullMs = Math.max(before.fullMs, reading.ttlMs, reading.grantedMs ?? 0);
   const movedMs = deadlineMs - before.deadlineMs;
+  // A lease that was shortened has a new length. Redisson does this to a reentered write lock.
+  if (-movedMs > fullMs * shortenedShare + jitterMs(reading)) return firstReading(reading);
   // etcd keeps reporting a TTL of 0 between the expiry of a lease and its revocation.
   if (reading.ttlMs <= 0 || movedMs <= jitterMs(reading)) {
     const lowMs = Math.min(before.lowMs, reading.ttlMs);
@@ -114,6 +116,9 @@ export function acrossGap(track: LeaseTrack): LeaseTrack {
 
 /** A holder needs the last third of its lease to detect failed renewals. */
 export const nearEndShare = 1 / 3;
+
+/** A slow poll cannot explain a deadline that moves back by this share of the lease. */
+const shortenedShare = 1 / 4;
 
 /** Renewals this much later than usual are missed, not merely late. */
 const overdueFactor = 1.5;

@@ -1,6 +1,7 @@
 /** Renders one lock in detail: a heading, then labeled blocks. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { FenceRecord } from '../../domain/lock/fence.ts';
+import { hasLapsed } from '../../domain/lock/lock-now.ts';
 import type { Holder } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
@@ -193,17 +194,18 @@ function linkLine(link: FilledLink): string {
 
 function holderLines(lock: LockDetail): readonly string[] {
   if (lock.holders.kind === 'unknown') return [unknownSentence(lock.holders)];
-  const lines = lock.holders.value.map((holder) => holderLine(holder));
+  const lines = lock.holders.value.map((holder) => holderLine(holder, lock));
   if (lock.holders.kind === 'partial')
     lines.push(`there may be more holders: ${lock.holders.reason}`);
   return lines.length === 0 ? ['none'] : lines;
 }
 
-function holderLine(holder: Holder): string {
+function holderLine(holder: Holder, lock: LockDetail): string {
   const parts = [holder.owner === '' ? '(empty value)' : holder.owner, placeWords(holder)];
   if (holder.holds > 1) parts.push(`${holder.holds} holds`);
   if (holder.mode !== undefined) parts.push(`mode ${holder.mode}`);
-  if (holder.lease !== undefined) parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
+  if (hasLapsed(holder.lease, lock)) parts.push("holder's lease: expired");
+  else if (holder.lease !== undefined) parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
   if (holder.record !== undefined) parts.push(`record ${holder.record}`);
   return parts.join('   ');
 }

@@ -4,7 +4,7 @@ import { valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { explainSilence, renewalIsOverdue } from '../../../domain/lock/liveness.ts';
 import type { LockDetail, OwnerEvidence } from '../../../domain/lock/lock.ts';
-import { watchedLease } from '../../../domain/lock/lock-now.ts';
+import { hasLapsed, watchedLease } from '../../../domain/lock/lock-now.ts';
 import { blocks, type Guard, type GuardInput } from '../guard.ts';
 
 /** If a lease expires within this time, waiting is better than releasing. */
@@ -24,6 +24,8 @@ export function expiresSoon(input: LeaseInput): Guard {
       remedy: 'add --wait-expiry to wait for the lease to expire',
     };
   }
+  if (hasLapsed(watchedLease(input.detail), input.detail))
+    return { ...base, state: 'ok', text: 'the holder’s lease has already expired' };
   const leftMs = leftOf(input);
   if (leftMs !== undefined) {
     return { ...base, state: 'ok', text: `${formatDuration(leftMs)} left on the lease` };
@@ -42,6 +44,7 @@ export function expiresSoon(input: LeaseInput): Guard {
 
 /** Returns the ms until expiry, or undefined if waiting is not worthwhile. */
 export function freesItselfIn(input: LeaseInput): number | undefined {
+  if (hasLapsed(watchedLease(input.detail), input.detail)) return undefined;
   const leftMs = leftOf(input);
   const soon = leftMs !== undefined && leftMs <= input.soonMs;
   return soon && input.sample?.outcome !== 'renewed' ? leftMs : undefined;

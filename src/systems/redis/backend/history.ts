@@ -5,9 +5,11 @@
 import { fencedEntryTypes, fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { known, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { LockRef } from '../../../domain/lock/lock.ts';
+import { hasLapsed } from '../../../domain/lock/lock-now.ts';
+import type { LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import { fencepostFenced } from '../conventions/fencepost-fenced.ts';
+import type { RedisRecord } from '../conventions/types.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import type { Sender } from '../client/connection.ts';
 import { findLock, type Found, type InspectContext } from './inspect.ts';
@@ -46,11 +48,19 @@ function* presentHolders(context: InspectContext, found: Found): Generator<Fence
     yield {
       fence: snapshot.fence,
       owner: known(holder.owner),
-      grantedAt: unknown('the record has no acquisition time'),
-      ended: { how: 'holding' },
+      grantedAt: grantTime(snapshot, found.record),
+      ended: { how: hasLapsed(holder.lease, snapshot) ? 'expired' : 'holding' },
       source: 'current record',
     };
   }
+}
+
+/** The time that the owner stored in the record, if the convention has one. */
+function grantTime({ heldForMs }: LockSnapshot, { serverTimeMs }: RedisRecord): Known<string> {
+  const nowMs = valueOf(serverTimeMs);
+  return heldForMs.kind === 'known' && nowMs !== undefined
+    ? known(new Date(Math.round(nowMs - heldForMs.value)).toISOString())
+    : unknown('the record has no usable acquisition time');
 }
 
 /** Reads the stream in pages. Buffers each grant until its end is known. */

@@ -96,23 +96,30 @@ export async function rereadLocks(
   const there = new Set(page.records.flatMap(({ key, type }) => (type === 'none' ? [] : [key])));
   // A lock that is gone may have left its queue.
   const left = refs.flatMap(({ key, convention: id }): Candidate[] => {
-    const convention = there.has(key) ? undefined : conventions.all.find((one) => one.id === id);
-    if (convention?.outlives === undefined) return [];
+    if (there.has(key)) return [];
+    // A reference names its convention only if the lock's name differs from its key.
+    const convention = conventions.all.find(
+      (one) =>
+        one.outlives !== undefined && (id === undefined ? one.keyOf === undefined : one.id === id),
+    );
+    if (convention === undefined) return [];
     const record = absentRecord(key, page.serverTimeMs);
     return [
       { record, recognised: { convention, confidence: 'high', candidates: [], forced: false } },
     ];
   });
-  const chosen = [...chooser.choose(page), ...left];
-  return describe(
-    context,
-    await completed(backendContext, chosen, {
-      signal,
-      all: query.all,
-      classify: (one) => chooser.classify(one),
-    }),
-    new Recent<string>(),
-  );
+  const locks = await completed(backendContext, [...chooser.choose(page), ...left], {
+    signal,
+    all: query.all,
+    classify: (one) => chooser.classify(one),
+  });
+  return describe(context, locks.filter(isFoundByScan), new Recent<string>());
+}
+
+/** A reread must agree with a listing, which finds an absent lock only by an auxiliary key. */
+function isFoundByScan({ record, recognised }: Candidate): boolean {
+  if (record.type !== 'none' || record.unread !== undefined) return true;
+  return [...record.siblings.keys()].some((key) => recognised?.convention.outlives?.(key));
 }
 
 interface ChosenPage {
@@ -228,8 +235,10 @@ class Chooser {
   #wanted(candidate: Candidate): Candidate | undefined {
     const { conventions } = this.#query;
     if (conventions === undefined) return candidate;
-    const id = candidate.recognised?.convention.id;
-    return id !== undefined && conventions.includes(id) ? candidate : undefined;
+    const { recognised } = candidate;
+    const ids =
+      recognised === undefined ? [] : [recognised.convention.id, ...recognised.candidates];
+    return ids.some((id) => conventions.includes(id)) ? candidate : undefined;
   }
 }
 

@@ -150,7 +150,8 @@ function undecoded(record: RedisRecord): Decoded {
   };
 }
 
-/** The owner tokens of a snapshot, for detecting shared owners. */
+/** The distinct owner tokens of a snapshot, for detecting shared owners. */
 export function ownersOf(snapshot: LockSnapshot): readonly string[] {
-  return (valueOf(snapshot.holders) ?? []).map((holder) => holder.owner);
+  const owners = (valueOf(snapshot.holders) ?? []).map((holder) => holder.owner);
+  return owners.length < 2 ? owners : [...new Set(owners)];
 }

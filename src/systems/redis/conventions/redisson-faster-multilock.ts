@@ -6,6 +6,7 @@
  */
 import type { Holder } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
+import type { LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { parseText } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
@@ -69,17 +70,27 @@ function valuesOf({ fields = new Map() }: Pick<RedisRecord, 'fields'>): LockedVa
 }
 
 function decode(record: RedisRecord): Decoded {
+  const holders = valuesOf(record).map((one) => toHolder(record, one));
   return {
     state: record.ttlMs === undefined ? 'no-ttl' : 'held',
     mode: 'exclusive',
-    holders: known(valuesOf(record).map((one) => toHolder(record, one))),
+    holders: known(holders),
     waiters: subscribedWaiters(record, channelOf(record.key)),
     fence: { kind: 'none' },
     heldForMs: heldForUnknown,
     helpers: [],
-    notes: [],
+    notes: expiredNotes(holders),
     weakOwner: false,
   };
+}
+
+function expiredNotes(holders: readonly Holder[]): LockNote[] {
+  const expired = holders.filter(({ lease }) => lease?.kind === 'ttl' && lease.ttlMs <= 0);
+  return [...new Set(expired.map(({ owner }) => owner))].map((owner) => ({
+    code: 'holder-expired',
+    severity: 'warn',
+    text: `the lease of ${owner} has expired; its entry remains, but blocks no client`,
+  }));
 }
 
 function toHolder(record: RedisRecord, one: LockedValue): Holder {

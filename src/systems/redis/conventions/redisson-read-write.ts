@@ -25,7 +25,7 @@ const channelPrefix = 'redisson_rwlock';
 const modeField = stringToText('mode');
 const writeSuffix = ':write';
 /** The maximum number of timeout keys read per reader. */
-const maxHolds = 4;
+const maxHolds = 100;
 
 export const redissonReadWrite: RedisConvention = {
   id: 'redisson-read-write',
@@ -138,7 +138,7 @@ function expiredNote(one: Hold): LockNote {
   return {
     code: 'reader-expired',
     severity: 'warn',
-    text: `the lease of reader ${one.owner} has expired; its entry remains until the lock is next used`,
+    text: `the lease of reader ${one.owner} has expired; its entry remains until the other readers have released the lock`,
   };
 }
 
@@ -161,7 +161,10 @@ function leaseOf(record: RedisRecord, one: Hold): Lease | undefined {
     return { kind: 'unknown', reason: 'the timeout key of this reader could not be read' };
   }
   const left = keys.map((key) => record.siblings.get(key)?.ttlMs ?? 0);
-  return { kind: 'ttl', ttlMs: Math.max(...left), grantedMs: unknown('not recorded') };
+  const ttlMs = Math.max(...left);
+  if (ttlMs <= 0 && one.holds > maxHolds)
+    return { kind: 'unknown', reason: 'this reader has too many holds to read all their leases' };
+  return { kind: 'ttl', ttlMs, grantedMs: unknown('not recorded') };
 }
 
 function hasRunOut(lease: Lease | undefined): boolean {
