@@ -46,6 +46,11 @@ const causes: readonly Cause[] = [
       "Check the waiter's clock. If the waiter has stopped, expire its queue entry, then clean the queue.",
   },
   { code: 'dead-waiter', cure: 'clean', advice: removeWaiters },
+  {
+    code: 'unsubscribed-waiter',
+    cure: 'clean',
+    advice: 'If the waiter has stopped, expire its queue entry, then clean the queue.',
+  },
   { code: 'orphan-waiters', cure: 'clean', advice: removeWaiters },
   { code: 'implausible-ttl', cure: 'release', advice: checkHolder },
   { code: 'dead-holder', cure: 'release', advice: 'Wait for the lock to expire, or release it.' },

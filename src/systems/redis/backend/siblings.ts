@@ -47,7 +47,7 @@ export async function withSiblings(
   const channels = namesOf(requests, 'channel');
   const { found, unread } = await readKeys(sender, reader, namesOf(requests, 'key'), how);
   for (const [key, subscribers] of await countSubscribers(sender, channels, how)) {
-    found.set(key, { key, type: 'none', ttlMs: undefined, subscribers });
+    found.set(key, toChannel(key, subscribers));
   }
   const blocking = namesOf(requests, 'blocked');
   if (how.inFull === true && blocking.length > 0) {
@@ -56,7 +56,7 @@ export async function withSiblings(
       found.set(key, { ...(found.get(key) ?? { key, type: 'none', ttlMs: undefined }), blocked });
     }
   }
-  return records.map((record, index) => {
+  const complete = records.map((record, index): RedisRecord => {
     const own = requests[index] ?? [];
     const siblings = new Map(entriesFor(own, found));
     const missing = [...(record.unread ?? []), ...entriesFor(own, unread)];
@@ -64,6 +64,31 @@ export async function withSiblings(
       ? { ...record, siblings }
       : { ...record, siblings, unread: new Map(missing) };
   });
+  const named = complete.map((record, at) => wanted[at]?.convention.waiterChannels?.(record) ?? []);
+  return withChannels(sender, complete, named, how);
+}
+
+/** Adds the subscribers of `channels[i]` to the siblings of `records[i]`. */
+async function withChannels(
+  sender: Sender,
+  records: readonly RedisRecord[],
+  channels: readonly (readonly Text[])[],
+  how: RequestOptions,
+): Promise<RedisRecord[]> {
+  const counts = await countSubscribers(sender, channels.flat(), how);
+  return records.map((record, index) => {
+    const own = (channels[index] ?? []).flatMap((key) => {
+      const subscribers = counts.get(key);
+      return subscribers === undefined ? [] : [[key, toChannel(key, subscribers)] as const];
+    });
+    return own.length === 0
+      ? record
+      : { ...record, siblings: new Map([...record.siblings, ...own]) };
+  });
+}
+
+function toChannel(key: Text, subscribers: Known<number>): RedisSibling {
+  return { key, type: 'none', ttlMs: undefined, subscribers };
 }
 
 function entriesFor<T>(

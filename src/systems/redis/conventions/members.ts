@@ -137,13 +137,17 @@ export function orphansOn(record: RedisRecord, channel: Text): number {
   return (subscribers && valueOf(subscribers)) ?? 0;
 }
 
-/** Subscribers of a channel as waiters: only their number is known. */
-export function subscribedWaiters(record: RedisRecord, channel: Text): Waiters {
+/** Subscribers of a channel as waiters. The threads of one client share a subscription. */
+export function subscribedWaiters(record: RedisRecord, channel: Text, caveat = ''): Waiters {
   const subscribers = record.siblings.get(channel)?.subscribers;
   if (subscribers === undefined) {
     return { kind: 'unknown', reason: "the subscribers of the lock's channel were not counted" };
   }
   return subscribers.kind === 'unknown'
     ? subscribers
-    : { kind: 'count', count: subscribers.value, source: `subscribers of ${channel}` };
+    : {
+        kind: 'count',
+        count: subscribers.value,
+        source: `subscribers of ${channel}; a count of clients, not threads${caveat}`,
+      };
 }

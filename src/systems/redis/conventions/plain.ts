@@ -2,10 +2,11 @@
  * A generic lock: `SET name owner NX PX ttl`, released by compare-and-delete. Any string matches,
  * so the match alone never classifies a key as a lock.
  */
+import { notifyingSpring } from './spring-integration.ts';
 import { stringLock } from './string-lock.ts';
 import type { RedisConvention } from './types.ts';
 
-export const plainRedis: RedisConvention = {
+export const plainRedis: RedisConvention = notifyingSpring({
   ...stringLock({
     id: 'plain',
     title: 'plain string',
@@ -15,4 +16,4 @@ export const plainRedis: RedisConvention = {
   }),
   // Also matches a value that is too large to fetch.
   matches: ({ type }) => (type === 'string' ? 'low' : undefined),
-};
+});

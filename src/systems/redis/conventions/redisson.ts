@@ -10,6 +10,7 @@ import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { subscribedWaiters } from './members.ts';
 import {
   exactOwner,
   holdCount,
@@ -33,6 +34,7 @@ const queuePrefix = 'redisson_lock_queue';
 const timeoutPrefix = 'redisson_lock_timeout';
 const tokenPrefix = 'redisson_lock_token';
 const latchPrefix = 'redisson_unlock_latch';
+const maxCheckedWaiters = 20;
 
 export const redisson: RedisConvention = {
   id: 'redisson',
@@ -54,6 +56,10 @@ export const redisson: RedisConvention = {
     { key: prefixed(timeoutPrefix, key), what: 'key' },
     { key: prefixed(channelPrefix, key), what: 'channel' },
   ],
+  waiterChannels: (record) =>
+    queueOf(record)
+      .slice(0, maxCheckedWaiters)
+      .map(({ member }) => waiterChannel(record.key, member)),
   helperOf(key) {
     for (const prefix of [queuePrefix, timeoutPrefix, tokenPrefix]) {
       const name = nameAfterPrefix(prefix, key);
@@ -116,7 +122,13 @@ function decode(record: RedisRecord): Decoded {
   const queue = queueOf(record);
   const token = record.siblings.get(prefixed(tokenPrefix, record.key))?.value;
   const fair = queue.length > 0 || record.siblings.has(prefixed(timeoutPrefix, record.key));
-  const waiters = fair ? fairWaiters(record) : subscribed(record);
+  const waiters = fair
+    ? fairWaiters(record)
+    : subscribedWaiters(
+        record,
+        prefixed(channelPrefix, record.key),
+        '; waiters of a spin lock are not counted',
+      );
   return {
     state: stateOf(record),
     mode: 'exclusive',
@@ -158,16 +170,15 @@ function fenceOf(token: Text | undefined): Fence {
     : { kind: 'unknown', reason: 'the fencing token key does not contain a number' };
 }
 
-/** Waiters of a non-fair lock subscribe to a channel, so only their number is known. */
-function subscribed(record: RedisRecord): Waiters {
-  const channel = prefixed(channelPrefix, record.key);
-  const subscribers = record.siblings.get(channel)?.subscribers;
-  if (subscribers === undefined) {
-    return { kind: 'unknown', reason: "the subscribers of the lock's channel were not counted" };
-  }
-  return subscribers.kind === 'unknown'
-    ? subscribers
-    : { kind: 'count', count: subscribers.value, source: `subscribers of ${channel}` };
+/** Each queued waiter subscribes to its own channel. */
+function waiterChannel(key: Text, owner: Text): Text {
+  return parseText(`${prefixed(channelPrefix, key)}:${owner}`);
+}
+
+/** Undefined if the subscribers were not counted. */
+function isSubscribed({ key, siblings }: RedisRecord, owner: Text): boolean | undefined {
+  const subscribers = siblings.get(waiterChannel(key, owner))?.subscribers;
+  return subscribers?.kind === 'known' ? subscribers.value > 0 : undefined;
 }
 
 function fairWaiters(record: RedisRecord): Waiters {
@@ -177,6 +188,7 @@ function fairWaiters(record: RedisRecord): Waiters {
   const list = queueOf(record).map(({ member }, index): Waiter => {
     const score = staleAt.get(member);
     const leftMs = score === undefined || now === undefined ? undefined : score - now;
+    const note = waiterNote(leftMs !== undefined && leftMs <= 0, isSubscribed(record, member));
     return {
       position: index + 1,
       owner: member,
@@ -185,13 +197,22 @@ function fairWaiters(record: RedisRecord): Waiters {
         : {
             lease: { kind: 'ttl', ttlMs: Math.max(0, leftMs), grantedMs: unknown('not recorded') },
           }),
-      ...(leftMs !== undefined && leftMs <= 0 ? { note: staleNote } : {}),
+      ...(note === undefined ? {} : { note }),
     };
   });
   return { kind: 'exact', list };
 }
 
 const staleNote = "expired: the waiter's queue deadline has passed";
+const unsubscribedNote = 'not subscribed to its channel';
+
+/** The library never extends a deadline, so a live waiter's can pass too. */
+function waiterNote(isExpired: boolean, subscribed: boolean | undefined): string | undefined {
+  if (!isExpired) return subscribed === false ? unsubscribedNote : undefined;
+  return subscribed === true
+    ? 'still subscribed, but its deadline has passed: it will rejoin the queue at the end'
+    : staleNote;
+}
 
 function notesOf(record: RedisRecord, waiters: Waiters): LockNote[] {
   const held = record.type !== 'none';
@@ -207,7 +228,19 @@ function notesOf(record: RedisRecord, waiters: Waiters): LockNote[] {
       },
     ];
   }
-  return held || !isOrphaned(record) ? [] : [orphanNote(record, head)];
+  return [
+    ...(head?.note === unsubscribedNote ? [unsubscribedHeadNote(record, head)] : []),
+    ...(held || !isOrphaned(record) ? [] : [orphanNote(record, head)]),
+  ];
+}
+
+/** A waiter that has just joined, or that subscribes on a replica, looks the same. */
+function unsubscribedHeadNote({ key }: RedisRecord, { owner }: Waiter): LockNote {
+  return {
+    code: 'unsubscribed-waiter',
+    severity: 'warn',
+    text: `the first waiter is not subscribed on this server; if it has stopped, it blocks the queue until its deadline, or until you run ZADD ${prefixed(timeoutPrefix, key)} XX 0 ${owner ?? ''}`,
+  };
 }
 
 /** Explains how to notify the waiters of a free lock. */

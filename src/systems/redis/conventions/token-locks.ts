@@ -3,7 +3,7 @@
  * that share a token format are all reported as candidates.
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import { notifyingSpring, springIntegration } from './spring-integration.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
 import { machineOf, madeAtMs } from '../../../locks/conventions/time-uuid.ts';
 import {
@@ -58,42 +58,6 @@ const uuidString = stringLock({
   matches: shaped('uuid', 'low'),
   warnings: ['the client library is unknown; it may recreate the deleted key when it renews'],
 });
-
-/**
- * Pub/sub waiters use PSUBSCRIBE `<registry>-channel:*`. Spin lock waiters poll.
- * @see spring-projects/spring-integration@f369e89 RedisLockRegistry.java
- */
-const springIntegration: RedisConvention = {
-  ...stringLock({
-    id: 'spring-integration',
-    title: 'Spring Integration lock',
-    recognises: '<registry>:<name> → uuid',
-    wakes: 'PUBLISH <registry>-channel:<registry>:<name> and the key',
-    matches: (value, key) =>
-      key.indexOf(':') > 0 && tokenShape(value) === 'uuid' ? 'low' : undefined,
-    shared: 'is shared by all threads that use the same lock registry',
-    waiters: {
-      hidden: 'waiters use pattern subscriptions, which Redis does not count per lock',
-    },
-  }),
-  release: ({ key }) => ({
-    alsoDelete: [],
-    fenceKey: undefined,
-    publish: registriesIn(key).map((registry) => ({
-      channel: parseText(`${registry}-channel:${key}`),
-      message: key,
-    })),
-    push: [],
-    warnings: [],
-    hold: { as: 'string' },
-  }),
-};
-
-/** A registry name may contain colons. Returns up to four possible names, shortest first. */
-function registriesIn(key: Text): string[] {
-  const ends = [...key.matchAll(/:/g)].map(({ index }) => index).filter((at) => at > 0);
-  return ends.slice(0, 4).map((at) => key.slice(0, at));
-}
 
 /** @see leandromoreira/redlock-rb@f176e57 lib/redlock/client.rb */
 const redlockRb = stringLock({
@@ -221,7 +185,7 @@ export const redisTokenLocks: readonly RedisConvention[] = [
   redisPy,
   redsync,
   nodeRedlock,
-  uuidString,
+  notifyingSpring(uuidString),
   springIntegration,
   redlockRb,
   aioredlock,

@@ -51,6 +51,11 @@ export interface RedisRelease {
   /** The counter to increment before the delete. It is never deleted. */
   readonly fenceKey: Text | undefined;
   readonly publish: readonly RedisMessage[];
+  /**
+   * Messages for another library that writes the same record. Only the release script sends them,
+   * and it ignores a refusal.
+   */
+  readonly publishInCase?: readonly RedisMessage[];
   /** Commands on auxiliary keys, run in order before waiters are notified. */
   readonly tidy?: readonly RedisTidy[];
   /**
@@ -178,6 +183,10 @@ export interface RedisConvention extends Convention<RedisRecord> {
   readonly grantFields?: readonly Text[];
   /** Additional keys and channels to read before `decode`. */
   siblings(record: RedisSibling): readonly RedisSiblingRequest[];
+  /** Channels whose names are stored in the siblings, such as one for each queued waiter. */
+  waiterChannels?(record: RedisRecord): readonly Text[];
+  /** Whether ordinary data has this record's shape, so that `matches` needs its siblings. */
+  isAmbiguous?(record: RedisSibling): boolean;
   /** If `key` is an auxiliary key, returns its lock's key. Auxiliary keys are never listed. */
   helperOf(key: Text): Text | undefined;
   /** Whether this auxiliary key, such as a waiter queue, keeps an absent lock in the listing. */

@@ -142,7 +142,11 @@ export function previewRelease(
     ...(how.fenceFloor === undefined ? {} : { fenceFloor: noFloor(release) }),
     atomicity: nothing.atomicity,
     alsoFalls: known([]),
-    warnings: [...release.warnings, ...rivalWarnings(conventions, seen, stored.record)],
+    warnings: [
+      ...release.warnings,
+      ...seen.notes.filter(({ code }) => code === 'unsubscribed-waiter').map(({ text }) => text),
+      ...rivalWarnings(conventions, seen, plan),
+    ],
     possible,
   };
 }
@@ -165,16 +169,20 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
 function rivalWarnings(
   conventions: RedisConventions,
   { recognition }: LockSnapshot,
-  record: RedisRecord,
+  { stored: { record }, release: { publishInCase = [] } }: ReleasePlan,
 ): readonly string[] {
   return recognition.candidates.flatMap((id) => {
     const rival = conventions.byId(id);
     const { publish, push } = rival.release(record, rival.decode(record));
-    return publish.length + push.length === 0
-      ? []
-      : [
-          `if this lock is actually a ${rival.title}, add --convention ${id} so that its waiters are notified`,
-        ];
+    if (publish.length + push.length === 0) return [];
+    const isTried =
+      push.length === 0 &&
+      publish.every(({ channel }) => publishInCase.some((one) => one.channel === channel));
+    return [
+      isTried
+        ? `in case this is a ${rival.title}, the release tries to notify its waiters; add --convention ${id} to require that`
+        : `if this lock is actually a ${rival.title}, add --convention ${id} so that its waiters are notified`,
+    ];
   });
 }
 

@@ -6,7 +6,7 @@ import type { Argument, Command } from '../../client/connection.ts';
 import type { ReleasePlan } from './preview.ts';
 import { releaseScript } from '../scripts/release.ts';
 import { writtenKeys } from './written-keys.ts';
-import type { RedisGrant, RedisRelease, WordPair } from '../../conventions/types.ts';
+import type { RedisGrant, RedisMessage, RedisRelease, WordPair } from '../../conventions/types.ts';
 
 /**
  * The single command that compares, deletes or replaces, and notifies waiters.
@@ -54,13 +54,17 @@ function tidying({ alsoDelete, tidy = [] }: RedisRelease): Argument[] {
   ];
 }
 
-function messages({ publish }: RedisRelease): Argument[] {
-  return publish.flatMap(({ channel, message, sharded, when = '' }) => [
-    when,
+function messages({ publish, publishInCase = [] }: RedisRelease): Argument[] {
+  const words = ({ channel, message, when }: RedisMessage, mode: string): Argument[] => [
+    when ?? '',
     keyBytes(channel),
     typeof message === 'string' ? literal(parseText(message)) : `$${message.put}`,
-    sharded === true ? 'sharded' : '',
-  ]);
+    mode,
+  ];
+  return [
+    ...publish.flatMap((one) => words(one, one.sharded === true ? 'sharded' : '')),
+    ...publishInCase.flatMap((one) => words(one, 'optional')),
+  ];
 }
 
 function holdArguments(hold: ReleaseOptions['hold']): Argument[] {

@@ -197,7 +197,13 @@ local function publish(channel, message, sharded)
   end
 end
 for i = 1, #messages, 4 do
-  if messages[i] == '' or messages[i] == state then
+  if messages[i + 3] == 'optional' then
+    local channel, message = messages[i + 1], spelled(messages[i + 2])
+    -- The check keeps a denial out of the server's ACL log. It requires Redis 7.
+    local isChecked, may = pcall(redis.acl_check_cmd, 'PUBLISH', channel, message)
+    local count = (may or not isChecked) and redis.pcall('PUBLISH', channel, message)
+    if type(count) == 'number' then woken = woken + count end
+  elseif messages[i] == '' or messages[i] == state then
     publish(messages[i + 1], spelled(messages[i + 2]), messages[i + 3] == 'sharded')
   end
 end
