@@ -2,7 +2,8 @@
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
-import type { Recognised } from './recognise.ts';
+import { countedLocks, isCounterOf } from './counters.ts';
+import type { Recognised, RedisConventions } from './recognise.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 
@@ -13,6 +14,12 @@ export interface Candidate {
   readonly maybeData?: boolean;
 }
 
+interface Context {
+  readonly sender: Sender;
+  readonly reader: RecordReader;
+  readonly conventions: RedisConventions;
+}
+
 interface Options extends RequestOptions {
   readonly all: boolean;
   /** Classifies a sorted set again, after more than its first member was read. */
@@ -21,11 +28,12 @@ interface Options extends RequestOptions {
 
 /** Candidates that turn out not to be locks are dropped, unless `all` is set and the key exists. */
 export async function completed(
-  { sender, reader }: { readonly sender: Sender; readonly reader: RecordReader },
+  { sender, reader, conventions }: Context,
   chosen: readonly Candidate[],
   how: Options,
 ): Promise<readonly Candidate[]> {
-  const rest = await readAgain(reader, chosen, how);
+  const locks = await withoutCounters({ reader, conventions }, chosen, how);
+  const rest = await readAgain(reader, locks, how);
   const wanted: Incomplete[] = [];
   for (const { record, recognised } of rest) {
     if (recognised === undefined) continue;
@@ -44,6 +52,25 @@ export async function completed(
       return [{ ...candidate, record }];
     return how.all && record.type !== 'none' ? [{ record, recognised: undefined }] : [];
   });
+}
+
+/** A semaphore's counter is not a second lock, even if it is named like one. */
+async function withoutCounters(
+  { reader, conventions }: Omit<Context, 'sender'>,
+  chosen: readonly Candidate[],
+  how: Options,
+): Promise<readonly Candidate[]> {
+  const isListedByName = ({ recognised, maybeData }: Candidate): boolean =>
+    recognised?.confidence === 'low' && maybeData !== true;
+  const keys = chosen
+    .filter(isListedByName)
+    .flatMap(({ record }) => countedLocks(record, conventions).map(({ key }) => key));
+  if (keys.length === 0) return chosen;
+  const { records } = await reader.available(keys, how);
+  const locks = new Map(records.map((record) => [record.key, record]));
+  return chosen.filter(
+    (one) => !(isListedByName(one) && isCounterOf(one.record, locks, conventions)),
+  );
 }
 
 /**

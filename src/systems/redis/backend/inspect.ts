@@ -4,6 +4,7 @@ import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts
 import { parseText, type Text } from '../../../domain/text.ts';
 import type { Sender } from '../client/connection.ts';
 import { isRefusal } from '../client/errors.ts';
+import { isCounterOf } from './counters.ts';
 import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
 import { leftoversIn } from './release/leftovers.ts';
 import type { RecordReader, PartialPage } from './reader.ts';
@@ -109,11 +110,31 @@ async function readRecognised(
   forced: RedisConvention | undefined,
 ): Promise<Pick<Found, 'record' | 'recognised'>> {
   const recognised = recognisedAs(backendContext, first, forced);
+  if (forced === undefined && (recognised?.confidence ?? 'low') === 'low') {
+    const bySiblings = await recogniseBySiblings(backendContext, first);
+    if (bySiblings !== undefined) return bySiblings;
+  }
   if (recognised === undefined) return { record: first, recognised };
   const record = await complement(backendContext, first, recognised.convention);
   const refuted =
     forced === undefined && isPartial(first) && recognised.convention.matches(record) === undefined;
   return { record, recognised: refuted ? undefined : recognised };
+}
+
+/** Tries the conventions whose records look like ordinary data. A listing cannot afford this. */
+async function recogniseBySiblings(
+  backendContext: InspectContext,
+  first: RedisRecord,
+): Promise<Pick<Found, 'record' | 'recognised'> | undefined> {
+  if (backendContext.listing !== undefined) return undefined;
+  for (const convention of backendContext.conventions.all) {
+    if (convention.isAmbiguous?.(first) !== true) continue;
+    const record = await complement(backendContext, first, convention);
+    const confidence = convention.matches(record);
+    if (confidence !== undefined)
+      return { record, recognised: { convention, confidence, candidates: [], forced: false } };
+  }
+  return undefined;
 }
 
 /** Prefers the key with the exact name, unless it is not a lock and a derived key is. */
@@ -124,7 +145,9 @@ function surestFirst(
   forced: RedisConvention | undefined,
 ): readonly RedisRecord[] {
   if (forced !== undefined || present.length < 2) return present;
+  const byKey = new Map(present.map((record) => [record.key, record]));
   const sure = present.filter((record) => {
+    if (isCounterOf(record, byKey, conventions)) return false;
     const found = recognise(record, conventions.isLockName, conventions);
     return found !== undefined && (found.confidence !== 'low' || conventions.isLockName(name));
   });

@@ -1,7 +1,6 @@
 /**
  * Redisson's RSemaphore and RCountDownLatch store an integer that looks like any other counter.
- * They match only if the user selects the convention, or if the key is absent and its channel has
- * subscribers.
+ * They match only if the user selects the convention, or if their channel has subscribers.
  * @see redisson/redisson@66863978 RedissonSemaphore, RedissonCountDownLatch
  */
 import { known, unknown } from '../../../domain/known.ts';
@@ -11,7 +10,7 @@ import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters } from './members.ts';
 import { prefixed } from './redisson-names.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
-import type { RedisConvention, RedisRecord, RedisRelease } from './types.ts';
+import type { RedisConvention, RedisRecord, RedisRelease, RedisSibling } from './types.ts';
 
 const semaphoreChannel = (name: Text): Text => prefixed('redisson_sc', name);
 /** Unlike `prefixed`, always adds braces. */
@@ -20,10 +19,11 @@ const latchChannel = (name: Text): Text => parseText(`redisson_countdownlatch__c
 export const redissonSemaphore: RedisConvention = {
   id: 'redisson-semaphore',
   title: 'Redisson semaphore',
-  recognises: 'an integer value; requires --convention and cannot be released',
+  recognises: 'an integer value; requires waiters or --convention, and cannot be released',
   system: 'redis',
   types: ['string', 'none'],
-  matches: (record) => sureOfOrphans(record, semaphoreChannel(record.key)),
+  isAmbiguous: isCounter,
+  matches: (record) => sureOfWaiters(record, semaphoreChannel),
   siblings: ({ key }) => [{ key: semaphoreChannel(key), what: 'channel' }],
   helperOf: () => undefined,
   decode(record) {
@@ -48,11 +48,12 @@ export const redissonSemaphore: RedisConvention = {
 export const redissonLatch: RedisConvention = {
   id: 'redisson-latch',
   title: 'Redisson count-down latch',
-  recognises: 'an integer value; requires --convention',
+  recognises: 'an integer value; requires waiters or --convention',
   wakes: 'PUBLISH redisson_countdownlatch__channel__{<name>} 0',
   system: 'redis',
   types: ['string', 'none'],
-  matches: (record) => sureOfOrphans(record, latchChannel(record.key)),
+  isAmbiguous: isCounter,
+  matches: (record) => sureOfWaiters(record, latchChannel),
   siblings: ({ key }) => [{ key: latchChannel(key), what: 'channel' }],
   helperOf: () => undefined,
   decode(record) {
@@ -94,8 +95,12 @@ export const redissonLatch: RedisConvention = {
       : undefined,
 };
 
-function sureOfOrphans(record: RedisRecord, channel: Text): 'high' | undefined {
-  return orphansOn(record, channel) > 0 ? 'high' : undefined;
+function sureOfWaiters(record: RedisRecord, channelOf: (name: Text) => Text): 'high' | undefined {
+  // A listing calls this for every string, before any sibling is read.
+  if (record.siblings.size === 0 || !(record.type === 'none' || isCounter(record)))
+    return undefined;
+  const waiters = subscribedWaiters(record, channelOf(record.key));
+  return waiters.kind === 'count' && waiters.count > 0 ? 'high' : undefined;
 }
 
 function absentState(record: RedisRecord, channel: Text): Decoded['state'] {
@@ -121,12 +126,16 @@ function semaphoreNotes(record: RedisRecord, free: number | undefined): LockNote
   const add = `to add a permit, run INCRBY ${key} 1 and PUBLISH ${channel} 1`;
   if (type === 'none') return orphanNotes(record, channel, `there are no permits; ${add}`);
   const count =
-    free === undefined ? 'the semaphore key does not contain a number' : `${free} permits are free`;
+    free === undefined ? 'the semaphore key does not contain a number' : `free permits: ${free}`;
   const text = free === 0 ? `${count}; a crashed holder never returns its permit; ${add}` : count;
   return [{ code: 'permits', severity: 'info', text }];
 }
 
-function countIn({ value }: RedisRecord): number | undefined {
+function isCounter(record: RedisSibling): boolean {
+  return countIn(record) !== undefined;
+}
+
+function countIn({ value }: RedisSibling): number | undefined {
   return value !== undefined && /^\d{1,9}$/.test(value) ? Number(value) : undefined;
 }
 

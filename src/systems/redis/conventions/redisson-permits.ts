@@ -51,6 +51,7 @@ export const redissonPermits: RedisConvention = {
   helperOf: () => undefined,
   keysMatching: (pattern) => [suffixed(pattern, suffix)],
   keyOf: (name) => suffixed(name, suffix),
+  isCounter: ({ value }) => value !== undefined && /^-?\d{1,10}$/.test(value),
   nameOf,
   decode,
   grantOf: memberGrant,
@@ -112,7 +113,7 @@ function decode(record: RedisRecord): Decoded {
 function countNotes({ siblings }: RedisRecord, name: Text): LockNote[] {
   const free = siblings.get(name)?.value;
   if (free !== undefined) {
-    return [{ code: 'permits', severity: 'info', text: `${free} permits are free` }];
+    return [{ code: 'permits', severity: 'info', text: `free permits: ${free}` }];
   }
   return [
     {

@@ -196,6 +196,8 @@ export interface RedisConvention extends Convention<RedisRecord> {
   /** Maps a lock name to its key, if they differ. The inverse of `nameOf`. */
   keyOf?(name: Text): Text;
   nameOf?(key: Text): Text | undefined;
+  /** Whether this record may be a counter that is stored under the name of a lock at `keyOf`. */
+  isCounter?(record: RedisSibling): boolean;
   /**
    * For conventions with several holders, or with the grant in an auxiliary key. Returns the grant
    * of `holder` (a `Holder.owner`), or of the sole holder if omitted. Returns undefined if there is
