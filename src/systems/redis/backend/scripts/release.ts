@@ -14,7 +14,7 @@
  *   list of words: fields of the replacing hash, or none for a string
  *   history length ('' for no history); list of words: entry of the release; list: of the hold
  *   list of tidying commands: when ('' always, 'emptied', 'remaining'), command, argument
- *   list of messages: when, channel, word, 'sharded' or ''
+ *   list of messages: when, channel, word, 'sharded', 'optional' (a refusal is ignored) or ''
  *   list of pushes: value, ttlMs
  *   list: channel and message of the queue, or none
  * A word is '=' and a literal, or one of '$owner', '$fence', '$now', '$ttlMs', '$count'.
