@@ -107,10 +107,11 @@ function hasEnded(table: LeaseTable, { renewalMs = Infinity }: LeaseRow): boolea
   return table.columns.expiry !== undefined && renewalMs <= endedAtMs(table);
 }
 
-function holdersOf({ owner }: LeaseRow): Known<readonly Holder[]> {
-  return owner === null
-    ? unknown("the lock's row does not store its owner")
-    : known([{ owner: stringToText(owner), place: noPlace, holds: 1 }]);
+/** An owner is often a host name, so only the acquire time tells its grants apart. */
+function holdersOf({ owner, acquired }: LeaseRow): Known<readonly Holder[]> {
+  if (owner === null) return unknown("the lock's row does not store its owner");
+  const holder = { owner: stringToText(owner), place: noPlace, holds: 1 };
+  return known([acquired === null ? holder : { ...holder, record: stringToText(acquired) }]);
 }
 
 function leaseOf(table: LeaseTable, row: LeaseRow): Lease {

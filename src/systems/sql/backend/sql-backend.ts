@@ -13,7 +13,7 @@ import type {
 } from '../../../domain/lock/release.ts';
 import type { Ability, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type {
   Backend,
   BackendOptions,
@@ -39,6 +39,7 @@ import { noHold, previewRelease } from './preview.ts';
 import { endSession, preflightRow, refused, releaseRow } from './release.ts';
 import { renewalColumn } from './row-statements.ts';
 import { sampleRow } from './sample.ts';
+import { springNames } from './spring-names.ts';
 import { everyTable, findTables, type Catalogue, type LeaseTable } from './tables.ts';
 
 /** How long `watch` takes to notice a new lease table. */
@@ -141,6 +142,21 @@ export class SqlBackend implements Backend {
   async inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined> {
     if (ref.convention !== undefined) this.#conventions.byId(ref.convention);
     return inspectLock(await this.openContext(signal), ref);
+  }
+
+  async locate(name: Text, signal: AbortSignal): Promise<string | undefined> {
+    const context = await this.#contextOfRead(signal);
+    const tables = everyTable(context.catalogue).filter(({ convention }) =>
+      convention.id.startsWith('spring-integration'),
+    );
+    for (const { prefix, name: key } of tables) {
+      for (const stored of springNames(name)) {
+        const lock = await inspectLock(context, { name: parseText(prefix + stored), key });
+        if (lock !== undefined)
+          return `Spring Integration stores this lock under a hash of its name: use "${lock.ref.name}"`;
+      }
+    }
+    return undefined;
   }
 
   history(ref: LockRef, signal: AbortSignal): LockHistory {
