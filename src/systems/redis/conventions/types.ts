@@ -52,8 +52,8 @@ export interface RedisRelease {
   readonly fenceKey: Text | undefined;
   readonly publish: readonly RedisMessage[];
   /**
-   * Messages for another library that writes the same record. Only the release script sends them,
-   * and it ignores a refusal.
+   * Messages for another library that writes the same record. A refusal is ignored, and a
+   * release by DELEX or DELIFEQ does not send them.
    */
   readonly publishInCase?: readonly RedisMessage[];
   /** Commands on auxiliary keys, run in order before waiters are notified. */

@@ -95,9 +95,26 @@ function checkWaiters({ waiters }: LockSnapshot, wanted: readonly string[]): voi
   }
 }
 
-/** Fixtures store times relative to their capture: `{nowMs+500}`, `{nowSeconds-20}`. */
-export function resolveTime(word: string): string {
-  const [, unit, offset] = /^\{now(Ms|Seconds)([+-]\d+)\}$/.exec(word) ?? [];
-  if (unit === undefined) return word;
-  return String(Math.floor(Date.now() / (unit === 'Ms' ? 1 : 1000)) + Number(offset));
+const timeFormats: Readonly<Record<string, (offset: number) => string>> = {
+  Ms: (offset) => String(Date.now() + offset),
+  Seconds: (offset) => String(Math.floor(Date.now() / 1000) + offset),
+  Iso: (offset) => new Date(Date.now() + offset).toISOString(),
+  Sql: (offset) => new Date(Date.now() + offset).toISOString().replace('T', ' ').slice(0, -1),
+};
+
+/**
+ * Fixtures store times relative to their capture: `{nowSeconds-20}`, and with an offset in
+ * milliseconds, `{nowMs+500}`, `{nowIso+500}` and `{nowSql+500}`.
+ */
+export function resolveTime(text: string): string {
+  return text.replace(
+    /\{now(\w+)([+-]\d+)\}/g,
+    (whole, unit: string, offset: string) => timeFormats[unit]?.(Number(offset)) ?? whole,
+  );
+}
+
+/** Also resolves a binary word, which is stored as `{hex:00ff}`. */
+export function resolveWord(word: string): string | Buffer {
+  const hex = /^\{hex:([\da-f]+)\}$/.exec(word)?.[1];
+  return hex === undefined ? resolveTime(word) : Buffer.from(hex, 'hex');
 }

@@ -12,7 +12,7 @@ import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
 import { openTarget, rawRedis } from '../../systems/redis/redis-seeder.ts';
-import { readFixtures, type Fixture, resolveTime } from './fixture.ts';
+import { readFixtures, type Fixture, resolveWord } from './fixture.ts';
 
 const fixtures = readFixtures('redis', z.array(z.string()).min(1));
 type RedisFixture = Fixture<string[]>;
@@ -35,7 +35,7 @@ afterAll(async () => {
 
 async function seed(fixture: RedisFixture): Promise<void> {
   for (const [command = '', ...args] of fixture.setup)
-    await raw.call(command, ...args.map(resolveTime));
+    await raw.call(command, ...args.map(resolveWord));
 }
 
 function owners(lock: LockSnapshot): readonly string[] {

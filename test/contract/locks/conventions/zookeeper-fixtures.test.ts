@@ -11,7 +11,7 @@ import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
 import { objections } from '../release/dialogue-plan.ts';
 import { openTarget, RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
-import { checkExpectation, readFixtures, type Fixture } from './fixture.ts';
+import { checkExpectation, readFixtures, resolveTime, type Fixture } from './fixture.ts';
 
 const nodeSchema = z.object({
   path: z.string(),
@@ -38,7 +38,7 @@ afterAll(async () => {
 async function seed(setup: readonly Node[]): Promise<void> {
   for (const { path, data, ephemeral } of setup) {
     await raw.makePath(path.slice(0, path.lastIndexOf('/')));
-    await raw.create(path, data, ephemeral ? 'ephemeral' : 'persistent');
+    await raw.create(path, resolveTime(data), ephemeral ? 'ephemeral' : 'persistent');
   }
 }
 

@@ -2,8 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { onTestFinished } from 'vitest';
 import type { Lab } from '../../../../src/lab/lab.ts';
 import { lightJvmOptions, mavenClasspath } from '../../../helpers/maven.ts';
+import type { LabHandle } from '../../../helpers/servers.ts';
 import { clientFile, type ClientCommand } from './client-program.ts';
 
 /** Newest first. docs/servers.md lists these versions. */
@@ -64,11 +66,27 @@ export function springCommand(
   return javaCommand(properties, [`-Duser.timezone=${timeZone}`, 'SpringLocks', javaUrl(target)]);
 }
 
+/** `lab` is an etcd or ZooKeeper lab. */
+export function shedLockStoreCommand(
+  version: string,
+  { system, lab }: LabHandle,
+): Promise<ClientCommand> {
+  const args = ['ShedLockStores', system, `127.0.0.1:${lab.servers[0]?.port ?? 0}`];
+  return javaCommand({ 'shedlock-stores.version': version }, args);
+}
+
 function javaUrl(target: string): string {
   const { protocol, host, pathname, username } = new URL(target);
   if (protocol === 'redis:') return target;
   const driver = protocol === 'postgres:' ? 'postgresql' : 'mariadb';
   return `jdbc:${driver}://${host}${pathname}?user=${username}`;
+}
+
+/** Starts a JVM that is killed when the current test ends. */
+export async function startJvmForTest(command: ClientCommand): Promise<Jvm> {
+  const jvm = await startJvm(command);
+  onTestFinished(() => jvm.kill());
+  return jvm;
 }
 
 /** @throws {Error} with the JVM's stderr if it exits before it is ready */

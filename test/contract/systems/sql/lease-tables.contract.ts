@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { valueOf } from '../../../../src/domain/known.ts';
 import { changeWords } from '../../../../src/locks/release/plan.ts';
 import { forever } from '../../locks/backend/subject.ts';
+import { resolveTime } from '../../locks/conventions/fixture.ts';
 import { inSeconds, inspect, jobsConvention, listAll, type TestDatabase } from './database.ts';
 
 interface Fixture {
@@ -43,7 +44,7 @@ export function describeLeaseTables(database: TestDatabase) {
       '$library: $variant',
       async ({ library, setup, expect: { name, owner } }) => {
         const session = await database.session();
-        for (const statement of setup)
+        for (const statement of setup.map(resolveTime))
           await session.query(system === 'mysql' ? forMysql(statement) : statement);
         const backend = await database.backend();
         const { locks } = await listAll(backend, name);

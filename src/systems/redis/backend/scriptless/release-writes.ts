@@ -3,7 +3,13 @@ import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
 import type { Argument, Command } from '../../client/connection.ts';
 import { asArray, asText } from '../../client/replies.ts';
-import type { RedisGrant, RedisRelease, RedisTidy, WordPair } from '../../conventions/types.ts';
+import type {
+  RedisGrant,
+  RedisMessage,
+  RedisRelease,
+  RedisTidy,
+  WordPair,
+} from '../../conventions/types.ts';
 import { keyBytes } from '../release/release-command.ts';
 import {
   publishCommands,
@@ -59,12 +65,28 @@ export class ReleaseWrites {
     const messages = this.#hold === undefined ? await this.#wakeWaiters() : [];
     return {
       writes: this.#writes,
-      finish: async () => [
-        'released',
-        this.#values.fence,
-        ...(await this.#transaction.notify(messages)),
-      ],
+      finish: async () => ['released', this.#values.fence, ...(await this.#notify(messages))],
     };
+  }
+
+  async #notify(messages: readonly Command[]): Promise<ScriptReply> {
+    const reply = await this.#transaction.notify(messages);
+    const { publishInCase = [] } = this.#release;
+    if (this.#hold !== undefined || publishInCase.length === 0) return reply;
+    const [receivers] = await this.#transaction.notify(this.#publishCommands(publishInCase));
+    return [Number(reply[0]) + Math.max(0, Number(receivers)), ...reply.slice(1)];
+  }
+
+  #publishCommands(messages: readonly RedisMessage[]): Command[] {
+    return messages
+      .filter((one) => this.#applies(one))
+      .flatMap(({ channel, message, sharded }) =>
+        publishCommands(
+          channel,
+          typeof message === 'string' ? keyBytes(parseText(message)) : this.#values.count,
+          sharded === true,
+        ),
+      );
   }
 
   #write(command: string, key: Text, ...args: readonly Argument[]): void {
@@ -198,15 +220,7 @@ export class ReleaseWrites {
       this.#write('LPUSH', key, value);
       this.#write('PEXPIRE', key, ttlMs);
     }
-    const messages = publish
-      .filter((one) => this.#applies(one))
-      .flatMap(({ channel, message, sharded }) =>
-        publishCommands(
-          channel,
-          typeof message === 'string' ? keyBytes(parseText(message)) : this.#values.count,
-          sharded === true,
-        ),
-      );
+    const messages = this.#publishCommands(publish);
     return queue === undefined ? messages : [...messages, ...(await this.#advanceQueue(queue))];
   }
 

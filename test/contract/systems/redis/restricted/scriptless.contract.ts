@@ -6,7 +6,12 @@ import { valueOf } from '../../../../../src/domain/known.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
 import type { Backend } from '../../../../../src/locks/backend.ts';
 import { forever } from '../../../locks/backend/subject.ts';
-import { readFixtures, type Fixture, resolveTime } from '../../../locks/conventions/fixture.ts';
+import {
+  readFixtures,
+  type Fixture,
+  resolveTime,
+  resolveWord,
+} from '../../../locks/conventions/fixture.ts';
 import { holdOwner, open } from '../../../locks/release/outcomes/operator.ts';
 import { transactionsOnly, type useRedis } from './server.ts';
 
@@ -45,7 +50,8 @@ export function testTransactionsMatchScripts(server: ReturnType<typeof useRedis>
       await subscriber.psubscribe('*');
       const effects = async (backend: Backend, fixture: Fixture<string[]>) => {
         await raw.flushall();
-        for (const [command = '', ...args] of fixture.setup) await raw.call(command, ...args);
+        for (const [command = '', ...args] of fixture.setup)
+          await raw.call(command, ...args.map(resolveWord));
         const result = await releaseFirstHolder(backend, fixture, hold);
         const keys = await contents(raw);
         await subscriber.ping();
