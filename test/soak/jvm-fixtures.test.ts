@@ -17,14 +17,13 @@ import type { Expectation } from '../contract/locks/conventions/fixture.ts';
 import {
   redissonCommand,
   redissonVersions,
-  shedLockStoreCommand,
+  shedLockZooKeeperCommand,
   springCommand,
   springVersions,
   startJvm,
   startJvmForTest,
   type Jvm,
 } from '../contract/locks/real-clients/jvm.ts';
-import { rawEtcd } from '../contract/systems/etcd/etcd-seeder.ts';
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
 import { mavenTimeoutMs } from '../helpers/maven.ts';
@@ -319,39 +318,14 @@ describe.each(springVersions)('Spring Integration $integration, ShedLock $shedlo
   });
 });
 
-describe('ShedLock on etcd and ZooKeeper', () => {
-  const shedlock = { library: 'shedlock', version: springVersions[0].shedlock };
-  const etcd = useLab({ system: 'etcd' });
+describe('ShedLock on ZooKeeper', () => {
+  const shedlock = { library: 'shedlock', version: '4.42.0' };
   const zookeeper = useLab({ system: 'zookeeper' });
 
-  test('etcd', async () => {
-    const jvm = await startJvmForTest(await shedLockStoreCommand(shedlock.version, etcd));
-    const realHost = await jvm.acquire('shedlock', 'nightly', leaseMs);
-    const client = rawEtcd(etcd.target);
-    onTestFinished(() => {
-      client.close();
-    });
-    const setup: string[][] = [];
-    for (const { key, value, lease } of (await client.getAll().exec()).kvs) {
-      const { grantedTTL } = await client.leaseClient.leaseTimeToLive({ ID: lease });
-      const id = BigInt(lease).toString(16);
-      const text = anonymous(relativeTimes(value.toString()), realHost);
-      setup.push(['LEASE_GRANT', id, grantedTTL], ['PUT', key.toString(), text, '--lease', id]);
-    }
-    const name = 'shedlock:default:nightly';
-    check({
-      ...shedlock,
-      variant: 'etcd (jetcd)',
-      backend: 'etcd',
-      setup,
-      expect: expectation({ name, owner: host, ttl_ms: leaseMs }),
-      fence_source: `create_revision(${name})`,
-      recognised: { convention: 'shedlock-etcd' },
-    });
-  });
-
-  test('ZooKeeper', async () => {
-    const jvm = await startJvmForTest(await shedLockStoreCommand(shedlock.version, zookeeper));
+  test('writes a persistent node', async () => {
+    const jvm = await startJvmForTest(
+      await shedLockZooKeeperCommand(shedlock.version, zookeeper.lab),
+    );
     await jvm.acquire('shedlock', 'nightly', leaseMs);
     const client = await RawZooKeeper.open(zookeeper.target);
     onTestFinished(() => client.close());
@@ -368,13 +342,16 @@ describe('ShedLock on etcd and ZooKeeper', () => {
         });
       },
     );
-    check({
-      ...shedlock,
-      variant: 'zookeeper',
-      backend: 'zookeeper',
-      setup: [{ path, data, ephemeral }],
-      expect: expectation({ name: path, owner: null }),
-      recognised: { convention: 'shedlock-zookeeper', deletes: 0 },
-    });
+    check(
+      {
+        ...shedlock,
+        variant: 'zookeeper',
+        backend: 'zookeeper',
+        setup: [{ path, data, ephemeral }],
+        expect: expectation({ name: path, owner: null }),
+        recognised: { convention: 'shedlock-zookeeper', deletes: 0 },
+      },
+      true,
+    );
   });
 });

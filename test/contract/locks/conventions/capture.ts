@@ -10,7 +10,6 @@ export interface Captured {
   readonly setup: readonly unknown[];
   readonly expect: object;
   readonly recognised?: object;
-  readonly fence_source?: string;
 }
 
 const offset = (epochMs: number): string => {
@@ -45,10 +44,9 @@ async function writeCommand(raw: Redis, key: string): Promise<string[]> {
       return [
         'HSET',
         key,
-        ...Object.entries(await raw.hgetallBuffer(key)).flatMap(([field, value]) => [
-          field,
-          toWord(value),
-        ]),
+        ...Object.entries(await raw.hgetallBuffer(key))
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+          .flatMap(([field, value]) => [field, toWord(value)]),
       ];
     default: {
       const pairs = [];
@@ -105,7 +103,7 @@ export function shapeOf({ setup }: Captured): string[] {
           thread === undefined ? 'UUID' : 'UUID:THREAD',
         )
         .replace(/\{(now[A-Za-z]+|hex)[^}]*\}/g, '{$1}')
-        .replace(/"(?:\d{4,}|[\da-f]{12,16})"/g, '"NUMBER"'),
+        .replace(/"\d{4,}"/g, '"NUMBER"'),
     )
     .sort();
 }

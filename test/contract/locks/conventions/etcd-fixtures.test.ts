@@ -11,7 +11,7 @@ import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
 import { grantLease, hex, openTarget, rawEtcd } from '../../systems/etcd/etcd-seeder.ts';
-import { checkExpectation, readFixtures, resolveTime, type Fixture } from './fixture.ts';
+import { checkExpectation, readFixtures, type Fixture } from './fixture.ts';
 import { operatorHoldPrefix } from '../../../../src/domain/lock/release.ts';
 
 const stepSchema = z.array(z.string()).min(1);
@@ -41,7 +41,7 @@ async function run([verb, first = '', second = '', , lease]: readonly string[]):
     await grantLease(raw, Number(second), decimal(first));
     return;
   }
-  const value = Buffer.from(resolveTime(second), verb === 'PUT_HEX' ? 'hex' : 'utf8');
+  const value = Buffer.from(second, verb === 'PUT_HEX' ? 'hex' : 'utf8');
   await raw.kv.put({
     key: Buffer.from(first),
     value,

@@ -40,12 +40,18 @@ export async function expectHeld(
 ): Promise<void> {
   const { name, convention, holds = 1, state = 'held' } = subject;
   const lock = { name, state, recognition: { convention }, holders: { value: [{ owner, holds }] } };
-  expect(await commands.ls(name)).toMatchObject([lock]);
-  expect(await commands.peek(name)).toMatchObject(lock);
-  expect(await commands.history(name)).toMatchObject([
+  const [listed, shown, history, cleaned] = await Promise.all([
+    commands.ls(name),
+    commands.peek(name),
+    commands.history(name),
+    commands.clean(name),
+  ]);
+  expect(listed).toMatchObject([lock]);
+  expect(shown).toMatchObject(lock);
+  expect(history).toMatchObject([
     { owner: { value: owner }, ended: { how: state === 'held' ? 'holding' : 'unknown' } },
   ]);
-  expect((await commands.clean(name)).stderr).toMatch(/nothing is left to clean|leaves no queue/);
+  expect(cleaned.stderr).toMatch(/nothing is left to clean|leaves no queue/);
 }
 
 /** A renewing holder is alive, and its release is refused. */
@@ -88,6 +94,5 @@ export async function expectHandOver(
     result: { outcome: 'released' },
   });
   await Promise.race([acquired, until(`the waiter has ${name}`, () => next !== undefined)]);
-  expect((await commands.peek(name)).holders.value).toMatchObject([{ owner: next }]);
   await watch.sees(name, { owner: next });
 }

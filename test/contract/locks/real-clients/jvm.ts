@@ -5,7 +5,6 @@ import { createInterface } from 'node:readline';
 import { onTestFinished } from 'vitest';
 import type { Lab } from '../../../../src/lab/lab.ts';
 import { lightJvmOptions, mavenClasspath } from '../../../helpers/maven.ts';
-import type { LabHandle } from '../../../helpers/servers.ts';
 import { clientFile, type ClientCommand } from './client-program.ts';
 
 /** Newest first. docs/servers.md lists these versions. */
@@ -66,13 +65,12 @@ export function springCommand(
   return javaCommand(properties, [`-Duser.timezone=${timeZone}`, 'SpringLocks', javaUrl(target)]);
 }
 
-/** `lab` is an etcd or ZooKeeper lab. */
-export function shedLockStoreCommand(
+export function shedLockZooKeeperCommand(
   version: string,
-  { system, lab }: LabHandle,
+  { servers }: Lab,
 ): Promise<ClientCommand> {
-  const args = ['ShedLockStores', system, `127.0.0.1:${lab.servers[0]?.port ?? 0}`];
-  return javaCommand({ 'shedlock-stores.version': version }, args);
+  const args = ['ShedLockZooKeeper', `127.0.0.1:${servers[0]?.port ?? 0}`];
+  return javaCommand({ 'shedlock-zookeeper.version': version }, args);
 }
 
 function javaUrl(target: string): string {

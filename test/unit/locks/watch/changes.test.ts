@@ -155,8 +155,17 @@ describe('renewals', () => {
   });
 
   test('warns once when two thirds of a lease pass without a renewal', () => {
-    expect(saidOf({}, later(1), later(21), later(22), later(23)).length).toBe(1);
-    expect(saidOf({}, later(21))).toEqual(['lease about to expire: 9.1s left of 30s']);
+    const at = (s: number): Observation => inspect(s * 1000, [lockOf(later(s))]);
+    expect(changesOver(at(0), at(1), at(21), at(22), at(23)).map(changeSentence)).toEqual([
+      'lease about to expire: 9.1s left of 30s',
+    ]);
+  });
+
+  test('measures a lease by its new length after it was shortened', () => {
+    const at = (s: number, ttlMs: number): Observation => inspect(s * 1000, [lockOf({ ttlMs })]);
+    const renewed = [10, 20, 30, 40, 50].map((s) => at(s, 30_123));
+    const kinds = changesOver(at(0, 60_123), ...renewed).map(({ kind }) => kind);
+    expect(new Set(kinds)).toEqual(new Set(['renewed']));
   });
 });
 
