@@ -1,5 +1,6 @@
 /** Every inspection command against live JVMs that hold each kind of Redisson lock. */
 import { beforeAll, describe, expect, test } from 'vitest';
+import { observe } from '../contract/locks/liveness/observe.ts';
 import type { ClientCommand } from '../contract/locks/real-clients/client-program.ts';
 import {
   noteCodes,
@@ -8,10 +9,8 @@ import {
   type Commands,
 } from '../contract/locks/real-clients/commands.ts';
 import {
-  expectAlive,
   expectHandOver,
   expectHeld,
-  expectNotCalledDead,
   hold,
   longLeaseMs,
   type Subject,
@@ -87,6 +86,12 @@ describe.each(redissonVersions)('Redisson %s', (version) => {
 
 function testKinds(stage: Stage, selected: readonly Kind[]): void {
   const { commands } = stage;
+  const overdue = { verdict: 'undecided', outcome: 'not-renewed', guard: 'ok' };
+  /** Observes in this process, because the leases could end before so many `show` commands start. */
+  const expectVerdicts = async (names: readonly string[], verdict: object): Promise<void> => {
+    const observed = await Promise.all(names.map((name) => observe(stage.lab.target, name)));
+    expect(observed).toEqual(names.map(() => verdict));
+  };
 
   test.each(selected)(
     '$label: is reported, and a waiter proceeds after a release',
@@ -103,7 +108,7 @@ function testKinds(stage: Stage, selected: readonly Kind[]): void {
     const names = subjects.map(({ name }) => name);
     const watch = commands.watch('watched:*');
     for (const subject of subjects) await hold(doomed, subject);
-    await Promise.all(names.map((name) => expectAlive(commands, name)));
+    await expectVerdicts(names, { verdict: 'alive', outcome: 'renewed', guard: 'refused' });
     for (const name of names) await watch.sees(name, { kind: 'renewed' }, 3);
     expect(await commands.ls('watched:*', '--stuck')).toEqual([]);
     for (const name of names)
@@ -112,8 +117,7 @@ function testKinds(stage: Stage, selected: readonly Kind[]): void {
       );
 
     await doomed.kill();
-    for (const lock of await Promise.all(names.map((name) => commands.show(name))))
-      expect(noteCodes(lock), lock.name).toContain('not-renewed');
+    await expectVerdicts(names, overdue);
     for (const name of names) {
       await watch.sees(name, { kind: 'renewal-missed' });
       await watch.sees(name, { kind: 'freed', ended: 'lease-may-have-ended' });
@@ -123,11 +127,10 @@ function testKinds(stage: Stage, selected: readonly Kind[]): void {
   test('a live holder with an explicit lease is not called dead', async () => {
     const subjects = selected.map((kind) => subjectOf(kind, 'fixed'));
     for (const subject of subjects) await hold(stage.holder, subject, 30_000);
-    for (const lock of await Promise.all(subjects.map(({ name }) => commands.show(name)))) {
-      expect(lock.sample?.outcome).toBe('not-renewed');
-      expectNotCalledDead(lock);
-      expect(noteCodes(lock)).toContain('not-renewed');
-    }
+    await expectVerdicts(
+      subjects.map(({ name }) => name),
+      overdue,
+    );
   });
 }
 

@@ -155,6 +155,8 @@ function testLiveness(stage: Stage, subjects: readonly Subject[]): void {
     async (subject) => {
       const { name } = subject;
       const doomed = await startJvmForTest(stage.command);
+      // The first acquisition loads classes, which can use up much of its lease.
+      await doomed.acquire(subject.kind, `${subject.key}-warm-up`, 1000);
       await hold(doomed, subject);
       const watch = commands.watch(name);
       await expectAlive(

@@ -52,6 +52,9 @@ export interface Commands {
   watch(...args: readonly string[]): Watch;
 }
 
+/** JVMs that start can keep a small machine busy for seconds. */
+const patience = ['--connect-timeout', '20s', '--timeout', '20s'];
+
 export const noteCodes = ({ notes }: LockJson): string[] => notes.map(({ code }) => code);
 
 export const waiterCount = ({ waiters }: LockJson): number | undefined =>
@@ -69,12 +72,12 @@ export function useCommands(lab: LabHandle): Commands {
     XDG_STATE_HOME: folder,
   });
   const lines = async <T>(...args: readonly string[]): Promise<T[]> => {
-    const { code, stdout, stderr } = await fencepost([...args, '-o', 'jsonl'], env());
+    const { code, stdout, stderr } = await fencepost([...args, ...patience, '-o', 'jsonl'], env());
     expect(code, stdout + stderr).toBe(0);
     return stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as T]));
   };
   const run: Commands['run'] = async (...args) => {
-    const { code, stdout, stderr } = await fencepost([...args, '-o', 'json'], env());
+    const { code, stdout, stderr } = await fencepost([...args, ...patience, '-o', 'json'], env());
     return { ...(JSON.parse(stdout === '' ? '{}' : stdout) as object), code, stderr };
   };
   const show: Commands['show'] = async (name, ...flags) => {
@@ -108,7 +111,7 @@ export function useCommands(lab: LabHandle): Commands {
 
 function startWatch(args: readonly string[], env: Record<string, string>): Watch {
   const { child, ended } = startFencepost(
-    ['watch', ...args, '--every', '500ms', '-o', 'jsonl'],
+    ['watch', ...args, ...patience, '--every', '500ms', '-o', 'jsonl'],
     env,
   );
   onTestFinished(async () => {
