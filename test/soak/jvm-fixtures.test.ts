@@ -298,11 +298,11 @@ describe.each(springVersions)('Spring Integration $integration, ShedLock $shedlo
     // Version 6 has other columns, and so its own convention and fixture.
     const [library, table] = newest.includes(spring.version)
       ? [spring.library, 'INT_LOCK']
-      : ['spring-integration-6', 'OLD_INT_LOCK'];
+      : ['spring-integration-6', 'old_int_lock'];
     const setup = [registryTable, await insert('INT_LOCK', 'true')].map((one) =>
       one.replaceAll('INT_LOCK', table),
     );
-    const prefix = table === 'INT_LOCK' ? '' : `${table.toLowerCase()}:`;
+    const prefix = table === 'INT_LOCK' ? '' : `${table}:`;
     const name = `${prefix}DEFAULT/${String(key)}`;
     check(
       {

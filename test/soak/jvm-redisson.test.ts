@@ -28,6 +28,8 @@ import { useLab, usePatientLab, type LabHandle } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
 
 const watchdogMs = 21_000;
+const alive = { verdict: 'alive', outcome: 'renewed', guard: 'refused' };
+const overdue = { verdict: 'undecided', outcome: 'not-renewed', guard: 'ok' };
 
 type Kind = Omit<Subject, 'key' | 'name'> & { readonly label: string };
 
@@ -86,7 +88,6 @@ describe.each(redissonVersions)('Redisson %s', (version) => {
 
 function testKinds(stage: Stage, selected: readonly Kind[]): void {
   const { commands } = stage;
-  const overdue = { verdict: 'undecided', outcome: 'not-renewed', guard: 'ok' };
   /** Observes in this process, because the leases could end before so many `show` commands start. */
   const expectVerdicts = async (names: readonly string[], verdict: object): Promise<void> => {
     const observed = await Promise.all(names.map((name) => observe(stage.lab.target, name)));
@@ -108,7 +109,7 @@ function testKinds(stage: Stage, selected: readonly Kind[]): void {
     const names = subjects.map(({ name }) => name);
     const watch = commands.watch('watched:*');
     for (const subject of subjects) await hold(doomed, subject);
-    await expectVerdicts(names, { verdict: 'alive', outcome: 'renewed', guard: 'refused' });
+    await expectVerdicts(names, alive);
     for (const name of names) await watch.sees(name, { kind: 'renewed' }, 3);
     expect(await commands.ls('watched:*', '--stuck')).toEqual([]);
     for (const name of names)
@@ -190,11 +191,8 @@ function testSeveralHolders(stage: Stage): void {
     const watch = commands.watch(name);
     await watch.sees(name, { kind: 'seen' });
     await doomed.kill();
-    const [ofLive, ofDead] = await Promise.all(
-      [live, dead].map((owner) => commands.show(name, '--holder', owner)),
-    );
-    expect(ofLive).toMatchObject({ liveness: { verdict: 'alive' } });
-    expect(ofDead && noteCodes(ofDead)).toContain('not-renewed');
+    const observed = [live, dead].map((holder) => observe(stage.lab.target, name, { holder }));
+    expect(await Promise.all(observed)).toEqual([alive, overdue]);
 
     await watch.sees(name, { kind: 'freed', oldOwner: dead, ended: 'lease-may-have-ended' });
     expect(await commands.ls(name, '--stuck')).toMatchObject([{ diagnosis: { cause: code } }]);

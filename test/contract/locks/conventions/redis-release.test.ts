@@ -164,10 +164,11 @@ describe('Redisson', () => {
     expect(await raw.get('pool')).toBe('4');
   });
 
-  test('releasing a latch requires its convention and notifies its waiters', async () => {
+  test('a latch is recognized by its waiters, and a release notifies them', async () => {
     await raw.set('latch', '3');
-    const heard = await listen('redisson_countdownlatch__channel__{latch}');
     expect((await look('latch')).recognition.convention).toBe('none');
+    const heard = await listen('redisson_countdownlatch__channel__{latch}');
+    expect((await look('latch')).recognition.convention).toBe('redisson-latch');
     expect(await release('latch', { convention: 'redisson-latch' })).toMatchObject({
       outcome: 'released',
     });

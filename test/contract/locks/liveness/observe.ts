@@ -9,6 +9,7 @@ import { openTarget } from '../../systems/redis/redis-seeder.ts';
 interface Options {
   readonly forMs?: number;
   readonly convention?: string;
+  readonly holder?: string;
   readonly afterInspect?: () => Promise<unknown>;
   readonly afterFirstPoll?: () => Promise<unknown>;
 }
@@ -25,10 +26,14 @@ export async function observe(
   name: string,
   options: Options = {},
 ): Promise<Observed> {
-  const { forMs = 'auto', convention, afterInspect, afterFirstPoll } = options;
+  const { forMs = 'auto', convention, holder, afterInspect, afterFirstPoll } = options;
   const backend = await openTarget(target);
   onTestFinished(() => backend.close());
-  const ref = { name: parseText(name), ...(convention === undefined ? {} : { convention }) };
+  const ref = {
+    name: parseText(name),
+    ...(convention === undefined ? {} : { convention }),
+    ...(holder === undefined ? {} : { holder: parseText(holder) }),
+  };
   const lock = await backend.inspect(ref, forever);
   if (lock === undefined) throw new Error(`${name} does not exist`);
   await afterInspect?.();
