@@ -40,3 +40,17 @@ test('a holder is reported as dead only with evidence', () => {
   expect(causeOf(diagnosed('likely-dead')).code).toBe('dead-holder');
   expect(needsAttention(diagnosed('none'))).toBe(false);
 });
+
+test('an overdue lease that may be fixed is reported as not renewed, not as dead', () => {
+  const overdue = {
+    windowMs: 20_000,
+    neededMs: known(20_000),
+    observations: [],
+    renewals: known(0),
+    outcome: 'not-renewed',
+    note: '',
+  } as const;
+  expect(causeOf(diagnoseHolder(lockOf({}), [], overdue)).code).toBe('dead-holder');
+  const fixed = diagnoseHolder(lockOf({}), [], { ...overdue, mayBeFixedLease: true });
+  expect(fixed.notes.map(({ code }) => code)).toEqual(['not-renewed']);
+});
