@@ -337,7 +337,7 @@ describe('ShedLock on ZooKeeper', () => {
           else
             resolve({
               data: relativeTimes(bytes.toString()),
-              ephemeral: (stat.ephemeralOwner as unknown as Buffer).some(Boolean),
+              ephemeral: stat.ephemeralOwner.some(Boolean),
             });
         });
       },

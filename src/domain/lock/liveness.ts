@@ -43,10 +43,13 @@ function decide(
   if (outcome === 'gone' || outcome === 'changed-hands' || outcome === 'discarded')
     return 'undecided';
   const { alive, dead: deadByEvidence } = strongestPoints(evidence);
-  const hasStopped = renewalIsOverdue(sample) && sample?.mayBeFixedLease !== true;
-  const dead = deadByEvidence ?? (hasStopped ? 'likely-dead' : undefined);
+  const dead = deadByEvidence ?? (hasStoppedRenewing(sample) ? 'likely-dead' : undefined);
   if (alive !== undefined && dead !== undefined) return 'undecided';
   return alive ?? dead ?? 'undecided';
+}
+
+function hasStoppedRenewing(sample: RenewalSample | undefined): boolean {
+  return renewalIsOverdue(sample) && sample?.mayBeFixedLease !== true;
 }
 
 function strongestPoints(evidence: readonly OwnerEvidence[]): {

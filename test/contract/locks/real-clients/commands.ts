@@ -121,7 +121,7 @@ function startWatch(args: readonly string[], env: Record<string, string>): Watch
   const all: Change[] = [];
   if (child.stdout !== null)
     createInterface(child.stdout).on('line', (line) => all.push(JSON.parse(line) as Change));
-  const changes: Watch['changes'] = (lock) => all.filter((change) => change['lock'] === lock);
+  const changes: Watch['changes'] = (lock) => all.filter((change) => change.lock === lock);
   return {
     changes,
     async sees(lock, fields, count = 1) {
