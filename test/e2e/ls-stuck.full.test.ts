@@ -96,10 +96,13 @@ describe('Redis', () => {
       ...waiter('busy', `${id}:9`, 900_000),
     );
     const client = new Redis(lab.target, { connectionName: 'watchdog' });
+    const subscriber = new Redis(lab.target);
+    await subscriber.subscribe(`redisson_lock__channel:{busy}:${id}:9`);
     let ttlS = 600;
     const timer = setInterval(() => void client.expire('busy', ++ttlS), 50);
     onTestFinished(async () => {
       clearInterval(timer);
+      subscriber.disconnect();
       await client.quit();
     });
     expect(causes(await ls(lab.target, '--stuck', '--observe', '1s'))).toEqual([
