@@ -97,6 +97,8 @@ ${lossTable}
 - Harms B's lock: A released or renewed the lock while B held it. A was paused before its work, its renewal and its release
   in turn. It was cut off during its work.
 - Crash: A was killed directly after the request that created its lock.
+- ShedLock on JDBC identifies the holder by its host name, and A and B ran on one host. On Redis, \`safeUpdate\` was
+  not set.
 
 ## Lost replies
 

@@ -1,8 +1,7 @@
 /** The results that docs/java.md shows for the Spring Boot example. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parseDocument } from 'yaml';
-import { allSavedText, expectExit } from '../e2e/app/harness.ts';
+import { expectExit } from '../e2e/app/harness.ts';
 import { useSpringOrders } from '../e2e/app/spring-orders.ts';
 
 const variant = useSpringOrders();
@@ -33,4 +32,22 @@ it('token-checked passes overlap, pause and crash', async () => {
   const { trials } = await expectExit(0, variant('token-checked'));
   const passed = trials.filter(({ outcome }) => outcome === 'passed');
   expect(new Set(passed.map(({ fault }) => fault))).toEqual(new Set(['overlap', 'pause', 'crash']));
+});
+
+describe('under lose-primary on Sentinel', () => {
+  const trial = ['--only', `lose-primary:${beforeUpdate}`];
+
+  it('Redisson gives up a lock that no replica confirmed', async () => {
+    const { codes, trials } = await expectExit(3, variant('sentinel'), ...trial);
+    expect(codes).toEqual(['no-takeover']);
+    expect(trials).toMatchObject([{ outcome: 'not-reached', violations: [] }]);
+  });
+
+  it('the stock is returned twice without checkLockSyncedSlaves', async () => {
+    const text = readFileSync(variant('sentinel'), 'utf8');
+    const file = variant('sentinel-unchecked');
+    writeFileSync(file, text.replace('  env:\n', '$&    REDIS_CHECK_SYNCED: false\n'));
+    const { findings } = await expectExit(1, file, ...trial);
+    expect(findings).toMatchObject([{ invariant, fault: 'lose-primary' }]);
+  });
 });

@@ -9,7 +9,9 @@ const beforeCommit = 'overlap:db:79663c';
 it('finds that @Transactional commits after Redisson has released the lock', async () => {
   const report = await expectExit(1, variant('lock-in-transaction'), '--only', beforeCommit);
   expect(report.lock).toMatchObject({ names: ['lock:close-orders'], leaseMs: 30_000 });
-  expect(report.points.map(({ lockEffect, request }) => lockEffect ?? request.split(' ')[0])).toEqual(['BEGIN', 'SELECT', 'UPDATE', 'UPDATE', 'release']);
+  expect(
+    report.points.map(({ lockEffect, request }) => lockEffect ?? request.split(' ')[0]),
+  ).toEqual(['BEGIN', 'SELECT', 'UPDATE', 'UPDATE', 'release']);
   expect(report.trials).toMatchObject([
     { violations: [{ invariant: 'stock-returned-once', cause: { code: 'commit-after-release' } }] },
   ]);
