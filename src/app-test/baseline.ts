@@ -98,7 +98,10 @@ class BaselineRuns {
     const loops = this.#facts().kind === 'looping';
     const foundNoWork = loops && a.profile.takesLock && !second.some((one) => one.lockEffect);
     const idle = idleSignatures(foundNoWork ? second : untriggered, [...first, ...slow]);
-    const section = a.section.filter(({ signature }) => !idle.has(signature));
+    // A timer may fire in the first run only, which is the slowest.
+    const section = a.section.filter(
+      ({ signature }) => !idle.has(signature) && !a.profile.renewals.includes(signature),
+    );
     requireRepeatable(section, [...first, ...slow], scope);
     requireNone(violations, 'after two instances ran one after the other without a fault');
     const recurring = loops ? (a.profile.routine?.recurring ?? []) : undefined;
