@@ -1,15 +1,17 @@
 /** Derives the points of a test from its runs without a fault. */
-import { lockChannel } from '../domain/run/app-report.ts';
-import type { Baseline } from './baseline.ts';
+import { lockChannel, type PausePoint } from '../domain/run/app-report.ts';
 import type { Instance } from './instance/instance.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange } from './instance/trace.ts';
 import { emptyTransactions, isTransactionControl } from './instance/transactions.ts';
 import { selectPoints } from './points.ts';
+import type { ProgramFacts } from './strategies/strategy.ts';
 
-export type Points = Pick<
-  Baseline,
-  'points' | 'anyPoints' | 'stable' | 'setupPoints' | 'background'
->;
+export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'stable'> {
+  /** Session setup and idle requests under the lock. They are tested only if `--only` names them. */
+  readonly setupPoints: readonly PausePoint[];
+  /** Reads that follow a timer: their descriptions, by signature. */
+  readonly background: ReadonlyMap<string, string>;
+}
 
 /**
  * The requests to the lock service that a queue or a scheduler sends whether or not there is work.
@@ -38,7 +40,7 @@ export function pointsOf(
   runs: readonly (readonly Exchange[])[],
   idle: ReadonlySet<string>,
   recurring: readonly string[] = [],
-): Points & Pick<Baseline, 'notCovered'> {
+): Points & { readonly notCovered: readonly string[] } {
   const underLock = selectPoints(runs.map((run) => run.map(pointOf)));
   const anywhere = selectPoints(runs.map((run) => run.map(anyPointOf)));
   const work = new Set(
@@ -70,7 +72,7 @@ export function pointsOf(
 export function replyPoints(
   exchanges: readonly Exchange[],
   { gate: { keepalive } }: Instance,
-): Pick<Baseline, 'acquirePoints' | 'keepalivePoints'> {
+): Pick<ProgramFacts, 'acquirePoints' | 'keepalivePoints'> {
   const acquire = exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
   return {
     acquirePoints: acquire === undefined ? [] : [pointOf(acquire)],

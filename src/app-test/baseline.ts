@@ -1,5 +1,5 @@
 /** Runs the program without a fault, to find its lock and its points. */
-import type { AppProblem, InstanceName, PausePoint, Violation } from '../domain/run/app-report.ts';
+import type { AppProblem, InstanceName, Violation } from '../domain/run/app-report.ts';
 import type { Endpoint } from '../domain/target.ts';
 import { requireDetectable, type UsualRequests } from './at-most-once.ts';
 import {
@@ -36,12 +36,8 @@ import type { ProgramFacts } from './strategies/strategy.ts';
 import { startWatched, warmUp } from './warm-up.ts';
 
 export interface Baseline
-  extends ProgramFacts, UsualRequests, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
+  extends ProgramFacts, Points, UsualRequests, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
   readonly scope: LockScope;
-  /** Session setup and idle requests under the lock. They are tested only if `--only` names them. */
-  readonly setupPoints: readonly PausePoint[];
-  /** Reads that follow a timer: their descriptions, by signature. */
-  readonly background: ReadonlyMap<string, string>;
   /** The signatures of what a service sends even without work: its start-up, polls and heartbeats. */
   readonly idle: ReadonlySet<string>;
   /** The requests of A's work, before B started. */

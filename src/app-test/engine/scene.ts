@@ -81,7 +81,7 @@ export class Scene {
     const { signature, lockEffect, tableUse, actor } = exchange;
     const { scope, profile, lockNames } = this.baseline;
     // The row of a job can be both its lease and its data.
-    if (tableUse !== undefined)
+    if (tableUse !== undefined && lockNames.length > 0)
       return tableUse.writesLease || tableUse.callsLock ? tableUse.business : !tableUse.namesLease;
     const { acquires, releases } = profileFor(profile, actor);
     if (lockEffect !== undefined || [...acquires, ...releases].includes(signature)) return false;
