@@ -6,7 +6,7 @@ import type { AppFile } from './file/read.ts';
 import { Inconclusive } from './inconclusive.ts';
 import type { Instance } from './instance/instance.ts';
 import type { Exchange } from './instance/trace.ts';
-import type { LockScope } from './lock/tracker.ts';
+import type { LockScope } from './lock/grant.ts';
 
 /** Whether a request is for the business, rather than for the lock. */
 export function isBusiness({ channel, request, tableUse }: Exchange, scope: LockScope): boolean {

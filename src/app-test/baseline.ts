@@ -27,13 +27,13 @@ import { profileFor, type Profile } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { joinScopes } from './lock/no-locks.ts';
-import type { LockScope } from './lock/tracker.ts';
+import type { LockScope } from './lock/grant.ts';
 import { missingLock } from './missing-lock.ts';
 import { outsideDatabases } from './outside-databases.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { strategies } from './strategies/registry.ts';
 import type { ProgramFacts } from './strategies/strategy.ts';
-import { startWatched, warmUp } from './warm-up.ts';
+import { startWatched, warmUp, type WarmUp } from './warm-up.ts';
 
 export interface Baseline
   extends ProgramFacts, Points, UsualRequests, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
@@ -89,21 +89,10 @@ class BaselineRuns {
       ({ repetition, request }) => repetition > 1 || request.blocking,
     );
     const model = { scope, profile: { ...a.profile, consumesQueue, ...(b && { b: b.profile }) } };
-    const { first, second, instance, faultFree, violations } = await this.#inSequence(model, 'A');
+    const sequence = await this.#inSequence(model, 'A');
+    const { first, instance, faultFree } = sequence;
     const slow = await this.#slowRun(model, a.section);
-    const loops = this.#facts().kind === 'looping';
-    const foundNoWork = loops && a.profile.takesLock && !second.some((one) => one.lockEffect);
-    const idle = idleSignatures(foundNoWork ? second : untriggered, [...first, ...slow]);
-    // A timer may fire in the first run only, which is the slowest.
-    const section = a.section.filter(
-      ({ signature }) => !idle.has(signature) && !a.profile.renewals.includes(signature),
-    );
-    requireRepeatable(section, [...first, ...slow], scope);
-    requireNone(violations, 'after two instances ran one after the other without a fault');
-    const recurring = loops ? (a.profile.routine?.recurring ?? []) : undefined;
-    const periodic = file.invariants.flatMap(({ 'at-most-once': spec }) =>
-      spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
-    );
+    const { idle, recurring, periodic } = this.#compareRuns(a, sequence, { slow, untriggered });
     // Otherwise an invariant that depends on the order would look like a race.
     if (b !== undefined && faults.includes('overlap'))
       requireNone(
@@ -133,6 +122,28 @@ class BaselineRuns {
           }),
       ].filter((one) => one !== undefined),
     };
+  }
+
+  /** Separates the work from what a service sends on its own. @throws {Inconclusive} */
+  #compareRuns(
+    { profile, section, scope }: WarmUp,
+    { first, second, faultFree, violations }: Sequence,
+    { slow, untriggered }: Readonly<Record<'slow' | 'untriggered', readonly Exchange[]>>,
+  ): Pick<Baseline, 'idle' | 'periodic'> & { readonly recurring: readonly string[] | undefined } {
+    const loops = this.#facts().kind === 'looping';
+    const foundNoWork = loops && profile.takesLock && !second.some((one) => one.lockEffect);
+    const idle = idleSignatures(foundNoWork ? second : untriggered, [...first, ...slow]);
+    // A timer may fire in the first run only, which is the slowest.
+    const work = section.filter(
+      ({ signature }) => !idle.has(signature) && !profile.renewals.includes(signature),
+    );
+    requireRepeatable(work, [...first, ...slow], scope);
+    requireNone(violations, 'after two instances ran one after the other without a fault');
+    const recurring = loops ? (profile.routine?.recurring ?? []) : undefined;
+    const periodic = this.#context.file.invariants.flatMap(({ 'at-most-once': spec }) =>
+      spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
+    );
+    return { idle, recurring, periodic };
   }
 
   #facts(): Pick<Baseline, 'kind' | 'canShareProcess' | 'timeoutMs'> {

@@ -17,7 +17,7 @@ import { profileOf, type Profile } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
 import { checkInvariants } from './invariants.ts';
 import { LockDiscovery } from './lock/discovery.ts';
-import type { LockScope } from './lock/tracker.ts';
+import type { LockScope } from './lock/grant.ts';
 
 export interface WarmUp {
   readonly instance: Instance;

@@ -1,7 +1,8 @@
 /** Decides whether an instance has finished its work. */
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { TestContext } from '../context.ts';
-import type { Grant, LockTracker } from '../lock/tracker.ts';
+import type { Grant } from '../lock/grant.ts';
+import type { LockTracker } from '../lock/tracker.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor, type Profile } from '../instance/profile.ts';
 import { hasCovered, type Routine } from '../instance/routine.ts';

@@ -13,7 +13,8 @@ import { InstanceGate, type GateRules } from './gate.ts';
 import { Instance } from '../instance/instance.ts';
 import type { Profile } from '../instance/profile.ts';
 import type { Exchange } from '../instance/trace.ts';
-import { LockTracker, type LockScope } from '../lock/tracker.ts';
+import type { LockScope } from '../lock/grant.ts';
+import { LockTracker } from '../lock/tracker.ts';
 
 /** What earlier executions found out about the program. */
 export interface ProgramModel {

@@ -32,18 +32,26 @@ export async function expire(
   scene.vacancy = { owner: instance, situation, dueMs: performance.now() + leftMs };
   if (tracker.abandon(instance)) return undefined;
   // Nothing ends a database session, or a lease of unknown length, in a known time.
-  const mustEnd = leftMs === Infinity;
-  const shortened =
-    (mustEnd || (mayShorten && only !== 'wait')) && (await shorten(scene, instance));
+  const shortens = leftMs === Infinity || (mayShorten && only !== 'wait');
+  const isSession = entries.every(({ expiry }) => expiry === 'connection');
+  return endLeases(scene, instance, { shortens, isSession, waits: only !== 'shorten' });
+}
+
+async function endLeases(
+  scene: Scene,
+  instance: InstanceName,
+  { shortens, isSession, waits }: Readonly<Record<'shortens' | 'isSession' | 'waits', boolean>>,
+): Promise<WorldState['unexpired']> {
+  const shortened = shortens && (await shorten(scene, instance));
   if (shortened === 'row-locked') {
     scene.vacancy = undefined;
     return shortened;
   }
   if (shortened) {
-    scene.expiry = entries.every(({ expiry }) => expiry === 'connection') ? 'session' : 'shortened';
-    if (only !== 'shorten') await scene.execution.waitForExpiry(instance, scene.contested);
+    scene.expiry = isSession ? 'session' : 'shortened';
+    if (waits) await scene.execution.waitForExpiry(instance, scene.contested);
     scene.addEvent(instance, 'expire', scene.expiry);
-  } else if (only !== 'shorten') await expireNaturally(scene, instance);
+  } else if (waits) await expireNaturally(scene, instance);
   return undefined;
 }
 

@@ -4,7 +4,7 @@ import { maskName } from '../../proxy/mask.ts';
 import { anyPointOf, pointOf, type Exchange } from '../instance/trace.ts';
 import { emptyTransactions, isTransactionControl } from '../instance/transactions.ts';
 import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
-import { expires } from '../lock/tracker.ts';
+import { expires } from '../lock/grant.ts';
 import type { RecordedGrant, RecordedRequest, RequestRole } from './record.ts';
 import type { Scene } from './scene.ts';
 

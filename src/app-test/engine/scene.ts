@@ -8,7 +8,7 @@ import type { TestContext } from '../context.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../instance/trace.ts';
-import type { Grant } from '../lock/tracker.ts';
+import type { Grant } from '../lock/grant.ts';
 import { Execution } from './execution.ts';
 
 export interface Vacancy {

@@ -110,8 +110,9 @@ export class Waiting {
     for (const one of this.#work(name)) {
       const isAttempt = one.busyRecord !== undefined || acquires.includes(one.signature);
       if (one.lockEffect !== undefined) break;
-      // Some libraries send a release after every failed attempt.
-      if (releases.includes(one.signature)) continue;
+      // Some libraries send a release after every failed attempt, and a worker goes on polling.
+      if (releases.includes(one.signature) || this.#scene.baseline.idle.has(one.signature))
+        continue;
       if (isAttempt) attempts.push(one);
       else if (one.channel !== lockChannel || this.#scene.isData(one)) break;
       if (attempts.length > attemptsOfWaiter) break;

@@ -1,6 +1,6 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
 import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
-import type { Grant } from '../lock/tracker.ts';
+import type { Grant } from '../lock/grant.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
 import { isNovel, longestGapMs, type Exchange } from './trace.ts';
@@ -65,7 +65,7 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
   const acquiredMs = grants[0]?.fromMs ?? firstMs;
   const releasesMs = grants.flatMap(({ releasedBy }) => releasedBy?.arrivedMs ?? []);
   const releases = releasesMs.length > 0;
-  const isEndless = !releases && isLooping(instance);
+  const isEndless = goesOn(instance, grants);
   const novel = exchanges.filter(
     (one) => isNovel(one) && one.sentMs !== undefined && one.lockEffect !== 'renew',
   );
@@ -114,8 +114,9 @@ function isSetup({ request, reply }: Exchange): boolean {
   return request.setup === true || request.transactional === true || reply?.status === 'resend';
 }
 
-function isLooping({ program, triggered }: Instance): boolean {
-  return !program.closed && triggered === undefined;
+/** Whether it is a service without a trigger that releases no lock. */
+function goesOn({ program, triggered }: Instance, grants: readonly Grant[]): boolean {
+  return !program.closed && triggered === undefined && grants.every((one) => !one.releasedBy);
 }
 
 function lockUse(

@@ -4,7 +4,8 @@ import { parseText, stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { LockStore, RecordKind } from '../services.ts';
-import { lockInUse, type Grant, type LockScope } from './tracker.ts';
+import type { Grant, LockScope } from './grant.ts';
+import { lockInUse } from './tracker.ts';
 
 export interface IdentifiedLock {
   readonly scope: LockScope;

@@ -1,6 +1,6 @@
 /** What the tracker follows if a test has no lock service, or the program takes no known lock. */
 import type { LockStore } from '../services.ts';
-import type { LockScope } from './tracker.ts';
+import type { LockScope } from './grant.ts';
 
 export const emptyStore: LockStore = {
   nameOf: (record) => record,

@@ -3,12 +3,7 @@
  * request through and again before the reply is delivered, for one request at a time.
  */
 import pLimit from 'p-limit';
-import {
-  lockChannel,
-  type BuiltInInvariant,
-  type Cause,
-  type InstanceName,
-} from '../../domain/run/app-report.ts';
+import type { BuiltInInvariant, Cause, InstanceName } from '../../domain/run/app-report.ts';
 import { GuardRefused, TargetError } from '../../domain/errors.ts';
 import { untilAborted } from '../../domain/waiting.ts';
 import type { RecordedViolation } from '../engine/record.ts';
@@ -22,41 +17,8 @@ import {
   type RecordChange,
 } from './attribution.ts';
 import { foreignWrite } from './foreign-write.ts';
+import { actorOf, expires, isWorkUnder, type Grant, type LockScope } from './grant.ts';
 import { CommitLog, lastStatementOf, leaseWriteOf, stepsOf, waitBriefly } from './commits.ts';
-
-/** The time during which an instance held a record. */
-export interface Grant {
-  readonly record: string;
-  readonly owner: InstanceName;
-  readonly fromMs: number;
-  /** The request that created the owner's entry. */
-  readonly acquiredBy: Exchange | undefined;
-  /** As it was first read. */
-  readonly entry: LockEntry;
-  /** Its owner changed other data meanwhile. */
-  guardsWork: boolean;
-  toMs?: number;
-  releasedBy?: Exchange | undefined;
-  /** A request of the other instance removed or replaced it. */
-  taken?: true;
-  /** Undefined while it has no expiry, or one of unknown length. */
-  leaseMs?: number | undefined;
-  /** The longest time to live that a renewal gave it. */
-  renewedMs?: number;
-}
-
-/** Selects the records to follow. */
-export interface LockScope {
-  /** Read around every request, because a script may use a key that it does not declare. */
-  readonly records: readonly string[];
-  includes(record: string): boolean;
-  /** Until the lock is identified, `includes` accepts everything and this is a guess. */
-  isLock(record: string, expires: boolean): boolean;
-  /** A script may create the lock under a name that it builds. */
-  readonly undeclared?: boolean;
-  /** The records may be no lock at all, so nothing that happens to them is a violation. */
-  readonly guessed?: boolean;
-}
 
 /** Records that are read although the request does not name them. */
 const maxFollowedRecords = 32;
@@ -403,24 +365,6 @@ export class LockTracker {
   #violate(invariant: BuiltInInvariant, detail: string, cause: Cause): void {
     this.violations.push({ invariant, kind: 'lock', detail, cause });
   }
-}
-
-export function expires({ entry, leaseMs }: Grant): boolean {
-  return leaseMs !== undefined || entry.expiry !== 'never';
-}
-
-function isWorkUnder({ owner, record, fromMs }: Grant, exchange: Exchange): boolean {
-  const { instance, channel, request, reply, tableUse, sentMs = 0 } = exchange;
-  if (instance !== owner || sentMs < fromMs || reply?.status !== 'accepted') return false;
-  // A GET may have side effects.
-  if (request.http !== undefined && channel !== lockChannel) return true;
-  if (request.effect !== 'write' || request.transactional || request.setup) return false;
-  if (channel !== lockChannel) return true;
-  return tableUse?.business ?? request.records?.some((other) => other !== record) ?? false;
-}
-
-function actorOf({ owner, acquiredBy }: Grant): InstanceName {
-  return acquiredBy?.actor ?? owner;
 }
 
 /** The exchange that represents a request, if `owner` sent it. */

@@ -39,19 +39,7 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
   const isIdle = plan.timing === 'after';
   const held = yield* runTo({ point, at: isIdle ? 'reply' : 'request', suspends: 'all' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);
-  if (isIdle) {
-    yield { type: 'deliver', instance: 'A' };
-    const gapMs = program.profile.routine?.gapMs ?? 0;
-    const quietMs = Math.min(maxIdleMs, Math.max(minIdleMs, gapMs / 3));
-    yield {
-      type: 'wait',
-      instance: 'A',
-      until: 'idle',
-      quietMs,
-      withinMs: maxBusyMs + 3 * quietMs,
-    };
-    yield { type: 'suspend', instance: 'A', what: 'all' };
-  }
+  if (isIdle) yield* untilIdle(program);
   yield { type: 'pause', instance: 'A', ...(isIdle && { timersFirst: true }) };
   const taken = yield* takeOver(yield expireBeforeB('was paused'), pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;
@@ -67,4 +55,18 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
   }
   const outcome = pairNotReached(plan, end) ?? undelivered(end, ['A', 'B']) ?? passed;
   return { ...outcome, pairs: isIdle ? [] : pointsAfterTakeover(taken) };
+}
+
+function* untilIdle(program: ProgramFacts): Script<void> {
+  yield { type: 'deliver', instance: 'A' };
+  const gapMs = program.profile.routine?.gapMs ?? 0;
+  const quietMs = Math.min(maxIdleMs, Math.max(minIdleMs, gapMs / 3));
+  yield {
+    type: 'wait',
+    instance: 'A',
+    until: 'idle',
+    quietMs,
+    withinMs: maxBusyMs + 3 * quietMs,
+  };
+  yield { type: 'suspend', instance: 'A', what: 'all' };
 }

@@ -150,7 +150,6 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   const tokens = words.filter((_, index) => !indexes.includes(index) && !(isScript && index < 2));
   // A script that declares no keys receives them as arguments.
   const named = isScript && keys.length === 0 ? tokens : keys;
-  const requiresAbsence = command.endsWith('nx') || tokens.some((word) => /^nx$/i.test(word));
   return {
     text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
     effect: known && isRead(command) ? 'read' : 'write',
@@ -159,11 +158,20 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
       isHousekeeping(command, keys),
     records: named.filter((key) => !isHelperKey(key)).map((key) => `${database}:${key}`),
     tokens,
-    unconditional: /^(?:m?set|p?setex)$/.test(command) && !requiresAbsence,
-    condition: isScript ? 'hidden' : requiresAbsence ? undefined : 'none',
+    ...conditionOf(command, tokens),
     awaitsReplicas: command.startsWith('wait'),
     blocking: command.startsWith('wait') || (known && hasFlag(command, 'blocking')),
   };
+}
+
+function conditionOf(
+  command: string,
+  tokens: readonly string[],
+): Pick<WireRequest, 'unconditional' | 'condition'> {
+  if (scriptCall.test(command)) return { unconditional: false, condition: 'hidden' };
+  if (command.endsWith('nx') || tokens.some((word) => /^nx$/i.test(word)))
+    return { unconditional: false };
+  return { unconditional: /^(?:m?set|p?setex)$/.test(command), condition: 'none' };
 }
 
 function isRead(command: string): boolean {

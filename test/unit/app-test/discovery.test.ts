@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Exchange } from '../../../src/app-test/instance/trace.ts';
 import { LockDiscovery } from '../../../src/app-test/lock/discovery.ts';
 import { emptyStore } from '../../../src/app-test/lock/no-locks.ts';
-import type { Grant } from '../../../src/app-test/lock/tracker.ts';
+import type { Grant } from '../../../src/app-test/lock/grant.ts';
 import type { RecordKind } from '../../../src/app-test/services.ts';
 
 /** @param use words: nx, script, plain; expires; released; work; undeclared */

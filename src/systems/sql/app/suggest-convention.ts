@@ -26,7 +26,7 @@ export function suggestConvention(statements: readonly string[]): string | undef
   if (best === undefined) return undefined;
   const { table, columns } = best;
   const list = Object.entries(columns).map(([role, column]) => `${role}: ${column}`);
-  const hasStatus = /^stat/.test(columns['held'] ?? '');
+  const hasStatus = columns['held']?.startsWith('stat') === true;
   const hasStart = (columns['heartbeat'] ?? columns['acquired']) !== undefined;
   return `{ ${[
     `table: ${table}`,

@@ -115,13 +115,15 @@ function holdersOf({ owner, acquired }: LeaseRow): Known<readonly Holder[]> {
 }
 
 function leaseOf(table: LeaseTable, row: LeaseRow): Lease {
-  const { renewal, renewalMs = Infinity, leaseMs } = row;
+  const { leaseMs } = row;
   const start = leaseStart(table, row);
-  if (start !== undefined && leaseMs !== undefined) {
-    return hasKnownZone(table, start.column)
-      ? { kind: 'ttl', ttlMs: Math.max(0, start.atMs + leaseMs), grantedMs: known(leaseMs) }
-      : { kind: 'unknown', reason: 'the lease began in an unknown time zone', remedy: zoneRemedy };
-  }
+  if (start === undefined || leaseMs === undefined) return storedLease(table, row);
+  return hasKnownZone(table, start.column)
+    ? { kind: 'ttl', ttlMs: Math.max(0, start.atMs + leaseMs), grantedMs: known(leaseMs) }
+    : { kind: 'unknown', reason: 'the lease began in an unknown time zone', remedy: zoneRemedy };
+}
+
+function storedLease(table: LeaseTable, { renewal, renewalMs = Infinity }: LeaseRow): Lease {
   const column = renewalColumn(table);
   if (column === undefined || renewalMs > neverMs) return { kind: 'never' };
   const isExpiry = column === table.columns.expiry;

@@ -1,0 +1,60 @@
+/** A hold on a lock record, and the records that count as the lock. */
+import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import type { Exchange } from '../instance/trace.ts';
+import type { LockEntry } from '../services.ts';
+
+/** The time during which an instance held a record. */
+export interface Grant {
+  readonly record: string;
+  readonly owner: InstanceName;
+  readonly fromMs: number;
+  /** The request that created the owner's entry. */
+  readonly acquiredBy: Exchange | undefined;
+  /** As it was first read. */
+  readonly entry: LockEntry;
+  /** Its owner changed other data meanwhile. */
+  guardsWork: boolean;
+  toMs?: number;
+  releasedBy?: Exchange | undefined;
+  /** A request of the other instance removed or replaced it. */
+  taken?: true;
+  /** Undefined while it has no expiry, or one of unknown length. */
+  leaseMs?: number | undefined;
+  /** The longest time to live that a renewal gave it. */
+  renewedMs?: number;
+}
+
+/** Selects the records to follow. */
+export interface LockScope {
+  /** Read around every request, because a script may use a key that it does not declare. */
+  readonly records: readonly string[];
+  includes(record: string): boolean;
+  /** Until the lock is identified, `includes` accepts everything and this is a guess. */
+  isLock(record: string, expires: boolean): boolean;
+  /** A script may create the lock under a name that it builds. */
+  readonly undeclared?: boolean;
+  /** The records may be no lock at all, so nothing that happens to them is a violation. */
+  readonly guessed?: boolean;
+}
+
+export function expires({ entry, leaseMs }: Grant): boolean {
+  return leaseMs !== undefined || entry.expiry !== 'never';
+}
+
+/** Whether a completed request changed data while its instance had this grant. */
+export function isWorkUnder({ owner, record, fromMs }: Grant, exchange: Exchange): boolean {
+  const { instance, reply, sentMs = 0 } = exchange;
+  const isUnder = instance === owner && sentMs >= fromMs;
+  return isUnder && reply?.status === 'accepted' && changesData(exchange, record);
+}
+
+function changesData({ channel, request, tableUse }: Exchange, lock: string): boolean {
+  const writes = request.effect === 'write' && !request.transactional && !request.setup;
+  // A GET may have side effects.
+  if (channel !== lockChannel) return writes || request.http !== undefined;
+  return writes && (tableUse?.business ?? request.records?.some((one) => one !== lock) ?? false);
+}
+
+export function actorOf({ owner, acquiredBy }: Grant): InstanceName {
+  return acquiredBy?.actor ?? owner;
+}
