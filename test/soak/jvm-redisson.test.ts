@@ -53,6 +53,7 @@ function subjectOf(kind: Kind, prefix: string): Subject {
 }
 
 interface Stage {
+  readonly version: string;
   readonly lab: LabHandle;
   readonly commands: Commands;
   command: ClientCommand;
@@ -62,7 +63,7 @@ interface Stage {
 
 /** The JVMs exist only inside tests. */
 function useStage(version: string, lab: LabHandle): Stage {
-  const stage = { lab, commands: useCommands(lab) } as Stage;
+  const stage = { version, lab, commands: useCommands(lab) } as Stage;
   beforeAll(async () => {
     stage.command = await redissonCommand(version, lab.lab, watchdogMs);
     stage.holder = await startJvm(stage.command);
@@ -192,6 +193,11 @@ function testSeveralHolders(stage: Stage): void {
     await watch.sees(name, { kind: 'seen' });
     await doomed.kill();
     const observed = [live, dead].map((holder) => observe(stage.lab.target, name, { holder }));
+    if (kind === 'read' && stage.version.startsWith('3.')) {
+      // The watchdog of Redisson 3 renews the leases of all readers, as docs/holders.md says.
+      expect(await Promise.all(observed)).toEqual([alive, alive]);
+      return;
+    }
     expect(await Promise.all(observed)).toEqual([alive, overdue]);
 
     await watch.sees(name, { kind: 'freed', oldOwner: dead, ended: 'lease-may-have-ended' });

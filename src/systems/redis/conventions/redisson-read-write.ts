@@ -102,7 +102,9 @@ function timeoutKeys(name: Text, holder: Hold): Text[] {
 
 function decode(record: RedisRecord): Decoded {
   const holders = holdersOf(record);
-  const expired = holders.filter((one) => hasRunOut(leaseOf(record, one)));
+  // Redisson 3 does not renew the read hold of a writer.
+  const writer = holders.find(({ mode }) => mode === 'write')?.owner;
+  const expired = holders.filter((one) => one.owner !== writer && hasRunOut(leaseOf(record, one)));
   return {
     state: stateOf(record),
     mode: record.fields?.get(modeField) === 'read' ? 'shared' : 'exclusive',
