@@ -38,7 +38,7 @@ export const reproductions: readonly Reproduction[] = [
     folder: 'knex-migrate',
     servers: ['postgres'],
     args: ['no-transaction'],
-    text: 'With no fault, two runs with `--disable-transactions` can apply one migration twice.',
+    text: 'With no fault, two runs with transactions disabled can apply one migration twice.',
   },
   {
     name: 'laravel-schedule',
