@@ -51,7 +51,7 @@ export interface UsualRequest {
   readonly beforeLock: boolean;
 }
 
-const maxOpeningMs = 2000;
+const settlingMs = 2000;
 
 export function profileFor(profile: Profile, name: InstanceName): Profile {
   return (name === 'B' ? profile.b : undefined) ?? profile;
@@ -70,8 +70,9 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
     (one) => isNovel(one) && one.sentMs !== undefined && one.lockEffect !== 'renew',
   );
   const lastMs = Math.max(acquiredMs, ...releasesMs, ...novel.map(({ arrivedMs }) => arrivedMs));
-  // The later requests of a service that goes on for ever are timers, which its routine covers.
-  const endMs = isEndless ? Math.min(lastMs, acquiredMs + maxOpeningMs) : lastMs;
+  // Much later requests of a service are its timers. Its routine and `tailMs` allow for them.
+  const settledMs = Math.max(acquiredMs, ...releasesMs) + settlingMs;
+  const endMs = isEndless || releases ? Math.min(lastMs, settledMs) : lastMs;
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
     .map(({ arrivedMs }) => arrivedMs);
@@ -90,7 +91,7 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
     changesSchema: work.some(({ request }) => isSchemaChange(request.text)),
-    triggerWaits: (instance.triggered?.atMs ?? 0) > (releases ? Math.max(...releasesMs) : lastMs),
+    triggerWaits: returnedAfter(instance, releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,
     requests: usualRequests(work, grants[0]?.fromMs ?? 0),
   };
@@ -117,6 +118,10 @@ function isSetup({ request, reply }: Exchange): boolean {
 /** Whether it is a service without a trigger that releases no lock. */
 function goesOn({ program, triggered }: Instance, grants: readonly Grant[]): boolean {
   return !program.closed && triggered === undefined && grants.every((one) => !one.releasedBy);
+}
+
+function returnedAfter({ triggered }: Instance, atMs: number): boolean {
+  return triggered !== undefined && triggered.atMs > atMs;
 }
 
 function lockUse(
