@@ -1,7 +1,7 @@
 /** Unrelated traffic through the proxy proves no fault, on any backend. */
 import { describe, test } from 'vitest';
 import { useLab } from '../helpers/servers.ts';
-import { expectBypassDetected } from './proxy-bypass.ts';
+import { expectBypassDetected } from '../e2e/proxy-bypass.ts';
 
 const common = ['delay', 'cut', 'half-open'];
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { shellQuote } from '../../src/platform/terminal/escape.ts';
 import { inShell, type Ran } from '../helpers/fencepost.ts';
-import { briefly, checked, token, unwatched, useReleaseStage } from './release-stage.ts';
+import { briefly, checked, token, unwatched, useReleaseStage } from '../e2e/release-stage.ts';
 
 const stage = useReleaseStage();
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-full-'));
