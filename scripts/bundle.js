@@ -13,8 +13,8 @@ const programName = /\bmain\.ts$/;
 const importableModules = [
   'src/chaos/drivers/live.ts',
   'src/chaos/store/run-folder.ts',
-  'src/chaos/run/runner.ts',
-  'src/chaos/scenario/schema.ts',
+  'src/scenario-run/engine/runner.ts',
+  'src/scenario-run/file/schema.ts',
   'src/history/invariants/registry.ts',
   'src/systems/registry.ts',
   'src/lab/kill.ts',

@@ -10,7 +10,7 @@ import type { DeploymentServers } from '../chaos/drivers/driver.ts';
 import { labServers as controlServers } from '../chaos/drivers/lab.ts';
 import type { LiveMeans } from '../chaos/drivers/live-means.ts';
 import type { MovedAddress } from '../chaos/drivers/moved-address.ts';
-import type { ChaosSystems } from '../chaos/systems.ts';
+import type { ChaosSystems } from '../chaos/protocol/systems.ts';
 import type { Undoing } from '../chaos/recovery/undoing.ts';
 import { inheritedEnv, type AppFile } from './file/read.ts';
 import type { Dependency } from './file/schema.ts';

@@ -1,6 +1,6 @@
 /** Chooses the faults that apply to a test. */
-import { changeLeader } from '../chaos/faults/change-leader.ts';
-import { whyUnavailable } from '../chaos/faults/require-faults.ts';
+import { changeLeader } from '../chaos/server-faults/change-leader.ts';
+import { whyUnavailable } from '../scenario-run/plan/require-faults.ts';
 import { UsageError } from '../domain/errors.ts';
 import {
   appFaultNames,

@@ -4,7 +4,7 @@ import type { Violation } from '../domain/run/app-report.ts';
 import { FencepostError } from '../domain/errors.ts';
 import type { CustomCheckTime } from '../domain/run/scenario.ts';
 import { stringToText } from '../domain/text.ts';
-import { isExpectedResult, queryHttp } from '../chaos/run/custom-checks.ts';
+import { isExpectedResult, queryHttp } from '../chaos/custom-checks.ts';
 import { checkAtMostOnce, type UsualRequests } from './at-most-once.ts';
 import type { TestContext } from './context.ts';
 import type { Execution } from './engine/execution.ts';

@@ -8,7 +8,7 @@ import {
 } from '../domain/run/app-report.ts';
 import { exitCodes, PermissionError, TargetError } from '../domain/errors.ts';
 import { signalTagged } from '../platform/processes/tagged-processes.ts';
-import { EarlyEnd } from '../chaos/run/early-end.ts';
+import { EarlyEnd } from '../chaos/early-end.ts';
 import { UndoJournal } from '../chaos/recovery/undo-journal.ts';
 import { Undoing } from '../chaos/recovery/undoing.ts';
 import { startWatchdog } from '../chaos/recovery/watchdog.ts';

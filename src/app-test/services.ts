@@ -7,7 +7,7 @@ import type { Listener } from '../proxy/listen.ts';
 import type { Topology } from '../proxy/proxy-group.ts';
 import type { LockSession, ProxyRoutes, RequestGate, OpenWireProxy } from '../proxy/wire.ts';
 import type { ServerData } from './server-data.ts';
-import type { ServerFault } from '../chaos/faults/fault.ts';
+import type { ServerFault } from '../scenario-run/faults/fault.ts';
 
 /** The timeout of fencepost's own requests to a service. */
 export const serviceTimeoutMs = 10_000;

@@ -1,6 +1,6 @@
 /** Runs the trials of a test: for each fault, its points, follow-ups and confirmations. */
 import pLimit from 'p-limit';
-import { isInShard } from '../chaos/shards/shard-share.ts';
+import { isInShard } from '../chaos/store/shard-share.ts';
 import { amount } from '../domain/amount.ts';
 import { formatDuration } from '../domain/duration.ts';
 import type { AppFaultName } from '../domain/run/app-faults.ts';

@@ -14,9 +14,9 @@ import { zookeeper } from './zookeeper/system.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
-import type { ChaosSupport } from '../chaos/support.ts';
-import type { ChaosSystems } from '../chaos/systems.ts';
-import type { ChaosCatalog } from '../chaos/catalog.ts';
+import type { ChaosSupport } from '../chaos/protocol/support.ts';
+import type { ChaosSystems } from '../chaos/protocol/systems.ts';
+import type { ChaosCatalog } from '../scenario-run/faults/catalog.ts';
 import type { AppSystem, AppSystems } from '../app-test/services.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, mysql, runDatabase];
@@ -87,11 +87,11 @@ export async function chaosSystems(): Promise<ChaosSystems> {
   for (const { schemes, chaos } of systems) {
     if ('load' in chaos) for (const { kind } of schemes) supports.set(kind, await chaos.load());
   }
-  return (await import('../chaos/systems.ts')).combineSystems(supports, parseTarget);
+  return (await import('../chaos/protocol/systems.ts')).combineSystems(supports, parseTarget);
 }
 
 export async function chaosCatalog(): Promise<ChaosCatalog> {
-  return (await import('../chaos/catalog.ts')).loadCatalog(await chaosSystems());
+  return (await import('../scenario-run/faults/catalog.ts')).loadCatalog(await chaosSystems());
 }
 
 export const openProtocol: ChaosSystems['openProtocol'] = async (name, kind) =>

@@ -11,7 +11,7 @@ import type { Backend, OpenBackend } from '../locks/backend.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
-import type { ChaosSupport } from '../chaos/support.ts';
+import type { ChaosSupport } from '../chaos/protocol/support.ts';
 import type { AppSupport } from '../app-test/services.ts';
 import type { OpenWireProxy } from '../proxy/wire.ts';
 

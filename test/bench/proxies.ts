@@ -2,7 +2,7 @@
  * Measures the latency that a worker's proxy adds. The protocol's client repeats one request
  * sequentially, both directly and through the proxy.
  */
-import { openServiceProxies } from '../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../src/scenario-run/workers/open-proxy.ts';
 import { stringToText } from '../../src/domain/text.ts';
 import type { LockProtocol } from '../../src/chaos/protocol/protocol.ts';
 import { compare, quantile, type Bench, type Contestant, type Row } from './bench.ts';

@@ -4,7 +4,7 @@ import type { Waiters } from '../../src/domain/lock/holder.ts';
 import type { Lease } from '../../src/domain/lock/lease.ts';
 import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
 import { stringToText } from '../../src/domain/text.ts';
-import type { Observation } from '../../src/locks/watch/observation.ts';
+import type { Observation } from '../../src/inspect/watch/observation.ts';
 
 export interface LockFacts {
   readonly name?: string;

@@ -1,9 +1,9 @@
 /** A Sentinel client that gets no reply switches servers, so the old one sees no more traffic. */
 import { expect, test } from 'vitest';
-import { cut } from '../../src/chaos/faults/cut.ts';
+import { cut } from '../../src/scenario-run/faults/cut.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { useLab } from '../helpers/servers.ts';
-import { openFaultStage, unproven } from '../contract/chaos/faults/fault-stage.ts';
+import { openFaultStage, unproven } from '../contract/scenario-run/faults/fault-stage.ts';
 
 const lab = useLab({ system: 'redis-sentinel' });
 

@@ -1,10 +1,10 @@
-import { createChangeLeader, changeLeader } from '../../src/chaos/faults/change-leader.ts';
-import { createLoseQuorum, loseQuorum } from '../../src/chaos/faults/lose-quorum.ts';
+import { createChangeLeader, changeLeader } from '../../src/chaos/server-faults/change-leader.ts';
+import { createLoseQuorum, loseQuorum } from '../../src/scenario-run/faults/lose-quorum.ts';
 import { etcdLease } from '../../src/systems/etcd/protocols/lease.ts';
 import type { LockProtocol } from '../../src/chaos/protocol/protocol.ts';
 import { zooKeeperSequential } from '../../src/systems/zookeeper/protocols/sequential.ts';
 import { useLab, type LabHandle } from '../helpers/servers.ts';
-import { describeServerFault } from '../contract/chaos/faults/server-faults.ts';
+import { describeServerFault } from '../contract/scenario-run/faults/server-faults.ts';
 
 const impatientMs = 1000;
 const nothing = (): Promise<void> => Promise.resolve();

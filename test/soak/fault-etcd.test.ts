@@ -1,10 +1,10 @@
-import { removingRecord } from '../../src/chaos/faults/remove-record.ts';
+import { removingRecord } from '../../src/scenario-run/faults/remove-record.ts';
 import { revokingLease } from '../../src/systems/etcd/faults/revoke-lease.ts';
 import { etcdLease } from '../../src/systems/etcd/protocols/lease.ts';
 import { etcdSingleKey } from '../../src/systems/etcd/protocols/single-key.ts';
 import { useLab } from '../helpers/servers.ts';
-import { describeIntervention } from '../contract/chaos/faults/interventions.ts';
-import { describeWorkerFaults } from '../contract/chaos/faults/worker-faults.ts';
+import { describeIntervention } from '../contract/scenario-run/faults/interventions.ts';
+import { describeWorkerFaults } from '../contract/scenario-run/faults/worker-faults.ts';
 
 const lab = useLab({ system: 'etcd' });
 

@@ -3,7 +3,11 @@ import { labServers } from '../../src/chaos/drivers/lab.ts';
 import { migrateSlot } from '../../src/systems/redis/faults/migrate-slot.ts';
 import { redisSetNx } from '../../src/systems/redis/protocols/set-nx.ts';
 import { useLab } from '../helpers/servers.ts';
-import { openFaultStage, unproven, type FaultStage } from '../contract/chaos/faults/fault-stage.ts';
+import {
+  openFaultStage,
+  unproven,
+  type FaultStage,
+} from '../contract/scenario-run/faults/fault-stage.ts';
 
 const lab = useLab({ system: 'redis-cluster' });
 

@@ -1,25 +1,25 @@
-/** Fault contracts on Sentinel, Cluster and Redlock. test/contract/chaos/faults covers the rest. */
+/** Fault contracts on Sentinel, Cluster and Redlock. test/contract/scenario-run/faults covers the rest. */
 import { crashPrimary } from '../../src/systems/redis/faults/crash-primary.ts';
 import { evict } from '../../src/systems/redis/faults/evict.ts';
 import { failover } from '../../src/systems/redis/faults/failover.ts';
 import { fillMemory } from '../../src/systems/redis/faults/fill-memory.ts';
 import { keepDataFault } from '../../src/systems/redis/faults/keep-data.ts';
 import { pauseWrites } from '../../src/systems/redis/faults/pause-writes.ts';
-import { removingRecord } from '../../src/chaos/faults/remove-record.ts';
+import { removingRecord } from '../../src/scenario-run/faults/remove-record.ts';
 import { serverClockJump } from '../../src/systems/redis/faults/server-clock-jump.ts';
 import { startLabWithMovableClocks } from '../helpers/lab.ts';
 import { restartEmpty } from '../../src/systems/redis/faults/restart-empty.ts';
 import { restartOlder } from '../../src/systems/redis/faults/restart-older.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { redlockFenced } from '../../src/systems/redis/protocols/redlock.ts';
-import { describeIntervention } from '../contract/chaos/faults/interventions.ts';
-import { describeKillConnections } from '../contract/chaos/faults/kill-connections.ts';
-import { describeLostPrimary } from '../contract/chaos/faults/replication.ts';
+import { describeIntervention } from '../contract/scenario-run/faults/interventions.ts';
+import { describeKillConnections } from '../contract/scenario-run/faults/kill-connections.ts';
+import { describeLostPrimary } from '../contract/scenario-run/faults/replication.ts';
 import {
   describeServerFault,
   type ServerFaultFacts,
-} from '../contract/chaos/faults/server-faults.ts';
-import { describeWorkerFaults } from '../contract/chaos/faults/worker-faults.ts';
+} from '../contract/scenario-run/faults/server-faults.ts';
+import { describeWorkerFaults } from '../contract/scenario-run/faults/worker-faults.ts';
 import { useLab, type LabHandle } from '../helpers/servers.ts';
 
 const none = { mutants: {} };

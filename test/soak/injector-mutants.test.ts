@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Fault } from '../../src/chaos/faults/fault.ts';
-import { createPause } from '../../src/chaos/faults/pause.ts';
+import type { Fault } from '../../src/scenario-run/faults/fault.ts';
+import { createPause } from '../../src/scenario-run/faults/pause.ts';
 import type { CellReport } from '../../src/domain/run/run-report.ts';
 import { useLab } from '../helpers/servers.ts';
-import { runClassic } from '../contract/chaos/run-classic.ts';
+import { runClassic } from '../contract/scenario-run/run-classic.ts';
 import { catalog } from '../helpers/chaos.ts';
 
 describe('a pause injector', () => {

@@ -1,4 +1,4 @@
-import { describeLossMutants } from '../contract/chaos/loss-mutants.ts';
+import { describeLossMutants } from '../contract/scenario-run/loss-mutants.ts';
 
 // The Cluster mutants are in test/soak.
 describeLossMutants('redis');

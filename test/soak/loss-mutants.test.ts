@@ -1,3 +1,3 @@
-import { describeLossMutants } from '../contract/chaos/loss-mutants.ts';
+import { describeLossMutants } from '../contract/scenario-run/loss-mutants.ts';
 
 describeLossMutants('redis-cluster');

@@ -1,6 +1,6 @@
 /** The contract for protocols that wait for a replica, and their behavior when none confirms. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { openServiceProxies } from '../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../src/scenario-run/workers/open-proxy.ts';
 import type { WorkerProxy } from '../../src/proxy/proxy.ts';
 import { stringToText } from '../../src/domain/text.ts';
 import type { LockClient, LockObserver } from '../../src/chaos/protocol/protocol.ts';

@@ -3,9 +3,9 @@
  * Redlock.
  */
 import { describe } from 'vitest';
-import { openRedisArena } from '../contract/locks/release/arenas/redis-arenas.ts';
-import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
-import { soakRace } from '../contract/locks/release/race-rounds.ts';
+import { openRedisArena } from '../contract/inspect/release/arenas/redis-arenas.ts';
+import { describeReleaseRace } from '../contract/inspect/release/race.contract.ts';
+import { soakRace } from '../contract/inspect/release/race-rounds.ts';
 import {
   describeRedisTopologyRaces,
   redisLayouts,

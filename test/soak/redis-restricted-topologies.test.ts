@@ -13,11 +13,11 @@ import {
   open,
   release,
   token,
-} from '../contract/locks/release/outcomes/operator.ts';
+} from '../contract/inspect/release/outcomes/operator.ts';
 import {
   cleanProperty,
   releaseProperties,
-} from '../contract/locks/release/outcomes/redis-subjects.ts';
+} from '../contract/inspect/release/outcomes/redis-subjects.ts';
 import { testOptions } from '../contract/systems/redis/redis-seeder.ts';
 import { lockNames } from '../contract/systems/redis/restricted/server.ts';
 

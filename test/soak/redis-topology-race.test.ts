@@ -1,13 +1,13 @@
 /** A short release race on Sentinel, Cluster, Redlock, and three-member etcd and ZooKeeper. */
 import { describe } from 'vitest';
 import { useLab } from '../helpers/servers.ts';
-import { openEtcdArena, queueLayout } from '../contract/locks/release/arenas/etcd-arenas.ts';
+import { openEtcdArena, queueLayout } from '../contract/inspect/release/arenas/etcd-arenas.ts';
 import {
   openZooKeeperArena,
   plainEphemeralLayout,
-} from '../contract/locks/release/arenas/zookeeper-arenas.ts';
-import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
-import { shortRace } from '../contract/locks/release/race-rounds.ts';
+} from '../contract/inspect/release/arenas/zookeeper-arenas.ts';
+import { describeReleaseRace } from '../contract/inspect/release/race.contract.ts';
+import { shortRace } from '../contract/inspect/release/race-rounds.ts';
 import { describeRedisTopologyRaces } from '../contract/systems/redis/redis-topology-races.ts';
 
 describeRedisTopologyRaces(shortRace);

@@ -9,7 +9,7 @@ import { fencepost, program } from '../helpers/fencepost.ts';
 import { rowsOf, startPostgres } from '../helpers/postgres.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
-import { describeResource } from '../contract/chaos/resource/resource.contract.ts';
+import { describeResource } from '../contract/scenario-run/resource/resource.contract.ts';
 import { describeSqlProtocols } from '../contract/systems/sql/protocol.contract.ts';
 
 const classic = fileURLToPath(

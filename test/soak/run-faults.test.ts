@@ -1,6 +1,6 @@
 /**
  * Runs one bundled scenario for each fault category through the built CLI. Fault contracts are in
- * test/contract/chaos/faults. The remaining scenarios run in test/soak.
+ * test/contract/scenario-run/faults. The remaining scenarios run in test/soak.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
-import { soakRace } from '../contract/locks/release/race-rounds.ts';
-import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
+import { soakRace } from '../contract/inspect/release/race-rounds.ts';
+import { describeReleaseRace } from '../contract/inspect/release/race.contract.ts';
 import { sqlSystems, useDatabase } from '../contract/systems/sql/database.ts';
 import { rowArena } from '../contract/systems/sql/subject.ts';
 

@@ -2,13 +2,17 @@
  * Runs broken fault injectors on etcd and ZooKeeper. test/contract runs them only on Redis because
  * they are backend-independent.
  */
-import { cut } from '../../src/chaos/faults/cut.ts';
-import { exhaustPool } from '../../src/chaos/faults/exhaust-pool.ts';
-import { starve } from '../../src/chaos/faults/starve.ts';
+import { cut } from '../../src/scenario-run/faults/cut.ts';
+import { exhaustPool } from '../../src/scenario-run/faults/exhaust-pool.ts';
+import { starve } from '../../src/scenario-run/faults/starve.ts';
 import { etcdLease } from '../../src/systems/etcd/protocols/lease.ts';
 import { zooKeeperSequential } from '../../src/systems/zookeeper/protocols/sequential.ts';
-import { describeFault } from '../contract/chaos/faults/fault.contract.ts';
-import { oneWayMutants, poolMutants, starveMutants } from '../contract/chaos/faults/mutants.ts';
+import { describeFault } from '../contract/scenario-run/faults/fault.contract.ts';
+import {
+  oneWayMutants,
+  poolMutants,
+  starveMutants,
+} from '../contract/scenario-run/faults/mutants.ts';
 import { useLab } from '../helpers/servers.ts';
 
 const etcd = useLab({ system: 'etcd' });

@@ -6,9 +6,9 @@ import {
   plainEphemeralLayout,
   sequentialLayout,
   writtenEphemeralLayout,
-} from '../contract/locks/release/arenas/zookeeper-arenas.ts';
-import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
-import { soakRace } from '../contract/locks/release/race-rounds.ts';
+} from '../contract/inspect/release/arenas/zookeeper-arenas.ts';
+import { describeReleaseRace } from '../contract/inspect/release/race.contract.ts';
+import { soakRace } from '../contract/inspect/release/race-rounds.ts';
 import { useLab } from '../helpers/servers.ts';
 
 describe.each([1, 3])('%i members', (members) => {

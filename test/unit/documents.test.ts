@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { z } from 'zod';
 import { allChecks, suites } from '../helpers/audit-checks.ts';
 import { appShape } from '../../src/app-test/file/schema.ts';
-import { parseScenario } from '../../src/chaos/scenario/schema.ts';
+import { parseScenario } from '../../src/scenario-run/file/schema.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { parseContexts } from '../../src/cli/config/contexts-schema.ts';
 import { parseConventions } from '../../src/cli/config/conventions-schema.ts';

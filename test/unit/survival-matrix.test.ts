@@ -1,9 +1,9 @@
 /** Checks that docs/which-lock-survives-what.md lists every scenario and agrees with its file. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { onColumn } from '../../src/chaos/run/cells.ts';
-import type { Column } from '../../src/chaos/run/plan.ts';
-import { parseScenario } from '../../src/chaos/scenario/schema.ts';
+import { onColumn } from '../../src/scenario-run/plan/cells.ts';
+import type { Column } from '../../src/scenario-run/plan/plan.ts';
+import { parseScenario } from '../../src/scenario-run/file/schema.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { UsageError } from '../../src/domain/errors.ts';
 import { textOf } from '../helpers/documents.ts';

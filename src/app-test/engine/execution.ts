@@ -1,7 +1,7 @@
 /** One run of the program, as a baseline or a trial: setup, instances, waiting and cleanup. */
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
 import { exactDuration, formatDuration } from '../../domain/duration.ts';
-import { untilTrue } from '../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../context.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { resetServers } from '../reset.ts';

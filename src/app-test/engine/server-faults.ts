@@ -1,9 +1,13 @@
 /** Lets a trial use the server faults of `run`, with their evidence and permission rules. */
 import type { DeploymentServers } from '../../chaos/drivers/driver.ts';
 import { liveDriver } from '../../chaos/drivers/live.ts';
-import { changeLeader } from '../../chaos/faults/change-leader.ts';
-import type { ActiveFault, ServerFault, ServerFaultContext } from '../../chaos/faults/fault.ts';
-import { permittedMs } from '../../chaos/run/live-permission.ts';
+import { changeLeader } from '../../chaos/server-faults/change-leader.ts';
+import type {
+  ActiveFault,
+  ServerFault,
+  ServerFaultContext,
+} from '../../scenario-run/faults/fault.ts';
+import { permittedMs } from '../../chaos/live/permission.ts';
 import { FaultNotApplied, InternalError } from '../../domain/errors.ts';
 import { minServers } from '../../domain/run/app-faults.ts';
 import type { Target } from '../../domain/target.ts';

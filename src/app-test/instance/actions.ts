@@ -3,7 +3,7 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import { connect } from 'node:net';
 import { systemCode } from '../../domain/errors.ts';
-import { untilTrue } from '../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../context.ts';
 import type { Action, CommandLine } from '../file/schema.ts';
 import { expand, expandValues, type Variables } from '../file/templates.ts';

@@ -6,7 +6,7 @@ import { systemReason, UndoFailed, UsageError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { startRelay } from '../../proxy/relay.ts';
-import { untilTrue } from '../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import {
   runContainerCommand,
   type ContainerCommand,

@@ -1,7 +1,7 @@
 /** One instance of the user's program in one run: its process, its gate and its triggers. */
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
 import type { Listener } from '../../proxy/listen.ts';
-import { untilTrue } from '../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import type { TestContext } from '../context.ts';
 import type { Variables } from '../file/templates.ts';

@@ -6,7 +6,7 @@ import { startLab } from '../../lab/start-lab.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
 import { moveAddress, type MovedAddress } from './moved-address.ts';
 import { topologyOf } from '../../lab/lab-spec.ts';
-import type { ChaosSystems } from '../systems.ts';
+import type { ChaosSystems } from '../protocol/systems.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';
 
 /**

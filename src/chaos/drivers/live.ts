@@ -6,12 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { FaultNotApplied, UndoFailed, UsageError } from '../../domain/errors.ts';
 import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../domain/target.ts';
 import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
-import { requestTimeoutMs } from '../run/timing.ts';
+import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
 import { workersOnly, type LiveMeans } from './live-means.ts';
 import { endServer, runServerCommand, settledWithinMs, startServer } from './server-command.ts';
-import type { ChaosSystems } from '../systems.ts';
+import type { ChaosSystems } from '../protocol/systems.ts';
 
 /** @param means the allowed server faults; none by default */
 export function liveDriver(systems: ChaosSystems, target: Target, means = workersOnly): Driver {

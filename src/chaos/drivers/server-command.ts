@@ -11,7 +11,7 @@ import { FaultNotApplied, UndoFailed } from '../../domain/errors.ts';
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import { redactSecrets } from '../../domain/redact.ts';
-import { untilTrue } from '../faults/until-true.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 
 interface CommandedServer {
   readonly name: string;

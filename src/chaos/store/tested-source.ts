@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { SourceChange, TestedSource } from '../../domain/run/app-report.ts';
-import { scriptDigest } from '../shards/fingerprint.ts';
+import { scriptDigest } from './fingerprint.ts';
 import { sha256 } from './run-seal.ts';
 
 /** The gate itself changes these after a test, and no program runs them. */

@@ -6,7 +6,7 @@
  * Usage: node watchdog-main.js JOURNAL_FILE, with a pipe from the run as standard input. Passwords
  * come from FENCEPOST_PASSWORD and FENCEPOST_RESOURCE.
  */
-import { endStopped, healJournal, secretsFrom } from '../../chaos/recovery/heal.ts';
+import { endStopped, healJournal, secretsFrom } from '../../chaos/heal.ts';
 import { ownerOf, readJournal } from '../../chaos/recovery/undo-journal.ts';
 import { chaosSystems } from '../../systems/registry.ts';
 

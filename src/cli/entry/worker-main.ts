@@ -11,7 +11,7 @@ import {
   type LockProtocol,
   type MutationRole,
 } from '../../chaos/protocol/protocol.ts';
-import { ResourceClient } from '../../chaos/resource/resource-client.ts';
+import { ResourceClient } from '../../scenario-run/resource/resource-client.ts';
 import {
   businessActions,
   controllerMessage,
@@ -21,14 +21,14 @@ import {
   type ControllerMessage,
   type InitMessage,
   type WorkerMessage,
-} from '../../chaos/workers/worker-protocol.ts';
-import { withDrawnFence } from '../../chaos/workers/drawn-fence.ts';
-import { openFirstConnection } from '../../chaos/workers/first-connection.ts';
-import { workerMutationOf } from '../../chaos/workers/worker-mutations.ts';
-import { setWallClock } from '../../chaos/workers/worker-clock.ts';
-import { ConnectionQueue } from '../../chaos/workers/worker-queue.ts';
-import { starve } from '../../chaos/workers/worker-starve.ts';
-import { WorkerSession } from '../../chaos/workers/worker-session.ts';
+} from '../../scenario-run/workers/worker-protocol.ts';
+import { withDrawnFence } from '../../scenario-run/workers/drawn-fence.ts';
+import { openFirstConnection } from '../../scenario-run/workers/first-connection.ts';
+import { workerMutationOf } from '../../scenario-run/workers/worker-mutations.ts';
+import { setWallClock } from '../../scenario-run/workers/worker-clock.ts';
+import { ConnectionQueue } from '../../scenario-run/workers/worker-queue.ts';
+import { starve } from '../../scenario-run/workers/worker-starve.ts';
+import { WorkerSession } from '../../scenario-run/workers/worker-session.ts';
 import { parseTarget, openProtocol } from '../../systems/registry.ts';
 
 let session: WorkerSession | undefined;

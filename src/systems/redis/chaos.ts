@@ -1,7 +1,7 @@
 /** Redis in scenarios and in application tests. */
 import { parseTargetUrl } from '../../domain/parse-target.ts';
 import { redisSchemes } from './target.ts';
-import type { ChaosSupport } from '../../chaos/support.ts';
+import type { ChaosSupport } from '../../chaos/protocol/support.ts';
 import type { AppSupport } from '../../app-test/services.ts';
 
 const kinds = ['redis', 'redis-sentinel', 'redis-cluster'];

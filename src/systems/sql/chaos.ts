@@ -1,5 +1,5 @@
 /** The protocols that use the business database of a scenario. */
-import type { ChaosSupport } from '../../chaos/support.ts';
+import type { ChaosSupport } from '../../chaos/protocol/support.ts';
 
 export const chaos: ChaosSupport = {
   protocols: [

@@ -1,5 +1,5 @@
 /** ZooKeeper in scenarios and in application tests. */
-import type { ChaosSupport } from '../../chaos/support.ts';
+import type { ChaosSupport } from '../../chaos/protocol/support.ts';
 import type { AppSupport } from '../../app-test/services.ts';
 
 export const chaos: ChaosSupport = {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { markerName, markTarget, removeMarker } from '../../../src/chaos/run/run-marker.ts';
+import { markerName, markTarget, removeMarker } from '../../../src/chaos/live/run-marker.ts';
 import type { OwnerToken } from '../../../src/domain/lock/holder.ts';
 import type { Target } from '../../../src/domain/target.ts';
 import { stringToText } from '../../../src/domain/text.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { heal, requireCleanJournals, secretsFrom } from '../../../src/chaos/recovery/heal.ts';
+import { heal, requireCleanJournals, secretsFrom } from '../../../src/chaos/heal.ts';
 import { readJournal, UndoJournal } from '../../../src/chaos/recovery/undo-journal.ts';
 import { startWatchdog } from '../../../src/chaos/recovery/watchdog.ts';
 import { openProcessReader } from '../../../src/platform/processes/process-evidence.ts';

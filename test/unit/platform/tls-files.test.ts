@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { openServiceProxies } from '../../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../../src/scenario-run/workers/open-proxy.ts';
 import { readTlsFiles } from '../../../src/platform/tls-files.ts';
 import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
 import { collect, everyLock, forever } from '../../contract/locks/backend/subject.ts';

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { SavedEvidence } from '../../../audit/checklist/sources.ts';
-import { readPlanSources, type PlanSource } from '../../../chaos/store/plan-file.ts';
-import { readMergedRuns } from '../../../chaos/shards/saved-shards.ts';
+import { readPlanSources, type PlanSource } from '../../../scenario-run/plan/plan-file.ts';
+import { readMergedRuns } from '../../saved-shards.ts';
 import { changeSince } from '../../../chaos/store/tested-source.ts';
 import type { SourceChange, TestedSource } from '../../../domain/run/app-report.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';

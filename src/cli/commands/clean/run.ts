@@ -3,7 +3,7 @@ import type { Backend } from '../../../locks/backend.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
-import type { AuditLog } from '../../../locks/release/audit-log.ts';
+import type { AuditLog } from '../../../inspect/release/audit-log.ts';
 import {
   cleanAtomicity,
   cleanWord,
@@ -11,7 +11,7 @@ import {
   planClean,
   type CleanPlan,
   type CleanReport,
-} from '../../../locks/release/clean.ts';
+} from '../../../inspect/release/clean.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { ownerWord } from '../../../reports/locks/words.ts';

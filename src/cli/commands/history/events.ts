@@ -8,7 +8,7 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { parseText } from '../../../domain/text.ts';
 import { readHistory } from '../../../history/format/read-history.ts';
-import { recordedStory } from '../../../locks/recordings/recorded-story.ts';
+import { recordedStory } from '../../../inspect/recordings/recorded-story.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
 import {
@@ -65,7 +65,7 @@ async function addAttempts(
   options: HistoryOptions & { readonly resource: string; readonly names: readonly string[] },
   io: Io,
 ): Promise<void> {
-  const { readAttemptLog } = await import('../../../chaos/resource/attempt-log.ts');
+  const { readAttemptLog } = await import('../../../scenario-run/resource/attempt-log.ts');
   const how = { connectTimeoutMs: options.connectTimeout, signal: io.signal };
   const attempts = await readAttemptLog(options.resource, options.names, how);
   const rows = attempts.map(({ action, operationId, code, ...attempt }) => ({

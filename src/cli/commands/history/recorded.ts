@@ -1,10 +1,10 @@
 /** Reads one lock's grants and the coverage gaps from a recording, for `history` and `show`. */
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
-import { coverageOf, type Coverage } from '../../../locks/recordings/coverage.ts';
-import { readRecording } from '../../../locks/recordings/read-recording.ts';
-import { isSameTarget } from '../../../locks/recordings/recording-format.ts';
-import { recordedLock, type RecordedLock } from '../../../locks/recordings/recorded-holds.ts';
+import { coverageOf, type Coverage } from '../../../inspect/recordings/coverage.ts';
+import { readRecording } from '../../../inspect/recordings/read-recording.ts';
+import { isSameTarget } from '../../../inspect/recordings/recording-format.ts';
+import { recordedLock, type RecordedLock } from '../../../inspect/recordings/recorded-holds.ts';
 
 export interface Recorded {
   readonly file: string;

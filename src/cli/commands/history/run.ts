@@ -5,7 +5,7 @@ import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { parseText } from '../../../domain/text.ts';
-import { withRecorded } from '../../../locks/recordings/recorded-grants.ts';
+import { withRecorded } from '../../../inspect/recordings/recorded-grants.ts';
 import { flaggedColumns, historyColumns } from '../../../reports/locks/history.ts';
 import { fenceRecordJson } from '../../../reports/locks/json.ts';
 import { unknownSentence } from '../../../reports/locks/words.ts';

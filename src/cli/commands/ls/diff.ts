@@ -1,6 +1,6 @@
 /** `ls --diff`: compares a capture with a target or a later capture. */
 import type { Backend, LockQuery } from '../../../locks/backend.ts';
-import { openCapture, type Capture } from '../../../locks/captures/read-capture.ts';
+import { openCapture, type Capture } from '../../../inspect/captures/read-capture.ts';
 import type { CaptureFacts } from '../../../domain/lock/capture.ts';
 import { isSameCluster } from '../../../domain/lock/cluster-id.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
@@ -12,9 +12,9 @@ import { parseText } from '../../../domain/text.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
 import { captureOrigin, captureSentence } from '../../../reports/locks/capture.ts';
 import type { Column } from '../../../platform/terminal/table.ts';
-import { comparePolls, type LockChange } from '../../../locks/watch/changes.ts';
-import { diffSentence, isReportedInDiff } from '../../../locks/watch/diff-words.ts';
-import { nothingSeen, type Observation } from '../../../locks/watch/observation.ts';
+import { comparePolls, type LockChange } from '../../../inspect/watch/changes.ts';
+import { diffSentence, isReportedInDiff } from '../../../inspect/watch/diff-words.ts';
+import { nothingSeen, type Observation } from '../../../inspect/watch/observation.ts';
 import type { Io } from '../../io.ts';
 import { lineWriter } from '../../output.ts';
 import { openTargets } from '../../target-options.ts';

@@ -1,5 +1,5 @@
 /** `ls --from` lists a capture without contacting a server or loading a client library. */
-import { openCapture } from '../../../locks/captures/read-capture.ts';
+import { openCapture } from '../../../inspect/captures/read-capture.ts';
 import { exitCodes, Interrupted, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { globMatcher, isWholeName } from '../../../domain/glob.ts';
 import { isOtherRecord, type LockSnapshot } from '../../../domain/lock/lock.ts';

@@ -2,7 +2,7 @@
 import type { Backend, ListTally, LockQuery } from '../../../locks/backend.ts';
 import { amount } from '../../../domain/amount.ts';
 import type { CapturedTarget, CaptureTally } from '../../../domain/lock/capture.ts';
-import { CaptureWriter } from '../../../locks/captures/write-capture.ts';
+import { CaptureWriter } from '../../../inspect/captures/write-capture.ts';
 import { exitCodes, FencepostError, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';

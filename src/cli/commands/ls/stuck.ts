@@ -2,8 +2,8 @@
 import { causeOf, type Cause } from '../../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Backend } from '../../../locks/backend.ts';
-import type { Subject } from '../../../locks/triage/observe.ts';
-import { Triage } from '../../../locks/triage/triage.ts';
+import type { Subject } from '../../../inspect/triage/observe.ts';
+import { Triage } from '../../../inspect/triage/triage.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { cureLines } from '../../../reports/locks/stuck.ts';
 import type { Context } from '../../config/contexts-schema.ts';

@@ -1,11 +1,11 @@
 /** Prints the plan and the outcome of a bulk release. */
 import { formatDuration } from '../../../domain/duration.ts';
 import type { ReleaseOutcome } from '../../../domain/lock/release.ts';
-import type { BulkReport } from '../../../locks/release/bulk-execute.ts';
-import type { BulkPlan } from '../../../locks/release/bulk-plan.ts';
-import type { ReleaseReport } from '../../../locks/release/execute.ts';
-import type { Guard } from '../../../locks/release/guard.ts';
-import type { ReleasePlan } from '../../../locks/release/plan.ts';
+import type { BulkReport } from '../../../inspect/release/bulk-execute.ts';
+import type { BulkPlan } from '../../../inspect/release/bulk-plan.ts';
+import type { ReleaseReport } from '../../../inspect/release/execute.ts';
+import type { Guard } from '../../../inspect/release/guard.ts';
+import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { hang } from '../../../platform/terminal/width.ts';
 import { unverifiedHeading } from '../../../reports/locks/release-plan.ts';

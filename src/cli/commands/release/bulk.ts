@@ -1,11 +1,11 @@
 /** `release --from CAPTURE`: one plan, one confirmation and one verification period. */
 import { exitCodes, GuardRefused, type ExitCode } from '../../../domain/errors.ts';
 import type { Text } from '../../../domain/text.ts';
-import { locksOfTarget } from '../../../locks/captures/locks-of-target.ts';
-import { openCapture } from '../../../locks/captures/read-capture.ts';
-import { executeBulkRelease } from '../../../locks/release/bulk-execute.ts';
-import { planBulkRelease, type BulkPlan } from '../../../locks/release/bulk-plan.ts';
-import { clusterIdOf, type PlanRequest } from '../../../locks/release/plan.ts';
+import { locksOfTarget } from '../../../inspect/captures/locks-of-target.ts';
+import { openCapture } from '../../../inspect/captures/read-capture.ts';
+import { executeBulkRelease } from '../../../inspect/release/bulk-execute.ts';
+import { planBulkRelease, type BulkPlan } from '../../../inspect/release/bulk-plan.ts';
+import { clusterIdOf, type PlanRequest } from '../../../inspect/release/plan.ts';
 import type { Io } from '../../io.ts';
 import { telling } from '../../output.ts';
 import { askLine } from '../../prompts.ts';

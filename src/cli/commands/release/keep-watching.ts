@@ -1,7 +1,7 @@
 /** Offers to wait for a lease that ends within minutes, instead of overriding `no-renewal`. */
 import { formatDuration } from '../../../domain/duration.ts';
-import { worthWatchingMs } from '../../../locks/release/guards/owner.ts';
-import type { ReleasePlan } from '../../../locks/release/plan.ts';
+import { worthWatchingMs } from '../../../inspect/release/guards/owner.ts';
+import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 

@@ -2,12 +2,12 @@
 import { exactDuration } from '../../../domain/duration.ts';
 import { valueOf, type Known } from '../../../domain/known.ts';
 import type { EndedSession, ReleaseResult } from '../../../domain/lock/release.ts';
-import { placeWord } from '../../../locks/release/audit-log.ts';
-import type { LogResult } from '../../../locks/release/act.ts';
-import type { ReleaseReport } from '../../../locks/release/execute.ts';
-import type { Guard } from '../../../locks/release/guard.ts';
-import type { ReleasePlan } from '../../../locks/release/plan.ts';
-import { releasedHolder } from '../../../locks/release/released-holder.ts';
+import { placeWord } from '../../../inspect/release/audit-log.ts';
+import type { LogResult } from '../../../inspect/release/act.ts';
+import type { ReleaseReport } from '../../../inspect/release/execute.ts';
+import type { Guard } from '../../../inspect/release/guard.ts';
+import type { ReleasePlan } from '../../../inspect/release/plan.ts';
+import { releasedHolder } from '../../../inspect/release/released-holder.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { ownerWord, unknownSentence } from '../../../reports/locks/words.ts';

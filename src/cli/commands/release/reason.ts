@@ -1,6 +1,6 @@
 /** Prompts for the reason of an interactive release. */
 import { GuardRefused } from '../../../domain/errors.ts';
-import type { ReleasePlan } from '../../../locks/release/plan.ts';
+import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import { givenReason } from '../../release-consent.ts';

@@ -2,11 +2,11 @@
 import type { Backend } from '../../../locks/backend.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, LockChanged, type ExitCode } from '../../../domain/errors.ts';
-import type { AuditLog } from '../../../locks/release/audit-log.ts';
-import { executeRelease } from '../../../locks/release/execute.ts';
-import { planRelease, type PlanRequest, type ReleasePlan } from '../../../locks/release/plan.ts';
-import { AbsentOnReplica } from '../../../locks/release/presence.ts';
-import { waitForExpiry } from '../../../locks/release/wait-expiry.ts';
+import type { AuditLog } from '../../../inspect/release/audit-log.ts';
+import { executeRelease } from '../../../inspect/release/execute.ts';
+import { planRelease, type PlanRequest, type ReleasePlan } from '../../../inspect/release/plan.ts';
+import { AbsentOnReplica } from '../../../inspect/release/presence.ts';
+import { waitForExpiry } from '../../../inspect/release/wait-expiry.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
 import { leaseWatch } from '../../lease-watch.ts';

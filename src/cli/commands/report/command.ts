@@ -26,7 +26,7 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
     .option('--out <folder>', 'folder of saved runs', 'fencepost-runs');
   addOutputOption(command, runFormats).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {
-    const { readMergedRun, reportOf } = await import('../../../chaos/shards/saved-shards.ts');
+    const { readMergedRun, reportOf } = await import('../../saved-shards.ts');
     const { printRun } = await import('../run/output.ts');
     const { exitOf } = await import('../run/places.ts');
     const { printAppReport } = await import('../test/output.ts');

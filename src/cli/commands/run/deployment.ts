@@ -8,8 +8,8 @@ import {
   readPlanFile,
   type PlayedPlan,
   type ScenarioSource,
-} from '../../../chaos/store/plan-file.ts';
-import type { Column } from '../../../chaos/run/plan.ts';
+} from '../../../scenario-run/plan/plan-file.ts';
+import type { Column } from '../../../scenario-run/plan/plan.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import {
   displayTarget,
@@ -24,7 +24,7 @@ import type { RunOptions } from './options.ts';
 import { meansOf } from './permission.ts';
 import { requirePlaces } from './places.ts';
 import { readScenarios, toScenario } from './scenario-files.ts';
-import type { ChaosCatalog } from '../../../chaos/catalog.ts';
+import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
 import { loadFeature } from '../../../domain/feature.ts';
 import { labRecipe, systemOf } from '../../../systems/registry.ts';
 import type { Shard } from '../../../domain/run/shard.ts';

@@ -1,5 +1,5 @@
 /** `run --list`: describes the scenarios and their requirements. Contacts no server. */
-import { listScenarios } from '../../../chaos/scenario/list.ts';
+import { listScenarios } from '../../../scenario-run/plan/list.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { renderScenarioList } from '../../../reports/run/scenario-list.ts';

@@ -1,13 +1,9 @@
 /** Checks that both the command line and the target permit faults on live servers. */
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
-import { serverFaults } from '../../../chaos/faults/require-faults.ts';
-import {
-  queryPermission,
-  liveGuards,
-  type LiveFinding,
-} from '../../../chaos/run/live-permission.ts';
-import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
-import type { RunPlan } from '../../../chaos/run/plan.ts';
+import { serverFaults } from '../../../scenario-run/plan/require-faults.ts';
+import { queryPermission, liveGuards, type LiveFinding } from '../../../chaos/live/permission.ts';
+import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
+import type { RunPlan } from '../../../scenario-run/plan/plan.ts';
 import { GuardRefused, UsageError } from '../../../domain/errors.ts';
 import { nearestName } from '../../../domain/nearest.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
@@ -17,13 +13,13 @@ import type { ChosenTarget } from '../../chosen-targets.ts';
 import { contextsOf, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
 import type { TargetOptions } from '../../target-options.ts';
-import type { ChaosSystems } from '../../../chaos/systems.ts';
+import type { ChaosSystems } from '../../../chaos/protocol/systems.ts';
 import { writeRunFile } from '../../../chaos/store/run-folder.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import type { RunOptions } from './options.ts';
 import { openBackend, openProtocol } from '../../../systems/registry.ts';
-import type { ChaosCatalog } from '../../../chaos/catalog.ts';
-import type { CellRequest } from '../../../chaos/run/cells.ts';
+import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
+import type { CellRequest } from '../../../scenario-run/plan/cells.ts';
 
 /**
  * Returns the actions that the command line and context allow. Does not query the target.

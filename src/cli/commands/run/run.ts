@@ -1,18 +1,18 @@
 /** Implements `run`: read scenarios, choose columns, plan, run, save, render. */
 import { join } from 'node:path';
-import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
-import { permittedMs } from '../../../chaos/run/live-permission.ts';
-import { planFileText, requireSamePlan } from '../../../chaos/store/plan-file.ts';
-import { rehearse } from '../../../chaos/run/rehearsal.ts';
+import { requireCleanJournals } from '../../../chaos/heal.ts';
+import { permittedMs } from '../../../chaos/live/permission.ts';
+import { planFileText, requireSamePlan } from '../../../scenario-run/plan/plan-file.ts';
+import { rehearse } from '../../../scenario-run/engine/rehearsal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
-import type { Progress, RunContext, RunRequest } from '../../../chaos/run/run-request.ts';
-import { planScenarios, runScenarios } from '../../../chaos/run/runner.ts';
-import type { RunPlan } from '../../../chaos/run/plan.ts';
-import { shrinkFailing, type Shrinking } from '../../../chaos/run/shrink-run.ts';
+import type { Progress, RunContext, RunRequest } from '../../../scenario-run/engine/run-request.ts';
+import { planScenarios, runScenarios } from '../../../scenario-run/engine/runner.ts';
+import type { RunPlan } from '../../../scenario-run/plan/plan.ts';
+import { shrinkFailing, type Shrinking } from '../../../scenario-run/engine/shrink-run.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
 import { Secret, type Target } from '../../../domain/target.ts';
-import { checkResourceUrl } from '../../../chaos/resource/resource-url.ts';
+import { checkResourceUrl } from '../../../scenario-run/resource/resource-url.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { renderPlan } from '../../../reports/run/plan.ts';
 import { version } from '../../version.ts';
@@ -26,7 +26,7 @@ import { queryTarget, savePermission } from './permission.ts';
 import { chooseRun, chooseDeployment } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
 import { chaosCatalog } from '../../../systems/registry.ts';
-import { recordShard } from '../../../chaos/shards/scenario-shards.ts';
+import { recordShard } from '../../../scenario-run/scenario-shards.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
 export async function run(

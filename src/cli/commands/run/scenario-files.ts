@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { ScenarioSource } from '../../../chaos/store/plan-file.ts';
-import { parseScenario } from '../../../chaos/scenario/schema.ts';
+import type { ScenarioSource } from '../../../scenario-run/plan/plan-file.ts';
+import { parseScenario } from '../../../scenario-run/file/schema.ts';
 import { checkers } from '../../../history/invariants/registry.ts';
 import { systemReason, UsageError } from '../../../domain/errors.ts';
 import { globMatcher } from '../../../domain/glob.ts';
@@ -12,7 +12,7 @@ import type { Scenario } from '../../../domain/run/scenario.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { readTextSync, writtenByHand } from '../../../platform/files/bounded-text.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
-import type { ChaosCatalog } from '../../../chaos/catalog.ts';
+import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
 
 /** The folder of built-in scenarios. */
 export const shippedScenarios = fileURLToPath(new URL('../../../../scenarios', import.meta.url));

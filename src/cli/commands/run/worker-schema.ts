@@ -1,5 +1,5 @@
 /** `run --worker-schema`: prints the message schema for custom workers. Contacts no server. */
-import { workerJsonSchema } from '../../../chaos/workers/worker-lines.ts';
+import { workerJsonSchema } from '../../../scenario-run/workers/worker-lines.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';

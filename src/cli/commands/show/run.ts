@@ -11,15 +11,15 @@ import { fillOwnerLink, type FilledLink, type OwnerLink } from '../../../domain/
 import { toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
 import { detailJson, fenceRecordJson } from '../../../reports/locks/json.ts';
 import { serverWarnings } from '../../../reports/locks/list.ts';
-import { lowestSentence } from '../../../locks/recordings/recorded-grants.ts';
+import { lowestSentence } from '../../../inspect/recordings/recorded-grants.ts';
 import {
   showText,
   type ShownHistory,
   type ShownLock,
   type ShownRecording,
 } from '../../../reports/locks/show.ts';
-import { freesItselfIn, soonMs } from '../../../locks/release/guards/owner.ts';
-import { changeSentence } from '../../../locks/watch/change-words.ts';
+import { freesItselfIn, soonMs } from '../../../inspect/release/guards/owner.ts';
+import { changeSentence } from '../../../inspect/watch/change-words.ts';
 import type { Io } from '../../io.ts';
 import { leaseWatch } from '../../lease-watch.ts';
 import { namedLock } from '../../lock-name.ts';
@@ -27,7 +27,7 @@ import { lockRef, type LockRefOptions } from '../../lock-ref.ts';
 import { perhapsMeant } from '../../near-lock.ts';
 import { cleanCommand, planReleaseCommand, releaseCommand } from '../../next-command.ts';
 import { paintFor, telling } from '../../output.ts';
-import { isReplica } from '../../../locks/release/presence.ts';
+import { isReplica } from '../../../inspect/release/presence.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedSentences } from '../history/recorded.ts';
 import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';

@@ -22,7 +22,7 @@ import { parseAppFile } from '../../../app-test/file/read.ts';
 import { isSqlFile } from '../../../app-test/file/spellings.ts';
 import { Inconclusive } from '../../../app-test/inconclusive.ts';
 import { isSecretName } from '../../../app-test/redactor.ts';
-import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
+import { requireCleanJournals } from '../../../chaos/heal.ts';
 import { newRunId } from '../../../chaos/store/run-folder.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, Interrupted, type ExitCode } from '../../../domain/errors.ts';

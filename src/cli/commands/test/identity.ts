@@ -2,7 +2,7 @@
 import { sep } from 'node:path';
 import { allSteps } from '../../../app-test/file/schema.ts';
 import type { TestRequest } from '../../../app-test/runner.ts';
-import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/shards/fingerprint.ts';
+import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/store/fingerprint.ts';
 import { testedSource } from '../../../chaos/store/tested-source.ts';
 import { version } from '../../version.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';

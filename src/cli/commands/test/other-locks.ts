@@ -1,7 +1,7 @@
 /** Looks for other clients' locks on a live lock service before `setup` can delete them. */
 import { resolve } from 'node:path';
 import type { AppFile } from '../../../app-test/file/read.ts';
-import { scriptText } from '../../../chaos/shards/fingerprint.ts';
+import { scriptText } from '../../../chaos/store/fingerprint.ts';
 import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { isOtherRecord } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';

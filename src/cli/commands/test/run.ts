@@ -4,7 +4,7 @@ import { selectFaults, type FaultSelection } from '../../../app-test/fault-selec
 import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
 import { runAppTest } from '../../../app-test/runner.ts';
-import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
+import { requireCleanJournals } from '../../../chaos/heal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
 import { serverFaults } from '../../../domain/run/app-faults.ts';
 import type { ExitCode } from '../../../domain/errors.ts';

@@ -1,7 +1,7 @@
 /** `fencepost watch`: options and wiring. */
 import { Option, type Command } from 'commander';
-import { changeKinds } from '../../../locks/watch/change-words.ts';
-import { followDefaults } from '../../../locks/watch/follow.ts';
+import { changeKinds } from '../../../inspect/watch/change-words.ts';
+import { followDefaults } from '../../../inspect/watch/follow.ts';
 import type { RegisterCommand } from '../command.ts';
 import {
   addressValue,

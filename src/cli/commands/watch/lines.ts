@@ -2,9 +2,9 @@
 import { countWord } from '../../../domain/amount.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
-import { changeLine } from '../../../locks/watch/change-json.ts';
-import { changeSentence } from '../../../locks/watch/change-words.ts';
-import type { Change } from '../../../locks/watch/changes.ts';
+import { changeLine } from '../../../inspect/watch/change-json.ts';
+import { changeSentence } from '../../../inspect/watch/change-words.ts';
+import type { Change } from '../../../inspect/watch/changes.ts';
 import { lineWriter } from '../../output.ts';
 import type { ViewPlace, WatchView } from './view.ts';
 import { hang } from '../../../platform/terminal/width.ts';

@@ -1,13 +1,13 @@
 /** `watch --metrics`: collects metrics and serves them to Prometheus. */
 import { Registry } from 'prom-client';
 import { systemCode } from '../../../domain/errors.ts';
-import { EventMetrics } from '../../../locks/metrics/event-metrics.ts';
-import { LockGroups } from '../../../locks/metrics/lock-groups.ts';
-import { ResourceMetrics } from '../../../locks/metrics/resource-metrics.ts';
-import { serveMetrics, type MetricsPlace } from '../../../locks/metrics/serve-metrics.ts';
-import { WatchMetrics, type ForcedRelease } from '../../../locks/metrics/watch-metrics.ts';
-import { auditLogFile, readChain } from '../../../locks/release/audit-log.ts';
-import { auditRecords } from '../../../locks/release/audit-records.ts';
+import { EventMetrics } from '../../../inspect/metrics/event-metrics.ts';
+import { LockGroups } from '../../../inspect/metrics/lock-groups.ts';
+import { ResourceMetrics } from '../../../inspect/metrics/resource-metrics.ts';
+import { serveMetrics, type MetricsPlace } from '../../../inspect/metrics/serve-metrics.ts';
+import { WatchMetrics, type ForcedRelease } from '../../../inspect/metrics/watch-metrics.ts';
+import { auditLogFile, readChain } from '../../../inspect/release/audit-log.ts';
+import { auditRecords } from '../../../inspect/release/audit-records.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
 import { followEvents } from './events.ts';
@@ -74,7 +74,7 @@ async function resourceMetrics(
   signal: AbortSignal,
 ): Promise<ResourceMetrics | undefined> {
   if (resource === undefined) return undefined;
-  const { countStaleRefusals } = await import('../../../chaos/resource/attempt-log.ts');
+  const { countStaleRefusals } = await import('../../../scenario-run/resource/attempt-log.ts');
   const count = countStaleRefusals(resource, { connectTimeoutMs: connectTimeout, signal });
   await count();
   return new ResourceMetrics(registry, groups, count);

@@ -1,5 +1,5 @@
 /** The parsed options of `watch`. */
-import type { MetricsPlace } from '../../../locks/metrics/serve-metrics.ts';
+import type { MetricsPlace } from '../../../inspect/metrics/serve-metrics.ts';
 import type { TargetOptions } from '../../target-options.ts';
 
 export interface WatchOptions extends TargetOptions {

@@ -1,9 +1,9 @@
 /** `watch --record`: writes the recording and restores earlier state from it. */
 import type { Backend } from '../../../locks/backend.ts';
-import { knownFences } from '../../../locks/recordings/known-fences.ts';
-import { readRecording } from '../../../locks/recordings/read-recording.ts';
-import { Recorder } from '../../../locks/recordings/recorder.ts';
-import { nothingSeen, type Memory } from '../../../locks/watch/observation.ts';
+import { knownFences } from '../../../inspect/recordings/known-fences.ts';
+import { readRecording } from '../../../inspect/recordings/read-recording.ts';
+import { Recorder } from '../../../inspect/recordings/recorder.ts';
+import { nothingSeen, type Memory } from '../../../inspect/watch/observation.ts';
 import type { Io } from '../../io.ts';
 import { version } from '../../version.ts';
 import type { WatchOptions } from './options.ts';

@@ -4,7 +4,7 @@ import type { Backend, LockQuery } from '../../../locks/backend.ts';
 import { loadConventions } from '../../config/conventions-file.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { parseText } from '../../../domain/text.ts';
-import { watchLocks, type WatchOneOptions } from '../../../locks/watch/watch-locks.ts';
+import { watchLocks, type WatchOneOptions } from '../../../inspect/watch/watch-locks.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
 import { openEach } from '../../target-options.ts';

@@ -9,9 +9,9 @@ import {
   sortOrders,
   type LiveLock,
   type SortOrder,
-} from '../../../locks/watch/live-locks.ts';
-import { liveFrame, lockLines } from '../../../locks/watch/live-frame.ts';
-import type { Watched } from '../../../locks/watch/watch-locks.ts';
+} from '../../../inspect/watch/live-locks.ts';
+import { liveFrame, lockLines } from '../../../inspect/watch/live-frame.ts';
+import type { Watched } from '../../../inspect/watch/watch-locks.ts';
 import { openFullScreen, type FullScreen, type Key } from '../../full-screen.ts';
 import { paintFor } from '../../output.ts';
 import type { Paint } from '../../../platform/terminal/paint.ts';

@@ -1,6 +1,6 @@
 /** A destination for the poll results of `watch`. */
 import type { Backend } from '../../../locks/backend.ts';
-import type { Watched } from '../../../locks/watch/watch-locks.ts';
+import type { Watched } from '../../../inspect/watch/watch-locks.ts';
 
 /** Receives every poll result, regardless of what the view shows. */
 export interface WatchSink {

@@ -2,7 +2,7 @@
 import type { Backend } from '../../../locks/backend.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
-import { nothingSeen, type Memory } from '../../../locks/watch/observation.ts';
+import { nothingSeen, type Memory } from '../../../inspect/watch/observation.ts';
 import type { Io } from '../../io.ts';
 import type { WatchOptions } from './options.ts';
 import type { WatchSink } from './sink.ts';

@@ -1,6 +1,6 @@
 /** The interface between `watch` and its views. */
 import type { Backend } from '../../../locks/backend.ts';
-import type { Watched } from '../../../locks/watch/watch-locks.ts';
+import type { Watched } from '../../../inspect/watch/watch-locks.ts';
 import type { Io } from '../../io.ts';
 import type { WatchOptions } from './options.ts';
 

@@ -1,5 +1,8 @@
 /** Revokes a holder's etcd lease, which ends it immediately. */
-import { createIntervention, type InterventionKind } from '../../../chaos/faults/intervention.ts';
+import {
+  createIntervention,
+  type InterventionKind,
+} from '../../../scenario-run/faults/intervention.ts';
 
 export const revokingLease: InterventionKind = {
   name: 'revoke-lease',

@@ -1,8 +1,8 @@
 /** The injectors of `lose-primary` in an application test. */
 import type { PrimaryLoss } from '../../../app-test/services.ts';
-import type { ServerFaultContext } from '../../../chaos/faults/fault.ts';
-import { notApplied } from '../../../chaos/faults/not-applied.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import type { ServerFaultContext } from '../../../scenario-run/faults/fault.ts';
+import { notApplied } from '../../../chaos/server-faults/not-applied.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import type { Endpoint } from '../../../domain/target.ts';
 import { fieldsOf } from '../client/replies.ts';
 import { holdReplication } from '../faults/hold-replication.ts';

@@ -12,7 +12,7 @@ import { pauseWrites } from './pause-writes.ts';
 import { restartEmpty } from './restart-empty.ts';
 import { restartOlder } from './restart-older.ts';
 import { serverClockJump } from './server-clock-jump.ts';
-import type { Fault } from '../../../chaos/faults/fault.ts';
+import type { Fault } from '../../../scenario-run/faults/fault.ts';
 
 export const redisFaults: readonly Fault[] = [
   killConnections,

@@ -9,7 +9,12 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { displayEndpoint } from '../../../domain/target.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
 import { isNamed } from './failover.ts';
-import type { ActiveFault, Fault, FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import type {
+  ActiveFault,
+  Fault,
+  FaultContext,
+  FaultPlace,
+} from '../../../scenario-run/faults/fault.ts';
 import { infoOf, isWatched } from './one-redis.ts';
 import {
   factsOf,
@@ -21,7 +26,7 @@ import {
   type ReplicationFacts,
   type Replicated,
 } from './redis-servers.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 
 const withinMsByDefault = 60_000;
 /** Timeout for replicas to catch up and for the append-only file to be complete. */

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import {
   infoOf,
   memoryLimits,
@@ -12,7 +12,7 @@ import {
   setMemory,
   withoutDecidingRedis,
 } from './one-redis.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
 /** Lowers and restores the memory limit. Tests replace it to verify the evidence checks. */

@@ -8,8 +8,8 @@ import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { reachableAt, type Endpoint, type Target } from '../../../domain/target.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
-import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import {
   factsOf,
   isFollowing,
@@ -20,7 +20,7 @@ import {
   type Replicated,
   type ReplicationFacts,
 } from './redis-servers.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import { items } from '../client/replies.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { sentinelConnection } from '../client/routing.ts';

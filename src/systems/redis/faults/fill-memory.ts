@@ -9,7 +9,7 @@ import {
   type ActiveFault,
   type Fault,
   type FaultContext,
-} from '../../../chaos/faults/fault.ts';
+} from '../../../scenario-run/faults/fault.ts';
 import {
   infoOf,
   memoryLimits,
@@ -17,7 +17,7 @@ import {
   setMemory,
   withoutDecidingRedis,
 } from './one-redis.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
 /** Lowers and restores the memory limit. Tests replace it to verify the evidence checks. */

@@ -9,7 +9,7 @@ import {
   type ActiveFault,
   type ServerFault,
   type ServerFaultContext,
-} from '../../../chaos/faults/fault.ts';
+} from '../../../scenario-run/faults/fault.ts';
 import {
   cannotChoose,
   openReplicated,
@@ -20,7 +20,7 @@ import {
   type DataServer,
 } from './redis-servers.ts';
 import { holder, prepareHold, type Holder } from './replication-holds.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 
 const arrivesWithinMs = 3000;
 

@@ -10,7 +10,11 @@ import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
-import type { ActiveFault, ServerFault, ServerFaultContext } from '../../../chaos/faults/fault.ts';
+import type {
+  ActiveFault,
+  ServerFault,
+  ServerFaultContext,
+} from '../../../scenario-run/faults/fault.ts';
 import {
   cannotChoose,
   factsOf,
@@ -23,7 +27,7 @@ import {
   type Replicated,
   type ReplicationFacts,
 } from './redis-servers.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 
 const promotedWithinMs = 20_000;
 const confirmedWithinMs = 200;

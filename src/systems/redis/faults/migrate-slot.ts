@@ -11,7 +11,7 @@ import {
   type Fault,
   type FaultContext,
   type FaultPlace,
-} from '../../../chaos/faults/fault.ts';
+} from '../../../scenario-run/faults/fault.ts';
 import { openReplicated, order, type DataServer } from './redis-servers.ts';
 import { items } from '../client/replies.ts';
 

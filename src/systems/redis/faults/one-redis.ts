@@ -4,8 +4,8 @@ import { FaultNotApplied } from '../../../domain/errors.ts';
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
-import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
-import type { FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
+import type { FaultContext, FaultPlace } from '../../../scenario-run/faults/fault.ts';
 import { openReplicated } from './redis-servers.ts';
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 

@@ -10,7 +10,7 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { urlWithoutPassword } from '../../../domain/full-url.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import { infoOf, isWatched, reachOneRedis, withoutOneRedis } from './one-redis.ts';
 import { connectionTo, order } from './redis-servers.ts';
 import type { ServerConnection } from '../client/outcomes.ts';

@@ -7,9 +7,9 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { rawFraming } from '../../../proxy/framing.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import { startTcpProxy } from '../../../proxy/tcp-proxy.ts';
-import type { ServerFaultContext } from '../../../chaos/faults/fault.ts';
+import type { ServerFaultContext } from '../../../scenario-run/faults/fault.ts';
 import { factsOf, order, type DataServer, type Replicated } from './redis-servers.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import { items } from '../client/replies.ts';
 
 /** Blocks replication. Tests replace it to verify the evidence checks. */

@@ -7,9 +7,9 @@ import { z } from 'zod';
 import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import { hasKey, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
 /** Restarts the server. Tests replace it to verify the evidence checks. */

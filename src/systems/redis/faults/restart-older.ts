@@ -7,10 +7,10 @@ import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import { cutTail, dataFolder, isKept, putBack } from './kept-data.ts';
 import { hasKey, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
-import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
 /**

@@ -3,7 +3,12 @@
  * time, so all its leases end that much earlier, and no holder is notified.
  */
 import { z } from 'zod';
-import type { ActiveFault, Fault, FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import type {
+  ActiveFault,
+  Fault,
+  FaultContext,
+  FaultPlace,
+} from '../../../scenario-run/faults/fault.ts';
 import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { durationShape } from '../../../platform/files/shapes.ts';

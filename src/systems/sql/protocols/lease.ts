@@ -4,7 +4,7 @@
  * asks gets the next number at once, so that conditional writes alone decide whose result counts.
  */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import type { LeaseStep } from '../../../chaos/resource/lease-request.ts';
+import type { LeaseStep } from '../../../scenario-run/resource/lease-request.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import {
   betweenRequestsOf,

@@ -1,5 +1,8 @@
 /** Ends a holder's ZooKeeper session on the server while its process keeps running. */
-import { createIntervention, type InterventionKind } from '../../../chaos/faults/intervention.ts';
+import {
+  createIntervention,
+  type InterventionKind,
+} from '../../../scenario-run/faults/intervention.ts';
 
 export const expiringSession: InterventionKind = {
   name: 'expire-session',

@@ -1,5 +1,5 @@
 /** Reads the role of a ZooKeeper member with the `srvr` command. */
-import type { MemberRole } from '../../../chaos/faults/system-traits.ts';
+import type { MemberRole } from '../../../chaos/protocol/system-traits.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
 import { fourLetterWord } from '../client/four-letter-words.ts';

@@ -8,7 +8,7 @@ import type {
 } from '../../../../src/chaos/protocol/protocol.ts';
 import type { OwnerToken } from '../../../../src/domain/lock/holder.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
-import type { AnsweredBy, ProxyGroup } from '../proxy-group.ts';
+import type { AnsweredBy, ProxyGroup } from '../../scenario-run/proxy-group.ts';
 
 export interface ProtocolFacts {
   /** Protocol id. */

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { beforeEach, afterEach, describe, expect, test } from 'vitest';
-import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../../../src/scenario-run/workers/open-proxy.ts';
 import type { OwnerToken } from '../../../../src/domain/lock/holder.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type {
@@ -15,7 +15,7 @@ import type {
   MutationRole,
 } from '../../../../src/chaos/protocol/protocol.ts';
 import { until } from '../../../helpers/until.ts';
-import { groupOf } from '../proxy-group.ts';
+import { groupOf } from '../../scenario-run/proxy-group.ts';
 import { describeMutations } from './protocol-mutations.contract.ts';
 import {
   ascending,

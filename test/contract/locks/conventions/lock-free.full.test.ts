@@ -7,7 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { defaultLockPatterns } from '../../../../src/domain/glob.ts';
 import { isOtherRecord } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
-import { formatRecognised } from '../../../../src/locks/release/guards/lock.ts';
+import { formatRecognised } from '../../../../src/inspect/release/guards/lock.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../../../helpers/redis.ts';
 import { useLab, usePatientLab } from '../../../helpers/servers.ts';

@@ -9,7 +9,7 @@ import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
-import { objections } from '../release/dialogue-plan.ts';
+import { objections } from '../../inspect/release/dialogue-plan.ts';
 import { openTarget, RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
 import { checkExpectation, readFixtures, resolveTime, type Fixture } from './fixture.ts';
 

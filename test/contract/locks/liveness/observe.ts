@@ -2,7 +2,7 @@
 import { onTestFinished } from 'vitest';
 import { judgeLiveness } from '../../../../src/domain/lock/liveness.ts';
 import { parseText } from '../../../../src/domain/text.ts';
-import { noRenewal } from '../../../../src/locks/release/guards/owner.ts';
+import { noRenewal } from '../../../../src/inspect/release/guards/owner.ts';
 import { forever } from '../backend/subject.ts';
 import { openTarget } from '../../systems/redis/redis-seeder.ts';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../../../src/scenario-run/workers/open-proxy.ts';
 import { issueWorkerTls } from '../../../../src/proxy/tls.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';

@@ -1,12 +1,12 @@
 /** Redlock with servers that are unresponsive, slow, or hold another owner's record. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../../../src/scenario-run/workers/open-proxy.ts';
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type { LockClient, LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
-import { groupOf, type ProxyGroup } from '../../chaos/proxy-group.ts';
+import { groupOf, type ProxyGroup } from '../../scenario-run/proxy-group.ts';
 import { rawRedis } from './redis-seeder.ts';
 import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 

@@ -9,7 +9,7 @@ import { redisConventions } from '../../../../src/systems/redis/conventions/buil
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
-import { open } from '../../locks/release/outcomes/operator.ts';
+import { open } from '../../inspect/release/outcomes/operator.ts';
 import { transactionsOnly, useRedis } from './restricted/server.ts';
 
 const redis = useRedis();

@@ -2,11 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { needsAttention } from '../../../../src/domain/lock/diagnosis.ts';
-import { Triage } from '../../../../src/locks/triage/triage.ts';
+import { Triage } from '../../../../src/inspect/triage/triage.ts';
 import { relay } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { objections } from '../../locks/release/dialogue-plan.ts';
+import { objections } from '../../inspect/release/dialogue-plan.ts';
 import { operatorOf, sessionGuards } from './command-line.ts';
 import {
   inspect,

@@ -2,8 +2,8 @@
 import { hostname } from 'node:os';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { isOtherRecord } from '../../../../src/domain/lock/lock.ts';
-import { executeRelease } from '../../../../src/locks/release/execute.ts';
-import { AuditLog } from '../../../../src/locks/release/audit-log.ts';
+import { executeRelease } from '../../../../src/inspect/release/execute.ts';
+import { AuditLog } from '../../../../src/inspect/release/audit-log.ts';
 import { ConventionSet } from '../../../../src/locks/conventions/convention-set.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { LeaseStore } from '../../../../src/systems/sql/app/lease-store.ts';
@@ -13,7 +13,7 @@ import { dialect as postgres } from '../../../../src/systems/sql/postgres/backen
 import { relay } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
-import { dialoguePlan, objections } from '../../locks/release/dialogue-plan.ts';
+import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
 import {
   inspect,
   listAll,

@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { causeOf, diagnose } from '../../../../src/domain/lock/diagnosis.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { objections } from '../../locks/release/dialogue-plan.ts';
+import { objections } from '../../inspect/release/dialogue-plan.ts';
 import { operatorOf } from './command-line.ts';
 import { inspect, listAll, useOwnDatabase, type TestDatabase } from './database.ts';
 

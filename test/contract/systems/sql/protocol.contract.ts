@@ -6,11 +6,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { displayTarget } from '../../../../src/domain/target.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import { noLockAtAll } from '../../../../src/systems/sql/protocols/lease.ts';
-import { startResourceServer } from '../../../../src/chaos/resource/resource-server.ts';
-import type { ResourceServer } from '../../../../src/chaos/resource/resource.ts';
+import { startResourceServer } from '../../../../src/scenario-run/resource/resource-server.ts';
+import type { ResourceServer } from '../../../../src/scenario-run/resource/resource.ts';
 import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
 import { take } from '../../chaos/protocol/protocol-stage.ts';
-import { runDatabaseAt } from '../../../../src/chaos/resource/run-database.ts';
+import { runDatabaseAt } from '../../../../src/scenario-run/resource/run-database.ts';
 
 /** @param url asked once the tests begin; undefined: the embedded database */
 export function describeSqlProtocols(name: string, url: () => string | undefined): void {

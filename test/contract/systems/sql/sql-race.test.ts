@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
-import { shortRace } from '../../locks/release/race-rounds.ts';
-import { describeReleaseRace } from '../../locks/release/race.contract.ts';
+import { shortRace } from '../../inspect/release/race-rounds.ts';
+import { describeReleaseRace } from '../../inspect/release/race.contract.ts';
 import { sqlSystems, useDatabase } from './database.ts';
 import { rowArena } from './subject.ts';
 

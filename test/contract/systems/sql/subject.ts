@@ -2,7 +2,7 @@
 import { valueOf } from '../../../../src/domain/known.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type { BackendUnderTest, SeededGrant, Seeder } from '../../locks/backend/subject.ts';
-import { keepTrying, type ReleaseArena } from '../../locks/release/arenas/arena.ts';
+import { keepTrying, type ReleaseArena } from '../../inspect/release/arenas/arena.ts';
 import { rawText } from '../../../../src/systems/sql/backend/rows.ts';
 import { connect, inSeconds, openSql, type TestDatabase } from './database.ts';
 

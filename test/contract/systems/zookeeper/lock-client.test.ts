@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../../../src/scenario-run/workers/open-proxy.ts';
 import { attach } from '../../../../src/systems/zookeeper/client/lean-attach.ts';
 import type { LeanConnection } from '../../../../src/systems/zookeeper/client/lean-connection.ts';
 import { readWatches } from '../../../../src/systems/zookeeper/client/members.ts';

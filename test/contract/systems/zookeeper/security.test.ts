@@ -8,7 +8,7 @@ import { readConnections } from '../../../../src/systems/zookeeper/client/member
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { open, release, token } from '../../locks/release/outcomes/operator.ts';
+import { open, release, token } from '../../inspect/release/outcomes/operator.ts';
 import { aclOf, RawZooKeeper } from './zookeeper-seeder.ts';
 
 const password = 'pä"ss\\s3cret';

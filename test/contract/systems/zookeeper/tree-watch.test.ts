@@ -1,8 +1,8 @@
 /** A ZooKeeper watch reports changes before the next poll. */
 import { expect, test } from 'vitest';
-import type { LockChange } from '../../../../src/locks/watch/changes.ts';
-import { followDefaults } from '../../../../src/locks/watch/follow.ts';
-import { watchLocks } from '../../../../src/locks/watch/watch-locks.ts';
+import type { LockChange } from '../../../../src/inspect/watch/changes.ts';
+import { followDefaults } from '../../../../src/inspect/watch/follow.ts';
+import { watchLocks } from '../../../../src/inspect/watch/watch-locks.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { everyLock } from '../../locks/backend/subject.ts';

@@ -3,7 +3,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { heal, requireCleanJournals } from '../../../../src/chaos/recovery/heal.ts';
+import { heal, requireCleanJournals } from '../../../../src/chaos/heal.ts';
 import { markDone, readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 import { until } from '../../../helpers/until.ts';

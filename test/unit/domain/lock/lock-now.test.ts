@@ -3,7 +3,7 @@ import { known } from '../../../../src/domain/known.ts';
 import type { Lease, RenewalSample } from '../../../../src/domain/lock/lease.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { lockNow } from '../../../../src/domain/lock/lock-now.ts';
-import { guardInput, owner, sample } from '../../locks/release/guard-input.ts';
+import { guardInput, owner, sample } from '../../inspect/release/guard-input.ts';
 
 const readAtMs = 1_000;
 const holder = { owner, place: known({ source: 'value' }), holds: 1 };

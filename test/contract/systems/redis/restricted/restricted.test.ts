@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { lockRef } from '../../../../../src/cli/lock-ref.ts';
 import { forever } from '../../../locks/backend/subject.ts';
-import { client, open, release, token } from '../../../locks/release/outcomes/operator.ts';
+import { client, open, release, token } from '../../../inspect/release/outcomes/operator.ts';
 import { testTransactionsMatchScripts } from './scriptless.contract.ts';
 import { lockNames, useRedis } from './server.ts';
 

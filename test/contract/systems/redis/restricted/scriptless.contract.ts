@@ -12,7 +12,7 @@ import {
   resolveTime,
   resolveWord,
 } from '../../../locks/conventions/fixture.ts';
-import { holdOwner, open } from '../../../locks/release/outcomes/operator.ts';
+import { holdOwner, open } from '../../../inspect/release/outcomes/operator.ts';
 import { transactionsOnly, type useRedis } from './server.ts';
 
 async function contents(raw: Redis): Promise<unknown> {

@@ -12,7 +12,7 @@ import {
 import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
 import { slotOf } from '../../../../../src/systems/redis/client/hash-slot.ts';
 import { fencedKeys } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
-import { openServiceProxies } from '../../../../../src/chaos/workers/open-proxy.ts';
+import { openServiceProxies } from '../../../../../src/scenario-run/workers/open-proxy.ts';
 import type { LockDetail } from '../../../../../src/domain/lock/lock.ts';
 import { parseText, stringToText } from '../../../../../src/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';

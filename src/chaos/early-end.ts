@@ -1,0 +1,70 @@
+/** Aborts a run on Ctrl-C, at its deadline, or when the permission for server faults ends. */
+import { formatDuration } from '../domain/duration.ts';
+import type { RunOutcome } from '../domain/run/run-report.ts';
+
+/** How to report unfinished work. */
+export interface ReportedEnd {
+  readonly outcome: RunOutcome;
+  readonly problem: string;
+}
+
+export const interrupted: ReportedEnd = { outcome: 'interrupted', problem: 'interrupted' };
+
+export class EarlyEnd {
+  readonly #abort = new AbortController();
+  readonly #user: AbortSignal;
+  readonly #deadlineMs: number | undefined;
+  readonly #timer: NodeJS.Timeout | undefined;
+  #permission: NodeJS.Timeout | undefined;
+  readonly #onUser = (): void => {
+    this.#abort.abort(this.#user.reason);
+  };
+
+  /** @param deadlineMs relative to now; undefined for no deadline */
+  constructor(user: AbortSignal, deadlineMs: number | undefined) {
+    this.#user = user;
+    this.#deadlineMs = deadlineMs;
+    user.addEventListener('abort', this.#onUser, { once: true });
+    if (user.aborted) this.#onUser();
+    if (deadlineMs !== undefined) {
+      this.#timer = setTimeout(() => {
+        this.#abort.abort('deadline');
+      }, deadlineMs);
+    }
+  }
+
+  /** Updates the remaining permission time, which is 0 after a revocation. */
+  permitFor(ms: number): void {
+    clearTimeout(this.#permission);
+    const end = (): void => {
+      this.#abort.abort('permission');
+    };
+    if (ms > 0) this.#permission = setTimeout(end, ms);
+    else end();
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  /** Undefined unless the run was aborted. */
+  get result(): ReportedEnd | undefined {
+    if (!this.signal.aborted) return undefined;
+    if (this.signal.reason === 'permission') {
+      const problem = 'not finished: the permission to inject server faults expired or was revoked';
+      return { outcome: 'inconclusive', problem };
+    }
+    if (this.signal.reason !== 'deadline') return interrupted;
+    const after = formatDuration(this.#deadlineMs ?? 0);
+    return {
+      outcome: 'inconclusive',
+      problem: `not finished: the run's deadline of ${after} passed`,
+    };
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    clearTimeout(this.#permission);
+    this.#user.removeEventListener('abort', this.#onUser);
+  }
+}

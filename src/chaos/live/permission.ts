@@ -1,0 +1,210 @@
+/**
+ * Read-only safety checks before server faults on a live target: the operator's permission key, and
+ * signs that the service is in real use.
+ */
+import { FencepostError } from '../../domain/errors.ts';
+import { displayEndpoint, type Target } from '../../domain/target.ts';
+import type { LockObserver, Surroundings } from '../protocol/protocol.ts';
+import { requestTimeoutMs } from '../protocol/timing.ts';
+import type { ChaosSupport } from '../protocol/support.ts';
+import type { ChaosSystems } from '../protocol/systems.ts';
+
+/** Its value is the time until which faults may act on the servers. */
+const permissionKey = 'fencepost-chaos-until';
+
+/** Guards that the user can override with a recorded reason. */
+export const liveGuards = ['other-clients', 'many-records', 'production-name'] as const;
+type LiveGuard = (typeof liveGuards)[number];
+
+export interface LiveFinding {
+  readonly guard: LiveGuard | 'permission-key';
+  readonly state: 'ok' | 'refused' | 'unknown' | 'overridden';
+  /** The observation. */
+  readonly text: string;
+  /** The user's reason for the override. */
+  readonly reason?: string;
+  readonly remedy?: string;
+}
+
+interface LivePermission {
+  readonly findings: readonly LiveFinding[];
+  /** When the permission expires. Undefined if there is no permission. */
+  readonly until: Date | undefined;
+}
+
+const longestMs = 24 * 3_600_000;
+/** A throwaway service for tests has fewer records. */
+const manyRecords = 1000;
+
+/**
+ * Evaluates the permission key and the guards.
+ * @param context the name of the context that allows chaos
+ * @throws {TargetError | PermissionError} if the target cannot be read
+ */
+export async function queryPermission(
+  systems: ChaosSystems,
+  target: Target,
+  context: string,
+  overrides: ReadonlyMap<string, string>,
+): Promise<LivePermission> {
+  return observed(systems, target, async (observer, support) => {
+    const key = await readKey(observer);
+    const around = await observer.surroundings().catch(nothingReported);
+    return {
+      findings: [
+        keyFinding(key, support),
+        ...[clientsOf(around), recordsOf(around), nameOf(target, context)].map((one) =>
+          overridden(one, overrides),
+        ),
+      ],
+      until: key.until,
+    };
+  });
+}
+
+/**
+ * Returns the remaining permission time, or 0 if there is none.
+ * @throws {TargetError | PermissionError}
+ */
+export function permittedMs(systems: ChaosSystems, target: Target): Promise<number> {
+  return observed(systems, target, async (observer, support) => {
+    const key = await readKey(observer);
+    return keyFinding(key, support).state === 'ok' ? leftMsOf(key) : 0;
+  });
+}
+
+async function observed<T>(
+  systems: ChaosSystems,
+  target: Target,
+  request: (observer: LockObserver, support: ChaosSupport) => Promise<T>,
+): Promise<T> {
+  const protocol = await systems.openProtocol('unfenced', target.kind);
+  const clientName = 'fencepost-permission';
+  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+  try {
+    return await request(observer, systems.supportOf(target.kind));
+  } finally {
+    await observer.close();
+  }
+}
+
+interface PermissionKey {
+  readonly value: string | undefined;
+  readonly until: Date | undefined;
+  /** The server's time, if available, because the local clock may be wrong. */
+  readonly nowMs: number;
+}
+
+async function readKey(observer: LockObserver): Promise<PermissionKey> {
+  const state = await observer.state(permissionKey);
+  const value = state.kind === 'held' ? state.owner.trim() : undefined;
+  const until = value === undefined ? undefined : timeOf(value);
+  return { value, until, nowMs: (await observer.serverTimeMs()) ?? Date.now() };
+}
+
+function leftMsOf({ until, nowMs }: PermissionKey): number {
+  return (until?.getTime() ?? 0) - nowMs;
+}
+
+/** Unavailable data counts as a refusal that the user can override. */
+function nothingReported(error: unknown): Surroundings {
+  if (error instanceof FencepostError) return { clients: undefined, records: undefined };
+  throw error;
+}
+
+/** A time with its zone, as `date -u +%FT%TZ` writes it. */
+function timeOf(text: string): Date | undefined {
+  const shape = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)$/;
+  const time = new Date(text);
+  return shape.test(text) && !Number.isNaN(time.getTime()) ? time : undefined;
+}
+
+function keyFinding(key: PermissionKey, support: ChaosSupport): LiveFinding {
+  const { value, until, nowMs } = key;
+  const guard = 'permission-key';
+  const inAnHour = `${new Date(nowMs + 3_600_000).toISOString().slice(0, 19)}Z`;
+  const write =
+    support.permissionCommand?.(permissionKey, inAnHour) ?? `write ${inAnHour} to ${permissionKey}`;
+  const remedy = `the target's administrator can allow faults for an hour with: ${write}`;
+  if (value === undefined) {
+    return {
+      guard,
+      state: 'refused',
+      text: `the permission key ${permissionKey} does not exist on the target`,
+      remedy,
+    };
+  }
+  if (until === undefined) {
+    return {
+      guard,
+      state: 'refused',
+      text: `the permission key ${permissionKey} does not contain an expiry time: "${value}"`,
+      remedy,
+    };
+  }
+  const leftMs = leftMsOf(key);
+  if (leftMs <= 0) {
+    return {
+      guard,
+      state: 'refused',
+      text: `the permission key ${permissionKey} expired at ${value}`,
+      remedy,
+    };
+  }
+  if (leftMs > longestMs) {
+    const text = `the permission key ${permissionKey} allows faults until ${value}, which exceeds the limit of one day`;
+    return { guard, state: 'refused', text, remedy };
+  }
+  return { guard, state: 'ok', text: `the permission key allows faults until ${value}` };
+}
+
+type Seen = LiveFinding & { readonly guard: LiveGuard };
+
+function clientsOf({ clients }: Surroundings): Seen {
+  const guard = 'other-clients';
+  if (clients === undefined) {
+    return {
+      guard,
+      state: 'unknown',
+      text: 'cannot check for other clients: the lock service does not list its clients',
+    };
+  }
+  const { count, as } = clients;
+  if (count === 0) return { guard, state: 'ok', text: `no other ${as}` };
+  return { guard, state: 'refused', text: `${count} other ${as}` };
+}
+
+function recordsOf({ records }: Surroundings): Seen {
+  const guard = 'many-records';
+  if (records === undefined) {
+    return {
+      guard,
+      state: 'unknown',
+      text: 'the lock service does not report how many records it stores',
+    };
+  }
+  const state = records > manyRecords ? 'refused' : 'ok';
+  return { guard, state, text: `the lock service stores ${records} records` };
+}
+
+const ofProduction = /(?:^|[^a-z])(?:prod|production|prd|live)(?:[^a-z]|$)/i;
+
+function nameOf({ endpoints, path }: Target, context: string): Seen {
+  const guard = 'production-name';
+  const names = [context, path, ...endpoints.map(displayEndpoint)];
+  const found = names.find((name) => ofProduction.test(name));
+  if (found === undefined)
+    return {
+      guard,
+      state: 'ok',
+      text: 'the context, path and host names do not look like production',
+    };
+  return { guard, state: 'refused', text: `"${found}" looks like a production name` };
+}
+
+function overridden(seen: Seen, overrides: ReadonlyMap<string, string>): LiveFinding {
+  if (seen.state === 'ok') return seen;
+  const reason = overrides.get(seen.guard);
+  if (reason !== undefined) return { ...seen, state: 'overridden', reason };
+  return { ...seen, remedy: `to proceed anyway, add --override ${seen.guard}="why"` };
+}

@@ -1,0 +1,165 @@
+/**
+ * The run marker is a lock that prevents concurrent runs on a live target. Such runs would mistake
+ * each other's faults for lock defects. The marker has a lease, so it expires if the run is killed.
+ */
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { FencepostError, PermissionError, TargetError } from '../../domain/errors.ts';
+import type { OwnerToken } from '../../domain/lock/holder.ts';
+import { urlWithoutPassword } from '../../domain/full-url.ts';
+import { displayTarget, type Target } from '../../domain/target.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { Grant, LockClient, LockProtocol } from '../protocol/protocol.ts';
+import { requestTimeoutMs } from '../protocol/timing.ts';
+import type { UndoJournal } from '../recovery/undo-journal.ts';
+import type { ChaosSystems } from '../protocol/systems.ts';
+
+/** The only record of a run that is not under its own prefix. */
+export const markerName = 'fencepost-run-marker';
+
+const leaseMs = 15_000;
+const renewEveryMs = 5000;
+const clientName = 'fencepost-run-marker';
+
+export interface RunMarker {
+  /** A warning if the marker could not be acquired or was lost. */
+  readonly doubt: string | undefined;
+  /** Idempotent. Never throws, because the lease expires anyway. */
+  release(): Promise<void>;
+}
+
+/**
+ * Records the marker in the journal, then acquires it. An unreachable target is left unmarked, with
+ * a warning.
+ * @throws {TargetError} `target-in-use` if another run holds the marker; nothing was changed
+ */
+export async function markTarget(
+  systems: ChaosSystems,
+  target: Target,
+  runId: string,
+  journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
+): Promise<RunMarker> {
+  const protocol = await systems.openProtocol('unfenced', target.kind);
+  let client: LockClient;
+  try {
+    client = await protocol.connect({ target, requestTimeoutMs, clientName, mutation: undefined });
+  } catch (error) {
+    if (error instanceof TargetError || error instanceof PermissionError) {
+      return unmarked(error.message);
+    }
+    throw error;
+  }
+  const nonce = randomBytes(4).toString('hex');
+  const owner = stringToText(`${runId} on ${hostname()}, pid ${process.pid}, ${nonce}`);
+  const what = `the marker of the run on ${displayTarget(target)}`;
+  const url = urlWithoutPassword(target);
+  const entry = journal.will(what, { type: 'release-marker', target: url, owner });
+  await journal.flush(entry);
+  const done = (): void => {
+    journal.done(entry);
+  };
+  const released = async (): Promise<void> => {
+    if (systems.supportOf(target.kind).recordsReleases === true)
+      await forgetRelease(protocol, target);
+    done();
+  };
+  const taken = await client.acquire({ lock: markerName, owner, leaseMs, waitMs: 0 });
+  if (taken.outcome === 'ok') return new HeldMarker(client, taken.grant, released);
+  if (taken.outcome === 'fail') done();
+  await client.close();
+  if (taken.code === 'busy') throw await inUse(protocol, target);
+  return unmarked(
+    `the key "${markerName}", which marks the target as in use, could not be written: ${taken.code}`,
+  );
+}
+
+/** Removes the marker of a finished run, if it still exists. */
+export async function removeMarker(
+  systems: ChaosSystems,
+  target: Target,
+  owner: OwnerToken,
+): Promise<void> {
+  const protocol = await systems.openProtocol('unfenced', target.kind);
+  const [remove] = Object.values(protocol.interventions ?? {});
+  // If the protocol has no intervention, the marker expires with its lease.
+  await remove?.({ target, requestTimeoutMs, clientName }, markerName, owner);
+}
+
+/** Deletes the records that releasing the marker left for observers. */
+async function forgetRelease(protocol: LockProtocol, target: Target): Promise<void> {
+  try {
+    const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+    try {
+      await observer.cleanUp(`${markerName}.`);
+    } finally {
+      await observer.close();
+    }
+  } catch (error) {
+    // A leftover record is harmless and must not fail the run.
+    if (!(error instanceof FencepostError)) throw error;
+  }
+}
+
+function unmarked(why: string): RunMarker {
+  const doubt = `cannot detect other fencepost runs on this target: ${why}`;
+  return { doubt, release: () => Promise.resolve() };
+}
+
+async function inUse(protocol: LockProtocol, target: Target): Promise<TargetError> {
+  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+  try {
+    const state = await observer.state(markerName);
+    const who = state.kind === 'held' ? `run ${state.owner}` : 'another run, which is just ending,';
+    return new TargetError(`${who} is active on ${displayTarget(target)}`, {
+      code: 'target-in-use',
+      hint: `wait for that run to finish; if it was killed, try again after ${leaseMs / 1000} s`,
+      definite: true,
+    });
+  } finally {
+    await observer.close();
+  }
+}
+
+class HeldMarker implements RunMarker {
+  readonly #client: LockClient;
+  readonly #grant: Grant;
+  readonly #released: () => Promise<void>;
+  readonly #timer: NodeJS.Timeout;
+  #renewing: Promise<void> = Promise.resolve();
+  #doubt: string | undefined;
+  #releasing: Promise<void> | undefined;
+
+  constructor(client: LockClient, grant: Grant, released: () => Promise<void>) {
+    this.#released = released;
+    this.#client = client;
+    this.#grant = grant;
+    this.#timer = setInterval(() => {
+      this.#renewing = this.#renew();
+    }, renewEveryMs);
+    this.#timer.unref();
+  }
+
+  get doubt(): string | undefined {
+    return this.#doubt;
+  }
+
+  release(): Promise<void> {
+    this.#releasing ??= this.#end();
+    return this.#releasing;
+  }
+
+  /** The run's own faults can remove the marker. The run then continues with a warning. */
+  async #renew(): Promise<void> {
+    const reply = await this.#client.renew(markerName, this.#grant, leaseMs);
+    if (reply.outcome !== 'fail') return;
+    this.#doubt ??= `the key that marks the target as in use was lost (${reply.code}): another run may have used the target at the same time`;
+  }
+
+  async #end(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#renewing;
+    await this.#client.release(markerName, this.#grant);
+    await this.#client.close();
+    await this.#released();
+  }
+}

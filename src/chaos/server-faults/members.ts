@@ -1,0 +1,61 @@
+/** Gives faults direct access to each member of an etcd or ZooKeeper ensemble. */
+import type { Endpoint, Target } from '../../domain/target.ts';
+import type { DeploymentServers } from '../drivers/driver.ts';
+import { requestTimeoutMs } from '../protocol/timing.ts';
+import type { ServerFaultContext, FaultPlace } from '../../scenario-run/faults/fault.ts';
+import { notApplied } from './not-applied.ts';
+import type { MemberAccess, MemberRole } from '../protocol/system-traits.ts';
+
+export interface Member {
+  readonly name: string;
+  readonly endpoint: Endpoint;
+}
+
+export const minMembers = 3;
+
+/** Returns the reason why member faults cannot run on this target, if any. */
+export function withoutMembers({ support }: FaultPlace): string | undefined {
+  if (support.members !== undefined) return undefined;
+  return 'this fault requires etcd or ZooKeeper, which elect a leader';
+}
+
+export interface Ensemble {
+  readonly access: MemberAccess;
+  readonly target: Target;
+  readonly servers: DeploymentServers;
+  readonly members: readonly Member[];
+  /** Queries each member for its role. Keyed by member name. */
+  roles(): Promise<ReadonlyMap<string, MemberRole>>;
+}
+
+/** @throws {FaultNotApplied} if server faults are not allowed or there are too few members */
+export function openEnsemble({ servers, support, target }: ServerFaultContext): Ensemble {
+  const access = support.members;
+  const members = servers?.all ?? [];
+  if (servers === undefined || access === undefined || members.length < minMembers) {
+    throw notApplied(
+      `this fault requires a cluster of ${minMembers} members`,
+      'list every member in the target, or use --lab',
+    );
+  }
+  return {
+    access,
+    target,
+    servers,
+    members,
+    async roles() {
+      const roles = await Promise.all(
+        members.map(({ endpoint }) => access.role(target, endpoint, requestTimeoutMs)),
+      );
+      return new Map(members.map(({ name }, index) => [name, roles[index]]));
+    },
+  };
+}
+
+/** Returns the leader if there is exactly one, and at least one follower. */
+export function leaderIn(roles: ReadonlyMap<string, MemberRole>): string | undefined {
+  const having = (role: MemberRole): readonly string[] =>
+    [...roles].filter(([, one]) => one === role).map(([name]) => name);
+  const [leader, ...others] = having('leader');
+  return others.length === 0 && having('follower').length > 0 ? leader : undefined;
+}

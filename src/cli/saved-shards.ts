@@ -1,0 +1,102 @@
+/** Finds saved shards, and merges those that belong together. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { UsageError } from '../domain/errors.ts';
+import type { AppReport } from '../domain/run/app-report.ts';
+import type { RunReport } from '../domain/run/run-report.ts';
+import {
+  findRunFolder,
+  readRun,
+  readRuns,
+  shardFolders,
+  type StoredRun,
+} from '../chaos/store/run-folder.ts';
+import { mergeScenarioShards, type ScenarioShard } from '../scenario-run/scenario-shards.ts';
+import { setKey, type ShardReport } from '../chaos/store/shard-set.ts';
+import { mergeTrialShards, type TrialShard } from '../app-test/trial-shards.ts';
+
+type SavedShard = ScenarioShard | TrialShard;
+
+/** Downloaded artifacts are nested as deeply as ARTIFACT/fencepost-runs/RUN. */
+const artifactDepth = 3;
+
+export function reportOf(run: StoredRun): RunReport | AppReport {
+  return 'folder' in run ? run.report : run;
+}
+
+const isShard = (run: StoredRun): run is SavedShard => reportOf(run).shard !== undefined;
+const headerOf = (run: SavedShard): ShardReport => ('folder' in run ? run.report : run);
+const keyOf = (run: SavedShard): string => setKey(headerOf(run));
+
+function readShards(folder: string, depth: number): readonly SavedShard[] {
+  return shardFolders(folder, depth)
+    .map((one) => readRun(basename(one), dirname(one)))
+    .filter(isShard);
+}
+
+/** Every run in a folder of runs. The shards of a run count as one, even if some are missing. */
+export function readMergedRuns(out: string): readonly StoredRun[] {
+  const shards = readShards(out, artifactDepth);
+  return [
+    ...readRuns(out).filter((run) => !isShard(run)),
+    ...[...new Set(shards.map(keyOf))].map((key) =>
+      merge(shards.filter((one) => keyOf(one) === key)),
+    ),
+  ];
+}
+
+/**
+ * Reads the arguments of `report`. A single shard is merged with the matching shards beside it.
+ * @param names runs, or folders that contain shards
+ * @throws {UsageError} `no-run`, `not-shards`
+ */
+export function readMergedRun(names: readonly string[], out: string): StoredRun {
+  const [name = 'latest'] = names;
+  if (names.length > 1) return merge(readNamedShards(names, out));
+  const contained = shardsIn(name, out);
+  if (contained.length > 0) return merge(contained);
+  const run = readRun(name, out);
+  if (!isShard(run)) return run;
+  const siblings = readShards(dirname(resolve(findRunFolder(name, out) ?? name)), 1).filter(
+    (one) => keyOf(one) === keyOf(run) && headerOf(one).runId !== headerOf(run).runId,
+  );
+  return merge([run, ...siblings]);
+}
+
+/** Empty if `name` is a run. Without a `latest` link, `latest` means all shards in `out`. */
+function shardsIn(name: string, out: string): readonly SavedShard[] {
+  if ([join(out, name), name].some((folder) => existsSync(join(folder, 'run.json')))) return [];
+  return readShards(name === 'latest' ? out : name, artifactDepth);
+}
+
+function readNamedShards(names: readonly string[], out: string): readonly SavedShard[] {
+  const read = (name: string): readonly SavedShard[] => {
+    const contained = shardsIn(name, out);
+    if (contained.length > 0) return contained;
+    const run = readRun(name, out);
+    if (isShard(run)) return [run];
+    throw notShards(`"${name}" was not run with --shard, so it cannot be merged`);
+  };
+  // A shell glob matches both a run and the `latest` link to it.
+  const direct = names.filter((name) => basename(name) !== 'latest').flatMap(read);
+  const linked = names.filter((name) => basename(name) === 'latest').flatMap(read);
+  const ids = new Set(direct.map((one) => headerOf(one).runId));
+  return [...direct, ...linked.filter((one) => !ids.has(headerOf(one).runId))];
+}
+
+function merge(shards: readonly SavedShard[]): StoredRun {
+  const sorted = shards.toSorted((a, b) => headerOf(a).shard.index - headerOf(b).shard.index);
+  const [run, ...runs] = sorted.filter((one) => 'folder' in one);
+  const [test, ...tests] = sorted.filter((one) => 'kind' in one);
+  if (run !== undefined && test === undefined) return mergeScenarioShards([run, ...runs]);
+  if (test !== undefined && run === undefined) return mergeTrialShards([test, ...tests]);
+  throw notShards('shards of `run` cannot be merged with shards of `test`');
+}
+
+function notShards(message: string): UsageError {
+  return new UsageError(message, {
+    code: 'not-shards',
+    hint: 'Name one run, or only the shards of one run.',
+    definite: true,
+  });
+}

@@ -1,0 +1,158 @@
+/**
+ * Steps shared by all actions that modify a server: rechecking it, and logging before and after.
+ */
+import type { Backend } from '../../locks/backend.ts';
+import {
+  exitCodes,
+  FencepostError,
+  GuardRefused,
+  Interrupted,
+  type ExitCode,
+} from '../../domain/errors.ts';
+import { isSameCluster } from '../../domain/lock/cluster-id.ts';
+import type { ServerInfo } from '../../domain/lock/server-info.ts';
+import type { ReleaseResult } from '../../domain/lock/release.ts';
+import {
+  CopyFailed,
+  placeWord,
+  type AuditEntry,
+  type AuditLog,
+  type AuditPlace,
+} from './audit-log.ts';
+import type { Guard } from './guard.ts';
+import { clusterIdOf, type ReleasePlan } from './plan.ts';
+
+/** The exit code of each result before verification. */
+export const exitOfResult: Readonly<Record<ReleaseResult['outcome'], ExitCode>> = {
+  released: exitCodes.ok,
+  refused: exitCodes.refused,
+  'changed-hands': exitCodes.changed,
+  'already-gone': exitCodes.changed,
+  unknown: exitCodes.inconclusive,
+  'foreign-removed': exitCodes.violated,
+};
+
+export interface Operator {
+  readonly user: string;
+  readonly host: string;
+}
+
+/** Where the outcome was recorded. `not-begun`: refused before the intent was written. */
+export type LogResult =
+  | { readonly kind: 'line'; readonly place: AuditPlace }
+  | { readonly kind: 'not-begun' }
+  | { readonly kind: 'failed'; readonly reason: string };
+
+/** Logs the intent durably and returns its position. Refuses the release if that fails. */
+export async function recordIntent(
+  log: AuditLog,
+  facts: Pick<AuditEntry, 'lock' | 'clusterId'>,
+): Promise<AuditPlace | ReleaseResult> {
+  try {
+    return await log.append({ kind: 'intent', ...facts });
+  } catch (error) {
+    if (error instanceof CopyFailed) {
+      // The intent was written locally, so it requires an outcome.
+      const { lock, clusterId } = facts;
+      const intent = placeWord(error.place);
+      await recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome: 'refused' });
+    }
+    return refusal(
+      `the release log cannot be written: ${reasonOf(error)}`,
+      'choose another file with --audit-log FILE, or fix the --audit-copy command',
+    );
+  }
+}
+
+/** Returns a logging failure instead of throwing, because the release has already happened. */
+export async function recordOutcome(log: AuditLog, entry: AuditEntry): Promise<LogResult> {
+  try {
+    return { kind: 'line', place: await log.append(entry) };
+  } catch (error) {
+    return { kind: 'failed', reason: reasonOf(error) };
+  }
+}
+
+export const nothingSent = { reply: 'nothing was sent', fenceRaisedTo: undefined };
+
+export function refusal(reason: string, remedy: string): ReleaseResult {
+  return { ...nothingSent, outcome: 'refused', reason, remedy };
+}
+
+/** @throws {GuardRefused} for the first refusing guard */
+export function requireUnrefused([first]: readonly Guard[]): void {
+  if (first === undefined) return;
+  const { name, text, remedy } = first;
+  throw new GuardRefused(`refused by ${name}: ${text}`, {
+    code: 'guard-refused',
+    definite: true,
+    ...(remedy === undefined ? {} : { hint: remedy }),
+  });
+}
+
+/** Returns a refusal if the server changed while the operator was reviewing the plan. */
+export async function changedServer(
+  backend: Backend,
+  planned: ServerInfo,
+  signal: AbortSignal,
+): Promise<ReleaseResult | undefined> {
+  const difference = serverDifference(planned, await backend.probe(signal));
+  return difference === undefined
+    ? undefined
+    : refusal(difference, 'the server changed after the plan was made; run the command again');
+}
+
+/**
+ * Runs `step` once. Converts any error except an interruption into an outcome.
+ * @throws {Interrupted} nothing was sent
+ */
+export async function queryOnce(step: () => Promise<ReleaseResult>): Promise<ReleaseResult> {
+  try {
+    return await step();
+  } catch (error) {
+    if (error instanceof Interrupted) throw error;
+    const reason = reasonOf(error);
+    const definite = error instanceof FencepostError && error.definite;
+    return { ...nothingSent, reply: reason, reason, outcome: definite ? 'refused' : 'unknown' };
+  }
+}
+
+/** Returns the plan fields that every action logs. */
+export function actFacts(
+  {
+    request,
+    display,
+    probe,
+    detail,
+    guards,
+  }: Pick<ReleasePlan, 'request' | 'display' | 'probe' | 'detail' | 'guards'>,
+  operator: Operator,
+): Pick<AuditEntry, 'lock' | 'clusterId'> & Readonly<Record<string, unknown>> {
+  return {
+    lock: detail.ref.name,
+    clusterId: clusterIdOf(probe),
+    ...operator,
+    target: display,
+    context: request.context,
+    production: request.production !== undefined,
+    convention: detail.recognition.convention,
+    reason: request.reason,
+    overrides: Object.fromEntries(request.overrides),
+    guards: guards.map(({ name, level, state, text }) => ({ name, level, state, text })),
+  };
+}
+
+function serverDifference(planned: ServerInfo, now: ServerInfo): string | undefined {
+  if (!isSameCluster(clusterIdOf(planned), clusterIdOf(now))) {
+    return `the server ID changed: ${clusterIdOf(planned) ?? '?'} → ${clusterIdOf(now) ?? '?'}`;
+  }
+  const roles = [planned, now].map((one) =>
+    one.server.role.kind === 'unknown' ? '?' : one.server.role.value,
+  );
+  if (roles[0] !== roles[1]) return `the server role changed: ${roles.join(' → ')}`;
+  return now.writable.can ? undefined : now.writable.reason;
+}
+
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

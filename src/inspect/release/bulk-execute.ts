@@ -1,0 +1,86 @@
+/** Releases and logs one grant at a time, then verifies all of them after one shared period. */
+import { formatDuration } from '../../domain/duration.ts';
+import { FencepostError, Interrupted } from '../../domain/errors.ts';
+import { sleep } from '../../domain/waiting.ts';
+import type { Backend } from '../../locks/backend.ts';
+import { recordOutcome } from './act.ts';
+import type { AuditLog } from './audit-log.ts';
+import {
+  executeRelease,
+  exitOf,
+  joinOutcome,
+  type ExecuteOptions,
+  type ReleaseReport,
+} from './execute.ts';
+import { clusterIdOf, type ReleasePlan } from './plan.ts';
+import { verifyRelease } from './verify.ts';
+
+export interface BulkReport {
+  /** A plan without a report was not attempted. */
+  readonly reports: ReadonlyMap<ReleasePlan, ReleaseReport>;
+  readonly stoppedBy: FencepostError | undefined;
+}
+
+interface BulkOptions extends ExecuteOptions {
+  readonly backend: Backend;
+  readonly log: AuditLog;
+  readonly signal: AbortSignal;
+  readonly onProgress: (text: string) => void;
+}
+
+export async function executeBulkRelease(
+  plans: readonly ReleasePlan[],
+  options: BulkOptions,
+): Promise<BulkReport> {
+  const { backend, log, signal, verifyMs, onProgress } = options;
+  const reports = new Map<ReleasePlan, ReleaseReport>();
+  try {
+    for (const plan of plans) {
+      onProgress(`releasing lock ${reports.size + 1} of ${plans.length}…`);
+      reports.set(
+        plan,
+        await executeRelease(backend, plan, log, { ...options, verifyMs: 0 }, signal),
+      );
+      signal.throwIfAborted();
+    }
+    const released = [...reports].filter(
+      ([, { outcome }]) => outcome === 'released' || outcome === 'taken-over-by',
+    );
+    if (released.length > 0) {
+      onProgress(`verifying for ${formatDuration(verifyMs)}…`);
+      await sleep(verifyMs, signal);
+    }
+    for (const [plan, report] of released)
+      reports.set(plan, await verifyAgain(plan, report, options));
+    return { reports, stoppedBy: undefined };
+  } catch (error) {
+    if (signal.aborted) return { reports, stoppedBy: new Interrupted({ definite: true }) };
+    if (!(error instanceof FencepostError)) throw error;
+    return { reports, stoppedBy: error };
+  }
+}
+
+/** Logs a second outcome only if it differs from the first. */
+async function verifyAgain(
+  { detail, probe }: ReleasePlan,
+  report: ReleaseReport,
+  { backend, log, signal, verifyMs }: BulkOptions,
+): Promise<ReleaseReport> {
+  const seen = await verifyRelease(backend, detail, undefined, 0, signal);
+  signal.throwIfAborted();
+  const verification =
+    seen.outcome === 'free'
+      ? { ...seen, forMs: verifyMs, note: `free after ${formatDuration(verifyMs)}` }
+      : seen;
+  const outcome = joinOutcome(report.result, verification);
+  if (outcome === report.outcome) return { ...report, verification };
+  const logged = await recordOutcome(log, {
+    kind: 'outcome',
+    lock: detail.ref.name,
+    clusterId: clusterIdOf(probe),
+    intent: report.intent,
+    outcome,
+    verification,
+  });
+  return { ...report, outcome, verification, log: logged, exitCode: exitOf[outcome] };
+}

@@ -1,0 +1,253 @@
+/**
+ * Executes a plan: recheck, log the intent, notify the resource of the fence floor, release
+ * atomically, verify for a few seconds, log the outcome. Ctrl-C before the write changes nothing.
+ * After the write, the outcome is still logged.
+ */
+import type { Backend } from '../../locks/backend.ts';
+import { exitCodes, FencepostError, type ExitCode } from '../../domain/errors.ts';
+import { judgeLiveness } from '../../domain/lock/liveness.ts';
+import type { LockDetail } from '../../domain/lock/lock.ts';
+import type { ReleaseOutcome, ReleaseResult } from '../../domain/lock/release.ts';
+import {
+  actFacts,
+  queryOnce,
+  changedServer,
+  exitOfResult,
+  nothingSent,
+  reasonOf,
+  recordIntent,
+  recordOutcome,
+  refusal,
+  requireUnrefused,
+  type LogResult,
+  type Operator,
+} from './act.ts';
+import { placeWord, type AuditLog } from './audit-log.ts';
+import { outlivesDeadline } from './deadline.ts';
+import { noMigration, ownerGone } from './guards/owner.ts';
+import { floorNotice, notify, type Notified } from './notify.ts';
+import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
+import { releasedHolder } from './released-holder.ts';
+import { verifyRelease, type OnPoll, type Verification } from './verify.ts';
+import { inspectAgain, isAbsent } from './presence.ts';
+
+export interface ExecuteOptions {
+  readonly operator: Operator;
+  readonly timeoutMs: number;
+  readonly verifyMs: number;
+  /** The timeout of the `--notify` command. */
+  readonly notifyMs: number;
+  /** Called after each verification poll. */
+  readonly onPoll?: OnPoll;
+}
+
+export interface ReleaseReport {
+  readonly outcome: ReleaseOutcome;
+  readonly result: ReleaseResult;
+  /** With `--notify`, whether the resource was notified of the floor. */
+  readonly notified: Notified | undefined;
+  /** Undefined when nothing was sent, or nothing deleted. */
+  readonly verification: Verification | undefined;
+  readonly log: LogResult;
+  /** The log line of the intent, if one was written. */
+  readonly intent?: string;
+  readonly exitCode: ExitCode;
+}
+
+export const exitOf: Readonly<Record<ReleaseOutcome, ExitCode>> = {
+  ...exitOfResult,
+  'taken-over-by': exitCodes.ok,
+  'came-back': exitCodes.inconclusive,
+};
+
+/**
+ * Executes a plan that passed its guards. Later refusals and changes are returned as outcomes.
+ * @throws {GuardRefused} if a guard refuses
+ * @throws {Interrupted} before the write; nothing was changed, and the log records that
+ * @throws {TargetError | PermissionError} the recheck failed, and nothing was sent
+ */
+export async function executeRelease(
+  backend: Backend,
+  plan: ReleasePlan,
+  log: AuditLog,
+  options: ExecuteOptions,
+  signal: AbortSignal,
+): Promise<ReleaseReport> {
+  requireUnrefused(plan.refusedBy);
+  const notBegun = await pollAgain(backend, plan, signal);
+  if (notBegun !== undefined) return withoutAct(notBegun);
+  const facts = auditFacts(plan, options.operator);
+  const begun = await recordIntent(log, facts);
+  if ('outcome' in begun) return withoutAct(begun);
+  const { lock, clusterId } = facts;
+  const intent = placeWord(begun);
+  const record = (outcome: string, more: object): Promise<LogResult> =>
+    recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome, ...more });
+  const release = (): Promise<ReleaseResult> =>
+    backend.release(plan.detail, releaseOptions(plan.request, options.timeoutMs), signal);
+  let notified: Notified | undefined;
+  let result: ReleaseResult;
+  try {
+    notified = await tellResource(plan, options, signal);
+    result =
+      notified?.told === false
+        ? refusal(`the --notify command failed: ${notified.reason}`, notReportedRemedy)
+        : await inWords(backend, plan, await queryOnce(release), signal);
+  } catch (error) {
+    await record('interrupted', { reply: 'nothing was sent', notified });
+    throw error;
+  }
+  const verification = await verify(backend, plan, result, options, signal);
+  const outcome = joinOutcome(result, verification);
+  const logged = await record(outcome, { ...result, outcome, notified, verification });
+  const exitCode = exitCodeOf(outcome, signal);
+  return { outcome, result, notified, verification, log: logged, intent, exitCode };
+}
+
+const notReportedRemedy =
+  'fix the --notify command, or update the resource manually and omit --notify';
+
+/**
+ * Returns undefined if there is no `--notify` command or no floor to report.
+ * @throws {Interrupted} nothing was sent
+ */
+async function tellResource(
+  plan: ReleasePlan,
+  { notifyMs }: ExecuteOptions,
+  signal: AbortSignal,
+): Promise<Notified | undefined> {
+  const { notify: command, reason } = plan.request;
+  const about = { target: plan.display, clusterId: clusterIdOf(plan.probe), reason };
+  const notice = command === undefined ? undefined : floorNotice(plan.detail, plan.preview, about);
+  if (command === undefined || notice === undefined) return undefined;
+  return notify(command, notice, notifyMs, signal);
+}
+
+function withoutAct(result: ReleaseResult): ReleaseReport {
+  const { outcome } = result;
+  const log = { kind: 'not-begun' } as const;
+  const exitCode = exitOf[outcome];
+  return { outcome, result, notified: undefined, verification: undefined, log, exitCode };
+}
+
+/** An interrupted verification is not a success, because its result is unknown. */
+function exitCodeOf(outcome: ReleaseOutcome, signal: AbortSignal): ExitCode {
+  const code = exitOf[outcome];
+  return signal.aborted && code === exitCodes.ok ? exitCodes.interrupted : code;
+}
+
+/** The server's role or the lock's owner may have changed while the operator reviewed the plan. */
+async function pollAgain(
+  backend: Backend,
+  plan: ReleasePlan,
+  signal: AbortSignal,
+): Promise<ReleaseResult | undefined> {
+  const otherServer = await changedServer(backend, plan.probe, signal);
+  if (otherServer !== undefined) return otherServer;
+  const sentAtMs = performance.now();
+  const now = await inspectAgain(backend, plan.detail, signal);
+  if (now === undefined || isAbsent(now, plan.detail.ref.holder))
+    return { ...nothingSent, outcome: 'already-gone' };
+  if (now.identity === undefined && now.holders.kind === 'partial') {
+    return refusal(
+      `cannot check that the holder is unchanged: ${now.holders.reason}`,
+      'run the command again',
+    );
+  }
+  if (now.identity?.expect === plan.detail.identity?.expect)
+    return lateRenewal(plan, now, sentAtMs) ?? lateActivity(plan, now);
+  const what = changeWords(plan.detail, now);
+  return { ...nothingSent, outcome: 'changed-hands', now: what };
+}
+
+/** A holder that was idle during the plan may be working now. */
+function lateActivity(
+  { request, sample, preview, guards }: ReleasePlan,
+  now: LockDetail,
+): ReleaseResult | undefined {
+  const input = { detail: now, preview, sample, liveness: judgeLiveness(now.evidence, sample) };
+  const isNew = (name: string): boolean =>
+    !request.overrides.has(name) &&
+    !guards.some((one) => one.name === name && one.state === 'refused');
+  const objection = [noMigration(input), ownerGone(input)].find(
+    (guard) => guard?.state === 'refused' && isNew(guard.name),
+  );
+  return (
+    objection && refusal(`after the plan was made: ${objection.text}`, 'run the command again')
+  );
+}
+
+/** The time spent on the confirmation extends the observation. */
+function lateRenewal(
+  { sample, request, deadlineMs }: ReleasePlan,
+  now: LockDetail,
+  sentAtMs: number,
+): ReleaseResult | undefined {
+  if (sample?.outcome !== 'not-renewed' || request.overrides.has('no-renewal')) return undefined;
+  if (!outlivesDeadline(now, sentAtMs, deadlineMs)) return undefined;
+  return refusal(
+    'the lease was extended after the plan was made, so the holder may be alive',
+    'let the holder finish, or stop its process and run the release again',
+  );
+}
+
+/**
+ * Describes a change that the server detected in the usual format, `planned grant → current grant`.
+ * Keeps the server's description if the reread fails or no longer shows the change.
+ */
+async function inWords(
+  backend: Backend,
+  plan: ReleasePlan,
+  result: ReleaseResult,
+  signal: AbortSignal,
+): Promise<ReleaseResult> {
+  if (result.outcome !== 'changed-hands') return result;
+  try {
+    const now = await inspectAgain(backend, plan.detail, signal);
+    const same = now?.identity?.expect === plan.detail.identity?.expect;
+    if (now?.identity === undefined || same) return result;
+    return { ...result, now: changeWords(plan.detail, now) };
+  } catch (error) {
+    if (!(error instanceof FencepostError)) throw error;
+    return result;
+  }
+}
+
+async function verify(
+  backend: Backend,
+  plan: ReleasePlan,
+  result: ReleaseResult,
+  { verifyMs, onPoll }: ExecuteOptions,
+  signal: AbortSignal,
+): Promise<Verification | undefined> {
+  if (result.outcome !== 'released' && result.outcome !== 'unknown') return undefined;
+  const holdOwner = plan.request.holdMs === undefined ? undefined : plan.request.holdOwner;
+  try {
+    return await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
+  } catch (error) {
+    // A failed verification must not discard the release's outcome.
+    return { outcome: 'unknown', note: `the lock could not be read again: ${reasonOf(error)}` };
+  }
+}
+
+export function joinOutcome(result: ReleaseResult, seen: Verification | undefined): ReleaseOutcome {
+  if (result.outcome !== 'released') return result.outcome;
+  if (seen?.outcome === 'came-back') return 'came-back';
+  return seen?.outcome === 'taken-over' ? 'taken-over-by' : 'released';
+}
+
+function auditFacts(plan: ReleasePlan, operator: Operator) {
+  const { request, detail } = plan;
+  return {
+    ...actFacts(plan, operator),
+    expect: detail.identity?.expect,
+    holder: releasedHolder(detail, plan.preview),
+    holders: detail.holders,
+    unverified: plan.unverified.map(({ name }) => name),
+    hold: request.holdMs,
+    endSession: request.endSession,
+    fenceFloor: request.fenceFloor,
+    // Omit the command, which may contain a secret.
+    notify: request.notify !== undefined,
+  };
+}

@@ -1,0 +1,293 @@
+/** Plans a release without changing anything. */
+import type { Backend } from '../../locks/backend.ts';
+import { LockChanged, UsageError } from '../../domain/errors.ts';
+import { judgeLiveness, type Liveness } from '../../domain/lock/liveness.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
+import type { LockDetail, LockRef, ServerView } from '../../domain/lock/lock.ts';
+import { lockNow } from '../../domain/lock/lock-now.ts';
+import { valueOf } from '../../domain/known.ts';
+import type { ServerInfo } from '../../domain/lock/server-info.ts';
+import type { OwnerToken } from '../../domain/lock/holder.ts';
+import type { ReleaseOptions, ReleasePreview, Preflight } from '../../domain/lock/release.ts';
+import { stringToText } from '../../domain/text.ts';
+import { latestDeadlineMs } from './deadline.ts';
+import type { Guard, ReleaseRequest } from './guard.ts';
+import { judgeGuards } from './guards/all.ts';
+import { quietMs } from './guards/operator.ts';
+import { watchingHelps } from './guards/owner.ts';
+import { checkOverrides, standing, type Overrides } from './overrides.ts';
+import { inspectNamed, isAbsent, requirePrimary } from './presence.ts';
+import { withPreflight } from './preflight.ts';
+
+export interface PlanRequest extends ReleaseRequest {
+  readonly ref: LockRef;
+  /** The context's name. Undefined if the target was specified by URL. */
+  readonly context: string | undefined;
+  /** How long to observe the lease. `auto` skips observation if overrides make it unnecessary. */
+  readonly observe: number | 'auto' | 'off';
+  readonly overrides: Overrides;
+  /** A person will read the plan, give a reason and confirm. That covers unverifiable guards. */
+  readonly dialogue?: boolean;
+  /** Owner token of the operator's own record, with `holdMs`. */
+  readonly holdOwner: OwnerToken;
+  /** If a lease expires within this time, waiting is better than releasing. */
+  readonly soonMs: number;
+}
+
+/** Queries on the release log. Locks are identified by their names on the server. */
+export interface ReleaseMemory {
+  /** Why the log cannot be written, or undefined. */
+  readonly problem: string | undefined;
+  /** The time since this lock's last logged release, or undefined if there is none. */
+  lastReleaseAgoMs(lock: string, clusterId: string | undefined): number | undefined;
+  /** Counts the releases on one server that were logged in the last `ms` milliseconds. */
+  releasesWithin(ms: number, clusterId: string | undefined): number;
+}
+
+export interface ReleasePlan {
+  readonly request: PlanRequest;
+  readonly display: string;
+  readonly probe: ServerInfo;
+  readonly detail: LockDetail;
+  readonly sample: RenewalSample | undefined;
+  readonly liveness: Liveness;
+  readonly preview: ReleasePreview;
+  readonly guards: readonly Guard[];
+  /** Guards that still refuse after overrides. The plan can be executed only if this is empty. */
+  readonly refusedBy: readonly Guard[];
+  /** Guards that the dialogue's reason and confirmation cover. */
+  readonly unverified: readonly Guard[];
+  /** A lease that ends later than this monotonic time was renewed after it was read. */
+  readonly deadlineMs: number;
+}
+
+/** A grant as it was read before the observation. */
+export interface GrantReading extends Pick<ReleasePlan, 'request' | 'probe' | 'preview'> {
+  readonly read: LockDetail;
+  readonly readAtMs: number;
+  readonly preflight: Preflight;
+  /** False if the release would be refused whatever an observation shows. */
+  readonly possible: boolean;
+}
+
+/**
+ * Reads the lock, observes its lease and evaluates the guards.
+ * @throws {LockChanged} `already-gone` if the lock is not held, or `changed-hands` if the grant
+ * does not match `expect`
+ * @throws {UsageError} for an invalid override
+ */
+export async function planRelease(
+  backend: Backend,
+  request: PlanRequest,
+  memory: ReleaseMemory,
+  signal: AbortSignal,
+  onProgress?: (elapsedMs: number, totalMs: number) => void,
+): Promise<ReleasePlan> {
+  const grant = await readGrant(backend, request, await backend.probe(signal), signal);
+  const sample = needsObservation(grant, memory)
+    ? await observe(backend, grant, signal, onProgress)
+    : undefined;
+  return evaluatePlan(backend, grant, sample, memory);
+}
+
+/** @throws {LockChanged} `already-gone` or `changed-hands` */
+export async function readGrant(
+  backend: Backend,
+  request: PlanRequest,
+  probe: ServerInfo,
+  signal: AbortSignal,
+): Promise<GrantReading> {
+  const read = await inspectGrant(backend, request, probe.server, signal);
+  const readAtMs = performance.now();
+  const requested = releaseOptions(request, 0);
+  // Plan the only release that exists. The `end-session` guard still requires the flag.
+  const { endsSession = request.endSession } = backend.preview(read, requested);
+  const options = { ...requested, endSession: endsSession };
+  const preview = backend.preview(read, options);
+  const supported = probe.writable.can && preview.possible.can;
+  const preflight: Preflight = supported
+    ? await backend.preflight(read, options, signal)
+    : { result: 'ok' };
+  const possible = supported && preflight.result !== 'denied';
+  return { request, probe, read, readAtMs, preview, preflight, possible };
+}
+
+export function needsObservation(
+  { request, read, possible }: GrantReading,
+  { problem }: ReleaseMemory,
+): boolean {
+  const { observe: forMs, overrides, soonMs } = request;
+  if (!possible || problem !== undefined || forMs === 'off') return false;
+  return forMs !== 'auto' || watchingHelps({ detail: read, soonMs }, overrides);
+}
+
+/** @throws {UsageError} an override of a guard that is hard for this lock */
+export function evaluatePlan(
+  backend: Backend,
+  { request, probe, read, readAtMs, preview, preflight }: GrantReading,
+  sample: RenewalSample | undefined,
+  memory: ReleaseMemory,
+): ReleasePlan {
+  const held = backend.preview(read, {
+    ...releaseOptions(request, 0),
+    hold: { owner: request.holdOwner, ttlMs: 1 },
+  });
+  const detail = lockNow(read, sample, readAtMs, performance.now());
+  const liveness = judgeLiveness(detail.evidence, sample);
+  const judged = judgeGuards({
+    probe,
+    detail,
+    sample,
+    liveness,
+    preview,
+    holdPossible: held.possible.can && probe.capabilities.hold.can,
+    request,
+    soonMs: request.soonMs,
+    lastReleaseAgoMs: memory.lastReleaseAgoMs(detail.ref.name, clusterIdOf(probe)),
+    recentReleases: memory.releasesWithin(quietMs, clusterIdOf(probe)),
+    auditProblem: memory.problem,
+  });
+  const guards = withPreflight(judged, preflight);
+  checkOverrides(request.overrides, guards);
+  const blocking = standing(guards, request.overrides);
+  const unverified = request.dialogue === true ? blocking.filter((one) => one.unverifiable) : [];
+  return {
+    request,
+    display: backend.display,
+    probe,
+    detail,
+    sample,
+    liveness,
+    preview: { ...preview, atomicity: preflight.atomicity ?? preview.atomicity },
+    guards,
+    refusedBy: blocking.filter((guard) => !unverified.includes(guard)),
+    unverified,
+    deadlineMs: latestDeadlineMs(read, readAtMs),
+  };
+}
+
+/**
+ * @throws {LockChanged} `already-gone` or `changed-hands`
+ * @throws {AbsentOnReplica}
+ */
+export async function inspectGrant(
+  backend: Backend,
+  request: PlanRequest,
+  server: ServerView,
+  signal: AbortSignal,
+): Promise<LockDetail> {
+  const detail = await inspectNamed(backend, request.ref, signal);
+  if (detail === undefined || isAbsent(detail, request.ref.holder)) {
+    requirePrimary(request.ref, detail?.server ?? server);
+    const located =
+      detail === undefined ? await backend.locate?.(request.ref.name, signal) : undefined;
+    throw gone(backend, request, detail, located);
+  }
+  requireExpected(request, detail);
+  return detail;
+}
+
+/** @throws {LockChanged} `changed-hands` if the lock has a grant other than the expected one */
+export function requireExpected(request: PlanRequest, detail: LockDetail): void {
+  const seen = detail.identity?.expect;
+  if (request.expect !== undefined && seen !== undefined && seen !== request.expect) {
+    requireToken(request.expect, seen);
+    throw changed(request, `the inspected grant (${request.expect}) → ${grantWords(detail)}`);
+  }
+}
+
+/** @throws {LockChanged} the grant ended during the observation */
+export async function observe(
+  backend: Backend,
+  { read: detail, request }: GrantReading,
+  signal: AbortSignal,
+  onProgress?: (elapsedMs: number, totalMs: number) => void,
+): Promise<RenewalSample> {
+  const forMs = request.observe === 'off' ? 0 : request.observe;
+  const sample = await backend.sample(detail, forMs, signal, onProgress);
+  if (sample.outcome === 'gone') {
+    requirePrimary(request.ref, detail.server);
+    throw gone(backend, request, detail);
+  }
+  if (sample.outcome === 'changed-hands') {
+    throw changed(request, `${grantWords(detail)}: ${sample.note}`);
+  }
+  return sample;
+}
+
+/** Converts the operator's request to backend options. */
+export function releaseOptions(request: PlanRequest, timeoutMs: number): ReleaseOptions {
+  const { holdMs, holdOwner, endSession, fenceFloor } = request;
+  return {
+    timeoutMs,
+    endSession,
+    ...(fenceFloor === undefined ? {} : { fenceFloor }),
+    ...(holdMs === undefined ? {} : { hold: { owner: holdOwner, ttlMs: holdMs } }),
+  };
+}
+
+export function clusterIdOf(probe: ServerInfo): string | undefined {
+  return probe.clusterId.kind === 'unknown' ? undefined : probe.clusterId.value;
+}
+
+/** Formats a change of holder: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
+export function changeWords(before: LockDetail, after: LockDetail): string {
+  return `${grantWords(before)} → ${grantWords(after)}`;
+}
+
+/** Formats a grant's owners, fencing token (if any) and `expect` token. */
+function grantWords(lock: LockDetail): string {
+  const owners = (valueOf(lock.holders) ?? []).map(({ owner, holds }) => {
+    const name = owner === '' ? 'unnamed owner' : owner;
+    return holds > 1 ? `${name} (${holds} holds)` : name;
+  });
+  const fence = lock.fence.kind === 'token' ? ` fence ${lock.fence.token.toString()}` : '';
+  const who = owners.length === 0 ? 'unknown owner' : owners.slice(0, 5).join(', ');
+  const more = owners.length > 5 ? ` and ${owners.length - 5} more` : '';
+  return `${who}${more}${fence} (${lock.identity?.expect ?? 'no grant'})`;
+}
+
+function gone(
+  backend: Backend,
+  { ref, expect }: PlanRequest,
+  detail: LockDetail | undefined,
+  located?: string,
+): LockChanged {
+  const never = detail === undefined && expect === undefined;
+  const what = never
+    ? `no such lock on ${backend.display}`
+    : `already gone: ${ref.holder ?? 'nobody'} ${ref.holder === undefined ? 'holds' : 'does not hold'} it`;
+  const next =
+    detail?.leftovers === undefined
+      ? 'list the locks with `fencepost ls`'
+      : '`fencepost clean` removes expired entries and notifies waiters';
+  return new LockChanged(`"${ref.name}": ${what}`, {
+    code: 'already-gone',
+    hint: `nothing was deleted; ${located ?? next}`,
+    definite: true,
+  });
+}
+
+/** A malformed token indicates a typo, not a change of holder. */
+function requireToken(given: string, seen: string): void {
+  const form = (token: string): string => {
+    const [kind = '', ...parts] = token.split('.');
+    // The last part is a fixed-length digest.
+    const digits = parts.pop()?.length ?? 0;
+    return `${kind}.${parts.map((part) => (/^\d+$/.test(part) ? '#' : '?')).join('.')}.${digits}`;
+  };
+  if (form(given) === form(seen)) return;
+  throw new UsageError(`"${stringToText(given)}" is not a valid --expect value for this target`, {
+    code: 'bad-expect',
+    hint: `\`fencepost show\` prints the value for --expect; it is currently ${seen}`,
+    definite: true,
+  });
+}
+
+function changed({ ref }: PlanRequest, what: string): LockChanged {
+  return new LockChanged(`"${ref.name}" changed hands: ${what}`, {
+    code: 'changed-hands',
+    hint: 'nothing was deleted; check the lock with `fencepost show`',
+    definite: true,
+  });
+}

@@ -1,0 +1,190 @@
+/**
+ * Polls after a release to check whether the lock is free, taken over, or back with its old owner.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Backend } from '../../locks/backend.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import { FencepostError } from '../../domain/errors.ts';
+import { compareFences } from '../../domain/lock/fence.ts';
+import { valueOf } from '../../domain/known.ts';
+import type { LockDetail } from '../../domain/lock/lock.ts';
+import type { Holder, OwnerToken } from '../../domain/lock/holder.ts';
+import { holds, inspectAgain, isAbsent } from './presence.ts';
+
+export type Verification = { readonly note: string } & (
+  | { readonly outcome: 'free'; readonly forMs: number }
+  | {
+      readonly outcome: 'taken-over';
+      readonly owner: OwnerToken;
+      readonly higherFence: 'yes' | 'no' | 'unknown';
+    }
+  | { readonly outcome: 'came-back' }
+  /** Other holders, which were not released, still hold the lock. */
+  | { readonly outcome: 'others-hold' }
+  /** The operator's record replaced it (`--hold`). */
+  | { readonly outcome: 'held-by-us' }
+  | { readonly outcome: 'unknown' }
+);
+
+export type OnPoll = (seen: string, elapsedMs: number, totalMs: number) => void;
+
+const everyMs = 250;
+
+/**
+ * Polls for the full duration, because a renewal may recreate the record up to one period later.
+ * Returns early if the old owner is back, or with the last state seen if interrupted.
+ * @param onPoll called after each poll with the state and elapsed time
+ */
+export async function verifyRelease(
+  backend: Backend,
+  before: LockDetail,
+  holdOwner: OwnerToken | undefined,
+  forMs: number,
+  signal: AbortSignal,
+  onPoll: OnPoll = () => undefined,
+): Promise<Verification> {
+  const endsAt = performance.now() + forMs;
+  let last = 'the lock was not read again after the release';
+  for (;;) {
+    const seen = await pollOnce(backend, before, holdOwner, signal);
+    if (signal.aborted) return { outcome: 'unknown', note: `interrupted; last seen: ${last}` };
+    if (seen?.outcome === 'came-back') return seen;
+    last = seen?.note ?? 'free';
+    const leftMs = endsAt - performance.now();
+    onPoll(last, Math.min(forMs, forMs - leftMs), forMs);
+    if (leftMs <= 0) return seen ?? { outcome: 'free', forMs, note: freeNote(forMs) };
+    await pause(Math.min(everyMs, leftMs), signal);
+  }
+}
+
+function freeNote(forMs: number): string {
+  return forMs === 0
+    ? 'the lock was free immediately after the release'
+    : `${formatDuration(forMs)}: free; the old owner did not come back`;
+}
+
+/** Ends early, without an error, when interrupted. */
+async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  try {
+    await delay(ms, undefined, { signal });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+}
+
+/** Returns undefined if the lock is free. A failed read returns `unknown`, so polling continues. */
+async function pollOnce(
+  backend: Backend,
+  before: LockDetail,
+  holdOwner: OwnerToken | undefined,
+  signal: AbortSignal,
+): Promise<Verification | undefined> {
+  try {
+    const whole = { ...before, ref: before.partOf ?? before.ref };
+    return judge(before, await inspectAgain(backend, whole, signal), holdOwner);
+  } catch (error) {
+    if (!(error instanceof FencepostError)) throw error;
+    return { outcome: 'unknown', note: `the lock could not be read again: ${error.message}` };
+  }
+}
+
+function judge(
+  before: LockDetail,
+  now: LockDetail | undefined,
+  holdOwner: OwnerToken | undefined,
+): Verification | undefined {
+  if (now === undefined) return undefined;
+  return withoutMajority(before, now) ?? judgeHolders(before, now, holdOwner);
+}
+
+/** Copies on a minority of the servers or keys do not hold the lock. */
+function withoutMajority(before: LockDetail, now: LockDetail): Verification | undefined {
+  const released = before.ref.holder ?? valueOf(before.holders)?.[0]?.owner;
+  if (now.state === 'unknown' && now.copies !== undefined) {
+    return { outcome: 'unknown', note: 'too few servers could be read to determine the holder' };
+  }
+  if (released === undefined || (now.state !== 'partial' && now.state !== 'split'))
+    return undefined;
+  return holds(now, released)
+    ? {
+        outcome: 'unknown',
+        note: `no owner has a majority, but ${released} still holds the lock on some servers`,
+      }
+    : {
+        outcome: 'others-hold',
+        note: 'no owner has a majority; lock keys that belong to other owners remain',
+      };
+}
+
+function judgeHolders(
+  before: LockDetail,
+  now: LockDetail,
+  holdOwner: OwnerToken | undefined,
+): Verification | undefined {
+  const holder = valueOf(now.holders)?.[0];
+  if (holder === undefined) return unnamed(now);
+  if (holder.owner === holdOwner)
+    return { outcome: 'held-by-us', note: `held by you, ${holdOwner}` };
+  if (isBack(before, now, holder)) {
+    const weak = before.notes.some((note) => note.code === 'weak-owner');
+    const doubt = weak ? '; the owner value is not unique, so this may be another holder' : '';
+    return { outcome: 'came-back', note: `${holder.owner} holds it again${doubt}` };
+  }
+  if (heldBefore(before, holder)) {
+    return {
+      outcome: 'others-hold',
+      note: `the released holder did not come back; ${holder.owner} holds it as before`,
+    };
+  }
+  const higherFence = compareWithBefore(before, now);
+  return {
+    outcome: 'taken-over',
+    owner: holder.owner,
+    higherFence,
+    note: `held by ${holder.owner}, ${fenceWords[higherFence]}`,
+  };
+}
+
+const fenceWords = {
+  yes: 'with a higher fencing token',
+  no: 'but WITHOUT a higher fencing token: the resource cannot distinguish it from the old owner',
+  unknown: 'no fencing token to compare',
+} as const;
+
+/** The lock is free, or its convention does not identify the holder. */
+function unnamed(now: LockDetail): Verification | undefined {
+  if (isAbsent(now, undefined)) return undefined;
+  return { outcome: 'unknown', note: 'the lock exists, but its holder is unknown' };
+}
+
+/** Whether the released owner holds the same record again. */
+function isBack(before: LockDetail, now: LockDetail, holder: Holder): boolean {
+  const { holder: meant } = before.ref;
+  if (meant !== undefined) {
+    return (valueOf(now.holders) ?? []).some(
+      (one) => one.owner === meant && heldBefore(before, one),
+    );
+  }
+  if (before.partOf !== undefined) {
+    return (valueOf(now.holders) ?? []).some((one) => isRecordOf(before, one));
+  }
+  const alone = (valueOf(before.holders) ?? []).length <= 1;
+  const same = now.identity?.expect === before.identity?.expect;
+  return heldBefore(before, holder) && (alone || same);
+}
+
+function heldBefore(before: LockDetail, { owner, record }: Holder): boolean {
+  return (valueOf(before.holders) ?? []).some(
+    (one) => one.owner === owner && one.record === record,
+  );
+}
+
+/** Whether this holder is the contender that `ref` names by its whole path. */
+function isRecordOf({ ref }: LockDetail, { record }: Holder): boolean {
+  return record !== undefined && ref.name.endsWith(`/${record}`);
+}
+
+function compareWithBefore(before: LockDetail, now: LockDetail): 'yes' | 'no' | 'unknown' {
+  if (before.fence.kind !== 'token' || now.fence.kind !== 'token') return 'unknown';
+  return compareFences(now.fence.token, before.fence.token) > 0 ? 'yes' : 'no';
+}

@@ -1,0 +1,172 @@
+/** Observes several locks, on any number of targets, during one shared period. */
+import pLimit from 'p-limit';
+import { FencepostError } from '../../domain/errors.ts';
+import { valueOf } from '../../domain/known.ts';
+import {
+  blocksForUnknownTime,
+  diagnoseHolder,
+  isElection,
+  warning,
+  withNotes,
+} from '../../domain/lock/diagnosis.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
+import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
+import { sleep } from '../../domain/waiting.ts';
+import type { UndecidedCode } from '../../reports/locks/stuck.ts';
+import type { Backend } from '../../locks/backend.ts';
+
+export type ObserveOption = number | 'auto' | 'off';
+
+/** A listed lock. The observation updates it. */
+export interface Subject {
+  /** The index of its target. */
+  readonly target: number;
+  lock: LockSnapshot;
+  /** Why the holder is not known to be healthy. */
+  undecided: UndecidedCode | undefined;
+  detail?: LockDetail;
+  isGone?: true;
+  isInCycle?: boolean;
+}
+
+const defaultPeriodMs = 3000;
+/** A longer lease is unlikely to be renewed within the default period. */
+const maxAutoTtlMs = 60_000;
+const inspectionsInFlight = 4;
+
+export function hasObservableLease(
+  { state, lease }: LockSnapshot,
+  observe: ObserveOption,
+): boolean {
+  if (state !== 'held' || observe === 'off' || lease.kind === 'session') return false;
+  return observe !== 'auto' || (lease.kind === 'ttl' && lease.ttlMs <= maxAutoTtlMs);
+}
+
+export class Observer {
+  readonly #backends: readonly (Backend | undefined)[];
+  readonly #observe: ObserveOption;
+  readonly #signal: AbortSignal;
+  readonly #limit = pLimit(inspectionsInFlight);
+
+  constructor(
+    backends: readonly (Backend | undefined)[],
+    observe: ObserveOption,
+    signal: AbortSignal,
+  ) {
+    this.#backends = backends;
+    this.#observe = observe;
+    this.#signal = signal;
+  }
+
+  /** @returns the duration of the observation, or 0 if waiting could not decide anything */
+  async run(subjects: readonly Subject[]): Promise<number> {
+    await this.#each(subjects, (subject, backend) => this.#inspect(subject, backend));
+    const observed = subjects.filter((one) => one.detail !== undefined && this.#canDecide(one));
+    if (observed.length === 0) return 0;
+    const startedMs = performance.now();
+    await this.#each(observed, (subject, backend) => this.#watch(subject, backend));
+    return Math.round(performance.now() - startedMs);
+  }
+
+  #canDecide({ lock, isInCycle }: Subject): boolean {
+    if (this.#observe === 'off') return false;
+    const hasQueue = lock.state === 'held' && blocksForUnknownTime(lock);
+    return isInCycle === true || hasQueue || hasObservableLease(lock, this.#observe);
+  }
+
+  async #each(
+    subjects: readonly Subject[],
+    step: (subject: Subject, backend: Backend) => Promise<unknown>,
+  ): Promise<void> {
+    const attempt = async (subject: Subject): Promise<void> => {
+      const backend = this.#backends[subject.target];
+      try {
+        if (backend !== undefined) await step(subject, backend);
+      } catch (error) {
+        if (!(error instanceof FencepostError) || this.#signal.aborted) throw error;
+        subject.undecided = 'failed';
+      }
+    };
+    await Promise.all(subjects.map(attempt));
+  }
+
+  /** @returns whether the listed grant is still there */
+  async #inspect(subject: Subject, backend: Backend): Promise<boolean> {
+    const { lock } = subject;
+    const detail = await this.#limit(() => backend.inspect(lock.ref, this.#signal));
+    if (detail === undefined || grantOf(detail) !== grantOf(lock)) {
+      recordProgress(subject, detail === undefined || detail.state === 'free');
+      return false;
+    }
+    // A reference that names its convention must not raise the confidence of the recognition.
+    subject.detail = { ...detail, recognition: lock.recognition };
+    const current = withNotes(
+      (detail.chain?.length ?? 0) > 1 ? withNewChain(lock, detail) : lock,
+      detail.notes,
+    );
+    subject.lock = diagnoseHolder(current, detail.evidence, undefined);
+    return true;
+  }
+
+  async #watch(subject: Subject, backend: Backend): Promise<void> {
+    const periodMs = typeof this.#observe === 'number' ? this.#observe : defaultPeriodMs;
+    const { detail } = subject;
+    if (detail?.identity !== undefined && hasObservableLease(subject.lock, this.#observe)) {
+      const sample = await backend.sample(detail, periodMs, this.#signal);
+      subject.lock = diagnoseHolder(subject.lock, detail.evidence, sample);
+      recordSample(subject, sample);
+      if (sample.outcome === 'not-renewed') recordStall(subject);
+      return;
+    }
+    await sleep(periodMs, this.#signal);
+    if (await this.#inspect(subject, backend)) recordStall(subject);
+  }
+}
+
+/** Unlike the identity, this also exists for a lock with several holders. */
+function grantOf({ holders, fence, identity }: LockSnapshot): string {
+  // A pooled session blocks others in one transaction after another.
+  if (identity?.isTransaction === true) return identity.expect;
+  const owners = (valueOf(holders) ?? []).map(({ owner, record }) => record ?? owner).sort();
+  return [fence.kind === 'token' ? fence.token : '', ...owners].join('\n');
+}
+
+/** These notes describe the waits of one moment. */
+function withoutWaitNotes(lock: LockSnapshot): LockSnapshot {
+  const notes = lock.notes.filter(
+    ({ code }) => !['blocker', 'backup-blocks', 'holder-blocked'].includes(code),
+  );
+  return { ...lock, notes };
+}
+
+function withNewChain(
+  lock: LockSnapshot,
+  { chain, blockedBy, heldForMs, waiters }: LockDetail,
+): LockSnapshot {
+  return { ...withoutWaitNotes(lock), chain, blockedBy, heldForMs, waiters };
+}
+
+function recordProgress(subject: Subject, isGone: boolean): void {
+  subject.undecided = undefined;
+  subject.isInCycle = false;
+  subject.lock = withoutWaitNotes(subject.lock);
+  if (isGone) subject.isGone = true;
+}
+
+function recordStall(subject: Subject): void {
+  if (!blocksForUnknownTime(subject.detail ?? subject.lock)) return;
+  if (subject.lock.notes.some(({ code }) => code === 'blocker')) return;
+  const note = warning('stalled-queue', 'the queue did not advance during the observation');
+  subject.lock = withNotes(subject.lock, [note]);
+}
+
+function recordSample(subject: Subject, { outcome }: RenewalSample): void {
+  const { lock } = subject;
+  if (outcome === 'gone' || outcome === 'changed-hands')
+    recordProgress(subject, outcome === 'gone');
+  else if (outcome === 'renewed')
+    subject.undecided =
+      lock.heldForMs.kind === 'known' || isElection(lock) ? undefined : 'age-unknown';
+  else if (outcome === 'not-renewed') subject.undecided = 'no-renewal-seen';
+  else if (outcome === 'discarded') subject.undecided = 'failed';
+}

@@ -1,0 +1,119 @@
+/** Selects the locks of a listing that need attention. Most other locks are only counted. */
+import {
+  causeOf,
+  needsAttention,
+  rankOf,
+  waiterCount,
+  withNotes,
+} from '../../domain/lock/diagnosis.ts';
+import { isOtherRecord, type LockNote, type LockSnapshot } from '../../domain/lock/lock.ts';
+import {
+  undecidedReasons,
+  type StuckSummary,
+  type Undecided,
+  type UndecidedCode,
+} from '../../reports/locks/stuck.ts';
+import type { Backend } from '../../locks/backend.ts';
+import { hasObservableLease, Observer, type ObserveOption, type Subject } from './observe.ts';
+import { findWaitCycles } from './wait-cycles.ts';
+
+/** Each observed lock is polled, so this bounds the requests in flight. */
+const maxObserved = 100;
+const maxNamed = 5;
+
+export class Triage {
+  readonly #observe: ObserveOption;
+  readonly #subjects: Subject[] = [];
+  readonly #undecided = new Map<UndecidedCode, Undecided>();
+  #checked = 0;
+  #withoutSymptoms = 0;
+
+  constructor(observe: ObserveOption) {
+    this.#observe = observe;
+  }
+
+  /** @param lock a result of `diagnose` */
+  add(lock: LockSnapshot, target: number): void {
+    if (isOtherRecord(lock)) return;
+    this.#checked += 1;
+    const subject = { lock, target, undecided: this.#initialDoubt(lock) };
+    if (needsAttention(lock) || waiterCount(lock) > 0) this.#subjects.push(subject);
+    else if (!hasObservableLease(lock, this.#observe)) this.#count(lock, subject.undecided);
+    else if (this.#withoutSymptoms++ < maxObserved) this.#subjects.push(subject);
+    else this.#count(lock, 'too-many');
+  }
+
+  /** Observes the locks, and returns those that need attention, worst first. */
+  async finish(
+    backends: readonly (Backend | undefined)[],
+    signal: AbortSignal,
+  ): Promise<{ readonly stuck: readonly Subject[]; readonly summary: StuckSummary }> {
+    for (const [subject] of inCycles(this.#subjects)) subject.isInCycle = true;
+    const observedMs = await new Observer(backends, this.#observe, signal).run(this.#select());
+    // A listing is not atomic. A cycle counts only if none of its locks has changed hands since.
+    for (const [subject, note] of inCycles(this.#subjects.filter((one) => one.isInCycle === true)))
+      subject.lock = withNotes(subject.lock, [note]);
+    const ranked: { subject: Subject; rank: number; waiters: number }[] = [];
+    for (const subject of this.#subjects.filter(({ isGone }) => isGone !== true)) {
+      const { lock } = subject;
+      if (needsAttention(lock))
+        ranked.push({ subject, rank: rankOf(causeOf(lock).code), waiters: waiterCount(lock) });
+      else this.#count(lock, subject.undecided);
+    }
+    ranked.sort(
+      (a, b) =>
+        a.rank - b.rank ||
+        b.waiters - a.waiters ||
+        (a.subject.lock.ref.name < b.subject.lock.ref.name ? -1 : 1),
+    );
+    return {
+      stuck: ranked.map(({ subject }) => subject),
+      summary: { checked: this.#checked, observedMs, undecided: [...this.#undecided.values()] },
+    };
+  }
+
+  /** Cycles first, then the longest queues. */
+  #select(): readonly Subject[] {
+    if (this.#observe === 'off') return [];
+    const priority = ({ isInCycle, lock }: Subject): number =>
+      isInCycle === true ? Number.MAX_SAFE_INTEGER : waiterCount(lock);
+    const wanted = this.#subjects
+      .filter(({ lock }) => waiterCount(lock) > 0 || hasObservableLease(lock, this.#observe))
+      .sort((a, b) => priority(b) - priority(a));
+    for (const subject of wanted.slice(maxObserved)) subject.undecided = 'too-many';
+    return wanted.slice(0, maxObserved);
+  }
+
+  #initialDoubt(lock: LockSnapshot): UndecidedCode | undefined {
+    if (lock.state === 'free') return undefined;
+    if (lock.lease.kind === 'session') return 'open-session';
+    return this.#observe === 'off' || hasObservableLease(lock, this.#observe)
+      ? 'not-observed'
+      : 'long-lease';
+  }
+
+  #count({ ref }: LockSnapshot, code: UndecidedCode | undefined): void {
+    if (code === undefined) return;
+    const group = this.#undecided.get(code) ?? {
+      code,
+      reason: undecidedReasons[code],
+      count: 0,
+      names: [],
+    };
+    this.#undecided.set(code, group);
+    group.count += 1;
+    if (group.names.length < maxNamed) group.names.push(ref.name);
+  }
+}
+
+/** Session IDs are comparable only within one target. */
+function* inCycles(subjects: readonly Subject[]): Generator<readonly [Subject, LockNote]> {
+  for (const target of new Set(subjects.map((one) => one.target))) {
+    const own = subjects.filter((one) => one.target === target);
+    const notes = findWaitCycles(own.map(({ detail, lock }) => detail ?? lock));
+    for (const subject of own) {
+      const note = notes.get(subject.lock.ref.name);
+      if (note !== undefined) yield [subject, note];
+    }
+  }
+}

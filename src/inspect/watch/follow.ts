@@ -1,0 +1,245 @@
+/**
+ * Follows a target's locks with an initial listing, server notifications and rate-limited rereads.
+ * Waits for an unreachable target to return, and reports the gap with the next poll.
+ */
+import type { Backend, LockFollower, LockQuery } from '../../locks/backend.ts';
+import { FencepostError, PermissionError, TargetError } from '../../domain/errors.ts';
+import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
+import { sleep, Wakeable } from '../../domain/waiting.ts';
+import { FollowedLocks } from './followed-locks.ts';
+import { Listener } from './listener.ts';
+import type { Observation } from './observation.ts';
+
+export interface FollowOptions {
+  readonly query: LockQuery;
+  /** The poll interval for locks without server notifications. */
+  readonly everyMs: number;
+  /** The maximum number of locks to follow, which bounds memory use. */
+  readonly limit: number;
+  /** Limits the reread rate, if lower than the backend's own limit. */
+  readonly rereadsPerSecond?: number;
+  /** Keys (`lockKey`) of the locks on screen, which are read first. */
+  readonly visible?: () => Iterable<string>;
+  /** Called with the reason when the target fails, and with undefined when it recovers. */
+  readonly onTrouble?: (reason: string | undefined) => void;
+  /** Called when locks are ignored because of `limit`. */
+  readonly onLimit?: () => void;
+}
+
+/** Defaults for a watch without a live screen. */
+export const followDefaults = { everyMs: 1000, limit: 10_000 } as const;
+
+/**
+ * Polls indefinitely. The first poll and some later ones are full listings. The rest contain only
+ * reread locks (`complete` is false) and list deleted ones in `gone`.
+ * @throws {FencepostError} if the first poll fails; later failures are retried
+ * @throws {Interrupted} when `signal` is aborted
+ */
+export async function* follow(
+  backend: Backend,
+  options: FollowOptions,
+  signal: AbortSignal,
+): AsyncGenerator<Observation> {
+  const pursuit = new Pursuit(backend, options, signal);
+  let begun = false;
+  let seenMs = performance.now();
+  let failures = 0;
+  let reason: string | undefined;
+  try {
+    for (;;) {
+      try {
+        const poll = await pursuit.next();
+        const gap = reason === undefined ? {} : { gap: { sinceMs: seenMs, reason } };
+        if (reason !== undefined) options.onTrouble?.(undefined);
+        [begun, failures, reason, seenMs] = [true, 0, undefined, poll.endedMs];
+        yield { ...poll, ...gap };
+      } catch (error) {
+        if (!begun || !isOutage(error) || signal.aborted) throw error;
+        if (reason === undefined) options.onTrouble?.(error.message);
+        reason ??= error.message;
+        failures += 1;
+        pursuit.startAgain();
+        await sleep(backOffMs(failures), signal);
+      }
+    }
+  } finally {
+    pursuit.stop();
+  }
+}
+
+function isOutage(error: unknown): error is FencepostError {
+  return error instanceof TargetError || error instanceof PermissionError;
+}
+
+function backOffMs(failures: number): number {
+  return Math.min(5000, 250 * 2 ** (failures - 1));
+}
+
+/** The minimum time between polls, because notifications arrive in bursts. */
+const quietMs = 200;
+/** Listings use at most 1/listShare of the time. */
+const listShare = 20;
+/** With server notifications, listings are only a periodic safety check. */
+const auditMs = 60_000;
+
+/** Schedules reads. Errors propagate to the caller, which decides when to retry. */
+class Pursuit {
+  readonly #backend: Backend;
+  readonly #options: FollowOptions;
+  readonly #signal: AbortSignal;
+  readonly #locks: FollowedLocks;
+  readonly #wake: Wakeable;
+  readonly #listener: Listener;
+  #whole = true;
+  #lookedMs = 0;
+  #listAtMs = 0;
+  /** An unexpected error from a background listing, which `next` throws. */
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(backend: Backend, options: FollowOptions, signal: AbortSignal) {
+    this.#backend = backend;
+    this.#options = options;
+    this.#signal = signal;
+    this.#wake = new Wakeable(signal);
+    const follower = 'unsupported' in backend.follow ? undefined : backend.follow(options.query);
+    const max = Math.min(options.rereadsPerSecond ?? Infinity, follower?.maxPerSecond ?? 1);
+    this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: max });
+    this.#listener = new Listener(follower, {
+      touched: (ref) => {
+        // If there is no room for the name, the next listing finds it.
+        if (this.#locks.touch(ref)) this.#wake.up();
+      },
+      lost: () => {
+        this.startAgain();
+        this.#wake.up();
+      },
+    });
+  }
+
+  /** Makes the next poll a full listing. */
+  startAgain(): void {
+    this.#whole = true;
+  }
+
+  stop(): void {
+    this.#listener.stop();
+  }
+
+  async next(): Promise<Observation> {
+    for (;;) {
+      if (this.#failure !== undefined) throw this.#failure.error;
+      const now = performance.now();
+      if (this.#whole || now >= this.#listAtMs) {
+        const poll = await this.#list();
+        if (poll !== undefined) return poll;
+        continue;
+      }
+      if (now < this.#lookedMs + quietMs) {
+        await sleep(this.#lookedMs + quietMs - now, this.#signal);
+        continue;
+      }
+      const { follower, told: reported } = this.#listener;
+      const refs = follower === undefined ? [] : this.#locks.choose(reported, now);
+      if (follower !== undefined && refs.length > 0) return await this.#reread(follower, refs);
+      const readAtMs = follower === undefined ? Infinity : this.#locks.nextMs(reported, now);
+      await this.#wake.sleep(Math.min(readAtMs, this.#listAtMs) - now);
+    }
+  }
+
+  /**
+   * Runs a listing. If it outlasts the poll interval, it continues in the background and is used
+   * only to discover names, because its data is stale by then.
+   */
+  async #list(): Promise<Observation | undefined> {
+    const whole = this.#whole;
+    // Subscribe first, so that changes during the listing are reported.
+    await this.#listener.start(this.#signal);
+    this.#listAtMs = Infinity;
+    const listing = listOnce(this.#backend, this.#options, this.#signal);
+    const timely = whole || this.#listener.follower === undefined;
+    const first = timely
+      ? await listing
+      : await Promise.race([listing, later(this.#options.everyMs)]);
+    if (first === undefined) {
+      listing
+        .then((listed) => {
+          this.#found(listed);
+        })
+        .catch((error: unknown) => {
+          this.#failure = { error };
+          this.#wake.up();
+        });
+      return undefined;
+    }
+    this.#planNext(first);
+    if (first instanceof FencepostError) throw first;
+    this.#whole = false;
+    this.#locks.listed(first.locks, first.complete, first.startedMs);
+    this.#lookedMs = first.endedMs;
+    return { target: this.#backend.display, at: new Date().toISOString(), ...first };
+  }
+
+  #found(listed: Listed | FencepostError): void {
+    this.#planNext(listed);
+    // The rereads will also fail, and report the error.
+    if (listed instanceof FencepostError) return;
+    for (const lock of listed.locks) this.#locks.touch(lock.ref);
+    this.#wake.up();
+  }
+
+  #planNext(listed: Listed | FencepostError): void {
+    const now = performance.now();
+    const { everyMs } = this.#options;
+    const tookMs = listed instanceof FencepostError ? everyMs : listed.endedMs - listed.startedMs;
+    const minMs = this.#listener.told === 'nothing' ? everyMs : auditMs;
+    this.#listAtMs = now + Math.max(minMs, tookMs * listShare);
+  }
+
+  async #reread(follower: LockFollower, refs: readonly LockRef[]): Promise<Observation> {
+    const startedMs = performance.now();
+    const locks = await follower.reread(refs, this.#signal);
+    const endedMs = performance.now();
+    this.#lookedMs = endedMs;
+    const gone = this.#locks.reread(refs, locks);
+    const at = new Date().toISOString();
+    return { target: this.#backend.display, startedMs, endedMs, at, locks, complete: false, gone };
+  }
+}
+
+interface Listed {
+  readonly startedMs: number;
+  readonly endedMs: number;
+  readonly locks: readonly LockSnapshot[];
+  readonly complete: boolean;
+}
+
+/** Returns target errors instead of rejecting. */
+async function listOnce(
+  backend: Backend,
+  { query, limit, onLimit }: FollowOptions,
+  signal: AbortSignal,
+): Promise<Listed | FencepostError> {
+  const startedMs = performance.now();
+  const { locks: stream, tally } = backend.list(query, signal);
+  const locks: LockSnapshot[] = [];
+  let cut = false;
+  try {
+    for await (const lock of stream) {
+      cut = locks.length >= limit;
+      if (cut) break;
+      locks.push(lock);
+    }
+  } catch (error) {
+    if (!(error instanceof FencepostError)) throw error;
+    return error;
+  }
+  if (cut) onLimit?.();
+  const complete = !cut && tally.holes.length === 0;
+  return { startedMs, endedMs: performance.now(), locks, complete };
+}
+
+function later(ms: number): Promise<undefined> {
+  return new Promise((resolve) => {
+    setTimeout(resolve, ms, undefined);
+  });
+}

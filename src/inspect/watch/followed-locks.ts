@@ -1,0 +1,164 @@
+/** A bounded set of followed locks, with their last read times and read order. */
+import type { ReportedByServer } from '../../locks/backend.ts';
+import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
+import type { Text } from '../../domain/text.ts';
+import { lockKey } from './observation.ts';
+
+interface Followed {
+  readonly ref: LockRef;
+  readMs: number;
+}
+
+interface Touched {
+  readonly ref: LockRef;
+  readonly touchedMs: number;
+}
+
+/** The batch size, which fits in one page on every backend. */
+const maxAtOnce = 500;
+
+export class FollowedLocks {
+  readonly #limit: number;
+  readonly #everyMs: number;
+  readonly #perSecond: number;
+  readonly #visible: () => Iterable<string>;
+  /** By key, least recently read first. */
+  readonly #locks = new Map<string, Followed>();
+  /** Two conventions may share a name. */
+  readonly #keysOf = new Map<Text, readonly string[]>();
+  readonly #touched = new Map<Text, Touched>();
+  #tokens = 0;
+  #filledMs = performance.now();
+
+  constructor(options: {
+    readonly limit: number;
+    readonly everyMs: number;
+    readonly rereadsPerSecond: number;
+    readonly visible?: () => Iterable<string>;
+  }) {
+    this.#limit = options.limit;
+    this.#everyMs = options.everyMs;
+    this.#perSecond = options.rereadsPerSecond;
+    this.#visible = options.visible ?? (() => []);
+  }
+
+  get full(): boolean {
+    return this.#locks.size >= this.#limit;
+  }
+
+  /** Marks a changed or newly found lock for rereading. Returns false if there is no room. */
+  touch(ref: LockRef): boolean {
+    const isNew = !this.#keysOf.has(ref.name);
+    if (isNew && (this.full || this.#touched.size >= this.#limit)) return false;
+    this.#touched.set(ref.name, { ref, touchedMs: performance.now() });
+    return true;
+  }
+
+  /**
+   * Applies a finished listing. If it was complete, unlisted locks are removed. Locks touched since
+   * `startedMs` are reread, because the listing may have missed the change.
+   */
+  listed(locks: readonly LockSnapshot[], complete: boolean, startedMs: number): void {
+    if (complete) {
+      this.#locks.clear();
+      this.#keysOf.clear();
+      for (const [name, { touchedMs }] of this.#touched) {
+        if (touchedMs < startedMs) this.#touched.delete(name);
+      }
+    }
+    this.#add(locks);
+    if (complete) return;
+    const seen = new Set(locks.map(lockKey));
+    for (const [key, { ref }] of this.#locks) if (!seen.has(key)) this.touch(ref);
+  }
+
+  /**
+   * Applies the result of rereading `refs`.
+   * @returns the keys of the locks that no longer exist
+   */
+  reread(refs: readonly LockRef[], locks: readonly LockSnapshot[]): readonly string[] {
+    const found = new Set(locks.map(lockKey));
+    const gone = refs
+      .flatMap(({ name }) => this.#keysOf.get(name) ?? [])
+      .filter((key) => !found.has(key));
+    for (const key of gone) this.#remove(key);
+    this.#add(locks);
+    return gone;
+  }
+
+  /** Selects the next reads within the rate limit: visible locks, then touched, then the oldest. */
+  choose(reported: ReportedByServer, nowMs: number): readonly LockRef[] {
+    this.#fill(nowMs);
+    const max = Math.min(maxAtOnce, Math.floor(this.#tokens));
+    if (max === 0) return [];
+    const dueMs = reported === 'everything' ? -Infinity : nowMs - this.#everyMs;
+    const chosen = new Map<Text, LockRef>();
+    for (const ref of this.#wanted(dueMs)) {
+      chosen.set(ref.name, ref);
+      if (chosen.size >= max) break;
+    }
+    for (const name of chosen.keys()) this.#touched.delete(name);
+    this.#tokens -= chosen.size;
+    return [...chosen.values()];
+  }
+
+  /** Yields locks by priority, possibly with duplicates. */
+  *#wanted(dueMs: number): Generator<LockRef> {
+    for (const key of this.#visible()) {
+      const lock = this.#locks.get(key);
+      if (lock === undefined) continue;
+      if (lock.readMs <= dueMs || this.#touched.has(lock.ref.name)) yield lock.ref;
+    }
+    // A notified name may not be a lock, so known locks come first.
+    const touched = [...this.#touched.values()].map(({ ref }) => ref);
+    yield* touched.filter(({ name }) => this.#keysOf.has(name));
+    yield* touched;
+    for (const { ref, readMs } of this.#locks.values()) {
+      if (readMs > dueMs) return;
+      yield ref;
+    }
+  }
+
+  /** Returns the time at which `choose` next has work, unless a lock is touched earlier. */
+  nextMs(reported: ReportedByServer, nowMs: number): number {
+    const [oldest] = this.#locks.values();
+    const dueMs =
+      this.#touched.size > 0
+        ? nowMs
+        : reported === 'everything' || oldest === undefined
+          ? Infinity
+          : oldest.readMs + this.#everyMs;
+    const tokenMs = nowMs + ((1 - this.#tokens) / this.#perSecond) * 1000;
+    return Math.max(dueMs, tokenMs);
+  }
+
+  #fill(nowMs: number): void {
+    const grown = ((nowMs - this.#filledMs) / 1000) * this.#perSecond;
+    this.#tokens = Math.min(this.#perSecond, this.#tokens + grown);
+    this.#filledMs = nowMs;
+  }
+
+  #add(locks: readonly LockSnapshot[]): void {
+    const readMs = performance.now();
+    for (const lock of locks) {
+      const key = lockKey(lock);
+      const before = this.#locks.delete(key);
+      if (!before) {
+        if (this.full) continue;
+        const { name } = lock.ref;
+        this.#keysOf.set(name, [...(this.#keysOf.get(name) ?? []), key]);
+      }
+      // Reinsert to keep the map in read order.
+      this.#locks.set(key, { ref: lock.ref, readMs });
+    }
+  }
+
+  #remove(key: string): void {
+    const name = this.#locks.get(key)?.ref.name;
+    this.#locks.delete(key);
+    if (name === undefined) return;
+    const rest = (this.#keysOf.get(name) ?? []).filter((one) => one !== key);
+    if (rest.length === 0) this.#keysOf.delete(name);
+    else this.#keysOf.set(name, rest);
+  }
+}

@@ -1,0 +1,381 @@
+/** Runs each cell with its controls and retries, at most three executions at a time. */
+import { setTimeout as delay } from 'node:timers/promises';
+import pLimit, { type LimitFunction } from 'p-limit';
+import { Interrupted, PermissionError, TargetError } from '../../domain/errors.ts';
+import type {
+  ExecutionReport,
+  CellReport,
+  ControlReport,
+  RunOutcome,
+  StepReport,
+} from '../../domain/run/run-report.ts';
+import type { ControlSpec } from '../../domain/run/scenario.ts';
+import { redactUrl } from '../../domain/redact.ts';
+import { displayTarget } from '../../domain/target.ts';
+import type { Cell } from '../plan/cells.ts';
+import { runExecution } from './execution.ts';
+import type { Deployment } from '../../chaos/drivers/driver.ts';
+import { runDatabaseDeployment } from '../resource/deployment.ts';
+import { serverFaults, needsMovableClocks, serversNeeded } from '../plan/require-faults.ts';
+import { planControl, seedOfRound } from '../plan/plan.ts';
+import { type EarlyEnd, interrupted } from '../../chaos/early-end.ts';
+import { archiveExecution, saveExecution, prepareExecutionFolder } from './save-execution.ts';
+import { keepLogs } from '../../chaos/store/run-folder.ts';
+import type { RunContext, RunRequest } from './run-request.ts';
+import { coded, withProblems, isRefusal, whyNot } from './problems.ts';
+import {
+  checksUserState,
+  hasUnexpectedViolation,
+  retryReasons,
+  sharesUserState,
+} from './scheduling.ts';
+import { SetUpGate } from './set-up-gate.ts';
+import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
+import { cellReasons, judgeCell, judgeControl } from './verdicts.ts';
+import { isRunDatabase } from '../resource/run-database.ts';
+import { executionRequest } from './execution-request.ts';
+
+const executionsAtOnce = 3;
+/** The time for clients of a live service to recover between faults. */
+const restMs = 5000;
+
+/** Like `Promise.all`, but waits for every promise to settle, so that no work overlaps the undo. */
+async function allEnded<T extends readonly unknown[]>(promises: {
+  readonly [Key in keyof T]: Promise<T[Key]>;
+}): Promise<T> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
+}
+
+export class CellRunner {
+  readonly undoFailures: string[] = [];
+  /** Input and file errors that prevented cells from running. */
+  readonly refusals: Error[] = [];
+  readonly #request: RunRequest;
+  readonly #context: RunContext;
+  readonly #journal: UndoJournal;
+  /** Faults affect shared live servers, so executions run one at a time, `restMs` apart. */
+  readonly #shared: boolean;
+  readonly #executions: LimitFunction;
+  readonly #userState = pLimit(1);
+  #restUntilMs = 0;
+  readonly #gate = new SetUpGate();
+  readonly #end: EarlyEnd;
+  #failed = false;
+
+  constructor(request: RunRequest, context: RunContext, journal: UndoJournal, end: EarlyEnd) {
+    this.#request = request;
+    this.#context = context;
+    this.#journal = journal;
+    this.#shared =
+      request.live !== undefined &&
+      request.scenarios.some((one) => serverFaults(one, request.catalog).length > 0);
+    this.#executions = pLimit(this.#shared ? 1 : executionsAtOnce);
+    this.#end = end;
+  }
+
+  runAll(cells: readonly Cell[]): Promise<readonly CellReport[]> {
+    const limit = pLimit(executionsAtOnce);
+    return allEnded(cells.map((cell) => limit(() => this.#cell(cell))));
+  }
+
+  async #cell(cell: Cell): Promise<CellReport> {
+    const { signal } = this.#end;
+    let deployment: Deployment | undefined;
+    try {
+      signal.throwIfAborted();
+      if (this.#failed && this.#request.failFast === true) {
+        return this.#without(
+          cell,
+          deployment,
+          'inconclusive',
+          'not started, because an earlier scenario failed',
+        );
+      }
+      deployment = await this.#open(cell);
+      const report = await this.#onDeployment(cell, deployment);
+      if (report.outcome !== 'passed')
+        keepLogs(this.#context.folder, cell.folderName, deployment.logs);
+      return report;
+    } catch (error) {
+      if (deployment !== undefined)
+        keepLogs(this.#context.folder, cell.folderName, deployment.logs);
+      const report = this.#notRun(cell, deployment, error);
+      if (isRefusal(error) && report.outcome === 'inconclusive') this.refusals.push(error);
+      return report;
+    } finally {
+      await deployment?.close();
+    }
+  }
+
+  #open({ column, protocol, scenario }: Cell): Promise<Deployment> {
+    const { driver } = this.#context;
+    const { signal } = this.#end;
+    const { kind } = column;
+    if (isRunDatabase(kind)) return Promise.resolve(runDatabaseDeployment);
+    const members = serversNeeded(scenario, this.#request.catalog, protocol.replicas);
+    const movableClocks = needsMovableClocks(scenario, this.#request.catalog);
+    const open = (): Promise<Deployment> =>
+      driver.open(kind, members, signal, this.#journal, { movableClocks });
+    // Wait until no other cell's fault has the servers down.
+    return this.#shared ? this.#inTurn(open) : open();
+  }
+
+  async #onDeployment(cell: Cell, deployment: Deployment): Promise<CellReport> {
+    const [first, ...firstControls] = await this.#firstAttempts(cell, deployment);
+    // Retries wait for the first attempts, so that the machine is less busy.
+    const main = first && (await this.#retry(cell, deployment, first, undefined));
+    const retries = main !== undefined && !hasUnexpectedViolation(main);
+    const controls: ControlReport[] = [];
+    for (const [index, report] of firstControls.entries()) {
+      const control = cell.scenario.controls[index];
+      controls.push(
+        retries && control !== undefined && report.arm !== undefined
+          ? judgeControl(control, await this.#retry(cell, deployment, report.arm, control))
+          : report,
+      );
+    }
+    const { result: earlyEnd } = this.#end;
+    const judged = judgeCell(main, controls, earlyEnd);
+    const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, earlyEnd) : [];
+    this.#failed ||= judged.outcome === 'failed';
+    return { ...this.#head(cell, deployment), ...judged, reasons, main, controls };
+  }
+
+  async #firstAttempts(
+    cell: Cell,
+    deployment: Deployment,
+  ): Promise<readonly [ExecutionReport | undefined, ...ControlReport[]]> {
+    const main = this.#unlessEnded(this.#execution(cell, deployment, undefined));
+    // Controls damage data on purpose, so they come last.
+    if (sharesUserState(cell.scenario, this.#request.resourceUrl)) await main;
+    return allEnded([
+      main,
+      ...cell.scenario.controls.map((control) => this.#control(cell, deployment, control)),
+    ]);
+  }
+
+  /** Repeats an execution once if the machine disturbed it; otherwise returns `first`. */
+  async #retry(
+    cell: Cell,
+    deployment: Deployment,
+    first: ExecutionReport,
+    control: ControlSpec | undefined,
+  ): Promise<ExecutionReport> {
+    const reasons = retryReasons(first, control);
+    if (reasons.length === 0 || !this.#mayRetry(cell)) return first;
+    const { folder, onNote } = this.#context;
+    onNote?.(
+      `retrying ${cell.scenario.name} on ${cell.column.name} (${first.arm}) once: ${reasons.join(', ')}`,
+    );
+    try {
+      const firstAttempt = {
+        folder: archiveExecution(folder, first),
+        reasons,
+        problems: first.problems,
+      };
+      return { ...(await this.#laterExecution(cell, deployment, control)), firstAttempt };
+    } catch (error) {
+      return withProblems(
+        first,
+        coded('not-started', this.#notRun(cell, deployment, error).problems),
+      );
+    }
+  }
+
+  #mayRetry({ scenario }: Cell): boolean {
+    const { catalog, live, resourceUrl, failFast } = this.#request;
+    if (this.#end.signal.aborted || (this.#failed && failFast === true)) return false;
+    // The user's servers get only the planned faults.
+    if (live !== undefined && serverFaults(scenario, catalog).length > 0) return false;
+    // What the first attempt left in the user's data could look like a violation.
+    return !checksUserState(scenario, resourceUrl);
+  }
+
+  /** Returns undefined if the run ended before the execution began. Other results remain valid. */
+  async #unlessEnded(execution: Promise<ExecutionReport>): Promise<ExecutionReport | undefined> {
+    try {
+      return await execution;
+    } catch (error) {
+      if (this.#end.result === undefined) throw error;
+      return undefined;
+    }
+  }
+
+  async #control(cell: Cell, deployment: Deployment, control: ControlSpec): Promise<ControlReport> {
+    const { mutate } = control;
+    const { how, reason } = planControl(control, cell.protocol);
+    if (how === 'prevented') {
+      return { mutate, result: 'prevented', note: reason ?? '', arm: undefined };
+    }
+    if (!this.#request.controls) {
+      return { mutate, result: 'not-run', note: '--no-controls', arm: undefined };
+    }
+    try {
+      return judgeControl(control, await this.#laterExecution(cell, deployment, control));
+    } catch (error) {
+      // The result of the main execution remains valid without this control.
+      const { problems } = this.#notRun(cell, deployment, error);
+      return { mutate, result: 'inconclusive', note: problems.join('; ') };
+    }
+  }
+
+  /** A control or a retry. It gets new servers if the scenario's faults act on servers. */
+  async #laterExecution(
+    cell: Cell,
+    deployment: Deployment,
+    control: ControlSpec | undefined,
+  ): Promise<ExecutionReport> {
+    if (serversNeeded(cell.scenario, this.#request.catalog) === 0)
+      return this.#execution(cell, deployment, control?.mutate);
+    const fresh = await this.#open(cell);
+    try {
+      const report = await this.#execution(cell, fresh, control?.mutate);
+      if (control === undefined)
+        keepLogs(this.#context.folder, `${report.folder}/attempt-2`, fresh.logs);
+      else if (judgeControl(control, report).result !== 'went-red')
+        keepLogs(this.#context.folder, report.folder, fresh.logs);
+      return report;
+    } finally {
+      await fresh.close();
+    }
+  }
+
+  #execution(
+    cell: Cell,
+    deployment: Deployment,
+    mutation: string | undefined,
+  ): Promise<ExecutionReport> {
+    const execute = (): Promise<ExecutionReport> => this.#execute(cell, deployment, mutation);
+    return sharesUserState(cell.scenario, this.#request.resourceUrl)
+      ? this.#userState(execute)
+      : execute();
+  }
+
+  #execute(
+    cell: Cell,
+    deployment: Deployment,
+    mutation: string | undefined,
+  ): Promise<ExecutionReport> {
+    return this.#inTurn(async () => {
+      this.#end.signal.throwIfAborted();
+      await this.#requirePermission();
+      const { folder } = this.#context;
+      const request = executionRequest(this.#request, this.#context, cell, deployment, mutation);
+      prepareExecutionFolder(request.folder);
+      const result = await this.#afterSetUp((onReady) =>
+        runExecution(request, {
+          journal: this.#journal,
+          signal: this.#end.signal,
+          whyEnded: () => this.#end.result?.problem,
+          catalog: this.#request.catalog,
+          adopt: (group) => {
+            deployment.adopt(group);
+          },
+          onReady,
+          onStep: this.#progressOf(cell, mutation ?? 'main'),
+        }),
+      );
+      this.undoFailures.push(...result.undoFailures);
+      const left = result.undoFailures.map((failure) => `not undone: ${failure}`);
+      return saveExecution(
+        folder,
+        withProblems(result.report, coded('undo-failed', left)),
+        result.history,
+      );
+    });
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    return this.#executions(async () => {
+      const leftMs = this.#restUntilMs - performance.now();
+      if (leftMs > 0) await delay(leftMs, undefined, { signal: this.#end.signal });
+      return work();
+    });
+  }
+
+  async #requirePermission(): Promise<void> {
+    const leftMs = await this.#context.permittedMs?.();
+    if (leftMs === undefined) return;
+    this.#end.permitFor(leftMs);
+    this.#end.signal.throwIfAborted();
+  }
+
+  /** Holds the setup gate until `work` calls `onReady` or fails. */
+  async #afterSetUp<T>(work: (onReady: () => Promise<void>) => Promise<T>): Promise<T> {
+    let inside = true;
+    const leave = (): void => {
+      if (inside) this.#gate.leave();
+      inside = false;
+    };
+    this.#gate.enter();
+    try {
+      return await work(() => {
+        leave();
+        return this.#gate.quiet();
+      });
+    } finally {
+      leave();
+      if (this.#shared) this.#restUntilMs = performance.now() + restMs;
+    }
+  }
+
+  #progressOf(cell: Cell, execution: string): (step: StepReport) => void {
+    const total = cell.scenario.steps.length;
+    let done = 0;
+    return (step) => {
+      done += 1;
+      const { scenario, column } = cell;
+      const where = { scenario: scenario.name, column: column.name, execution };
+      this.#context.onProgress({ ...where, done, total, step });
+    };
+  }
+
+  #head(
+    cell: Cell,
+    deployment: Deployment | undefined,
+  ): Pick<CellReport, 'scenario' | 'title' | 'column' | 'protocol' | 'target' | 'round' | 'seed'> {
+    const { scenario, column, protocol, round } = cell;
+    return {
+      scenario: scenario.name,
+      title: scenario.title,
+      column: column.name,
+      protocol: protocol.id,
+      target: deployment === undefined ? '' : this.#shown(deployment),
+      round,
+      ...(this.#request.varySeed === true ? { seed: seedOfRound(this.#request, round) } : {}),
+    };
+  }
+
+  #shown({ target }: Deployment): string {
+    if (!isRunDatabase(target.kind)) return displayTarget(target);
+    const { resourceUrl } = this.#request;
+    return resourceUrl === undefined ? 'the embedded database' : redactUrl(resourceUrl);
+  }
+
+  /** Reports a cell that could not run. Rethrows unexpected errors. */
+  #notRun(cell: Cell, deployment: Deployment | undefined, error: unknown): CellReport {
+    const earlyEnd = this.#end.result ?? (error instanceof Interrupted ? interrupted : undefined);
+    if (earlyEnd !== undefined)
+      return this.#without(cell, deployment, earlyEnd.outcome, earlyEnd.problem);
+    const unreachable = error instanceof TargetError || error instanceof PermissionError;
+    if (!unreachable && !isRefusal(error)) throw error;
+    return this.#without(
+      cell,
+      deployment,
+      unreachable ? 'unreachable' : 'inconclusive',
+      whyNot(error),
+    );
+  }
+
+  #without(
+    cell: Cell,
+    deployment: Deployment | undefined,
+    outcome: RunOutcome,
+    problem: string,
+  ): CellReport {
+    const head = this.#head(cell, deployment);
+    const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.result) : [];
+    return { ...head, outcome, problems: [problem], reasons, main: undefined, controls: [] };
+  }
+}

@@ -1,0 +1,382 @@
+/** Sets up an execution's observer, resource, proxies and workers, and registers their cleanup. */
+import { randomBytes } from 'node:crypto';
+import { resolve } from 'node:path';
+import { TargetError, UndoFailed } from '../../domain/errors.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import { urlWithoutPassword } from '../../domain/full-url.ts';
+import { redactUrl } from '../../domain/redact.ts';
+import { displayTarget } from '../../domain/target.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { LockObserver } from '../../chaos/protocol/protocol.ts';
+import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+import { startResourceServer } from '../resource/resource-server.ts';
+import { withoutPassword } from '../resource/resource-url.ts';
+import { stockRun, type LedgerRow, type ResourceServer } from '../resource/resource.ts';
+import type { Actor } from '../workers/actor.ts';
+import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
+import { BypassCheck } from './bypass-check.ts';
+import type { DeploymentServers } from '../../chaos/drivers/driver.ts';
+import { FaultLog, type FaultLogOptions } from './fault-log.ts';
+import { untilTrue } from '../../platform/until-true.ts';
+import { LockWatch } from './lock-watch.ts';
+import { withGranularity } from '../plan/granularity.ts';
+import { isCustomCheck, CustomChecks } from '../../chaos/custom-checks.ts';
+import { coded, type Problem } from './problems.ts';
+import { Recorder } from '../../history/recorder.ts';
+import { brokenRule } from '../file/schema.ts';
+import type { Undoing } from '../../chaos/recovery/undoing.ts';
+import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
+import { RouteCheck } from './route-check.ts';
+import { usesLock } from '../plan/worker-demands.ts';
+import { createWorkerPool } from '../workers/worker-pool.ts';
+import {
+  queryWorker,
+  checkClocks,
+  findRoute,
+  startActor,
+  type WorkersOfExecution,
+} from './start-workers.ts';
+import { runDatabaseAt, isRunDatabase } from '../resource/run-database.ts';
+
+export interface Environment {
+  readonly recorder: Recorder;
+  readonly actors: ReadonlyMap<string, Actor>;
+  readonly watch: LockWatch;
+  /** Watches of the other locks that steps use, by name. */
+  readonly others: ReadonlyMap<string, LockWatch>;
+  readonly faults: FaultLog;
+  /** Whether workers go through their proxies, as the servers see it. */
+  readonly routes: RouteCheck;
+  readonly bypass: BypassCheck;
+  /** Nonfatal setup problems. */
+  readonly notes: readonly Problem[];
+  endWorkers(): Promise<void>;
+  /** Reads every attempt that reached the resource into the history. */
+  recordLedger(): Promise<readonly LedgerRow[]>;
+  /** The custom invariants. */
+  readonly customChecks: CustomChecks;
+}
+
+const readyWithinMs = 30_000;
+/** The steady-state check does not test expiry, so its lease must not end on a slow machine. */
+const minSteadyStateLeaseMs = 10_000;
+const watchEvery = { share: 80, minMs: 10, maxMs: 100 } as const;
+
+/**
+ * @throws {TargetError} if the service or resource is unreachable, or a worker does not start
+ * @throws {UsageError} if the custom worker lacks a required capability
+ */
+export async function prepareEnvironment(
+  original: ExecutionRequest,
+  context: ExecutionContext,
+  undoing: Undoing,
+): Promise<Environment> {
+  const database = isRunDatabase(original.target.kind)
+    ? await openResource(original, undoing)
+    : undefined;
+  const request =
+    database === undefined ? original : { ...original, target: runDatabaseAt(database.endpoint) };
+  const { scenario } = request;
+  // A random prefix avoids collisions with other runs and their leftover keys.
+  const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
+  const lock = `${prefix}/${scenario.lock.name}`;
+  const route = await findRoute(request, prefix);
+  const execution = { request, context, undoing, lock, prefix, route };
+  await queryWorker(execution);
+  const observer = await openObserver(request, prefix, undoing);
+  const notes = await steadyState(request, observer, `${prefix}/steady-state`);
+  const resource = database ?? (await openResource(request, undoing));
+  const originNs = process.hrtime.bigint();
+  const recorder = new Recorder(headerOf(request), originNs);
+  const watch = watchOf(request, { observer, lock, recorder });
+  const others = watchOthers(request, { observer, prefix, recorder });
+  // Workers are slow to start, so check for Ctrl-C first.
+  context.signal.throwIfAborted();
+  const pool = createWorkerPool();
+  undoing.push('worker pool', () => pool.close());
+  let attempts = 0;
+  const nextAttempt = (): number => (attempts += 1);
+  const sharedContext = { ...execution, pool, resource, recorder, originNs, nextAttempt };
+  const started = await Promise.all(scenario.workers.map((id) => startActor(id, sharedContext)));
+  const support = context.catalog.supportOf(request.target.kind);
+  const bypass = new BypassCheck(started, [watch, ...others.values()], support);
+  const clocks = await checkClocks(started);
+  startWatching([watch, ...others.values()], undoing);
+  const logContext = faultContext(execution, observer, watch);
+  const faults = openFaults(
+    { ...context, findFault: context.catalog.findFault, recorder, context: logContext, bypass },
+    undoing,
+  );
+  // Pushed last so that it runs first: the other undo actions require the servers.
+  undoing.push('servers', () => restoreServers(request.servers, observer, lock));
+  return {
+    recorder,
+    actors: new Map(started.map((actor) => [actor.id, actor])),
+    bypass,
+    watch,
+    others,
+    routes: routesOf(scenario, observer, started),
+    faults,
+    notes: [...coded('no-steady-state', notes), ...coded('worker-error', clocks)],
+    endWorkers: () => pool.close(),
+    recordLedger: () => recordLedger(resource, recorder, lock, scenario.resource.kind),
+    customChecks: customInvariants(execution, resource),
+  };
+}
+
+function faultContext(
+  { request, context, prefix, lock }: WorkersOfExecution,
+  observer: LockObserver,
+  watch: LockWatch,
+): FaultLogOptions['context'] {
+  const { protocol, target, mutation, servers } = request;
+  return {
+    support: context.catalog.supportOf(target.kind),
+    protocol,
+    target,
+    prefix,
+    lock,
+    observer,
+    folder: resolve(request.folder),
+    renewEveryMs: request.scenario.lock.renewEveryMs,
+    mutation,
+    servers,
+    withoutPolling: (work) => watch.withoutPolling(work),
+  };
+}
+
+/** Restarts the servers and waits for a reply, because an ensemble must elect a leader first. */
+async function restoreServers(
+  servers: DeploymentServers | undefined,
+  observer: LockObserver,
+  lock: string,
+): Promise<void> {
+  if (servers?.restore === undefined) return;
+  await servers.restore();
+  const answers = (): Promise<boolean> =>
+    observer.state(lock).then(
+      () => true,
+      () => false,
+    );
+  await untilTrue(answers, readyWithinMs, new AbortController().signal);
+}
+
+function routesOf(
+  scenario: Scenario,
+  observer: LockObserver,
+  started: readonly Actor[],
+): RouteCheck {
+  const actors = started.filter(({ id }) => usesLock(scenario, id));
+  return new RouteCheck({ observer, actors, customProgram: scenario.worker !== undefined });
+}
+
+/** Creates a watch for each other lock that steps use, by name. */
+function watchOthers(
+  request: ExecutionRequest,
+  {
+    prefix,
+    ...seen
+  }: { readonly observer: LockObserver; readonly prefix: string; readonly recorder: Recorder },
+): ReadonlyMap<string, LockWatch> {
+  const names = request.scenario.steps.flatMap((step) => ('lock' in step ? [step.lock] : []));
+  return new Map(
+    names.map((name) => [name, watchOf(request, { ...seen, lock: `${prefix}/${name}` })]),
+  );
+}
+
+function startWatching(watches: readonly LockWatch[], undoing: Undoing): void {
+  for (const watch of watches) {
+    watch.start();
+    undoing.push('observer loop', () => watch.stop());
+  }
+}
+
+function watchOf(
+  { scenario, protocol }: ExecutionRequest,
+  what: { readonly observer: LockObserver; readonly lock: string; readonly recorder: Recorder },
+): LockWatch {
+  return new LockWatch({
+    ...what,
+    witness: protocol.fenceSource ?? `${protocol.family} record`,
+    everyMs: watchInterval(scenario.lock.leaseMs),
+  });
+}
+
+function customInvariants(
+  { request, context, lock }: Pick<WorkersOfExecution, 'request' | 'context' | 'lock'>,
+  resource: ResourceServer,
+): CustomChecks {
+  const { host, port } = resource.endpoint;
+  return new CustomChecks(request.scenario, {
+    query: (sql) => resource.query(sql),
+    env: {
+      FENCEPOST_TARGET: urlWithoutPassword(request.target),
+      FENCEPOST_LOCK: lock,
+      FENCEPOST_RESOURCE_ADDRESS: `${host}:${port}`,
+    },
+    signal: context.signal,
+  });
+}
+
+/** Faults end before their workers and proxies close, even if the script fails. */
+function openFaults(options: FaultLogOptions, undoing: Undoing): FaultLog {
+  const faults = new FaultLog(options);
+  undoing.push('faults', async () => {
+    const failed = await faults.endAll();
+    if (failed.length > 0) throw new UndoFailed(failed.join('; '), { code: 'fault-not-ended' });
+  });
+  return faults;
+}
+
+function headerOf(request: ExecutionRequest): ConstructorParameters<typeof Recorder>[0] {
+  const { scenario, runId, tool, seed, mutation, protocol } = request;
+  return {
+    runId,
+    scenario: scenario.name,
+    tool,
+    seed,
+    clock: 'host-monotonic',
+    accept: brokenRule(mutation) ?? scenario.resource.accept,
+    invariants: withGranularity(
+      scenario.invariants.filter((spec) => !isCustomCheck(spec)),
+      protocol,
+    ),
+  };
+}
+
+function watchInterval(leaseMs: number): number {
+  const { share, minMs, maxMs } = watchEvery;
+  return Math.min(maxMs, Math.max(minMs, Math.round(leaseMs / share)));
+}
+
+async function openObserver(
+  request: ExecutionRequest,
+  prefix: string,
+  undoing: Undoing,
+): Promise<LockObserver> {
+  const { protocol, target, throwaway } = request;
+  const clientName = 'fencepost-observer';
+  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+  undoing.push('observer', () => observer.close());
+  await undoing.announceDurably(
+    `keys under ${prefix} on ${displayTarget(target)}`,
+    {
+      type: 'remove-keys',
+      protocol: protocol.id,
+      target: urlWithoutPassword(target),
+      prefix,
+      throwaway,
+    },
+    async () => {
+      try {
+        await observer.cleanUp(prefix);
+      } catch (error) {
+        // An unreachable lab server needs no cleanup.
+        if (!throwaway || !(error instanceof TargetError)) throw error;
+      }
+    },
+  );
+  return observer;
+}
+
+/** Verifies that the target works without faults: acquires, observes and releases one lock. */
+async function steadyState(
+  request: ExecutionRequest,
+  observer: LockObserver,
+  lock: string,
+): Promise<string[]> {
+  const { protocol, target, scenario } = request;
+  const context = { target, requestTimeoutMs, clientName: 'fencepost-probe', mutation: undefined };
+  const client = await protocol.connect(context);
+  try {
+    const owner = stringToText(`probe.${randomBytes(6).toString('hex')}`);
+    const leaseMs = Math.max(scenario.lock.leaseMs, minSteadyStateLeaseMs);
+    const taken = await client.acquire({ lock, owner, leaseMs, waitMs: 0 });
+    if (taken.outcome !== 'ok')
+      return [
+        `the lock did not work before any fault was injected: the acquire result was ${taken.code}`,
+      ];
+    const held = await observer.state(lock);
+    const released = await client.release(lock, taken.grant);
+    const after = await observer.state(lock);
+    if (held.kind !== 'held' || held.owner !== owner) {
+      return [
+        'the lock did not work before any fault was injected: a granted lock was not visible on the server',
+      ];
+    }
+    if (released.outcome !== 'ok')
+      return [
+        `the lock did not work before any fault was injected: the release result was ${released.code}`,
+      ];
+    return after.kind === 'absent'
+      ? []
+      : ['the lock did not work before any fault was injected: a released lock is still held'];
+  } finally {
+    await client.close();
+  }
+}
+
+async function openResource(request: ExecutionRequest, undoing: Undoing): Promise<ResourceServer> {
+  const { resourceUrl, folder, mutation, scenario } = request;
+  const { accept, stockApart } = scenario.resource;
+  const run = `r${randomBytes(6).toString('hex')}`;
+  const started: { server?: ResourceServer } = {};
+  const stop = async (): Promise<void> => {
+    await started.server?.stop();
+  };
+  if (resourceUrl !== undefined) {
+    const url = withoutPassword(resourceUrl);
+    for (const name of stockApart === true ? [run, stockRun(run)] : [run]) {
+      const what = `schema fencepost_${name} on ${redactUrl(resourceUrl)}`;
+      await undoing.announceDurably(what, { type: 'drop-schema', url, run: name }, stop);
+    }
+  }
+  const reader = openProcessReader();
+  const server = await startResourceServer({
+    accept: brokenRule(mutation) ?? accept,
+    stockApart,
+    url: resourceUrl,
+    folder,
+    run,
+    onSpawn: async (pid) => {
+      const facts = await reader.read(pid);
+      if (facts === undefined) return;
+      const group = { pid, startTime: facts.startTime };
+      undoing.announce(`resource (pid ${pid})`, { type: 'end-resource', group }, stop);
+    },
+  });
+  started.server = server;
+  return server;
+}
+
+async function recordLedger(
+  server: ResourceServer,
+  recorder: Recorder,
+  lock: string,
+  resource: string,
+): Promise<readonly LedgerRow[]> {
+  const about = {
+    kind: 'observation',
+    process: 'observer',
+    source: 'resource',
+    lock,
+    resource,
+    witness: 'ledger',
+  } as const;
+  const rows = await server.ledger();
+  for (const row of rows) {
+    recorder.record({
+      ...about,
+      fact: 'effect-row',
+      owner: row.owner,
+      ...(row.fence === undefined ? {} : { fence: row.fence }),
+      order: row.seq,
+      business: row.action,
+      subject: row.subject,
+      effectId: row.operationId,
+      accepted: row.accepted && !row.replayed,
+    });
+  }
+  recorder.record({ ...about, fact: 'read-to-end' });
+  return rows;
+}

@@ -1,0 +1,78 @@
+/** The parameters and context of one execution of a scenario. */
+import type { StepReport } from '../../domain/run/run-report.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import type { Target } from '../../domain/target.ts';
+import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
+import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
+import type { DeploymentServers, Deployment } from '../../chaos/drivers/driver.ts';
+import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
+import type { ChaosCatalog } from '../faults/catalog.ts';
+import type { RunRequest, RunContext } from './run-request.ts';
+import type { Cell } from '../plan/cells.ts';
+import { seedOfRound } from '../plan/plan.ts';
+
+export interface ExecutionRequest {
+  readonly scenario: Scenario;
+  /** The mutation of a control. Undefined in the main execution. */
+  readonly mutation: string | undefined;
+  readonly protocol: LockProtocol;
+  readonly target: Target;
+  /** The server ends with the run. */
+  readonly throwaway: boolean;
+  /** Whether the run has controls. */
+  readonly controls: boolean;
+  /** The servers that faults may stop, if any. */
+  readonly servers: DeploymentServers | undefined;
+  readonly resourceUrl: string | undefined;
+  readonly seed: string;
+  readonly runId: string;
+  readonly tool: string;
+  /** The output folder. `folderName` is its name in the report. */
+  readonly folder: string;
+  readonly folderName: string;
+}
+
+/** The services that a run provides to its executions. */
+export interface ExecutionContext {
+  readonly journal: UndoJournal;
+  readonly signal: AbortSignal;
+  /** Returns the reason why the signal was aborted, if it was. */
+  readonly whyEnded: () => string | undefined;
+  readonly catalog: ChaosCatalog;
+  /** Binds a worker's process group to the throwaway servers. */
+  readonly adopt: (group: ProcessIdentity) => void;
+  /** Resolves when the script may begin. */
+  readonly onReady: () => Promise<void>;
+  readonly onStep: (step: StepReport) => void;
+}
+
+export function executionRequest(
+  request: RunRequest,
+  context: RunContext,
+  cell: Cell,
+  deployment: Deployment,
+  mutation: string | undefined,
+): ExecutionRequest {
+  const { folder, runId } = context;
+  const { tool, resourceUrl, controls } = request;
+  const { scenario, protocol } = cell;
+  const seed = seedOfRound(request, cell.round);
+  const { target, throwaway, servers } = deployment;
+  const folderName =
+    mutation === undefined ? cell.folderName : `${cell.folderName}/control-${mutation}`;
+  return {
+    scenario,
+    mutation,
+    protocol,
+    target,
+    throwaway,
+    controls,
+    servers,
+    resourceUrl,
+    seed,
+    runId,
+    tool,
+    folder: `${folder}/${folderName}`,
+    folderName,
+  };
+}

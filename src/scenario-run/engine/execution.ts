@@ -1,0 +1,240 @@
+/** One execution of a scenario: unchanged, or as a control with one safeguard removed. */
+import { hostname } from 'node:os';
+import { judge } from '../../history/invariants/judge.ts';
+import { FencepostError } from '../../domain/errors.ts';
+import type { History } from '../../domain/run/event.ts';
+import type { OwnerToken } from '../../domain/lock/holder.ts';
+import type { ExecutionReport } from '../../domain/run/run-report.ts';
+import type { LedgerRow } from '../resource/resource.ts';
+import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
+import { missingEvidence } from './evidence.ts';
+import { eventText } from '../../history/timeline/event-text.ts';
+import { withGranularity } from '../plan/granularity.ts';
+import { ClockMeter } from './clock-meter.ts';
+import { LagMeter, type SilentTime } from './lag-meter.ts';
+import { isCustomCheck } from '../../chaos/custom-checks.ts';
+import { coded, withProblems, type Problem } from './problems.ts';
+import { runScript, scriptNotRun, type ScriptResult } from './script.ts';
+import { prepareEnvironment, type Environment } from './environment.ts';
+import { timelineOf } from './timeline.ts';
+import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
+import { Undoing } from '../../chaos/recovery/undoing.ts';
+import { invariantReports } from './verdicts.ts';
+import { timeoutSignal } from '../../domain/waiting.ts';
+
+export interface ExecutionResult {
+  readonly report: ExecutionReport;
+  readonly history: History;
+  /** What could not be undone. */
+  readonly undoFailures: readonly string[];
+}
+
+/**
+ * Prepares, executes, checks, undoes and reports. The undo always runs. It precedes the report,
+ * so that servers are restored first and the report covers the complete history.
+ * @throws {TargetError} if the lock service or the resource is unreachable at the start
+ */
+export async function runExecution(
+  request: ExecutionRequest,
+  context: ExecutionContext,
+): Promise<ExecutionResult> {
+  const undoing = new Undoing(context.journal);
+  let observed: Observed;
+  let undoFailures: readonly string[];
+  try {
+    const environment = await prepareEnvironment(request, context, undoing);
+    const executed = await execute(request, context, environment);
+    observed = await check(request, environment, executed);
+  } finally {
+    undoFailures = await undoing.run();
+  }
+  const history = observed.environment.recorder.history();
+  return { report: report(request, observed, history, context.whyEnded()), history, undoFailures };
+}
+
+interface Executed {
+  readonly script: ScriptResult;
+  /** Custom checks that failed before the first step. If there are any, no step ran. */
+  readonly initialFailures: readonly string[];
+  readonly schedulerLagMs: number;
+  readonly totalLagMs: number;
+  readonly clockStepMs: number | undefined;
+}
+
+interface Observed extends Executed {
+  readonly environment: Environment;
+  readonly ledger: readonly LedgerRow[] | undefined;
+  readonly grantOwners: readonly OwnerToken[] | undefined;
+  readonly expiredOwners: readonly OwnerToken[];
+  readonly notes: readonly Problem[];
+}
+
+/** Runs the steps and ends their faults. Measures scheduler lag and clock steps meanwhile. */
+async function execute(
+  request: ExecutionRequest,
+  context: ExecutionContext,
+  environment: Environment,
+): Promise<Executed> {
+  await context.onReady();
+  const lag = new LagMeter(environment.actors.values(), heartbeatEveryMs);
+  const clock = new ClockMeter();
+  const initialFailures = await environment.customChecks.steadyState();
+  const script =
+    initialFailures.length > 0
+      ? scriptNotRun(request.scenario)
+      : await runSteps(request, context, environment);
+  await environment.faults.endAll();
+  await environment.routes.atEnd();
+  const schedulerLagMs = lag.stop(silentTimes(environment));
+  const totalLagMs = lag.totalWithin(script.leaseMs);
+  return { script, initialFailures, schedulerLagMs, totalLagMs, clockStepMs: clock.stop() };
+}
+
+/** Reads the final state of the lock and the resource, and runs the last custom checks. */
+async function check(
+  request: ExecutionRequest,
+  environment: Environment,
+  executed: Executed,
+): Promise<Observed> {
+  const { initialFailures } = executed;
+  const ran = initialFailures.length === 0;
+  const problems = ran ? notesOf(environment, request) : coded('no-steady-state', initialFailures);
+  const unread: string[] = [];
+  const { ledger, grantOwners } = await readWitnesses(environment, unread);
+  const notes = [...environment.notes, ...problems, ...coded('evidence-missing', unread)];
+  if (ran) await environment.customChecks.run('after', 'at the end');
+  const expiredOwners = (grantOwners ?? []).filter(
+    (owner) => environment.watch.endOf(owner)?.cause === 'expired',
+  );
+  return { ...executed, environment, ledger, grantOwners, expiredOwners, notes };
+}
+
+/** Evaluates the invariants and the evidence, unless the execution was cut short. */
+function report(
+  request: ExecutionRequest,
+  observed: Observed,
+  history: History,
+  cutShort: string | undefined,
+): ExecutionReport {
+  const { scenario, protocol } = request;
+  const { environment, script, schedulerLagMs, clockStepMs } = observed;
+  const faults = environment.faults.reports();
+  const facts = {
+    arm: request.mutation ?? 'main',
+    folder: request.folderName,
+    tookMs: environment.recorder.reportMs(),
+    steps: script.steps,
+    faults,
+    timeline: timelineOf(script.steps, faults),
+    schedulerLagMs,
+    clockStepMs,
+  };
+  if (cutShort !== undefined)
+    return { ...facts, invariants: [], problems: [cutShort], reasons: ['ended-early'], cutShort };
+  const specs = [...scenario.invariants, ...scenario.reportOnly].filter(
+    (spec) => !isCustomCheck(spec),
+  );
+  const builtIn = judge(history, withGranularity(specs, protocol));
+  const results = [...builtIn, ...environment.customChecks.results()];
+  const invariants = invariantReports(scenario, results, eventDescriber(observed, history));
+  const shortfalls = shortfallsIn(history, protocol.shortfallCodes);
+  const gaps = missingEvidence({ ...observed, ...script, scenario, faults, machine: hostname() });
+  return withProblems({ ...facts, invariants, problems: [], shortfalls }, gaps);
+}
+
+function runSteps(
+  { scenario, protocol }: ExecutionRequest,
+  context: ExecutionContext,
+  environment: Environment,
+): Promise<ScriptResult> {
+  const limit = timeoutSignal(scenario.limits.runMs);
+  return runScript({
+    scenario,
+    ...environment,
+    granularityMs: protocol.expiryGranularityMs,
+    signal: AbortSignal.any([context.signal, limit]),
+    onStep: context.onStep,
+    afterStep: ({ id }) => environment.customChecks.run('during', `after step ${id}`),
+  });
+}
+
+const settlingNs = 1_000_000_000n;
+
+/** The periods in which a fault explains the late heartbeats of a worker. */
+function silentTimes({ faults, recorder }: Environment): readonly SilentTime[] {
+  return faults.reports().map(({ target, beganAtMs, endedAtMs }) => ({
+    worker: target,
+    fromNs: recorder.monotonicNs(beganAtMs) - settlingNs,
+    toNs: recorder.monotonicNs(endedAtMs ?? beganAtMs) + settlingNs,
+  }));
+}
+
+function notesOf(
+  { actors, bypass, routes, faults }: Environment,
+  { scenario }: ExecutionRequest,
+): readonly Problem[] {
+  const errors = [...actors.values()].flatMap(({ handle }) =>
+    handle.problems().map(({ message }) => message),
+  );
+  return [
+    ...coded('worker-error', errors),
+    ...coded('proxy-bypassed', bypass.problems(scenario)),
+    ...routes.problems,
+    ...coded('undo-failed', faults.failures),
+  ];
+}
+
+/** Stops the workers first, so that no request arrives after the final reads. */
+async function readWitnesses(
+  environment: Environment,
+  notes: string[],
+): Promise<Pick<Observed, 'ledger' | 'grantOwners'>> {
+  await environment.endWorkers();
+  let grantOwners: readonly OwnerToken[] | undefined;
+  let ledger: readonly LedgerRow[] | undefined;
+  try {
+    for (const watch of [environment.watch, ...environment.others.values()]) await watch.settle();
+    grantOwners = environment.watch.grants.map(({ owner }) => owner);
+  } catch (error) {
+    notes.push(`the lock service could not be read at the end: ${messageOf(error)}`);
+  }
+  if (environment.watch.failure !== undefined) {
+    notes.push(
+      `fencepost's monitoring connection could not read the lock: ${messageOf(environment.watch.failure)}`,
+    );
+  }
+  try {
+    ledger = await environment.recordLedger();
+  } catch (error) {
+    notes.push(`the resource could not be read at the end: ${messageOf(error)}`);
+  }
+  return { ledger, grantOwners };
+}
+
+function messageOf(error: unknown): string {
+  if (error instanceof FencepostError) return error.message;
+  throw error;
+}
+
+function eventDescriber(
+  { script, environment }: Observed,
+  history: History,
+): (seq: number) => string {
+  const steps = new Map(script.performed.map(({ op, step }) => [op.id, step.id]));
+  const stepOf = (op: string): string => steps.get(op)?.replace(/^[^-]*-/, '') ?? op;
+  return (seq) => {
+    const event = history.events[seq];
+    if (event === undefined) return `event ${seq}`;
+    return eventText(event, environment.recorder.reportMs(event.atNs), stepOf);
+  };
+}
+
+/** Counts in the history, because automatic renewals are not steps. */
+function shortfallsIn(
+  { events }: History,
+  codes: readonly string[] | undefined,
+): number | undefined {
+  if (codes === undefined) return undefined;
+  return events.filter((event) => event.kind === 'complete' && codes.includes(event.code ?? ''))
+    .length;
+}

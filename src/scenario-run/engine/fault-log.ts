@@ -1,0 +1,269 @@
+/**
+ * Tracks an execution's faults with their journal entries and evidence. Ends them in reverse order.
+ */
+import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts';
+import type { Step } from '../../domain/run/scenario.ts';
+import type { Actor } from '../workers/actor.ts';
+import type { BypassCheck } from './bypass-check.ts';
+import type { ActiveFault, Fault, FaultContext, SharedFaultContext } from '../faults/fault.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
+import type { FindFault } from '../faults/catalog.ts';
+import { participantOf } from '../faults/participant.ts';
+
+type FaultStep = Step & { kind: 'fault' };
+
+interface Entry {
+  readonly step: FaultStep;
+  readonly active: ActiveFault;
+  readonly journalIds: readonly number[];
+  readonly timer: NodeJS.Timeout;
+  readonly proxyEvidence: () => readonly Evidence[];
+  report: FaultReport;
+}
+
+export interface FaultLogOptions {
+  readonly recorder: Recorder;
+  readonly journal: UndoJournal;
+  readonly findFault: FindFault;
+  readonly context: SharedFaultContext;
+  readonly bypass?: BypassCheck;
+  readonly signal: AbortSignal;
+}
+
+export class FaultLog {
+  readonly #options: FaultLogOptions;
+  readonly #entries = new Map<string, Entry>();
+  readonly #finished: FaultReport[] = [];
+  readonly #failures: string[] = [];
+
+  constructor(options: FaultLogOptions) {
+    this.#options = options;
+  }
+
+  /** All faults so far, by start time. */
+  reports(): readonly FaultReport[] {
+    return [...this.#finished, ...[...this.#entries.values()].map(({ report }) => report)].sort(
+      (a, b) => a.beganAtMs - b.beganAtMs,
+    );
+  }
+
+  /** Distinct error messages of the faults that could not be ended. */
+  get failures(): readonly string[] {
+    return [...this.#failures];
+  }
+
+  /** The steps of the active faults, including faults that could not be ended. */
+  get active(): ReadonlyMap<string, FaultStep> {
+    return new Map([...this.#entries].map(([id, { step }]) => [id, step]));
+  }
+
+  /** Injects a step's fault. It lasts until `end` or `endAll`, or for `lifetimeMs`. */
+  async begin(step: FaultStep, actor: Actor, lifetimeMs: number): Promise<FaultReport> {
+    const { recorder, journal, findFault, context: logContext, signal, bypass } = this.#options;
+    const fault = findFault(step.fault);
+    if (fault === undefined) {
+      throw new FencepostError(`unknown fault "${step.fault}"`, { code: 'unknown-fault' });
+    }
+    const journalIds: number[] = [];
+    const beginning = new Beginning(signal);
+    const active = await this.#act(journalIds, fault, {
+      ...logContext,
+      id: step.id,
+      worker: participantOf(actor.handle, actor.proxies),
+      get owner() {
+        return actor.owner;
+      },
+      options: step.options,
+      lifetimeMs,
+      nowNs: () => recorder.nowNs(),
+      record: (event) => void recorder.record(event),
+      willDo: (what, undo) => {
+        const journalId = journal.will(what, undo);
+        journalIds.push(journalId);
+        return journal.flush(journalId);
+      },
+      signal: beginning.signal,
+    }).finally(() => {
+      beginning.isOver();
+    });
+    const report = this.#recordBegin(step, active);
+    const timer = setTimeout(() => {
+      this.#outlived(step.id, lifetimeMs).catch((error: unknown) => {
+        if (this.#entries.has(step.id)) this.#fail(step.id, error);
+      });
+    }, lifetimeMs);
+    // A lost write concerns the proxy to the resource, which only the worker uses.
+    const checked = fault.needsProxies === true && step.options['of'] !== 'write';
+    const proxyEvidence = (): readonly Evidence[] =>
+      checked && bypass !== undefined ? [bypass.evidence(actor, recorder.nowNs())] : [];
+    this.#entries.set(step.id, { step, proxyEvidence, active, journalIds, timer, report });
+    return fault.kind === 'instant' ? this.end(step.id) : report;
+  }
+
+  /**
+   * Ends one fault and proves that it lasted.
+   * @throws {FencepostError} if it is not active
+   */
+  async end(id: string, extra: readonly Evidence[] = []): Promise<FaultReport> {
+    const entry = this.#entries.get(id);
+    if (entry === undefined) {
+      throw new FencepostError(`fault ${id} has ended already`, { code: 'fault-ended' });
+    }
+    clearTimeout(entry.timer);
+    const evidence = [...extra, ...(await entry.active.end()), ...entry.proxyEvidence()];
+    const { recorder, journal } = this.#options;
+    // A concurrent call may have ended the same fault.
+    if (!this.#entries.delete(id)) {
+      throw new FencepostError(`fault ${id} has ended already`, { code: 'fault-ended' });
+    }
+    for (const journalId of entry.journalIds) journal.done(journalId);
+    recorder.record({ ...eventOf(entry.step, entry.active), phase: 'end', evidence });
+    const report = {
+      ...entry.report,
+      endedAtMs: recorder.reportMs(),
+      evidence: [...entry.report.evidence, ...evidence.map((one) => toReport(one, recorder))],
+    };
+    this.#finished.push({ ...report, proven: isProven(report.evidence) });
+    return { ...report, proven: isProven(report.evidence) };
+  }
+
+  /**
+   * Ends all active faults, latest first. A fault that cannot be ended stays in the journal and
+   * does not block the others.
+   * @returns the error messages
+   */
+  async endAll(): Promise<readonly string[]> {
+    const failed: string[] = [];
+    for (const id of [...this.#entries.keys()].reverse()) {
+      try {
+        await this.end(id);
+      } catch (error) {
+        // It is not an error if the lifetime timer ended the fault first.
+        if (this.#entries.has(id)) failed.push(this.#fail(id, error));
+      }
+    }
+    return failed;
+  }
+
+  /** A fault that could not act at all leaves nothing to undo. */
+  async #act(journalIds: number[], fault: Fault, context: FaultContext): Promise<ActiveFault> {
+    try {
+      return await fault.begin(context);
+    } catch (error) {
+      if (error instanceof FaultNotApplied) {
+        for (const journalId of journalIds) this.#options.journal.done(journalId);
+      }
+      throw error;
+    }
+  }
+
+  #fail(id: string, error: unknown): string {
+    const why = error instanceof Error ? error.message : String(error);
+    const failure = `fault ${id} could not be ended: ${why}`;
+    if (!this.#failures.includes(failure)) this.#failures.push(failure);
+    return failure;
+  }
+
+  /** Records a fault that was observed instead of injected, such as an expiry. */
+  observed(id: string, fault: string, target: string, evidence: readonly Evidence[]): FaultReport {
+    const { recorder } = this.#options;
+    const event = { kind: 'fault', process: 'observer', source: 'service', faultId: id } as const;
+    recorder.record({ ...event, fault, target, phase: 'begin', evidence: [] });
+    recorder.record({ ...event, fault, target, phase: 'end', evidence });
+    const atMs = recorder.reportMs();
+    const reports = evidence.map((one) => toReport(one, recorder));
+    const report: FaultReport = {
+      id,
+      fault,
+      target,
+      beganAtMs: atMs,
+      endedAtMs: atMs,
+      proven: isProven(reports),
+      evidence: reports,
+    };
+    this.#finished.push(report);
+    return report;
+  }
+
+  #recordBegin(step: FaultStep, active: ActiveFault): FaultReport {
+    const { recorder } = this.#options;
+    const { evidence, target } = active;
+    recorder.record({ ...eventOf(step, active), phase: 'begin', evidence });
+    return {
+      id: step.id,
+      fault: step.fault,
+      target,
+      beganAtMs: recorder.reportMs(),
+      endedAtMs: undefined,
+      proven: false,
+      evidence: evidence.map((one) => toReport(one, recorder)),
+    };
+  }
+
+  /** Ends a fault that exceeded its lifetime, and marks it as unproven. */
+  async #outlived(id: string, lifetimeMs: number): Promise<void> {
+    if (!this.#entries.has(id)) return;
+    await this.end(id, [
+      {
+        source: 'runner',
+        atNs: this.#options.recorder.nowNs(),
+        fact: `ended after its lifetime of ${lifetimeMs} ms, before the step that ends it`,
+        proves: 'the fault lasted as long as the scenario requires',
+        holds: false,
+      },
+    ]);
+  }
+}
+
+/** Forwards an abort only until the fault has begun, so that its undo is never interrupted. */
+class Beginning {
+  readonly #controller = new AbortController();
+  readonly #run: AbortSignal;
+  readonly #pass = (): void => {
+    this.#controller.abort(this.#run.reason);
+  };
+
+  constructor(run: AbortSignal) {
+    this.#run = run;
+    if (run.aborted) this.#pass();
+    else run.addEventListener('abort', this.#pass, { once: true });
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal;
+  }
+
+  isOver(): void {
+    this.#run.removeEventListener('abort', this.#pass);
+  }
+}
+
+function eventOf(
+  step: FaultStep,
+  { target }: ActiveFault,
+): {
+  readonly kind: 'fault';
+  readonly process: 'nemesis';
+  readonly source: 'driver';
+  readonly fault: string;
+  readonly faultId: string;
+  readonly target: string;
+} {
+  const { fault, id: faultId } = step;
+  return { kind: 'fault', process: 'nemesis', source: 'driver', fault, faultId, target };
+}
+
+function isProven(evidence: readonly EvidenceReport[]): boolean {
+  return evidence.length > 0 && evidence.every(({ holds }) => holds);
+}
+
+function toReport(
+  { source, atNs, fact, proves, holds }: Evidence,
+  recorder: Recorder,
+): EvidenceReport {
+  const atMs = atNs === undefined ? undefined : recorder.reportMs(atNs);
+  return { source, atMs, fact, proves, holds };
+}

@@ -1,0 +1,103 @@
+/**
+ * Dry-run checks: the target is readable, and the custom worker supports the scenario. Reads one
+ * nonexistent lock. Only the worker may write.
+ */
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { displayTarget, type Target } from '../../domain/target.ts';
+import { chooseCells, type Cell } from '../plan/cells.ts';
+import { newRunId } from '../../chaos/store/run-folder.ts';
+import type { RunRequest } from './run-request.ts';
+import { queryWorker, findRoute } from './start-workers.ts';
+import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
+import { UndoJournal, type Environment } from '../../chaos/recovery/undo-journal.ts';
+import { Undoing } from '../../chaos/recovery/undoing.ts';
+
+/**
+ * @returns one message for each scenario and column
+ * @throws {TargetError} if the target cannot be read
+ * @throws {PermissionError} if access is denied
+ * @throws {UsageError} `worker-lacks` if the worker lacks a required capability
+ */
+export async function rehearse(
+  request: RunRequest,
+  target: Target,
+  env: Environment,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const found: string[] = [];
+  const { cells } = await chooseCells({ ...request, repeat: 1 });
+  for (const cell of cells) {
+    const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
+    await readTarget(cell, target, `${prefix}/nothing`);
+    const hasCustomWorker = cell.scenario.worker !== undefined;
+    if (hasCustomWorker) await queryOnce(cell, request, target, prefix, env, signal);
+    const worker = hasCustomWorker ? ', and the worker supports the required features' : '';
+    found.push(`${cell.scenario.name}: ${displayTarget(target)} can be read${worker}`);
+  }
+  return found;
+}
+
+async function readTarget({ protocol }: Cell, target: Target, lock: string): Promise<void> {
+  const clientName = 'fencepost-dry-run';
+  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+  try {
+    await observer.state(lock);
+  } finally {
+    await observer.close();
+  }
+}
+
+async function queryOnce(
+  { scenario, protocol }: Cell,
+  { catalog, seed, tool, controls, resourceUrl }: RunRequest,
+  target: Target,
+  prefix: string,
+  env: Environment,
+  signal: AbortSignal,
+): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'fencepost-dry-run-'));
+  const runId = newRunId(new Date());
+  const journal = await UndoJournal.open(env, runId, folder);
+  const undoing = new Undoing(journal);
+  const nothing = (): Promise<void> => Promise.resolve();
+  try {
+    const route = await findRoute({ protocol, target, folder }, prefix);
+    await queryWorker({
+      request: {
+        scenario,
+        mutation: undefined,
+        protocol,
+        target,
+        throwaway: false,
+        controls,
+        servers: undefined,
+        resourceUrl,
+        seed,
+        runId,
+        tool,
+        folder,
+        folderName: '.',
+      },
+      context: {
+        journal,
+        signal,
+        whyEnded: () => undefined,
+        catalog,
+        adopt: () => undefined,
+        onReady: nothing,
+        onStep: () => undefined,
+      },
+      undoing,
+      lock: `${prefix}/${scenario.lock.name}`,
+      prefix,
+      route,
+    });
+  } finally {
+    await undoing.run();
+    journal.close();
+    rmSync(folder, { recursive: true });
+  }
+}

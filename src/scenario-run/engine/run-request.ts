@@ -1,0 +1,53 @@
+/** The parameters and context of a run. */
+import type { StepReport } from '../../domain/run/run-report.ts';
+import type { Target } from '../../domain/target.ts';
+import type { CellRequest } from '../plan/cells.ts';
+import type { Driver } from '../../chaos/drivers/driver.ts';
+import type { HealSecrets } from '../../chaos/heal.ts';
+import type { Environment } from '../../chaos/recovery/undo-journal.ts';
+
+export interface RunRequest extends CellRequest {
+  readonly seed: string;
+  /** Use a different seed for each round. Default: false. */
+  readonly varySeed?: boolean;
+  readonly controls: boolean;
+  /** Begin no further cell once one has failed. */
+  readonly failFast?: boolean;
+  readonly resourceUrl: string | undefined;
+  /** Version of this program. */
+  readonly tool: string;
+}
+
+export interface RunContext {
+  readonly driver: Driver;
+  /** The live target, on which the run holds its marker. Undefined in the lab. */
+  readonly target?: Target | undefined;
+  readonly runId: string;
+  /** An existing folder for all files of the run. */
+  readonly folder: string;
+  readonly env: Environment;
+  /** For the watchdog, in case this process is killed. */
+  readonly secrets: HealSecrets;
+  /** Ctrl-C. */
+  readonly signal: AbortSignal;
+  /** The time limit, after which the run undoes its changes and skips the remaining work. */
+  readonly deadlineMs?: number | undefined;
+  /**
+   * Returns the remaining permission time for live server faults, or 0. Called before each
+   * execution.
+   */
+  readonly permittedMs?: () => Promise<number>;
+  readonly onProgress: (progress: Progress) => void;
+  /** Receives notices that are not part of the report. */
+  readonly onNote?: (note: string) => void;
+}
+
+/** Reported when a step finishes. */
+export interface Progress {
+  readonly scenario: string;
+  readonly column: string;
+  readonly execution: string;
+  readonly done: number;
+  readonly total: number;
+  readonly step: StepReport;
+}

@@ -1,0 +1,83 @@
+/**
+ * Runs scenarios. A run consists of cells: one scenario on one column of the matrix. A cell has a
+ * main execution and one for each control (cell-runner.ts). execution.ts performs one execution.
+ *
+ * Every change is first written to an undo journal. If this process dies, a watchdog undoes them.
+ */
+import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
+import { CellRunner } from './cell-runner.ts';
+import { chooseCells, type CellRequest } from '../plan/cells.ts';
+import { planCell, planRun, type RunPlan } from '../plan/plan.ts';
+import { EarlyEnd } from '../../chaos/early-end.ts';
+import { markTarget, type RunMarker } from '../../chaos/live/run-marker.ts';
+import type { RunContext, RunRequest } from './run-request.ts';
+import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
+import { joinOutcomes, runExitCode } from './verdicts.ts';
+import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
+
+/** Describes the run without contacting a server. @throws {UsageError} if no cell can run */
+export async function planScenarios(
+  request: CellRequest & Pick<RunRequest, 'seed' | 'varySeed'>,
+): Promise<RunPlan> {
+  const { cells, notApplicable } = await chooseCells({ ...request, repeat: 1 });
+  return planRun(
+    request,
+    cells.map(({ scenario, column, protocol }) =>
+      planCell(scenario, column, protocol, request.catalog.findFault),
+    ),
+    notApplicable,
+  );
+}
+
+/**
+ * Failures of a target or a scenario are part of the report.
+ * @throws {UsageError} if every cell was rejected because of its input
+ */
+export async function runScenarios(
+  request: RunRequest,
+  plan: RunPlan,
+  context: RunContext,
+): Promise<RunReport> {
+  // Prepare.
+  const startedAt = new Date();
+  const { cells, notApplicable } = await chooseCells(request);
+  const journal = await UndoJournal.open(context.env, context.runId, context.folder);
+  const watchdog = startWatchdog(journal.file, context.secrets);
+  const end = new EarlyEnd(context.signal, context.deadlineMs);
+  const run = new CellRunner(request, context, journal, end);
+  let reports: readonly CellReport[];
+  let clean = true;
+  let marker: RunMarker | undefined;
+  try {
+    marker =
+      context.target && (await markTarget(request.catalog, context.target, context.runId, journal));
+    // Execute and check each cell.
+    reports = await run.runAll(cells);
+    const [refusal] = run.refusals;
+    if (refusal !== undefined && run.refusals.length === cells.length) throw refusal;
+  } finally {
+    // Undo.
+    end.close();
+    await marker?.release();
+    if (marker?.doubt !== undefined) context.onNote?.(marker.doubt);
+    clean = journal.close();
+    if (clean) watchdog.stop();
+  }
+  // Report. An interrupted execution reports no undo failures, but they remain in the journal.
+  const undoFailed = !clean || run.undoFailures.length > 0;
+  const outcome = joinOutcomes(reports);
+  return {
+    schemaVersion: 1,
+    runId: context.runId,
+    tool: request.tool,
+    startedAt: startedAt.toISOString(),
+    tookMs: Date.now() - startedAt.getTime(),
+    seed: request.seed,
+    planHash: plan.hash,
+    outcome,
+    exitCode: runExitCode(outcome, undoFailed),
+    undoFailed,
+    cells: reports,
+    notApplicable,
+  };
+}

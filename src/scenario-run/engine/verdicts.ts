@@ -1,0 +1,198 @@
+/** Compares verdicts with the scenario's expectations and computes each cell's outcome. Pure. */
+import type {
+  ExecutionReport,
+  CellReport,
+  ControlReport,
+  InvariantReport,
+  ReasonCode,
+  RunOutcome,
+} from '../../domain/run/run-report.ts';
+import type { ControlSpec, InvariantSpec, Scenario } from '../../domain/run/scenario.ts';
+import { formatSpan } from '../../domain/run/span.ts';
+import { joinVerdicts, type CheckResult } from '../../domain/run/verdict.ts';
+import { exitCodes, type ExitCode } from '../../domain/errors.ts';
+import type { ReportedEnd } from '../../chaos/early-end.ts';
+import { invariantId } from '../file/invariants.ts';
+
+/** One report per invariant of the scenario, in its order. */
+export function invariantReports(
+  scenario: Scenario,
+  results: readonly CheckResult[],
+  describe: (seq: number) => string,
+): readonly InvariantReport[] {
+  const toReport = (spec: InvariantSpec, reportOnly: boolean): InvariantReport => {
+    const invariant = invariantId(spec);
+    const mine = concerned(results.filter((result) => result.invariant === invariant));
+    const verdict = joinVerdicts(mine.map((result) => result.verdict));
+    const worst = mine.find((result) => result.verdict === verdict);
+    const witness = worst?.witness ?? [];
+    return {
+      invariant,
+      bound: spec.within === undefined ? undefined : formatSpan(spec.within),
+      verdict,
+      expected: scenario.expect[invariant] ?? 'held',
+      because: scenario.reasons[invariant],
+      reportOnly,
+      exercised: mine.reduce((sum, { exercised }) => sum + exercised, 0),
+      note: worst?.note ?? 'the checker returned no result',
+      witness,
+      witnessLines: witness.map(describe),
+    };
+  };
+  return [
+    ...scenario.invariants.map((spec) => toReport(spec, false)),
+    ...scenario.reportOnly.map((spec) => toReport(spec, true)),
+  ];
+}
+
+/** Ignores the locks that did not exercise the invariant, unless none did. */
+function concerned(results: readonly CheckResult[]): readonly CheckResult[] {
+  const exercised = results.filter(({ verdict }) => verdict !== 'not-exercised');
+  return exercised.length === 0 ? results : exercised;
+}
+
+/** Checks whether a control produced its expected verdicts. */
+export function judgeControl(control: ControlSpec, execution: ExecutionReport): ControlReport {
+  const { mutate } = control;
+  if (execution.clockStepMs !== undefined || execution.cutShort !== undefined) {
+    return { mutate, result: 'inconclusive', note: execution.problems.join('; '), arm: execution };
+  }
+  const missed = Object.entries(control.expect).flatMap(([name, expected]) => {
+    const found = execution.invariants.find(({ invariant }) => invariant === name);
+    return found?.verdict === expected ? [] : [{ name, expected, found }];
+  });
+  const [first] = missed;
+  if (first === undefined) {
+    const names = Object.keys(control.expect).join(', ');
+    return { mutate, result: 'went-red', note: names, arm: execution };
+  }
+  const { name, expected, found } = first;
+  const verdict = found?.verdict ?? 'inconclusive';
+  const result = verdict === 'held' ? 'stayed-green' : 'inconclusive';
+  const why = [found?.note, ...(verdict === 'held' ? [] : execution.problems)]
+    .slice(0, 2)
+    .join('; ');
+  return { mutate, result, note: `${name} is ${verdict}, not ${expected}: ${why}`, arm: execution };
+}
+
+/** Returns the reasons why the controls do not prove that a violation would be detected. */
+export function controlProblems(
+  main: ExecutionReport | undefined,
+  controls: readonly ControlReport[],
+): readonly string[] {
+  const broken = controls
+    .filter(({ result }) => result !== 'went-red' && result !== 'prevented')
+    .map(({ mutate, result, note }) => `control ${mutate} ${controlWords[result]}: ${note}`);
+  const red = controls.some(({ result }) => result === 'went-red');
+  // A violation in the main execution also proves detection.
+  const seen = main?.invariants.some(
+    ({ verdict, expected, reportOnly }) =>
+      verdict === 'violated' && (expected === 'violated' || !reportOnly),
+  );
+  if (red || seen === true || broken.length > 0) return broken;
+  return [
+    'no control run (the scenario with one protection removed) failed as expected, so it is unknown whether a violation would be detected',
+  ];
+}
+
+/** The display text of each control result. */
+export const controlWords: Readonly<Record<ControlReport['result'], string>> = {
+  'went-red': 'failed as expected',
+  'stayed-green': 'did not fail',
+  prevented: 'prevented by design',
+  'not-run': 'was not run',
+  inconclusive: 'is inconclusive',
+};
+
+/**
+ * Combines the executions of one cell.
+ * @param ended set if the run ended early; a proven violation still counts, except after Ctrl-C
+ */
+export function judgeCell(
+  main: ExecutionReport | undefined,
+  controls: readonly ControlReport[],
+  ended: ReportedEnd | undefined,
+): Pick<CellReport, 'outcome' | 'problems'> {
+  const mainProblems = main?.problems ?? [];
+  if (ended === undefined) {
+    const problems = [...mainProblems, ...controlProblems(main, controls)];
+    return { outcome: main === undefined ? 'inconclusive' : cellOutcome(main, problems), problems };
+  }
+  const problems = [...new Set([ended.problem, ...mainProblems])];
+  const counts = main !== undefined && ended.outcome !== 'interrupted';
+  return { outcome: counts ? cellOutcome(main, problems) : ended.outcome, problems };
+}
+
+/** The reason codes of an inconclusive cell. */
+export function cellReasons(
+  main: ExecutionReport | undefined,
+  controls: readonly ControlReport[],
+  ended: ReportedEnd | undefined,
+): readonly ReasonCode[] {
+  if (main === undefined) return [ended === undefined ? 'not-started' : 'ended-early'];
+  const reasons = [...(main.reasons ?? []), ...main.invariants.flatMap(invariantReasons)];
+  if (ended !== undefined) reasons.push('ended-early');
+  else if (controlProblems(main, controls).length > 0) {
+    const open = controls.filter(({ result }) => result !== 'went-red');
+    reasons.push(
+      'control-not-violated',
+      ...open.flatMap(({ arm: execution }) => execution?.reasons ?? []),
+    );
+  }
+  return [...new Set(reasons)];
+}
+
+function invariantReasons({
+  verdict,
+  expected,
+  reportOnly,
+}: InvariantReport): readonly ReasonCode[] {
+  if (reportOnly || verdict === expected) return [];
+  return [verdict === 'not-exercised' ? 'not-exercised' : 'evidence-missing'];
+}
+
+/**
+ * Returns a cell's outcome. A proven violation takes precedence over missing evidence. An invariant
+ * that unexpectedly held fails the cell only if the evidence is complete. A clock step invalidates
+ * violations, because it changes when leases expire.
+ */
+export function cellOutcome(main: ExecutionReport, problems: readonly string[]): RunOutcome {
+  const named = main.invariants.filter(({ reportOnly }) => !reportOnly);
+  const complete = main.problems.length === 0;
+  const counts = ({ verdict }: InvariantReport): boolean =>
+    complete || (verdict === 'violated' && main.clockStepMs === undefined);
+  if (named.some((one) => isFailure(one) && counts(one))) return 'failed';
+  const off = named.some(({ verdict, expected }) => verdict !== expected);
+  return off || problems.length > 0 ? 'inconclusive' : 'passed';
+}
+
+/** Violated although it should hold, or held although it is known to break. */
+export function isFailure({ verdict, expected }: InvariantReport): boolean {
+  return verdict !== expected && (verdict === 'violated' || expected === 'violated')
+    ? verdict === 'violated' || verdict === 'held'
+    : false;
+}
+
+const severity: readonly RunOutcome[] = [
+  'interrupted',
+  'failed',
+  'unreachable',
+  'inconclusive',
+  'passed',
+];
+
+/** The worst outcome; `inconclusive` when nothing ran. */
+export function joinOutcomes(cells: readonly Pick<CellReport, 'outcome'>[]): RunOutcome {
+  return (
+    severity.find((outcome) => cells.some((cell) => cell.outcome === outcome)) ?? 'inconclusive'
+  );
+}
+
+/** Exit code precedence: 1, 7, 4, 3. An interrupted run with a failed undo exits with 7. */
+export function runExitCode(outcome: RunOutcome, undoFailed: boolean): ExitCode {
+  if (outcome === 'failed') return exitCodes.violated;
+  if (undoFailed) return exitCodes.undo;
+  if (outcome === 'interrupted') return exitCodes.interrupted;
+  if (outcome === 'unreachable') return exitCodes.target;
+  return outcome === 'passed' ? exitCodes.ok : exitCodes.inconclusive;
+}

@@ -1,0 +1,43 @@
+/** Everything that a scenario can name: topologies, protocols and faults. */
+import { changeLeader } from '../../chaos/server-faults/change-leader.ts';
+import { clockJump } from './clock-jump.ts';
+import { crash } from './crash.ts';
+import { cut } from './cut.ts';
+import { delay } from './delay.ts';
+import { exhaustPool } from './exhaust-pool.ts';
+import type { Fault } from './fault.ts';
+import { halfOpen } from './half-open.ts';
+import { loseQuorum } from './lose-quorum.ts';
+import { loseReply } from './lose-reply.ts';
+import { loseRequest } from './lose-request.ts';
+import { pause } from './pause.ts';
+import { removeRecord } from './remove-record.ts';
+import { retryHerd } from './retry-herd.ts';
+import { starve } from './starve.ts';
+import { interventionNames } from '../../chaos/protocol/protocol.ts';
+import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
+
+export type FindFault = (name: string) => Fault | undefined;
+
+export interface ChaosCatalog extends ChaosSystems {
+  readonly faultNames: readonly string[];
+  readonly findFault: FindFault;
+}
+
+const processFaults = [pause, crash, starve, exhaustPool, retryHerd, clockJump];
+const networkFaults = [cut, delay, halfOpen, loseRequest, loseReply];
+
+export async function loadCatalog(systems: ChaosSystems): Promise<ChaosCatalog> {
+  const supports = new Set(systems.kinds.map((kind) => systems.supportOf(kind)));
+  const specific: Fault[] = [];
+  for (const support of supports) specific.push(...((await support.faults?.()) ?? []));
+  const interventions = specific.filter(({ name }) =>
+    interventionNames.some((one) => one === name),
+  );
+  // Lists go from the smallest scope to the largest: worker, lock record, server, ensemble.
+  const serverFaults = [removeRecord, ...interventions, ...specific, changeLeader, loseQuorum];
+  const faults = new Map(
+    [...processFaults, ...networkFaults, ...serverFaults].map((fault) => [fault.name, fault]),
+  );
+  return { ...systems, faultNames: [...faults.keys()], findFault: (name) => faults.get(name) };
+}

@@ -1,0 +1,132 @@
+/** Selects the scenario and column combinations before the run changes anything. */
+import { UsageError } from '../../domain/errors.ts';
+import type { NotApplicable } from '../../domain/run/run-report.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import type { TargetKind } from '../../domain/target.ts';
+import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
+import type { LiveMeans } from '../../chaos/drivers/live-means.ts';
+import { requireFaults } from './require-faults.ts';
+import type { Column } from './plan.ts';
+import { withoutExclusion } from '../file/without-exclusion.ts';
+import type { ChaosCatalog } from '../faults/catalog.ts';
+import { isRunDatabase } from '../resource/run-database.ts';
+import type { Shard } from '../../domain/run/shard.ts';
+
+/** One scenario on one column, once. */
+export interface Cell {
+  readonly scenario: Scenario;
+  readonly column: Column;
+  readonly protocol: LockProtocol;
+  readonly round: number;
+  readonly folderName: string;
+}
+
+export interface CellRequest {
+  readonly catalog: ChaosCatalog;
+  readonly scenarios: readonly Scenario[];
+  readonly columns: readonly Column[];
+  readonly repeat: number;
+  readonly shard?: Shard | undefined;
+  /** The faults allowed on live servers. Undefined in the lab. */
+  readonly live?: LiveMeans | undefined;
+}
+
+export interface ChosenCells {
+  readonly cells: readonly Cell[];
+  /** Columns on which a scenario cannot run, with the reason; they prove nothing. */
+  readonly notApplicable: readonly NotApplicable[];
+}
+
+/** Error codes that mean a valid scenario does not apply to a column. */
+const notThere: readonly string[] = ['protocol-target', 'fault-unavailable'];
+
+/**
+ * Skips the combinations of scenario and column that cannot run.
+ * @throws {UsageError} if a protocol is unknown, or with the first reason if no cell can run
+ */
+export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
+  const { scenarios, columns, repeat } = request;
+  const single = scenarios.length * columns.length * repeat === 1;
+  const cells: Cell[] = [];
+  const refused: { readonly left: NotApplicable; readonly error: UsageError }[] = [];
+  for (const scenario of scenarios) {
+    for (const column of columns) {
+      const chosen = await onColumn(scenario, column, request);
+      if (chosen instanceof UsageError) {
+        const { name, title } = scenario;
+        const left = { scenario: name, title, column: column.name, reason: chosen.message };
+        refused.push({ left, error: chosen });
+        continue;
+      }
+      for (let round = 1; round <= repeat; round += 1) {
+        const inFolder = column.name.replaceAll('/', '-');
+        const name = `${scenario.name}-${inFolder}${repeat > 1 ? `-${round}` : ''}`;
+        cells.push({ ...chosen, column, round, folderName: single ? '.' : name });
+      }
+    }
+  }
+  const [first] = refused;
+  if (first !== undefined && cells.length === 0) throw first.error;
+  return {
+    cells: cellsOfShard(cells, request.shard),
+    notApplicable: refused.map(({ left }) => left),
+  };
+}
+
+/** Round-robin by name, so the order of the arguments does not matter. Repetitions stay together. */
+function cellsOfShard(cells: readonly Cell[], shard: Shard | undefined): readonly Cell[] {
+  if (shard === undefined) return cells;
+  const keyOf = ({ scenario, column }: Cell): string => `${column.name} ${scenario.name}`;
+  const keys = [...new Set(cells.map(keyOf))].sort();
+  return cells.filter((cell) => keys.indexOf(keyOf(cell)) % shard.count === shard.index - 1);
+}
+
+/**
+ * Returns the scenario and protocol for a column, or the reason why it does not apply.
+ * @throws {UsageError} for any other invalid input
+ */
+export async function onColumn(
+  scenario: Scenario,
+  column: Column,
+  { catalog, live }: Pick<CellRequest, 'catalog' | 'live'>,
+): Promise<Pick<Cell, 'scenario' | 'protocol'> | UsageError> {
+  const { kind } = column;
+  try {
+    const protocol = await catalog.openProtocol(column.protocol ?? scenario.protocol, kind);
+    requireSpoken(scenario, kind);
+    if (isRunDatabase(kind)) requireRunDatabase(scenario, live !== undefined);
+    const support = catalog.supportOf(kind);
+    requireFaults(scenario, { support, protocol, kind, live }, catalog.findFault);
+    return {
+      scenario: protocol.excludes === false ? withoutExclusion(scenario) : scenario,
+      protocol,
+    };
+  } catch (error) {
+    if (error instanceof UsageError && notThere.includes(error.code)) return error;
+    throw error;
+  }
+}
+
+function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
+  if (worker?.targets?.includes(kind) !== false) return;
+  throw new UsageError(`the custom worker of scenario ${name} does not support ${kind}`, {
+    code: 'protocol-target',
+    hint: `use a target from worker.targets in the scenario: ${worker.targets.join(', ')}`,
+    definite: true,
+  });
+}
+
+function requireRunDatabase({ name, worker }: Scenario, live: boolean): void {
+  if (worker === undefined && !live) return;
+  const why = live
+    ? 'that database requires --lab'
+    : 'a custom worker cannot connect to that database';
+  throw new UsageError(
+    `scenario ${name} cannot keep its locks in the run's temporary database: ${why}`,
+    {
+      code: 'protocol-target',
+      hint: 'select a lock server instead, such as with --matrix redis',
+      definite: true,
+    },
+  );
+}

@@ -1,0 +1,162 @@
+/**
+ * `plan.json` stores a run's plan and its scenarios, so that one file can replay the run. The same
+ * input gives the same file on every machine, except for a custom worker's folder.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { systemReason, UsageError } from '../../domain/errors.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import { planRun, type CellPlan, type Column, type RunPlan } from './plan.ts';
+import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
+import type { TargetKind } from '../../domain/target.ts';
+import type { Shard } from '../../domain/run/shard.ts';
+import { upgradeStepText } from '../file/step-text.ts';
+import { shardShape } from '../../chaos/store/run-report-schema.ts';
+
+/** A scenario with its source text. */
+export interface ScenarioSource {
+  readonly scenario: Scenario;
+  readonly text: string;
+}
+
+/** Descriptions that come from fencepost, not from the scenario. They can differ between versions. */
+const wordingShape = z.object({
+  protocolTitle: z.string(),
+  steps: z.array(z.object({ text: z.string(), undo: z.string().optional() })).readonly(),
+  controls: z.array(z.object({ reason: z.string().optional() })).readonly(),
+});
+type CellWording = z.output<typeof wordingShape>;
+
+const fileShape = z.object({
+  schemaVersion: z.literal(1),
+  hash: z.string(),
+  seed: z.string(),
+  repeat: z.int().positive(),
+  varySeed: z.boolean().optional(),
+  shard: shardShape.optional(),
+  cells: z.array(wordingShape).catch([]),
+  columns: z.array(
+    z.object({ name: z.string(), kind: z.string(), protocol: z.string().optional() }),
+  ),
+  sources: z.array(z.object({ name: z.string(), text: z.string(), folder: z.string().optional() })),
+});
+
+/** The contents of a plan file, for a replay. */
+export interface PlayedPlan {
+  readonly hash: string;
+  readonly seed: string;
+  readonly repeat: number;
+  readonly varySeed: boolean;
+  readonly shard?: Shard | undefined;
+  readonly columns: readonly Column[];
+  readonly wording: readonly CellWording[];
+  readonly scenarios: readonly ScenarioSource[];
+}
+
+/** The text of `plan.json`. */
+export function planFileText(
+  plan: RunPlan,
+  columns: readonly Column[],
+  sources: readonly ScenarioSource[],
+): string {
+  const stored = sources.map(({ scenario, text }) => ({
+    name: scenario.name,
+    text,
+    ...(scenario.worker === undefined ? {} : { folder: scenario.worker.folder }),
+  }));
+  return `${JSON.stringify({ ...plan, columns, sources: stored }, undefined, 2)}\n`;
+}
+
+/**
+ * Reads a plan file. The caller must verify the hash.
+ * @param parse parses a scenario; `file` is the name shown in errors
+ * @throws {UsageError} `bad-plan`, or a scenario's validation errors
+ */
+export function readPlanFile(
+  file: string,
+  parse: (text: string, file: string) => Scenario,
+  kinds: readonly TargetKind[],
+): PlayedPlan {
+  const parsed = fileShape.safeParse(readJson(file));
+  if (!parsed.success || parsed.data.columns.some(({ kind }) => !kinds.includes(kind)))
+    throw badPlan(`"${file}" is not a fencepost run plan`);
+  const { hash, seed, repeat, varySeed, shard, columns, sources, cells } = parsed.data;
+  return {
+    hash,
+    seed,
+    repeat,
+    varySeed: varySeed ?? false,
+    shard,
+    wording: cells,
+    columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
+    scenarios: sources.map(({ name, text, folder = '.' }) => ({
+      text,
+      scenario: parse(text, join(folder, `${name}.yaml`)),
+    })),
+  };
+}
+
+/** A scenario as stored in a plan. It has a `folder` only if it names a worker command. */
+export type PlanSource = z.output<typeof fileShape>['sources'][number];
+
+/** The unparsed scenarios of a plan. Empty if the file is missing or is not a scenario plan. */
+export function readPlanSources(file: string): readonly PlanSource[] {
+  return existsSync(file) ? (fileShape.safeParse(readJson(file)).data?.sources ?? []) : [];
+}
+
+function withWording(cell: CellPlan, { protocolTitle, steps, controls }: CellWording): CellPlan {
+  return {
+    ...cell,
+    protocolTitle,
+    steps: cell.steps.map((step, at) => {
+      const { text = '', undo } = steps[at] ?? {};
+      // The text is what ties the hash to the scenario, so only an equivalent one is adopted.
+      return { ...step, text: upgradeStepText(text) === step.text ? text : step.text, undo };
+    }),
+    controls: cell.controls.map((control, at) => ({ ...control, reason: controls[at]?.reason })),
+  };
+}
+
+/**
+ * Returns `plan` with the file's descriptions, so that a replay keeps its hash in later versions.
+ * @throws {UsageError} `bad-plan`: the plan differs in anything else
+ */
+export function requireSamePlan(
+  file: string,
+  played: PlayedPlan | undefined,
+  plan: RunPlan,
+): RunPlan {
+  if (played === undefined) return plan;
+  const cells = plan.cells.map((cell, at) => withWording(cell, played.wording[at] ?? cell));
+  const stored = planRun(plan, cells, plan.notApplicable);
+  if (played.hash === stored.hash) return stored;
+  throw new UsageError(`the plan in "${file}" does not match its hash`, {
+    code: 'bad-plan',
+    hint: 'the plan was edited, or written by another version of fencepost; run the original scenarios instead',
+    definite: true,
+  });
+}
+
+function readJson(file: string): unknown {
+  let text: string;
+  try {
+    text = readTextSync(file, writtenByPrograms);
+  } catch (cause) {
+    throw badPlan(`cannot read the plan "${file}": ${systemReason(cause)}`);
+  }
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The caller reports the invalid plan.
+    return undefined;
+  }
+}
+
+function badPlan(message: string): UsageError {
+  return new UsageError(message, {
+    code: 'bad-plan',
+    hint: 'specify the plan.json file in a run folder',
+    definite: true,
+  });
+}

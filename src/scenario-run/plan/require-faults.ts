@@ -1,0 +1,58 @@
+/** Checks the requirements of a scenario's faults before the run changes anything. */
+import { UsageError } from '../../domain/errors.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import { missingPermission } from '../../chaos/drivers/live-means.ts';
+import type { Fault, FaultContext, FaultPlace } from '../faults/fault.ts';
+import type { ChaosCatalog, FindFault } from '../faults/catalog.ts';
+
+/** @throws {UsageError} `fault-unavailable` with every step whose fault cannot run, and why */
+export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: FindFault): void {
+  const reasons = scenario.steps.flatMap((step) => {
+    if (step.kind !== 'fault') return [];
+    const fault = findFault(step.fault);
+    const why = fault === undefined ? undefined : whyUnavailable(fault, place, step.options);
+    return why === undefined ? [] : [`line ${step.line}, ${step.fault}: ${why}`];
+  });
+  if (reasons.length === 0) return;
+  throw new UsageError(
+    `scenario ${scenario.name} cannot run with protocol ${place.protocol.id}: ${reasons.join('; ')}`,
+    {
+      code: 'fault-unavailable',
+      hint: 'use another target, or remove these steps',
+      definite: true,
+    },
+  );
+}
+
+/** Returns the reason why a fault cannot run on this target, if any. */
+export function whyUnavailable(
+  fault: Fault,
+  place: FaultPlace,
+  options: FaultContext['options'],
+): string | undefined {
+  const why = fault.unavailable?.(place, options);
+  if (why !== undefined || place.live === undefined) return why;
+  const needed = fault.live?.(place);
+  if (needed === undefined || typeof needed === 'string') return needed;
+  return missingPermission(fault.name, needed, place.live);
+}
+
+function faultsOf({ steps }: Scenario, { findFault }: ChaosCatalog): readonly Fault[] {
+  return steps.flatMap((step) => (step.kind === 'fault' ? (findFault(step.fault) ?? []) : []));
+}
+
+/** The faults that act on servers. On a live target, they require permission. */
+export function serverFaults(scenario: Scenario, catalog: ChaosCatalog): readonly string[] {
+  const faults = faultsOf(scenario, catalog).filter((fault) => fault.live !== undefined);
+  return [...new Set(faults.map(({ name }) => name))];
+}
+
+/** The number of servers that the faults and a protocol's replicas require, or 0 for any number. */
+export function serversNeeded(scenario: Scenario, catalog: ChaosCatalog, replicas = 0): number {
+  const counts = faultsOf(scenario, catalog).map(({ needsServers }) => needsServers ?? 0);
+  return Math.max(replicas > 0 ? 3 : 0, ...counts);
+}
+
+export function needsMovableClocks(scenario: Scenario, catalog: ChaosCatalog): boolean {
+  return faultsOf(scenario, catalog).some((fault) => fault.needsMovableClocks === true);
+}

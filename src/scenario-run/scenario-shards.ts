@@ -1,0 +1,119 @@
+/** Records and merges the shards of `run`. `chooseCells` splits the work. */
+import { join, relative } from 'node:path';
+import type {
+  CellReport,
+  ExecutionReport,
+  PlannedCell,
+  RunReport,
+} from '../domain/run/run-report.ts';
+import { exitCodes } from '../domain/errors.ts';
+import type { Environment } from '../chaos/recovery/undo-journal.ts';
+import type { RunRequest } from './engine/run-request.ts';
+import { planScenarios } from './engine/runner.ts';
+import { joinOutcomes, runExitCode } from './engine/verdicts.ts';
+import type { ScenarioSource } from './plan/plan-file.ts';
+import type { FinishedRun } from '../chaos/store/run-folder.ts';
+import { fingerprintOf, scriptDigests } from '../chaos/store/fingerprint.ts';
+import { mergedHeader, type NonEmpty, type ShardReport } from '../chaos/store/shard-set.ts';
+
+export interface ScenarioShard extends FinishedRun {
+  readonly report: RunReport & ShardReport<PlannedCell>;
+}
+
+interface RunInputs {
+  readonly sources: readonly ScenarioSource[];
+  /** Without `--seed`, each shard draws its own. */
+  readonly givenSeed: string | undefined;
+  readonly env: Environment;
+}
+
+const cellKey = ({ scenario, column }: PlannedCell): string => `${scenario}@${column}`;
+
+/** Adds what the merge requires to the report of a shard. Other reports are returned unchanged. */
+export async function recordShard(
+  report: RunReport,
+  request: RunRequest,
+  { sources, givenSeed, env }: RunInputs,
+): Promise<RunReport> {
+  const { shard, tool, repeat, varySeed, controls } = request;
+  if (shard === undefined) return report;
+  const { cells } = await planScenarios({ ...request, shard: undefined });
+  const planned = cells.map(({ scenario, title, column, protocol }) => ({
+    scenario,
+    title,
+    column,
+    protocol,
+  }));
+  const files = sources.flatMap(({ text, scenario: { worker } }) => [
+    text,
+    ...(worker === undefined ? [] : scriptDigests(worker.command, worker.folder)),
+  ]);
+  const inputs = [
+    tool,
+    repeat,
+    varySeed,
+    controls,
+    givenSeed,
+    files.sort(),
+    planned.map(cellKey).sort(),
+  ];
+  const isEmpty = shard.index > planned.length && !report.undoFailed;
+  return {
+    ...report,
+    ...(isEmpty ? { outcome: 'empty', exitCode: exitCodes.ok } : {}),
+    shard: { ...shard, fingerprint: fingerprintOf(inputs, env), planned },
+  };
+}
+
+/** Paths in the result are relative to the first shard's folder. */
+export function mergeScenarioShards(shards: NonEmpty<ScenarioShard>): FinishedRun {
+  const [{ folder, report: first }, ...others] = shards;
+  const header = mergedHeader([first, ...others.map(({ report }) => report)]);
+  const ran = shards.flatMap((shard) =>
+    shard.report.cells.map((cell) => ({
+      ...relocate(cell, relative(folder, shard.folder)),
+      seed: cell.seed ?? (shard.report.seed === first.seed ? undefined : shard.report.seed),
+    })),
+  );
+  const absent = first.shard.planned.filter(
+    (cell) => !ran.some((one) => cellKey(one) === cellKey(cell)),
+  );
+  const order = first.shard.planned.map(cellKey);
+  const cells = [...ran, ...absent.map(notRun)].sort(
+    (a, b) => order.indexOf(cellKey(a)) - order.indexOf(cellKey(b)),
+  );
+  const worst = joinOutcomes(cells);
+  const outcome = worst === 'passed' && header.merged.problems.length > 0 ? 'inconclusive' : worst;
+  const undoFailed = shards.some(({ report }) => report.undoFailed);
+  const exitCode = runExitCode(outcome, undoFailed);
+  return {
+    folder,
+    report: { ...first, ...header, outcome, exitCode, undoFailed, cells, seal: undefined },
+  };
+}
+
+function relocate(cell: CellReport, prefix: string): CellReport {
+  const move = <T extends { readonly folder: string }>(one: T): T => ({
+    ...one,
+    folder: join(prefix, one.folder),
+  });
+  const moveExecution = (one: ExecutionReport | undefined): ExecutionReport | undefined =>
+    one && { ...move(one), firstAttempt: one.firstAttempt && move(one.firstAttempt) };
+  return {
+    ...cell,
+    main: moveExecution(cell.main),
+    controls: cell.controls.map((control) => ({ ...control, arm: moveExecution(control.arm) })),
+  };
+}
+
+function notRun(cell: PlannedCell): CellReport {
+  return {
+    ...cell,
+    target: '',
+    round: 1,
+    outcome: 'inconclusive',
+    problems: ['this scenario is missing from all of the merged shards'],
+    reasons: ['not-started'],
+    controls: [],
+  };
+}

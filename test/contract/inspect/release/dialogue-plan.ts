@@ -1,0 +1,43 @@
+/** Release plans as an operator on a terminal gets them: the confirmation covers unverifiable guards. */
+import { parseText } from '../../../../src/domain/text.ts';
+import type { Backend } from '../../../../src/locks/backend.ts';
+import { planRelease, type PlanRequest } from '../../../../src/inspect/release/plan.ts';
+import { forever } from '../../locks/backend/subject.ts';
+
+export const calm: Omit<PlanRequest, 'ref'> = {
+  execute: true,
+  expect: undefined,
+  interactive: true,
+  context: undefined,
+  production: undefined,
+  confirm: undefined,
+  reason: 'INC-4711',
+  holdMs: undefined,
+  holdOwner: parseText('operator'),
+  endSession: false,
+  fenceFloor: undefined,
+  notify: undefined,
+  observe: 'off',
+  overrides: new Map(),
+  soonMs: 10_000,
+};
+export const memory = {
+  problem: undefined,
+  lastReleaseAgoMs: () => undefined,
+  releasesWithin: () => 0,
+};
+
+export function dialoguePlan(backend: Backend, name: string, request: Partial<PlanRequest> = {}) {
+  const ref = { name: parseText(name) };
+  return planRelease(
+    backend,
+    { ...calm, ref, dialogue: true, observe: 0, ...request },
+    memory,
+    forever,
+  );
+}
+
+/** The guards that require an override. */
+export async function objections(...asked: Parameters<typeof dialoguePlan>) {
+  return (await dialoguePlan(...asked)).refusedBy.map(({ name }) => name);
+}

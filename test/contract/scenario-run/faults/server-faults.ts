@@ -1,0 +1,91 @@
+/** Contract for faults on lab servers: each is independently proven, and the servers recover. */
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { labServers } from '../../../../src/chaos/drivers/lab.ts';
+import type { Fault, FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
+import { whyUnavailable } from '../../../../src/scenario-run/plan/require-faults.ts';
+import { FaultNotApplied } from '../../../../src/domain/errors.ts';
+import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
+import type { LabHandle } from '../../../helpers/servers.ts';
+import { openFaultStage, played, unproven, type FaultStage } from './fault-stage.ts';
+
+export interface ServerFaultFacts {
+  readonly fault: Fault;
+  readonly options?: FaultContext['options'];
+  /** A prerequisite fault, run before the lock is acquired. */
+  readonly before?: Fault;
+  /** Minimum number of evidence items. Defaults to 2: the fault and its effect on the lock. */
+  readonly minEvidence?: number;
+  /** Variants of the fault with a broken injector, keyed by defect. */
+  readonly mutants: Readonly<Record<string, Fault>>;
+}
+
+export function describeServerFault(
+  lab: LabHandle,
+  protocol: LockProtocol,
+  { fault, options = {}, before, minEvidence = 2, mutants }: ServerFaultFacts,
+): void {
+  describe(`${fault.name} on ${lab.system}`, () => {
+    let stage: FaultStage;
+    const open = async (): Promise<void> => {
+      stage = await openFaultStage(protocol, lab.target, options, labServers(lab.lab, []));
+      if (before !== undefined) {
+        expect(unproven(await played(before, stage.context, () => Promise.resolve()))).toEqual([]);
+      }
+      const sent = stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined);
+      expect(await sent.result).toMatchObject({ outcome: 'ok' });
+    };
+    beforeEach(open);
+    afterEach(() => stage.close());
+
+    test('is independently proven, has an idempotent undo, and lets the servers recover', async () => {
+      const journaled: string[] = [];
+      const willDo = (what: string) => Promise.resolve(void journaled.push(what));
+      const active = await fault.begin({ ...stage.context, willDo });
+      expect(unproven(active.evidence)).toEqual([]);
+      expect(active.evidence.length).toBeGreaterThanOrEqual(minEvidence);
+      expect(journaled).toHaveLength(1);
+      const ended = await active.end();
+      expect(unproven(ended)).toEqual([]);
+      expect(await active.end()).toEqual(ended);
+      await stage.close();
+      await open();
+    });
+
+    test('does nothing if the undo cannot be journaled', async () => {
+      const willDo = () => Promise.reject(new Error('the disk is full'));
+      await expect(fault.begin({ ...stage.context, willDo })).rejects.toThrow('the disk is full');
+      const { observer, lock } = stage.context;
+      expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
+    });
+
+    test('is reported as unavailable on live servers without permission', () => {
+      const { kind } = stage.context.target;
+      const live = { allowed: [], context: undefined, servers: [] };
+      const why = whyUnavailable(
+        fault,
+        { support: stage.context.support, protocol, kind, live },
+        options,
+      );
+      expect(why).toMatch(/live servers|other clients|requires --lab/);
+      expect(
+        whyUnavailable(
+          fault,
+          { support: stage.context.support, protocol, kind, live: undefined },
+          options,
+        ),
+      ).toBeUndefined();
+    });
+
+    for (const [wrong, mutant] of Object.entries(mutants)) {
+      test(`is not proven when its injector ${wrong}`, async () => {
+        const evidence = await played(mutant, stage.context, () => Promise.resolve()).catch(
+          (error: unknown) => {
+            if (error instanceof FaultNotApplied) return undefined;
+            throw error;
+          },
+        );
+        if (evidence !== undefined) expect(unproven(evidence)).not.toEqual([]);
+      });
+    }
+  });
+}
