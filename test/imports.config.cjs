@@ -2,13 +2,18 @@
 const layers = [
   ['cli'],
   ['systems'],
-  ['app-test'],
-  ['chaos', 'audit'],
-  ['locks'],
+  ['inspect', 'audit', 'app-test', 'scenario-run'],
+  ['locks', 'chaos'],
   ['history', 'proxy', 'lab', 'reports'],
   ['platform'],
   ['domain'],
 ];
+
+/** The same inside a folder. Its own files, which no subfolder imports, come first. */
+const subfolders = {
+  chaos: ['store', 'server-faults', 'live', 'drivers', 'recovery', 'protocol'],
+  'scenario-run': ['engine', 'plan', 'file', 'faults', 'workers', 'resource'],
+};
 
 const rule = (name, from, to) => ({ name, severity: 'error', from, to });
 const inFolders = (folders) => `^src/(${folders.join('|')})/`;
@@ -23,6 +28,17 @@ const layerRules = layers.flatMap((folders, index) =>
   ),
 );
 
+const subfolderRules = Object.entries(subfolders).flatMap(([parent, names]) => {
+  const folders = names.map((name) => `${parent}/${name}`);
+  return folders.map((folder, index) =>
+    rule(
+      `${parent}-${names[index]}-imports-later-folders`,
+      { path: inFolders([folder]) },
+      { path: inFolders([parent]), pathNot: inFolders(folders.slice(index)) },
+    ),
+  );
+});
+
 const conventions = '^src/(locks|systems/.+)/conventions/';
 /** These parse the conventions file, and so use its schema library. */
 const conventionSyntax = '/conventions/(catalog|custom/entry)[.]ts$';
@@ -31,6 +47,7 @@ module.exports = {
   forbidden: [
     rule('no-circular', {}, { circular: true }),
     ...layerRules,
+    ...subfolderRules,
     rule(
       'only-cli-imports-the-registry',
       { pathNot: '^src/cli/' },

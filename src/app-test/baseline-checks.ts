@@ -9,7 +9,10 @@ import type { Exchange } from './instance/trace.ts';
 import type { LockScope } from './lock/grant.ts';
 
 /** Whether a request is for the business, rather than for the lock. */
-export function isBusiness({ channel, request, tableUse }: Exchange, scope: LockScope): boolean {
+export function isBusinessRequest(
+  { channel, request, tableUse }: Exchange,
+  scope: LockScope,
+): boolean {
   const { records = [] } = request;
   return (
     channel !== lockChannel ||
@@ -20,7 +23,9 @@ export function isBusiness({ channel, request, tableUse }: Exchange, scope: Lock
 
 export function changedData(exchange: Exchange, scope: LockScope): boolean {
   const { request, reply } = exchange;
-  return request.effect === 'write' && reply?.status === 'accepted' && isBusiness(exchange, scope);
+  return (
+    request.effect === 'write' && reply?.status === 'accepted' && isBusinessRequest(exchange, scope)
+  );
 }
 
 export function hasCrashed({ program }: Instance): boolean {

@@ -2,7 +2,7 @@
 import { amount } from '../domain/amount.ts';
 import { displayEndpoint, type Endpoint } from '../domain/target.ts';
 import type { AppFile } from './file/read.ts';
-import type { Profile } from './instance/profile.ts';
+import type { TimingProfile } from './instance/profile.ts';
 import type { WarmUp } from './warm-up.ts';
 
 interface Observed {
@@ -45,7 +45,7 @@ function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
 }
 
 function* serviceLimits(
-  { routine, keepsLock, takesLock }: Profile,
+  { routine, keepsLock, takesLock }: TimingProfile,
   { trigger, rounds }: AppFile['app'],
 ): Iterable<string> {
   if (routine !== undefined)

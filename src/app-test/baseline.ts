@@ -27,7 +27,7 @@ import {
   watchDirectConnections,
 } from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
-import { profileFor, type Profile } from './instance/profile.ts';
+import { profileFor, type TimingProfile } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { joinScopes } from './lock/no-locks.ts';
@@ -63,7 +63,7 @@ export interface Baseline
   readonly problems: readonly AppProblem[];
 }
 
-type Model = ProgramModel & { readonly profile: Profile };
+type Model = ProgramModel & { readonly profile: TimingProfile };
 
 interface Sequence {
   /** The requests of the first instance, before the second started. */

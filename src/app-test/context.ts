@@ -4,7 +4,7 @@ import type { AppEnvironment, EnvironmentRequest } from './environment.ts';
 import type { AppFile } from './file/read.ts';
 import type { Variables } from './file/templates.ts';
 
-export interface TestContext extends Pick<EnvironmentRequest, 'chaos' | 'means'> {
+export interface TestContext extends Pick<EnvironmentRequest, 'chaos' | 'permissions'> {
   readonly file: AppFile;
   readonly environment: AppEnvironment;
   /** The environment variables that commands inherit. */

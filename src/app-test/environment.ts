@@ -8,7 +8,7 @@ import { parseLabSpec, topologyOf } from '../lab/lab-spec.ts';
 import { startLab } from '../lab/start-lab.ts';
 import type { DeploymentServers } from '../chaos/drivers/driver.ts';
 import { labServers as controlServers } from '../chaos/drivers/lab.ts';
-import type { LiveMeans } from '../chaos/drivers/live-means.ts';
+import type { LivePermissions } from '../chaos/drivers/live-permissions.ts';
 import type { MovedAddress } from '../chaos/drivers/moved-address.ts';
 import type { ChaosSystems } from '../chaos/protocol/systems.ts';
 import type { Undoing } from '../chaos/recovery/undoing.ts';
@@ -30,7 +30,7 @@ import type {
   Service,
   AppSystem,
   AppSystems,
-  ServerConnection,
+  DirectConnection,
 } from './services.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import { loadFeature } from '../domain/feature.ts';
@@ -42,7 +42,7 @@ export interface EnvironmentRequest {
   /** Undefined: the lab starts the lock service. */
   readonly target: Target | undefined;
   /** What the user permits on the servers of `target`. */
-  readonly means: LiveMeans | undefined;
+  readonly permissions: LivePermissions | undefined;
   /** The lab starts at least this many lock servers. */
   readonly minServers?: number;
   readonly chaos: ChaosSystems;
@@ -181,7 +181,7 @@ async function startLabFor(
 }
 
 /** The system of each lab server that the test needs, by channel. */
-export function labServers({
+export function labServersFor({
   file,
   lockSystem,
   target,
@@ -201,7 +201,7 @@ async function startLabs(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Lab>> {
   const { env, onProgress, labRecipe } = request;
-  const servers = labServers(request);
+  const servers = labServersFor(request);
   const systems = [...new Set(servers.values())];
   const recipes = new Set(await Promise.all(systems.map(labRecipe)));
   await installServers([...recipes], {
@@ -233,7 +233,7 @@ async function openDependency(
     : openService(systems.get(type), ({ dependency }) => dependency?.open(url));
 }
 
-async function openService<T extends ServerConnection>(
+async function openService<T extends DirectConnection>(
   system: AppSystem | undefined,
   connect: (system: AppSystem) => Promise<T> | undefined,
 ): Promise<T & Pick<Service, 'openProxy'>> {

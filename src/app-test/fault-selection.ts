@@ -1,6 +1,6 @@
 /** Chooses the faults that apply to a test. */
 import { changeLeader } from '../chaos/server-faults/change-leader.ts';
-import { whyUnavailable } from '../scenario-run/plan/require-faults.ts';
+import { whyUnavailable } from '../chaos/server-faults/fault.ts';
 import { UsageError } from '../domain/errors.ts';
 import {
   appFaultNames,
@@ -76,7 +76,7 @@ function whyNoPrimary(
 
 async function whyNoElection(
   kind: string,
-  { chaos, target, means, file }: EnvironmentRequest,
+  { chaos, target, permissions, file }: EnvironmentRequest,
 ): Promise<string | undefined> {
   const support = chaos.supportOf(kind);
   if (support.members === undefined) return `${kind} does not elect a leader`;
@@ -84,7 +84,7 @@ async function whyNoElection(
   const protocol = await chaos.openProtocol('unfenced', kind);
   return (
     tooFewServers('the target names', target.endpoints.length) ??
-    whyUnavailable(changeLeader, { support, protocol, kind, live: means }, {})
+    whyUnavailable(changeLeader, { support, protocol, kind, live: permissions }, {})
   );
 }
 

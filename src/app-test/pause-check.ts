@@ -6,7 +6,7 @@
 import type { PausePoint } from '../domain/run/app-report.ts';
 import type { Execution } from './engine/execution.ts';
 import { Inconclusive } from './inconclusive.ts';
-import type { Profile } from './instance/profile.ts';
+import type { TimingProfile } from './instance/profile.ts';
 
 const minSilenceMs = 1000;
 
@@ -14,7 +14,7 @@ const minSilenceMs = 1000;
 export async function requireEffectivePause(
   execution: Execution,
   point: PausePoint,
-  { sectionMs }: Profile,
+  { sectionMs }: TimingProfile,
 ): Promise<void> {
   const instance = await execution.start('A', { breakpoint: { point, at: 'request' } });
   const { gate, program } = instance;

@@ -7,18 +7,18 @@ import type { Listener } from '../proxy/listen.ts';
 import type { Topology } from '../proxy/proxy-group.ts';
 import type { LockSession, ProxyRoutes, RequestGate, OpenWireProxy } from '../proxy/wire.ts';
 import type { ServerData } from './server-data.ts';
-import type { ServerFault } from '../scenario-run/faults/fault.ts';
+import type { ServerFault } from '../chaos/server-faults/fault.ts';
 
 /** The timeout of fencepost's own requests to a service. */
 export const serviceTimeoutMs = 10_000;
 
 /** One or more servers, each of which the program reaches through a proxy. */
-export interface Service extends ServerConnection {
+export interface Service extends DirectConnection {
   openProxy(gate: RequestGate, routes: ProxyRoutes): Promise<Listener>;
 }
 
 /** The direct connection that fencepost uses to prepare and inspect a server. */
-export interface ServerConnection {
+export interface DirectConnection {
   readonly tls?: ConnectionOptions | undefined;
   /** The address of the first server. */
   readonly endpoint: Endpoint;
@@ -114,7 +114,7 @@ export interface LockStore {
   ): Promise<void>;
 }
 
-export interface LockConnection extends ServerConnection {
+export interface LockConnection extends DirectConnection {
   readonly store: LockStore;
   /** Present for the system's `replicatedKinds`. */
   readonly primaryLoss?: () => Promise<PrimaryLoss>;
@@ -139,7 +139,7 @@ export interface AppSupport {
     readonly urlPattern: RegExp;
     /** Its connections have `sql`. */
     readonly sql?: true;
-    open(url: string): Promise<ServerConnection>;
+    open(url: string): Promise<DirectConnection>;
   };
 }
 
@@ -162,7 +162,7 @@ export function systemsFor(systems: AppSystems, role: 'lock' | 'dependency' | 's
     .flatMap(([id, { kinds }]) => (role === 'lock' ? kinds : [id]));
 }
 
-export function topologyOf({ topology, endpoint }: ServerConnection): Topology {
+export function topologyOfConnection({ topology, endpoint }: DirectConnection): Topology {
   return topology ?? { seeds: [endpoint] };
 }
 

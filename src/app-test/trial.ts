@@ -17,13 +17,13 @@ import { World, type WorldOptions } from './engine/world.ts';
 import { wasAlreadySent } from './explain/already-sent.ts';
 import { explain } from './explain/explain.ts';
 import { exercisedInvariants, leaseViolations } from './explain/lock-invariants.ts';
-import { timelineOf } from './explain/timeline.ts';
+import { trialTimeline } from './explain/timeline.ts';
 import { invariantsOf } from './file/schema.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { hasKeptState } from './reuse/kept-state.ts';
 import { strategies } from './strategies/registry.ts';
 import { requireProof } from './strategies/steps.ts';
-import type { FinishedTrial, Outcome, TrialPlan } from './strategies/strategy.ts';
+import type { FinishedTrial, StrategyResult, TrialPlan } from './strategies/strategy.ts';
 import { withDetails } from './trial-details.ts';
 
 /** They say nothing about a record that may be no lock. */
@@ -69,7 +69,7 @@ export async function runTrial(
       exercised: record.exercised,
       record: `${folder}/record.json`,
       evidence: record.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
-      ...timelineOf(record, originMs),
+      ...trialTimeline(record, originMs),
       instances: await scene.execution.stop(),
       tookMs: Math.round(performance.now() - startedMs),
     };
@@ -80,7 +80,7 @@ export async function runTrial(
   }
 }
 
-async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Outcome> {
+async function play(world: World, scene: Scene, plan: TrialPlan): Promise<StrategyResult> {
   try {
     const script = strategies[plan.fault].run(plan, scene.baseline);
     let step = script.next();
@@ -97,7 +97,7 @@ async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Outcom
 /** Adds what the strategy established, and what the record shows about the lock. */
 function completed(
   record: TrialRecord,
-  { outcome, violation, invalid, evidence = [], exercised = [] }: Outcome,
+  { outcome, violation, invalid, evidence = [], exercised = [] }: StrategyResult,
   { profile, scope }: Baseline,
   maxLeaseMs: number | undefined,
 ): TrialRecord {
@@ -123,7 +123,7 @@ function completed(
 
 function resultOf(
   record: TrialRecord,
-  { outcome, note, problem, need }: Outcome,
+  { outcome, note, problem, need }: StrategyResult,
   { fault, variant }: TrialPlan,
   { file }: TestContext,
 ): Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'> {

@@ -13,17 +13,17 @@ import {
   watchDirectConnections,
 } from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
-import { profileOf, type Profile } from './instance/profile.ts';
+import { profileOf, type TimingProfile } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
 import { watchForService } from './instance/waiting-service.ts';
 import { checkInvariants } from './invariants.ts';
 import { LockDiscovery } from './lock/discovery.ts';
-import type { Grant, LockScope } from './lock/grant.ts';
+import type { InstanceGrant, LockScope } from './lock/grant.ts';
 
 export interface WarmUp {
   readonly instance: Instance;
   readonly scope: LockScope;
-  readonly profile: Profile;
+  readonly profile: TimingProfile;
   /** Empty if it took no lock that fencepost recognizes. */
   readonly lockNames: readonly string[];
   readonly otherLockNames: readonly string[];
@@ -49,7 +49,7 @@ export async function warmUp(
   const label = name === 'A' ? 'warm-up' : 'warm-up-b';
   onProgress(`baseline: ${label}`);
   const discovery = new LockDiscovery(environment.store, file.lock.name);
-  let choice = { revision: -1, grants: [] as readonly Grant[] };
+  let choice = { revision: -1, grants: [] as readonly InstanceGrant[] };
   const model: ProgramModel = {
     scope: await discovery.initialScope(),
     profile: undefined,

@@ -98,7 +98,7 @@ function undecided(
 }
 
 /** Fails if any reading has a problem. Passes only if every reading is known and complete. */
-export function judgeAll(readings: readonly Reading[], wanted: string): Judgement {
+export function judgeReadings(readings: readonly Reading[], wanted: string): Judgement {
   const failed = readings.filter(({ problem }) => problem !== undefined);
   if (failed.length === 0)
     return judgeBy(readings, (values) => ({ ok: true, found: distinct(values), wanted }));
@@ -116,7 +116,7 @@ export function judgeEach(
     const problem = findProblem(text);
     return problem === undefined ? text : { text, problem };
   };
-  return judgeAll(
+  return judgeReadings(
     readings.map(({ command, answer }) => reading(command, answer, describe)),
     wanted,
   );

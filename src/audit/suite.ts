@@ -1,6 +1,6 @@
 /** The interface that a lock system implements for `audit` and `checklist`. */
 import type { PointId } from '../domain/audit/checklist.ts';
-import type { FenceSource } from '../domain/audit/profile.ts';
+import type { IssuedFence } from '../domain/audit/profile.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { TargetKind } from '../domain/target.ts';
 import type { Text } from '../domain/text.ts';
@@ -25,7 +25,7 @@ export interface AuditSuite<B extends Backend = Backend, F extends TargetFacts =
   /** In output order, including `commonChecks`. An id is never reused. */
   readonly checks: readonly Check<F>[];
   /** The fencing tokens that the system issues, if any. */
-  readonly fenceSource?: FenceSource;
+  readonly fenceSource?: IssuedFence;
   /** The ids of the checks that `checklist init` lists under each point. */
   readonly checklist: Readonly<Partial<Record<PointId, readonly string[]>>>;
   /** The built-in failover scenario of each topology that has one. */

@@ -3,7 +3,8 @@ import { rmSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError, UndoFailed } from '../domain/errors.ts';
-import { Secret, type Target } from '../domain/target.ts';
+import type { Secret, Target } from '../domain/target.ts';
+import type { Environment } from '../domain/env.ts';
 import { stringToText } from '../domain/text.ts';
 import {
   openProcessReader,
@@ -11,39 +12,22 @@ import {
   type ProcessIdentity,
 } from '../platform/processes/process-evidence.ts';
 import { signalTagged } from '../platform/processes/tagged-processes.ts';
-import { withoutPassword } from '../scenario-run/resource/resource-url.ts';
+import { withoutPassword } from './recovery/resource-url.ts';
 import { settledWithinMs, startServer, untilDown } from './drivers/server-command.ts';
 import { removeMarker } from './live/run-marker.ts';
 import { runContainerCommand, type ContainerCommand } from './recovery/container-command.ts';
+import type { HealSecrets } from './recovery/secrets.ts';
 import { removeFolder } from './recovery/remove-folder.ts';
 import {
   listJournals,
   markDone,
-  ownerOf,
+  journalProcessState,
   readJournal,
   unknownJournals,
-  type Environment,
   type JournalState,
   type Undo,
 } from './recovery/undo-journal.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
-
-/** Credentials that the journal does not store. */
-export interface HealSecrets {
-  /** The lock service password. */
-  readonly password: Secret | undefined;
-  /** The URL of the resource database, including its password. */
-  readonly resourceUrl: Secret | undefined;
-}
-
-/** Reads `FENCEPOST_PASSWORD` and `FENCEPOST_RESOURCE`. */
-export function secretsFrom(env: Environment): HealSecrets {
-  const secret = (name: string): Secret | undefined => {
-    const value = env[name];
-    return value === undefined || value === '' ? undefined : new Secret(value);
-  };
-  return { password: secret('FENCEPOST_PASSWORD'), resourceUrl: secret('FENCEPOST_RESOURCE') };
-}
 
 export interface HealResult {
   readonly runId: string;
@@ -64,7 +48,7 @@ export async function heal(
 ): Promise<readonly HealResult[]> {
   const results: HealResult[] = [];
   for (const journal of listJournals(env)) {
-    const owner = await ownerOf(journal);
+    const owner = await journalProcessState(journal);
     if (owner === 'runs') continue;
     const ended = owner === 'stopped' ? [await endStopped(journal)] : [];
     // Reread the journal to include the run's final entries.
@@ -92,9 +76,9 @@ const endsWithinMs = 5000;
  */
 export async function endStopped(journal: JournalState): Promise<string> {
   const { pid } = journal.owner;
-  if ((await ownerOf(journal)) === 'stopped') process.kill(pid, 'SIGKILL');
+  if ((await journalProcessState(journal)) === 'stopped') process.kill(pid, 'SIGKILL');
   const deadline = performance.now() + endsWithinMs;
-  while ((await ownerOf(journal)) !== 'gone') {
+  while ((await journalProcessState(journal)) !== 'gone') {
     if (performance.now() > deadline) {
       throw new UndoFailed(
         `run ${journal.runId} (pid ${pid}) is stopped and cannot be terminated`,
@@ -137,7 +121,7 @@ export async function healJournal(
 export async function requireCleanJournals(env: Environment): Promise<void> {
   requireKnownJournals(env);
   for (const journal of listJournals(env)) {
-    const owner = await ownerOf(journal);
+    const owner = await journalProcessState(journal);
     if (owner === 'runs') continue;
     if (owner === 'stopped') throw stoppedRun(journal);
     if (journal.pending.length === 0) {

@@ -65,13 +65,13 @@ export function lineWriter(io: Io): LineWriter {
 }
 
 /** A progress line on stderr that is overwritten in place. Shown only on a terminal. */
-export interface Progress {
+export interface ProgressLine {
   readonly show: (text: string) => void;
   /** Erases the line. Call it before printing anything else. */
   readonly clear: () => void;
 }
 
-export function progressOn(io: Io): Progress {
+export function progressOn(io: Io): ProgressLine {
   let shown = false;
   const clear = (): void => {
     if (shown) io.err('\r\u001b[K');
@@ -101,7 +101,7 @@ const timeoutMs = 500;
  * time.
  */
 export async function ticking<T>(
-  progress: Progress,
+  progress: ProgressLine,
   words: (elapsedMs: number) => string,
   work: () => Promise<T>,
 ): Promise<T> {
@@ -121,7 +121,7 @@ export async function ticking<T>(
  * Like `ticking`, for work that reports its own progress through `say`. Until it does, `what` is
  * shown with the elapsed time. `tell` writes a permanent line, even without a terminal.
  */
-export function telling<T>(
+export function withProgress<T>(
   what: string,
   io: Io,
   work: (say: (text: string) => void, tell: (line: string) => void) => Promise<T>,

@@ -5,7 +5,7 @@ type Unnumbered<E> = E extends HistoryEvent ? Omit<E, 'seq' | 'atNs'> & { atNs?:
 /** An event without `seq`. `atNs` defaults to the time of recording. */
 export type NewEvent = Unnumbered<HistoryEvent>;
 
-export class Recorder {
+export class HistoryRecorder {
   readonly #header: HistoryHeader;
   readonly #originNs: bigint;
   readonly #events: HistoryEvent[] = [];

@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { freemem, homedir, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { InternalError } from '../domain/errors.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
+import type { Environment } from '../domain/env.ts';
 
 /** Servers unpacked by `lab install`. */
 export function cacheFolder(env: Environment): string {

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../domain/errors.ts';
 import { nearestName } from '../domain/nearest.ts';
-import type { Environment } from './folders.ts';
+import type { Environment } from '../domain/env.ts';
 import { isRunning } from './kill.ts';
 import type { LabInfo } from './lab.ts';
 import { printableSpec } from './lab-spec.ts';

@@ -13,7 +13,8 @@ import {
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { labFolderParents, labFolderPrefix, removeLabFolder, type Environment } from './folders.ts';
+import { labFolderParents, labFolderPrefix, removeLabFolder } from './folders.ts';
+import type { Environment } from '../domain/env.ts';
 import { isRunning, killLabProcesses, processesOf } from './kill.ts';
 import {
   adoptedProcesses,

@@ -1,9 +1,9 @@
 /** The startup plan for a lab's servers, created by the system's recipe. */
-import type { Environment } from './folders.ts';
+import type { Environment } from '../domain/env.ts';
 import type { LabCertificates } from './certificates.ts';
 import type { LabSpec } from './lab.ts';
 
-export interface Account {
+export interface SystemUser {
   readonly uid: number;
   readonly gid: number;
 }
@@ -20,7 +20,7 @@ export interface ServerPlan {
   /** Configuration files, by path; written before every start. */
   readonly files: Readonly<Record<string, string>>;
   /** The user that runs the server and owns its files. Defaults to the current user. */
-  readonly account?: Account | undefined;
+  readonly account?: SystemUser | undefined;
   /** Whether the server is ready. A rejection means not yet. */
   readonly isReady: () => Promise<boolean>;
   /**

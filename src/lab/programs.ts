@@ -2,11 +2,12 @@
 import { accessSync, constants, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { delimiter, join, resolve, sep } from 'node:path';
 import { TargetError, UsageError } from '../domain/errors.ts';
-import { cacheFolder, type Environment } from './folders.ts';
+import { cacheFolder } from './folders.ts';
+import type { Environment } from '../domain/env.ts';
 import { runProgram } from './install/run-program.ts';
 
 /** A program to spawn, with its additional environment variables. */
-export interface Program {
+export interface LabProgram {
   readonly file: string;
   readonly env: Readonly<Record<string, string>>;
   /** The environment variable that located it, or `installed` if fencepost unpacked it. */
@@ -56,7 +57,7 @@ export function programVariable(name: string): string {
  * The program that the user selected by path. A wrong path never falls back to another version.
  * @throws {UsageError} `bad-lab-binary`
  */
-export function configuredProgram(env: Environment, name: string): Program | undefined {
+export function configuredProgram(env: Environment, name: string): LabProgram | undefined {
   const from = programVariable(name);
   const path = env[from];
   if (path === undefined || path === '') return undefined;
@@ -76,7 +77,7 @@ export function badBinary(name: string, problem: string): UsageError {
   });
 }
 
-export function findProgram(env: Environment, tree: string, name: string): Program | undefined {
+export function findProgram(env: Environment, tree: string, name: string): LabProgram | undefined {
   const configured = configuredProgram(env, tree);
   if (configured !== undefined) return configured;
   const onPath = findOnPath(env, name);
@@ -91,7 +92,7 @@ export function findProgram(env: Environment, tree: string, name: string): Progr
  * Debian keeps libraries in a folder named by the machine's triplet. */
 export function libraryPath(root: string): Record<string, string> {
   const folders = [join(root, 'usr/lib'), join(root, 'lib')].flatMap((lib) => [
-    ...childrenOf(lib)
+    ...folderEntries(lib)
       .filter((name) => name.includes('-linux-'))
       .map((name) => join(lib, name)),
   ]);
@@ -118,13 +119,13 @@ export function isExecutable(file: string): boolean {
   }
 }
 
-export function childrenOf(folder: string): readonly string[] {
+export function folderEntries(folder: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder).sort() : [];
 }
 
 /** Runs the program and returns the first group of `pattern` in its output. */
 export async function queryVersion(
-  program: Program,
+  program: LabProgram,
   args: readonly string[],
   pattern: RegExp,
 ): Promise<string | undefined> {

@@ -1,8 +1,8 @@
 /** What a system provides so that the lab can install and start its servers. */
-import type { Environment } from './folders.ts';
+import type { Environment } from '../domain/env.ts';
 import type { PackageSet } from './install/apt.ts';
 import type { LabDeployment, LabPlan } from './plan.ts';
-import type { Program } from './programs.ts';
+import type { LabProgram } from './programs.ts';
 
 export interface LabRecipe {
   /** The argument of `lab install`. */
@@ -43,9 +43,9 @@ export interface ServerProgram {
   readonly homebrewName: string;
   /** Where `find` looks, such as `etcd on PATH`. */
   readonly location: string;
-  find(env: Environment): Program | undefined;
+  find(env: Environment): LabProgram | undefined;
   /** Rejects if the program does not run on this machine. */
-  version(program: Program): Promise<string | undefined>;
+  version(program: LabProgram): Promise<string | undefined>;
   /** The files of an unpacked tree to check with `ldd`. */
   linkedFiles(root: string): LinkedFiles;
 }

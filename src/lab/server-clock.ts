@@ -4,14 +4,14 @@ import { dirname, join } from 'node:path';
 import { installServers, type InstallOptions } from './install/install.ts';
 import type { LabServer } from './lab.ts';
 import type { ServerPlan } from './plan.ts';
-import { childrenOf, requireProgram, treeFolder } from './programs.ts';
+import { folderEntries, requireProgram, treeFolder } from './programs.ts';
 import type { LabRecipe, LabTopology, ServerProgram } from './recipe.ts';
 
 const name = 'libfaketime';
 
 function librariesIn(root: string): readonly string[] {
   const lib = join(root, 'usr/lib');
-  const triplets = childrenOf(lib).filter((child) => child.includes('-linux-'));
+  const triplets = folderEntries(lib).filter((child) => child.includes('-linux-'));
   const folders = [
     ...triplets.map((triplet) => join(lib, triplet, 'faketime')),
     ...['lib/faketime', 'local/lib/faketime', 'lib64/libfaketime'].map((one) =>

@@ -13,7 +13,7 @@ import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Interrupted, TargetError } from '../domain/errors.ts';
 import { bytesToText } from '../domain/text.ts';
-import type { Environment } from './folders.ts';
+import type { Environment } from '../domain/env.ts';
 import type { LabPlan, ServerPlan } from './plan.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 

@@ -10,7 +10,8 @@ import { InternalError, TargetError, UsageError } from '../domain/errors.ts';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import type { LabCertificates } from './certificates.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
-import { makeLabFolder, recordsFolder, type Environment } from './folders.ts';
+import { makeLabFolder, recordsFolder } from './folders.ts';
+import type { Environment } from '../domain/env.ts';
 import { identify, killGroup, killLabProcesses } from './kill.ts';
 import { noteStarter } from './leftovers.ts';
 import type { Lab, LabServer, LabSpec } from './lab.ts';
@@ -37,7 +38,7 @@ import { ServerTooOld } from './install/min-version.ts';
 import type { LabRecipe } from './recipe.ts';
 import { topologyOf } from './lab-spec.ts';
 
-export interface StartOptions {
+export interface LabOptions {
   /**
    * `this-process` (default): the lab ends with this process, however it ends. `nobody`: it runs
    * until `lab down`.
@@ -59,7 +60,7 @@ const portAttempts = 5;
 export async function startLab(
   recipe: LabRecipe,
   spec: LabSpec,
-  options: StartOptions = {},
+  options: LabOptions = {},
 ): Promise<Lab> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -77,7 +78,7 @@ export async function startLab(
   }
 }
 
-async function startOnce(recipe: LabRecipe, spec: LabSpec, options: StartOptions): Promise<Lab> {
+async function startOnce(recipe: LabRecipe, spec: LabSpec, options: LabOptions): Promise<Lab> {
   const env = options.env ?? process.env;
   const id = `${spec.system}-${randomBytes(3).toString('hex')}`;
   // Create this first, because a lab without a record would leak.

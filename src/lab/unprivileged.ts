@@ -10,11 +10,11 @@ import {
 } from 'node:fs';
 import { join, relative } from 'node:path';
 import { runProgram } from './install/run-program.ts';
-import type { Account } from './plan.ts';
-import { libraryPath, type Program } from './programs.ts';
+import type { SystemUser } from './plan.ts';
+import { libraryPath, type LabProgram } from './programs.ts';
 
 /** Returns `nobody` if this process runs as root, and undefined otherwise. */
-export async function unprivilegedAccount(): Promise<Account | undefined> {
+export async function unprivilegedAccount(): Promise<SystemUser | undefined> {
   if (process.getuid?.() !== 0) return undefined;
   const id = async (flag: string): Promise<number> =>
     Number(await runProgram('/usr/bin/id', [flag, 'nobody']));
@@ -25,7 +25,7 @@ export async function unprivilegedAccount(): Promise<Account | undefined> {
  * Lets other users enter the lab folder and run `program`. They usually cannot read root's cache,
  * so an unpacked program is mirrored into the lab folder.
  */
-export function shareProgram(program: Program, labFolder: string): Program {
+export function shareProgram(program: LabProgram, labFolder: string): LabProgram {
   chmodSync(labFolder, 0o711);
   if (program.tree === undefined) return program;
   const tree = join(labFolder, 'programs');

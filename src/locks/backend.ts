@@ -62,7 +62,7 @@ export interface ListTally {
   /** A sample of the other records that have a lock name but match no convention. */
   alike?: Text[];
   /** Other records that may be locks: they have a random token, lease or session, but no lock name. */
-  perhaps?: Perhaps;
+  perhaps?: PossibleLocks;
   /** Tables that have the columns of a lock table, but probably hold application data. */
   unreadTables?: Text[];
   undescribedTables?: readonly UndescribedTable[];
@@ -78,7 +78,7 @@ export interface ListTally {
   hints?: string[];
 }
 
-export interface Perhaps {
+export interface PossibleLocks {
   count: number;
   /** The names of the first few records. */
   readonly names: Text[];
@@ -179,7 +179,7 @@ export interface Backend {
 }
 
 export interface BackendOptions {
-  /** The command line defaults to 2,000 for connecting and 5,000 for each request. */
+  /** The command line defaults to 1,500 for connecting and 5,000 for each request. */
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
   /** The name under which the server lists our connections. */

@@ -25,7 +25,7 @@ import { listenOnLoopback } from './listen.ts';
 import type { Tap, TapOutput } from './tap.ts';
 import { grpcSplitter, type RequestFrame } from './framing.ts';
 import { Halves } from './half-open.ts';
-import { ProxyFaults, type Exchange } from './proxy-faults.ts';
+import { ProxyFaults, type ProxiedExchange } from './proxy-faults.ts';
 import type { Direction, RequestAction, TcpProxyOptions, WorkerProxy } from './proxy.ts';
 
 export interface Http2RelayOptions extends Pick<
@@ -194,7 +194,7 @@ class RelayCall {
   readonly #faults: ProxyFaults;
   readonly #session: Pick<RelaySession, 'halved' | 'outOfStep'>;
   readonly #tap: Tap | undefined;
-  readonly #exchanges: Exchange[] = [];
+  readonly #exchanges: ProxiedExchange[] = [];
   readonly #order: Record<Direction, Promise<void>> = {
     'to-server': Promise.resolve(),
     'to-worker': Promise.resolve(),

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import type { Endpoint } from '../domain/target.ts';
 import type { Tap } from './tap.ts';
-import type { Exchange, ProxyFaults } from './proxy-faults.ts';
+import type { ProxiedExchange, ProxyFaults } from './proxy-faults.ts';
 import type { Direction, TcpProxyOptions } from './proxy.ts';
 
 export class ProxyConnection {
@@ -13,7 +13,7 @@ export class ProxyConnection {
   readonly #options: TcpProxyOptions;
   readonly #faults: ProxyFaults;
   readonly #tap: Tap | undefined;
-  readonly #waiting = new Map<string, Exchange[]>();
+  readonly #waiting = new Map<string, ProxiedExchange[]>();
   readonly #order: Record<Direction, Promise<void>> = {
     'to-server': Promise.resolve(),
     'to-worker': Promise.resolve(),

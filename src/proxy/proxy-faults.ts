@@ -13,7 +13,7 @@ import type {
 } from './proxy.ts';
 
 /** One request and its reply. */
-export interface Exchange {
+export interface ProxiedExchange {
   /** Set once the request has been written to the server. */
   requestBytesForwarded: number;
   /** Set if the reply must be dropped. */
@@ -130,7 +130,7 @@ export class ProxyFaults {
    * Applies the drop rules to a request.
    * @returns its exchange, or undefined if the request must be dropped
    */
-  request(action: RequestAction | undefined): Exchange | undefined {
+  request(action: RequestAction | undefined): ProxiedExchange | undefined {
     const hit = this.#match(action);
     if (hit?.rule.what !== 'request') return { requestBytesForwarded: 0, drop: hit };
     this.#dropped(hit, {
@@ -147,7 +147,7 @@ export class ProxyFaults {
    * Applies the drop rules to a reply.
    * @returns whether to forward it
    */
-  reply(bytes: number, exchange: Exchange | undefined): boolean {
+  reply(bytes: number, exchange: ProxiedExchange | undefined): boolean {
     if (exchange?.drop === undefined) return true;
     this.#dropped(exchange.drop, {
       rule: exchange.drop.rule,
@@ -160,7 +160,7 @@ export class ProxyFaults {
   }
 
   /** Handles a redirect. The request was not executed, so a rule that matched it is rearmed. */
-  sentElsewhere(exchange: Exchange | undefined): boolean {
+  sentElsewhere(exchange: ProxiedExchange | undefined): boolean {
     const armed = exchange?.drop;
     if (armed === undefined || armed.over) return true;
     armed.left = 1;

@@ -7,7 +7,7 @@ import type {
   RunReport,
 } from '../domain/run/run-report.ts';
 import { exitCodes } from '../domain/errors.ts';
-import type { Environment } from '../chaos/recovery/undo-journal.ts';
+import type { Environment } from '../domain/env.ts';
 import type { RunRequest } from './engine/run-request.ts';
 import { planScenarios } from './engine/runner.ts';
 import { joinOutcomes, runExitCode } from './engine/verdicts.ts';

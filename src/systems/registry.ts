@@ -14,9 +14,8 @@ import { zookeeper } from './zookeeper/system.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
-import type { ChaosSupport } from '../chaos/protocol/support.ts';
 import type { ChaosSystems } from '../chaos/protocol/systems.ts';
-import type { ChaosCatalog } from '../scenario-run/faults/catalog.ts';
+import type { ChaosCatalog, ScenarioSupport } from '../scenario-run/faults/catalog.ts';
 import type { AppSystem, AppSystems } from '../app-test/services.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, mysql, runDatabase];
@@ -82,8 +81,8 @@ export async function openBackend(target: Target, options: BackendOptions): Prom
 }
 
 /** The systems that support scenarios. Loads no protocol and no fault. */
-export async function chaosSystems(): Promise<ChaosSystems> {
-  const supports = new Map<TargetKind, ChaosSupport>();
+export async function chaosSystems(): Promise<ChaosSystems<ScenarioSupport>> {
+  const supports = new Map<TargetKind, ScenarioSupport>();
   for (const { schemes, chaos } of systems) {
     if ('load' in chaos) for (const { kind } of schemes) supports.set(kind, await chaos.load());
   }

@@ -11,7 +11,7 @@ import type { Backend, OpenBackend } from '../locks/backend.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
-import type { ChaosSupport } from '../chaos/protocol/support.ts';
+import type { ScenarioSupport } from '../scenario-run/faults/catalog.ts';
 import type { AppSupport } from '../app-test/services.ts';
 import type { OpenWireProxy } from '../proxy/wire.ts';
 
@@ -26,7 +26,7 @@ export interface LockSystem<B extends Backend = Backend> {
   /** The formats of lock libraries: the built-in ones, and the syntax of custom ones. */
   readonly conventions: Feature<ConventionCatalog>;
   /** Lock protocols, faults and undo handlers, for `run` and `heal`. */
-  readonly chaos: Feature<ChaosSupport>;
+  readonly chaos: Feature<ScenarioSupport>;
   /** A proxy that decodes the requests of any client library. `app` requires it. */
   readonly wire: Feature<OpenWireProxy>;
   /** The system as the lock service or a dependency of a program, for `test`. */

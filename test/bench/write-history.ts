@@ -7,7 +7,7 @@ import { createWriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 import { writeLine } from '../../src/history/format/write-history.ts';
 import type {
-  Action,
+  HistoryAction,
   CompleteEvent,
   HistoryEvent,
   InvokeEvent,
@@ -17,7 +17,12 @@ const locks = 100;
 /** Nanoseconds between two events. */
 const stepNs = 1000n;
 
-type Step = readonly [Action, 'holder' | 'contender', Partial<InvokeEvent>, Partial<CompleteEvent>];
+type Step = readonly [
+  HistoryAction,
+  'holder' | 'contender',
+  Partial<InvokeEvent>,
+  Partial<CompleteEvent>,
+];
 
 /** Returns the five operations of one grant. */
 function turnOf(fence: bigint, subject: string): readonly Step[] {

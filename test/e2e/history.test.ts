@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { parseText } from '../../src/domain/text.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
-import { Recorder } from '../../src/inspect/recordings/recorder.ts';
+import { WatchRecorder } from '../../src/inspect/recordings/recorder.ts';
 import type { Change } from '../../src/inspect/watch/changes.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';
@@ -101,7 +101,7 @@ describe('a recording', () => {
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'fencepost-history-'));
     file = join(folder, 'locks.jsonl');
-    const recorder = await Recorder.open(file, { tool: 'test', targets: [redis.target] });
+    const recorder = await WatchRecorder.open(file, { tool: 'test', targets: [redis.target] });
     const owner = '9f31c0a7d2e84b5fa1c6';
     // Grants are sorted by time, and two polls never end in the same millisecond.
     const earlier = new Date(Date.now() - 200).toISOString();

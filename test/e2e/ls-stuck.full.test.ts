@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { parseText } from '../../src/domain/text.ts';
-import type { Diagnosis, StuckSummary } from '../../src/reports/locks/stuck.ts';
+import type { StuckDiagnosis, StuckSummary } from '../../src/reports/locks/stuck.ts';
 import { enter, hex, rawEtcd } from '../contract/systems/etcd/etcd-seeder.ts';
 import { conventionsFile, jobsConvention, useDatabase } from '../contract/systems/sql/database.ts';
 import { RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
@@ -16,7 +16,7 @@ import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
 
 interface Listing {
-  locks: { name: string; notes: { code: string }[]; diagnosis: Diagnosis }[];
+  locks: { name: string; notes: { code: string }[]; diagnosis: StuckDiagnosis }[];
   summary: { read: number; stuck: StuckSummary };
 }
 

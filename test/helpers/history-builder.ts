@@ -1,6 +1,6 @@
 /** Builds small histories with times in milliseconds. Events are numbered in time order. */
 import type {
-  Action,
+  HistoryAction,
   CompleteEvent,
   HistoryEvent,
   HistoryHeader,
@@ -30,7 +30,7 @@ export class HistoryBuilder {
 
   /** One operation; without `outcome` it stays open. Owner is `WORKER-owner` unless given. */
   op(
-    action: Action,
+    action: HistoryAction,
     worker: string,
     [startMs, replyMs]: readonly [number, number],
     outcome: Outcome | undefined,

@@ -2,7 +2,7 @@
 import type { LabSpec } from '../../src/lab/lab.ts';
 import { parseLabSpec, recipeByTopology, topologyOf } from '../../src/lab/lab-spec.ts';
 import { withMovableClocks } from '../../src/lab/server-clock.ts';
-import { startLab, type StartOptions } from '../../src/lab/start-lab.ts';
+import { startLab, type LabOptions } from '../../src/lab/start-lab.ts';
 import { labRecipes } from '../../src/systems/registry.ts';
 
 const recipes = await labRecipes();
@@ -22,7 +22,7 @@ export function parseTestSpec(
   return parseLabSpec(recipeByTopology(recipes, topology), topology, members, options, tls);
 }
 
-export function startTestLab(spec: LabSpec, options?: StartOptions) {
+export function startTestLab(spec: LabSpec, options?: LabOptions) {
   return startLab(recipeByTopology(recipes, spec.system), spec, options);
 }
 

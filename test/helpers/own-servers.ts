@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll } from 'vitest';
 import { reservePorts } from '../../src/lab/ports.ts';
-import type { Program } from '../../src/lab/programs.ts';
+import type { LabProgram } from '../../src/lab/programs.ts';
 import { shellQuote } from '../../src/platform/terminal/escape.ts';
 import { until } from './until.ts';
 import { findEtcd } from '../../src/systems/etcd/lab/program.ts';
@@ -19,7 +19,7 @@ import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 interface OwnServer {
   readonly name: string;
   readonly port: number;
-  readonly program: Program;
+  readonly program: LabProgram;
   readonly args: readonly string[];
   /** Whether a fault may kill the server. */
   readonly commanded: boolean;
@@ -219,7 +219,7 @@ export async function ownMovingRedis(folder: string): Promise<OwnServers> {
   };
 }
 
-function required(program: Program | undefined): Program {
+function required(program: LabProgram | undefined): LabProgram {
   if (program !== undefined) return program;
   throw new Error('run `fencepost lab install` first');
 }

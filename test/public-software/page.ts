@@ -2,14 +2,14 @@
 import { availableParallelism } from 'node:os';
 import { format } from 'prettier';
 import { formatDuration } from '../../src/domain/duration.ts';
-import type { Need } from '../../src/domain/run/app-faults.ts';
+import type { FaultNeed } from '../../src/domain/run/app-faults.ts';
 import type { Installed } from './packages.ts';
 import { reproductions, type Reproduction } from './reproductions.ts';
 import { rows, savedRow, savedScript, type Row, type RowResult } from './results.ts';
 
 const section = /(?<=<!-- public-software -->)[^]*(?=<!-- \/public-software -->)/;
 
-const needTexts: Readonly<Record<Need, string>> = {
+const needTexts: Readonly<Record<FaultNeed, string>> = {
   'no-fault': 'no fault',
   'failed-request': 'a failed request',
   crash: 'a crash',

@@ -1,7 +1,7 @@
 /** The expected results, and the measured ones in build/public-software. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Need } from '../../src/domain/run/app-faults.ts';
+import type { FaultNeed } from '../../src/domain/run/app-faults.ts';
 import { pathOf, resultsFolder, type Installed } from './packages.ts';
 
 export const rows = readFileSync(pathOf('expected.tsv'), 'utf8')
@@ -21,7 +21,7 @@ export interface RowResult extends Installed {
   readonly tookMs: number;
   readonly violations: readonly {
     readonly invariant: string;
-    readonly need: Need;
+    readonly need: FaultNeed;
     readonly expiry: string;
     readonly cause: string | undefined;
   }[];

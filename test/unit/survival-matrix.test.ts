@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { onColumn } from '../../src/scenario-run/plan/cells.ts';
-import type { Column } from '../../src/scenario-run/plan/plan.ts';
+import type { MatrixColumn } from '../../src/scenario-run/plan/plan.ts';
 import { parseScenario } from '../../src/scenario-run/file/schema.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { UsageError } from '../../src/domain/errors.ts';
@@ -11,7 +11,7 @@ import { chaosSystems } from '../../src/systems/registry.ts';
 import { catalog } from '../helpers/chaos.ts';
 
 const root = new URL('../../', import.meta.url);
-const columns: readonly Column[] = [
+const columns: readonly MatrixColumn[] = [
   ...(await chaosSystems()).kinds.map((kind) => ({ name: kind, kind, protocol: undefined })),
   { name: 'none', kind: 'sql', protocol: 'none' },
 ];

@@ -10,14 +10,16 @@ import { isSqlFile } from '../file/spellings.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { lacksTable } from '../setup-steps.ts';
 import { databases, lockServers } from './addresses.ts';
-import { channelsOf, type Draft } from './draft.ts';
-import { probe, type Observation } from './probe.ts';
+import { channelsOf, type AppFileDraft } from './draft.ts';
+import { probe, type ProbeResult } from './probe.ts';
 import { withSession, type SessionRequest } from './session.ts';
 
-export type RequestFor = (draft: Draft) => SessionRequest;
+export type RequestFor = (draft: AppFileDraft) => SessionRequest;
 
 /** The servers that can be started for these candidates, and the first to try as the lock. */
-export function firstServers(candidates: readonly string[]): Pick<Draft, 'servers' | 'lockSystem'> {
+export function firstServers(
+  candidates: readonly string[],
+): Pick<AppFileDraft, 'servers' | 'lockSystem'> {
   const lockSystem = [...lockServers, ...databases].find((one) => candidates.includes(one));
   const servers = candidates.filter(
     (one) => [lockSystem, 'redis', ...databases].includes(one) || one.startsWith('http:'),
@@ -26,18 +28,18 @@ export function firstServers(candidates: readonly string[]): Pick<Draft, 'server
 }
 
 /** Tries each server that the program writes to as the lock service. @throws {Inconclusive} */
-export async function observe(
-  draft: Draft,
+export async function observeProgram(
+  draft: AppFileDraft,
   requestFor: RequestFor,
   tried: readonly (string | undefined)[] = [draft.lockSystem],
-): Promise<{ draft: Draft; seen: Observation }> {
+): Promise<{ draft: AppFileDraft; seen: ProbeResult }> {
   const seen = await withSession(requestFor(draft), probe).catch((error: unknown) => {
     const mayMigrate = draft.trigger !== undefined && draft.startsFirst !== true;
     if (mayMigrate && error instanceof Inconclusive && lacksTable(error.message)) return undefined;
     throw error;
   });
   // Flyway and Hibernate create the tables when the service starts.
-  if (seen === undefined) return observe({ ...draft, startsFirst: true }, requestFor, tried);
+  if (seen === undefined) return observeProgram({ ...draft, startsFirst: true }, requestFor, tried);
   const channels = channelsOf(draft);
   // The user can correct the response of a stub only in the file, so that must be written.
   if (seen.failure !== undefined && stubsUsed(draft, seen).length === 0) throw seen.failure;
@@ -55,10 +57,10 @@ export async function observe(
     return { seen, draft: finalDraft(draft, seen) };
   }
   const servers = draft.servers.filter((one) => !onlyLock.test(one));
-  return observe({ ...draft, servers, lockSystem: next }, requestFor, [...tried, next]);
+  return observeProgram({ ...draft, servers, lockSystem: next }, requestFor, [...tried, next]);
 }
 
-function stubsUsed(draft: Draft, { used }: Observation): readonly string[] {
+function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[] {
   const stubs = [...channelsOf(draft)].filter(([server]) => server.startsWith('http:'));
   return stubs.map(([, channel]) => channel).filter((channel) => used.includes(channel));
 }
@@ -66,7 +68,7 @@ function stubsUsed(draft: Draft, { used }: Observation): readonly string[] {
 /** These cannot be dependencies. */
 const onlyLock = /^(?:etcd|zookeeper)$/;
 
-function requireWork({ work, lockNames, listens, isJob, answer, summary }: Observation): void {
+function requireWork({ work, lockNames, listens, isJob, answer, summary }: ProbeResult): void {
   if (lockNames.length > 0 || work.some(({ request }) => request.effect === 'write')) return;
   if (listens && !isJob && answer === undefined) {
     const hint =
@@ -82,7 +84,7 @@ function requireWork({ work, lockNames, listens, isJob, answer, summary }: Obser
   );
 }
 
-function finalDraft(draft: Draft, seen: Observation): Draft {
+function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const { lockSystem = '', steps } = draft;
   const channels = channelsOf(draft);
   const isIn = (list: readonly string[], server: string): boolean =>
@@ -111,7 +113,7 @@ function finalDraft(draft: Draft, seen: Observation): Draft {
 const slowStartMs = 8000;
 
 export interface Verified {
-  readonly draft: Draft;
+  readonly draft: AppFileDraft;
   readonly baseline: Baseline | undefined;
   /** What would make a test inconclusive. */
   readonly problems: readonly AppProblem[];
@@ -119,8 +121,8 @@ export interface Verified {
 
 /** Runs the baselines of a test, and adds the invariants that they suggest. */
 export async function verify(
-  draft: Draft,
-  seen: Observation,
+  draft: AppFileDraft,
+  seen: ProbeResult,
   requestFor: RequestFor,
 ): Promise<Verified> {
   if (seen.failure !== undefined) {

@@ -6,7 +6,7 @@ import type { CommandLine } from '../file/schema.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';
 import { literal } from './commands.ts';
-import { ownPortOf, valueOf } from './values.ts';
+import { ownPortOf, templateFor } from './values.ts';
 
 export interface Trigger {
   readonly http: string;
@@ -15,7 +15,7 @@ export interface Trigger {
   readonly body?: string | undefined;
 }
 
-export interface Draft extends Omit<Addresses, 'candidates'> {
+export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   readonly name: string;
   readonly command: CommandLine;
   /** The project's folder, and its `.env` file, relative to the application file. */
@@ -41,7 +41,7 @@ export interface Draft extends Omit<Addresses, 'candidates'> {
 }
 
 /** The name of each server in the file. */
-export function channelsOf({ servers, lockSystem }: Draft): ReadonlyMap<string, string> {
+export function channelsOf({ servers, lockSystem }: AppFileDraft): ReadonlyMap<string, string> {
   const channels = new Map<string, string>();
   for (const server of servers) {
     const word = databases.includes(server)
@@ -55,11 +55,11 @@ export function channelsOf({ servers, lockSystem }: Draft): ReadonlyMap<string, 
 }
 
 /** The variables that point at a temporary server, or else at nothing. */
-export function redirected(draft: Draft): readonly (Address & { readonly value: string })[] {
+export function redirected(draft: AppFileDraft): readonly (Address & { readonly value: string })[] {
   const channels = channelsOf(draft);
   return draft.addresses.flatMap((address) => {
     const channel = channels.get(address.server);
-    const value = valueOf(address, channel);
+    const value = templateFor(address, channel);
     const isNeeded =
       !draft.final ||
       channel !== undefined ||
@@ -69,7 +69,7 @@ export function redirected(draft: Draft): readonly (Address & { readonly value: 
   });
 }
 
-function contentOf(draft: Draft): object {
+function contentOf(draft: AppFileDraft): object {
   const { name, command, cwd, envFile, trigger, mode, timeout, lockSystem, lockName } = draft;
   const channels = [...channelsOf(draft)];
   const on = channels.find(([server]) => databases.includes(server))?.[1];
@@ -125,7 +125,7 @@ const comments: Readonly<Record<string, string>> = {
     'serial: concurrent runs must leave the same data as runs one after the other.\n If a column may differ, as a count of attempts does, add: ignore: [table.column]\n Add your own, such as: - sql: { name: in-stock, on: db, query: SELECT * FROM stock WHERE n < 0, rows: 0 }',
 };
 
-export function draftText(draft: Draft): string {
+export function draftText(draft: AppFileDraft): string {
   const document = new Document(contentOf(draft), { compat: 'yaml-1.1' });
   visit(document, {
     Pair(_, { key, value }, parents) {

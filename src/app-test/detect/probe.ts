@@ -9,9 +9,9 @@ import { Inconclusive } from '../inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { isNovel, type Exchange } from '../instance/trace.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
-import type { Grant } from '../lock/grant.ts';
+import type { InstanceGrant } from '../lock/grant.ts';
 
-export interface Observation {
+export interface ProbeResult {
   /** Its requests, without those of a service's start. */
   readonly work: readonly Exchange[];
   /** The channels that received a request, and those that received a connection. */
@@ -37,7 +37,7 @@ const quietMs = { answered: 1000, listening: 3000, released: 8000, other: 20_000
 const startupMarginMs = 300;
 
 /** @throws {Inconclusive} */
-export async function probe(context: TestContext): Promise<Observation> {
+export async function probe(context: TestContext): Promise<ProbeResult> {
   const discovery = new LockDiscovery(context.environment.store, undefined);
   const scope = await discovery.initialScope();
   const execution = new Execution(context, { scope, profile: undefined }, 'detect');
@@ -47,7 +47,7 @@ export async function probe(context: TestContext): Promise<Observation> {
     await execution.setUp();
     context.onProgress('running the program');
     const run = new Run(context, await execution.start('A'));
-    const ofWork = (): readonly Grant[] =>
+    const ofWork = (): readonly InstanceGrant[] =>
       execution.tracker.grants.filter((one) => run.isWork(one));
     await execution.waitFor(() => run.isDone(discovery.choose(ofWork()).grants), undefined, 200);
     const { grants } = discovery.identify(ofWork());
@@ -91,7 +91,7 @@ class Run {
     );
   }
 
-  get facts(): Omit<Observation, 'work' | 'lockNames' | 'lockName' | 'slowestMs' | 'failure'> {
+  get facts(): Omit<ProbeResult, 'work' | 'lockNames' | 'lockName' | 'slowestMs' | 'failure'> {
     const { gate, proxies, program, triggered, summary } = this.instance;
     const hasConnected = (_: string, index: number): boolean =>
       this.#remotePorts.has(proxies[index]?.endpoint.port ?? 0);
@@ -111,11 +111,11 @@ class Run {
   }
 
   /** A migration tool takes a lock of its own while the service starts. */
-  isWork({ acquiredBy, toMs = Infinity }: Grant): boolean {
+  isWork({ acquiredBy, toMs = Infinity }: InstanceGrant): boolean {
     return this.#hasTrigger ? acquiredBy?.ordinal !== 0 : toMs > this.#workFromMs - startupMarginMs;
   }
 
-  isDone(grants: readonly Grant[]): boolean {
+  isDone(grants: readonly InstanceGrant[]): boolean {
     const { program, gate } = this.instance;
     if (program.closed) return true;
     const pids = program.pids();
@@ -130,7 +130,7 @@ class Run {
     return lastMs > 0 && performance.now() - lastMs > this.#patienceMs(grants);
   }
 
-  #patienceMs(grants: readonly Grant[]): number {
+  #patienceMs(grants: readonly InstanceGrant[]): number {
     const { triggered, isReady } = this.instance;
     const hasReleased = grants.length > 0 && grants.some(({ toMs }) => toMs !== undefined);
     if (triggered !== undefined)

@@ -19,7 +19,7 @@ export function ownPortOf(variable: string): string {
  * @param channel the name of its temporary server, or undefined if it has none
  * @returns undefined if the variable can keep its value
  */
-export function valueOf(address: Address, channel: string | undefined): string | undefined {
+export function templateFor(address: Address, channel: string | undefined): string | undefined {
   const { field, server, variable, lacksPort } = address;
   const exists = channel !== undefined;
   const of: Parts = (part) => (exists ? `\${${channel}.${part}}` : (nowhere[part] ?? 'unused'));

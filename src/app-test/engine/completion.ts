@@ -1,10 +1,10 @@
 /** Decides whether an instance has finished its work. */
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { TestContext } from '../context.ts';
-import type { Grant } from '../lock/grant.ts';
+import type { InstanceGrant } from '../lock/grant.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 import type { Instance } from '../instance/instance.ts';
-import { profileFor, type Profile } from '../instance/profile.ts';
+import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { hasCovered, type Routine } from '../instance/routine.ts';
 import type { Exchange, Trace } from '../instance/trace.ts';
 
@@ -24,7 +24,7 @@ const firstWorklessMs = 10_000;
 const maxPollRequests = 50;
 
 /** Selects the grants of the lock, in the first execution. */
-export type ChooseLock = (grants: readonly Grant[]) => readonly Grant[];
+export type ChooseLock = (grants: readonly InstanceGrant[]) => readonly InstanceGrant[];
 
 export class Completion {
   /** Those of all instances so far. */
@@ -35,14 +35,14 @@ export class Completion {
   isFaultFree = false;
   readonly #context: TestContext;
   readonly #tracker: LockTracker;
-  readonly #profile: Profile | undefined;
+  readonly #profile: TimingProfile | undefined;
   readonly #choose: ChooseLock;
 
   /** @param profile undefined in the first execution */
   constructor(
     context: TestContext,
     tracker: LockTracker,
-    profile: Profile | undefined,
+    profile: TimingProfile | undefined,
     choose: ChooseLock = (grants) => grants,
   ) {
     this.#choose = choose;
@@ -113,7 +113,7 @@ export class Completion {
     );
   }
 
-  #profileOf(name: InstanceName): Profile | undefined {
+  #profileOf(name: InstanceName): TimingProfile | undefined {
     return this.#profile && profileFor(this.#profile, name);
   }
 
@@ -164,7 +164,7 @@ export class Completion {
     const { invariants, app } = this.#context.file;
     if (this.#profile !== undefined || invariants.length === 0) return false;
     const released = this.#released(name);
-    const wasAwaited = ({ toMs = Infinity }: Grant): boolean =>
+    const wasAwaited = ({ toMs = Infinity }: InstanceGrant): boolean =>
       app.trigger?.http !== undefined && toMs < (triggered?.atMs ?? 0);
     return (
       !released.some((grant) => grant.guardsWork || wasAwaited(grant)) &&
@@ -216,11 +216,11 @@ export class Completion {
     return silentMs >= forMs && (nowMs - trace.writeMs >= forMs || silentMs >= forMs + minIdleMs);
   }
 
-  #grantsOf(name: InstanceName): readonly Grant[] {
+  #grantsOf(name: InstanceName): readonly InstanceGrant[] {
     return this.#choose(this.#tracker.grants).filter(({ owner }) => owner === name);
   }
 
-  #released(name: InstanceName): readonly Grant[] {
+  #released(name: InstanceName): readonly InstanceGrant[] {
     return this.#grantsOf(name).filter(({ releasedBy }) => releasedBy !== undefined);
   }
 

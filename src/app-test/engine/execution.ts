@@ -11,7 +11,7 @@ import type { Breakpoint, Suspension } from './action.ts';
 import { InstanceGate, type GateRules } from './gate.ts';
 import { startProcess, type AppProcess } from '../instance/app-process.ts';
 import { Instance } from '../instance/instance.ts';
-import type { Profile } from '../instance/profile.ts';
+import type { TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../instance/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { LockTracker } from '../lock/tracker.ts';
@@ -19,12 +19,12 @@ import { LockTracker } from '../lock/tracker.ts';
 /** What earlier executions found out about the program. */
 export interface ProgramModel {
   readonly scope: LockScope;
-  readonly profile: Profile | undefined;
+  readonly profile: TimingProfile | undefined;
   /** Set until the lock is identified. */
   readonly choose?: ChooseLock;
 }
 
-export interface StartOptions extends Pick<GateRules, 'delayMs'> {
+export interface InstanceOptions extends Pick<GateRules, 'delayMs'> {
   readonly breakpoint?: Breakpoint | undefined;
   /** It is not triggered, and its work is suspended. */
   readonly standby?: boolean | undefined;
@@ -90,7 +90,7 @@ export class Execution {
     return readDataState(this.#context, this.exchanges, (record) => this.#scope.includes(record));
   }
 
-  async start(name: InstanceName, options: StartOptions = {}): Promise<Instance> {
+  async start(name: InstanceName, options: InstanceOptions = {}): Promise<Instance> {
     const gate = new InstanceGate(name, this.tracker, {
       delayMs: options.delayMs,
       mayRenew: (exchange) => this.completion.mayRenew(exchange),

@@ -28,7 +28,7 @@ export interface GateRules {
 }
 
 /** A request or reply at a breakpoint. */
-export interface Hold extends Breakpoint {
+export interface HeldMessage extends Breakpoint {
   readonly exchange: Exchange;
   readonly fromMs: number;
   toMs?: number;
@@ -46,7 +46,7 @@ export class InstanceGate {
   actor: InstanceName;
   breakpoint: Breakpoint | undefined;
   /** The latest one. */
-  hold: Hold | undefined;
+  hold: HeldMessage | undefined;
   /** The first keepalive under the lock. It is not part of the trace. */
   keepalive: Exchange | undefined;
   /** A request exceeded the bound. */

@@ -6,7 +6,7 @@ import { profileFor } from '../instance/profile.ts';
 import { signatureOf, type Exchange } from '../instance/trace.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { Action } from './action.ts';
-import type { Hold } from './gate.ts';
+import type { HeldMessage } from './gate.ts';
 import type { Scene } from './scene.ts';
 import type { Obstacle, WorldState } from './state.ts';
 
@@ -133,7 +133,7 @@ function abandonedAcquire(scene: Scene, name: InstanceName): boolean {
   return wasDelayed && !later.some(({ signature }) => section.includes(signature));
 }
 
-function hasTimedOut(scene: Scene, name: InstanceName, hold: Hold): boolean {
+function hasTimedOut(scene: Scene, name: InstanceName, hold: HeldMessage): boolean {
   const { triggers, program } = scene.instance(name);
   const { exchange, fromMs, toMs = Infinity, closedMs = 0 } = hold;
   const movesMs = scene
@@ -162,7 +162,7 @@ function possibleAcquires(scene: Scene, name: InstanceName): readonly Exchange[]
 /** A write that is retried and then gets another answer, while its rival is held, saw a timer fire. */
 function retrySucceeded(
   exchanges: readonly Exchange[],
-  { fromMs, toMs = Infinity }: Hold,
+  { fromMs, toMs = Infinity }: HeldMessage,
 ): boolean {
   const previous = new Map<string, Exchange>();
   const writes = exchanges.filter(

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { amount } from '../../domain/amount.ts';
 import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-report.ts';
 import type { Action } from './action.ts';
-import type { InstanceGate, Hold } from './gate.ts';
+import type { InstanceGate, HeldMessage } from './gate.ts';
 import type { Scene } from './scene.ts';
 
 /** A proxy acts on a held request or reply within this time. */
@@ -14,7 +14,7 @@ export function heldPlace({ hold }: InstanceGate): string {
 }
 
 /** Records that an instance has reached a breakpoint. */
-export function noteHold(scene: Scene, name: InstanceName, hold: Hold): void {
+export function noteHold(scene: Scene, name: InstanceName, hold: HeldMessage): void {
   const { channel, request, reply } = hold.exchange;
   if (hold.at === 'request') {
     scene.addEvent(name, 'hold', pointText(hold.point));

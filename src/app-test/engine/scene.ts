@@ -3,13 +3,13 @@ import { InternalError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Expiry, InstanceName, TrialEvent } from '../../domain/run/app-report.ts';
-import { isBusiness } from '../baseline-checks.ts';
+import { isBusinessRequest } from '../baseline-checks.ts';
 import type { Baseline } from '../baseline.ts';
 import type { TestContext } from '../context.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../instance/trace.ts';
-import type { Grant } from '../lock/grant.ts';
+import type { InstanceGrant } from '../lock/grant.ts';
 import type { Execution } from './execution.ts';
 
 export interface Vacancy {
@@ -74,7 +74,7 @@ export class Scene {
     return this.actors.get(name)?.gate.trace.exchanges.filter(({ actor }) => actor === name) ?? [];
   }
 
-  heldBy(name: InstanceName): readonly Grant[] {
+  heldBy(name: InstanceName): readonly InstanceGrant[] {
     return this.execution.tracker.grantsToActor(name).filter(({ toMs }) => toMs === undefined);
   }
 
@@ -87,7 +87,7 @@ export class Scene {
       return tableUse.writesLease || tableUse.callsLock ? tableUse.business : !tableUse.namesLease;
     const { acquires, releases } = profileFor(profile, actor);
     if (lockEffect !== undefined || [...acquires, ...releases].includes(signature)) return false;
-    return lockNames.length === 0 || isBusiness(exchange, scope);
+    return lockNames.length === 0 || isBusinessRequest(exchange, scope);
   }
 
   /** Whether a request may be an attempt to get a contested record. */
@@ -101,7 +101,7 @@ export class Scene {
   }
 
   /** The first grant of a contested record to B. */
-  get takeover(): Grant | undefined {
+  get takeover(): InstanceGrant | undefined {
     return this.execution.tracker
       .grantsOf('B')
       .find(({ record }) => this.contested.includes(record));

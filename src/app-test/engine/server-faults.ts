@@ -6,7 +6,7 @@ import type {
   ActiveFault,
   ServerFault,
   ServerFaultContext,
-} from '../../scenario-run/faults/fault.ts';
+} from '../../chaos/server-faults/fault.ts';
 import { permittedMs } from '../../chaos/live/permission.ts';
 import { FaultNotApplied, InternalError } from '../../domain/errors.ts';
 import { minServers } from '../../domain/run/app-faults.ts';
@@ -56,7 +56,7 @@ export class ServerFaults {
 
   /** The operator can withdraw the permission during a test, so it is read before every fault. */
   async #permittedServers(): Promise<DeploymentServers | undefined> {
-    const { chaos, means, signal, journal } = this.#scene.context;
+    const { chaos, permissions, signal, journal } = this.#scene.context;
     const target = this.#target;
     if ((await permittedMs(chaos, target)) === 0) {
       throw new Inconclusive(
@@ -65,7 +65,7 @@ export class ServerFaults {
         'Renew the permission key on the target (docs/faults.md).',
       );
     }
-    const driver = liveDriver(chaos, target, means);
+    const driver = liveDriver(chaos, target, permissions);
     return (await driver.open(target.kind, minServers, signal, journal)).servers;
   }
 

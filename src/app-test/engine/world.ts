@@ -1,11 +1,11 @@
 /** Applies actions to the real instances and servers of one trial, and reports their state. */
 import { formatDuration } from '../../domain/duration.ts';
 import { otherInstance, type InstanceName, type Violation } from '../../domain/run/app-report.ts';
-import { invariantName } from '../file/schema.ts';
+import { appInvariantName } from '../file/schema.ts';
 import type { Instance } from '../instance/instance.ts';
 import { checkFinalState, checkInvariants } from '../invariants.ts';
 import type { Action, ActionType } from './action.ts';
-import type { Hold } from './gate.ts';
+import type { HeldMessage } from './gate.ts';
 import { disturbanceOf, expire, judgeVacancy } from './leases.ts';
 import { crash, pause, stop } from './process-faults.ts';
 import { cut, deliver, fail, loseReply, noteHold } from './proxy-faults.ts';
@@ -40,7 +40,7 @@ export class World {
   readonly #recorder: RequestRecorder;
   readonly #schedule: Action[] = [];
   readonly #obstacles = new Map<InstanceName, Obstacle | undefined>();
-  readonly #notedHolds = new Set<Hold>();
+  readonly #notedHolds = new Set<HeldMessage>();
   readonly #violations = { during: [] as readonly Violation[], after: [] as readonly Violation[] };
   readonly #undo = new Map<ActionType, () => Promise<void>>();
   #timedOut = false;
@@ -200,7 +200,7 @@ export class World {
     for (const invariant of this.#scene.context.file.invariants) {
       const { when = ['after'] } = invariant.sql ?? invariant.command ?? invariant.http ?? {};
       if (when.includes(time) && invariant.serial === undefined)
-        this.#scene.checked.add(invariantName(invariant));
+        this.#scene.checked.add(appInvariantName(invariant));
     }
   }
 

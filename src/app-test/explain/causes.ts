@@ -1,5 +1,5 @@
 /** Names the cause of a race from where its requests lie relative to the lock. */
-import type { Cause, CauseCode } from '../../domain/run/app-report.ts';
+import type { ViolationCause, CauseCode } from '../../domain/run/app-report.ts';
 import type { TrialRecord } from '../engine/record.ts';
 import { findRaces, type Race, type Write } from './races.ts';
 import {
@@ -11,8 +11,8 @@ import {
   type Section,
 } from './sections.ts';
 
-export interface Diagnosis {
-  readonly cause: Cause;
+export interface CauseAnalysis {
+  readonly cause: ViolationCause;
   /** The times of the steps that conflict. */
   readonly stepsMs: readonly (number | undefined)[];
 }
@@ -23,8 +23,12 @@ interface Case {
   readonly sameProcess: boolean;
 }
 
-type WriteRule = (write: Write, sections: readonly Section[], found: Case) => Diagnosis | undefined;
-type Rule = (found: Case) => Diagnosis | undefined;
+type WriteRule = (
+  write: Write,
+  sections: readonly Section[],
+  found: Case,
+) => CauseAnalysis | undefined;
+type Rule = (found: Case) => CauseAnalysis | undefined;
 
 /** The more specific come first. */
 const rules: readonly Rule[] = [
@@ -38,7 +42,7 @@ const rules: readonly Rule[] = [
   heldTogether,
 ];
 
-export function diagnose(record: TrialRecord, sameProcess: boolean): Diagnosis | undefined {
+export function analyzeCause(record: TrialRecord, sameProcess: boolean): CauseAnalysis | undefined {
   const [check, ...others] = checkThenSet(record);
   if (check !== undefined) {
     const text = 'The acquire is not atomic: both instances read the lock before either wrote it.';
@@ -59,7 +63,7 @@ export function diagnose(record: TrialRecord, sameProcess: boolean): Diagnosis |
   return undefined;
 }
 
-function found(code: CauseCode, text: string, ...stepsMs: (number | undefined)[]): Diagnosis {
+function found(code: CauseCode, text: string, ...stepsMs: (number | undefined)[]): CauseAnalysis {
   return { cause: { code, text }, stepsMs };
 }
 
@@ -74,7 +78,7 @@ function afterLease(
   write: Write,
   sections: readonly Section[],
   { record }: Case,
-): Diagnosis | undefined {
+): CauseAnalysis | undefined {
   const { instance, sentMs, committedMs } = write;
   const lost = sections.findLast(({ end, toMs = 0 }) => end === 'expired' && toMs < committedMs);
   if (
@@ -88,7 +92,7 @@ function afterLease(
 }
 
 /** The lock did not exclude anyone, because a request replaced or removed it. */
-function brokenLock({ record, race }: Case): Diagnosis | undefined {
+function brokenLock({ record, race }: Case): CauseAnalysis | undefined {
   const { cause, atMs } =
     record.violations.find(
       (one) =>
@@ -98,7 +102,7 @@ function brokenLock({ record, race }: Case): Diagnosis | undefined {
   return cause && { cause, stepsMs: [atMs] };
 }
 
-function commitAfterRelease({ record, race }: Case): Diagnosis | undefined {
+function commitAfterRelease({ record, race }: Case): CauseAnalysis | undefined {
   const { instance, sentMs, committedMs } = race.theirs;
   const readMs = readMsOf(race) ?? Infinity;
   const released = heldAt(sectionsOf(record, instance), sentMs).find(
@@ -114,7 +118,7 @@ function afterRefusal(
   { instance, sentMs }: Write,
   sections: readonly Section[],
   { record, sameProcess }: Case,
-): Diagnosis | undefined {
+): CauseAnalysis | undefined {
   const attempt = record.requests.findLast(
     (one) =>
       one.instance === instance &&
@@ -147,7 +151,7 @@ function locksOf(record: TrialRecord, write: Write): readonly Section[] {
   return heldAt(sectionsOf(record, write.instance), write.sentMs);
 }
 
-function differentLocks({ record, race: { own, theirs } }: Case): Diagnosis | undefined {
+function differentLocks({ record, race: { own, theirs } }: Case): CauseAnalysis | undefined {
   const [first, second] = [locksOf(record, own), locksOf(record, theirs)];
   const shares = first.some(({ name }) => second.some((other) => other.name === name));
   if (shares || first.length === 0 || second.length === 0) return undefined;
@@ -156,7 +160,7 @@ function differentLocks({ record, race: { own, theirs } }: Case): Diagnosis | un
   return found('different-locks', text, ...[...first, ...second].map(({ fromMs }) => fromMs));
 }
 
-function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
+function readBeforeAcquire({ record, race }: Case): CauseAnalysis | undefined {
   const { own, theirs, bySnapshot } = race;
   const readMs = readMsOf(race) ?? Infinity;
   const names = locksOf(record, theirs).map(({ name }) => name);
@@ -173,7 +177,7 @@ function withoutLock(
   write: Write,
   sections: readonly Section[],
   { record }: Case,
-): Diagnosis | undefined {
+): CauseAnalysis | undefined {
   const { instance, sentMs, snapshotMs = sentMs } = write;
   if (heldAt(sections, sentMs).length > 0) return undefined;
   const earlier = sections.findLast(({ fromMs }) => fromMs < sentMs);
@@ -199,14 +203,14 @@ function withoutLock(
   );
 }
 
-function heldTogether({ record, race, sameProcess }: Case): Diagnosis | undefined {
+function heldTogether({ record, race, sameProcess }: Case): CauseAnalysis | undefined {
   const others = sectionsOf(record, race.theirs.instance);
   const overlaps = (a: Section, b: Section): boolean =>
     a.name === b.name && a.fromMs < (b.toMs ?? Infinity) && b.fromMs < (a.toMs ?? Infinity);
   for (const lock of locksOf(record, race.own)) {
     const other = others.find((one) => overlaps(one, lock));
     if (other === undefined) continue;
-    const cause: Cause =
+    const cause: ViolationCause =
       lock.apparent === undefined || other.apparent === undefined
         ? { code: 'acquire-not-atomic', text: `A and B held ${lock.name} at the same time.` }
         : whyNotExcluded(lock.apparent, other.apparent, sameProcess);

@@ -1,12 +1,12 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
-import type { Step, Violation } from '../../domain/run/app-report.ts';
+import type { ScheduleStep, Violation } from '../../domain/run/app-report.ts';
 import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
-import { diagnose } from './causes.ts';
+import { analyzeCause } from './causes.ts';
 import { stepsOf } from './steps.ts';
 
 export interface Explanation {
   readonly violations: readonly Violation[];
-  readonly steps: readonly Step[];
+  readonly steps: readonly ScheduleStep[];
 }
 
 /** Of a batch, only the first requests are marked. */
@@ -14,7 +14,7 @@ const maxDuplicates = 4;
 
 export function explain(record: TrialRecord, sameProcess: boolean): Explanation {
   const concernsData = record.violations.some(({ kind }) => kind !== 'lock');
-  const diagnosis = concernsData ? diagnose(record, sameProcess) : undefined;
+  const diagnosis = concernsData ? analyzeCause(record, sameProcess) : undefined;
   const conflictsMs = [
     ...(diagnosis?.stepsMs ?? []),
     ...record.violations.flatMap(({ requestsMs = [] }) => requestsMs.slice(0, maxDuplicates)),

@@ -3,7 +3,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
 import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
 import { databaseLock } from '../engine/waiting.ts';
-import { requestedLeaseMs, type Profile } from '../instance/profile.ts';
+import { requestedLeaseMs, type TimingProfile } from '../instance/profile.ts';
 
 /** A deadline in the value of a lock is rounded up. */
 const leaseTolerance = 1.02;
@@ -35,7 +35,7 @@ export function leaseViolations(
 /** The invariants that a trial which ran to its end could have violated. */
 export function exercisedInvariants(
   { requests, grants, events, exercised }: TrialRecord,
-  { renewals }: Profile,
+  { renewals }: TimingProfile,
   maxLeaseMs: number | undefined,
 ): readonly string[] {
   const busy = requests.filter(({ busyLock, sentMs }) => busyLock && sentMs !== undefined);

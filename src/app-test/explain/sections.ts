@@ -1,5 +1,5 @@
 /** The times during which an instance held a lock, or seemed to. */
-import type { Cause, InstanceName } from '../../domain/run/app-report.ts';
+import type { ViolationCause, InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedGrant, RecordedRequest, TrialRecord } from '../engine/record.ts';
 import { isSchemaChange } from '../instance/profile.ts';
 import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
@@ -66,7 +66,7 @@ export function whyNotExcluded(
   a: RecordedRequest,
   b: RecordedRequest,
   sameProcess: boolean,
-): Cause {
+): ViolationCause {
   const isComparable = a.signature === b.signature && !/(?:^|; )(?:insert|update) /i.test(a.text);
   if (isComparable && a.values !== b.values) {
     const text =

@@ -1,10 +1,10 @@
 /** The schedule of a trial, one step per line, with the requests that do not matter folded. */
 import { amount } from '../../domain/amount.ts';
-import type { Step, TrialEvent } from '../../domain/run/app-report.ts';
+import type { ScheduleStep, TrialEvent } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
 
-interface Line extends Step {
+interface Line extends ScheduleStep {
   readonly atMs: number;
   /** It is shown even among other requests. */
   readonly matters: boolean;
@@ -21,7 +21,10 @@ const expiryTexts: Readonly<Record<string, string>> = {
 };
 
 /** @param conflictsMs the times of the steps to mark */
-export function stepsOf(record: TrialRecord, conflictsMs: ReadonlySet<number>): readonly Step[] {
+export function stepsOf(
+  record: TrialRecord,
+  conflictsMs: ReadonlySet<number>,
+): readonly ScheduleStep[] {
   const requests = record.requests.filter(
     (one) => conflictsMs.has(one.atMs) || (one.sentMs !== undefined && isOwnStep(one, record)),
   );
@@ -87,7 +90,7 @@ function phrase({ kind, text }: TrialEvent): string {
 }
 
 /** Replaces two or more consecutive lines that do not matter with one for each instance. */
-function fold(lines: readonly Line[]): readonly Step[] {
+function fold(lines: readonly Line[]): readonly ScheduleStep[] {
   const groups: Line[][] = [];
   for (const line of lines) {
     const group = groups.at(-1);
@@ -95,7 +98,7 @@ function fold(lines: readonly Line[]): readonly Step[] {
     else groups.push([line]);
   }
   return groups.flatMap((group) =>
-    [...new Set(group.map(({ instance }) => instance))].map((instance): Step => {
+    [...new Set(group.map(({ instance }) => instance))].map((instance): ScheduleStep => {
       const own = group.filter((line) => line.instance === instance);
       const [{ text, conflict } = { text: '' }] = own;
       if (own.length === 1) return { instance, text, ...(conflict && { conflict }) };

@@ -8,7 +8,7 @@ const maxRepetitions = 2;
 const maxGrants = 40;
 const maxTextChars = 500;
 
-export function timelineOf(
+export function trialTimeline(
   record: TrialRecord,
   originMs: number,
 ): Pick<TrialReport, 'events' | 'omittedRequests'> {

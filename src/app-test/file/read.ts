@@ -11,7 +11,7 @@ import {
   readYaml,
   throwProblems,
   type FileKind,
-  type Problem,
+  type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';
 import { valuesAsTyped } from './as-typed.ts';
@@ -58,7 +58,7 @@ export function parseAppFile(text: string, file: string, given: FileContext): Ap
   }
   const source = readYaml(text, file, kind);
   const folder = dirname(resolve(file));
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const value = withUsualSpellings(valuesAsTyped(source), given.env);
   const spec = checkShape(appShape(given.systems), value, [], problems);
   if (spec === undefined) {
@@ -92,7 +92,7 @@ function loadEnvFiles(
   { app }: AppSpec,
   folder: string,
   env: Variables,
-  problems: Problem[],
+  problems: FileProblem[],
 ): Variables {
   const variables = {};
   for (const [index, path] of (app.env_file ?? []).entries()) {
@@ -106,7 +106,7 @@ function loadEnvFiles(
   return variables;
 }
 
-function* cwdProblems(cwd: string): Iterable<Problem> {
+function* cwdProblems(cwd: string): Iterable<FileProblem> {
   try {
     statSync(`${cwd}/.`);
   } catch (error) {
@@ -114,7 +114,7 @@ function* cwdProblems(cwd: string): Iterable<Problem> {
   }
 }
 
-function* loadSql(spec: AppSpec, folder: string): Iterable<Problem> {
+function* loadSql(spec: AppSpec, folder: string): Iterable<FileProblem> {
   for (const section of ['prepare', 'setup', 'invariants'] as const) {
     for (const [index, { sql }] of spec[section].entries()) {
       if (sql?.file === undefined) continue;
@@ -127,7 +127,7 @@ function* loadSql(spec: AppSpec, folder: string): Iterable<Problem> {
   }
 }
 
-function* loadTemplates({ app }: AppSpec, folder: string): Iterable<Problem> {
+function* loadTemplates({ app }: AppSpec, folder: string): Iterable<FileProblem> {
   for (const [name, file] of Object.entries(app.files ?? {})) {
     if (file.template === undefined) continue;
     try {
@@ -138,7 +138,7 @@ function* loadTemplates({ app }: AppSpec, folder: string): Iterable<Problem> {
   }
 }
 
-function unreadable(path: Problem['path'], file: string, error: unknown): Problem {
+function unreadable(path: FileProblem['path'], file: string, error: unknown): FileProblem {
   return {
     path,
     message: `cannot read "${file}": ${systemReason(error)}`,

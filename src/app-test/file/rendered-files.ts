@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import { basename, extname, isAbsolute, join } from 'node:path';
 import type { SourcePosition } from '../../domain/errors.ts';
-import type { Problem } from '../../platform/files/yaml-source.ts';
+import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import type { AppSpec } from './schema.ts';
 import { templatesIn } from './templates.ts';
 import { knownVariables, variableProblem, type FileContext } from './validate.ts';
 
-type Explanation = Pick<Problem, 'message' | 'hint'>;
+type Explanation = Pick<FileProblem, 'message' | 'hint'>;
 
 export interface Owner {
   readonly uid: number;
@@ -22,7 +22,7 @@ export function fileNameOf(name: string, template = ''): string {
 }
 
 /** @param user a name, or a numeric ID, which may exist only in a container */
-export function ownerOf(user: string): Owner | undefined {
+export function userIdsOf(user: string): Owner | undefined {
   if (/^\d{1,9}$/.test(user)) return { uid: Number(user), gid: -1 };
   if (!/^\w[\w.@-]*\$?$/.test(user)) return undefined;
   const [uid, gid] = ['-u', '-g'].map((option) => {
@@ -33,7 +33,7 @@ export function ownerOf(user: string): Owner | undefined {
 }
 
 /** The problems that are located in the application file. */
-export function* fileProblems(spec: AppSpec, context: FileContext): Iterable<Problem> {
+export function* fileProblems(spec: AppSpec, context: FileContext): Iterable<FileProblem> {
   const { addresses } = knownVariables(spec, context.systems);
   const fileNames = new Set<string>();
   for (const [name, { template, content = '' }] of Object.entries(spec.app.files ?? {})) {
@@ -57,7 +57,7 @@ export function* fileProblems(spec: AppSpec, context: FileContext): Iterable<Pro
 
 function ownerProblem(user: string | undefined): Explanation | undefined {
   if (user === undefined) return undefined;
-  const owner = ownerOf(user);
+  const owner = userIdsOf(user);
   if (owner === undefined)
     return { message: `there is no user named "${user}"`, hint: 'write a user name or ID' };
   if ([0, owner.uid].includes(process.getuid?.() ?? -1)) return undefined;

@@ -57,7 +57,7 @@ const action = oneOf(
   'http',
   'command',
 );
-export type Action = z.infer<typeof action>;
+export type AppAction = z.infer<typeof action>;
 
 const container = z.strictObject({
   pause: command.describe('Freezes the container, such as: docker pause ${container}'),
@@ -312,7 +312,7 @@ export function allSteps({ prepare, setup }: Pick<AppSpec, 'prepare' | 'setup'>)
   return [...prepare, ...setup];
 }
 
-export function invariantName(one: Invariant): string {
+export function appInvariantName(one: Invariant): string {
   return (one.sql ?? one.command ?? one.http ?? one['at-most-once'] ?? one.serial)?.name ?? '';
 }
 
@@ -320,7 +320,7 @@ export function invariantName(one: Invariant): string {
 export function invariantsOf({
   invariants,
 }: AppSpec): readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[] {
-  const declared = invariants.map(invariantName);
+  const declared = invariants.map(appInvariantName);
   return [...new Set([...declared, ...builtInInvariants])].map((invariant) => ({
     invariant,
     builtIn: !declared.includes(invariant),

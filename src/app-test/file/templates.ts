@@ -1,7 +1,7 @@
 /** `${NAME.url}` and the other templates of an application file. `$${` is a literal `${`. */
 import { displayEndpoint, type Target } from '../../domain/target.ts';
 import type { Endpoints } from '../../proxy/proxy-group.ts';
-import { topologyOf, type Service } from '../services.ts';
+import { topologyOfConnection, type Service } from '../services.ts';
 import type { CommandLine } from './schema.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -79,7 +79,7 @@ export function lockVariables({
 
 /** @param proxies undefined for the service's direct addresses */
 export function addressVariables(name: string, service: Service, proxies?: Endpoints): Variables {
-  const endpoints = proxies ?? topologyOf(service).seeds;
+  const endpoints = proxies ?? topologyOfConnection(service).seeds;
   const [endpoint] = endpoints;
   const login = Object.entries(service.sql?.login(proxies?.[0]) ?? {});
   return {

@@ -2,8 +2,8 @@
 import { lockChannel, reservedInvariants } from '../../domain/run/app-report.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
 import { unknownWord } from '../../platform/files/shapes.ts';
-import type { Path, Problem } from '../../platform/files/yaml-source.ts';
-import { invariantName, invariantsOf, type AppSpec, type Dependency } from './schema.ts';
+import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
+import { appInvariantName, invariantsOf, type AppSpec, type Dependency } from './schema.ts';
 import {
   addressFields,
   environmentVariables,
@@ -21,7 +21,7 @@ export interface FileContext {
   readonly systems: AppSystems;
 }
 
-export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterable<Problem> {
+export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterable<FileProblem> {
   const lockSystems = systemsFor(systems, 'lock');
   const databases = systemsFor(systems, 'sql');
   const { system } = spec.lock;
@@ -52,7 +52,7 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
   yield* toleranceProblems(spec);
 }
 
-function* stepProblems(spec: AppSpec, databases: readonly string[]): Iterable<Problem> {
+function* stepProblems(spec: AppSpec, databases: readonly string[]): Iterable<FileProblem> {
   for (const section of ['prepare', 'setup'] as const) {
     for (const [index, { sql, start }] of spec[section].entries()) {
       yield* referenceProblems(spec, sql?.on, databases, [section, index, 'sql', 'on']);
@@ -69,7 +69,7 @@ function* stepProblems(spec: AppSpec, databases: readonly string[]): Iterable<Pr
   }
 }
 
-function* startProblems({ app }: AppSpec, path: Path): Iterable<Problem> {
+function* startProblems({ app }: AppSpec, path: Path): Iterable<FileProblem> {
   if ((app.ready ?? app.trigger?.http) !== undefined && app.container === undefined) return;
   yield {
     path,
@@ -94,7 +94,7 @@ export function knownVariables(
   return { addresses, shared, perInstance: [...shared, ...ports, ...others] };
 }
 
-function* toleranceProblems(spec: AppSpec): Iterable<Problem> {
+function* toleranceProblems(spec: AppSpec): Iterable<FileProblem> {
   const names = invariantsOf(spec).map(({ invariant }) => invariant);
   for (const [index, { invariant }] of spec.tolerate.entries()) {
     if (names.includes(invariant)) continue;
@@ -109,9 +109,9 @@ function namesWithType({ lock, dependencies }: AppSpec, types: readonly string[]
     .map(([name]) => name);
 }
 
-function conventionProblems({ lock }: AppSpec, systems: AppSystems): readonly Problem[] {
+function conventionProblems({ lock }: AppSpec, systems: AppSystems): readonly FileProblem[] {
   if (lock.convention === undefined) return [];
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const entry = new FileEntry(['lock', 'convention'], problems);
   const check = systems.get(lock.system ?? '')?.checkConvention;
   if (check === undefined) {
@@ -133,7 +133,7 @@ function* templateProblems(
   path: Path,
   known: readonly string[],
   env: Variables,
-): Iterable<Problem> {
+): Iterable<FileProblem> {
   if (typeof value === 'object' && value !== null) {
     for (const [key, inner] of Object.entries(value)) {
       if (key !== 'sql') yield* templateProblems(inner, [...path, key], known, env);
@@ -147,7 +147,7 @@ function* templateProblems(
 }
 
 /** `${env.NAME}` would be the caller's value, which may be the address of their own server. */
-function withAppVariable(problem: Problem, { app }: AppSpec): Problem {
+function withAppVariable(problem: FileProblem, { app }: AppSpec): FileProblem {
   const name = Object.keys(app.env).find((one) => problem.message.endsWith(`variable "${one}"`));
   if (name === undefined) return problem;
   const template = /^\$\{[\w.-]+\}$/.exec(app.env[name] ?? '')?.[0];
@@ -159,7 +159,7 @@ export function variableProblem(
   name: string,
   known: readonly string[],
   env: Variables,
-): Pick<Problem, 'message' | 'hint'> | undefined {
+): Pick<FileProblem, 'message' | 'hint'> | undefined {
   if (known.includes(name)) return undefined;
   if (!name.startsWith('env.')) {
     const names = [...known, /^[A-Z_\d]+$/.test(name) ? `env.${name}` : 'env.VARIABLE'];
@@ -172,7 +172,7 @@ export function variableProblem(
   };
 }
 
-function* actionProblems({ app }: AppSpec): Iterable<Problem> {
+function* actionProblems({ app }: AppSpec): Iterable<FileProblem> {
   if (app.b?.trigger !== undefined && app.trigger === undefined) {
     yield {
       path: ['app', 'b', 'trigger'],
@@ -196,7 +196,7 @@ function* actionProblems({ app }: AppSpec): Iterable<Problem> {
   }
 }
 
-function* httpUrlProblems(url: string | undefined, path: Path): Iterable<Problem> {
+function* httpUrlProblems(url: string | undefined, path: Path): Iterable<FileProblem> {
   if (url === undefined || /^(?:https?:\/\/|\$\{)/i.test(url)) return;
   yield { path, message: `"${url}" is not an HTTP URL`, hint: 'begin it with http:// or https://' };
 }
@@ -206,7 +206,7 @@ function* dependencyProblems(
   { type, url, respond }: Dependency,
   env: Variables,
   urlPattern = /^https?:\/\//i,
-): Iterable<Problem> {
+): Iterable<FileProblem> {
   const path = ['dependencies', name];
   if (!/^(?!(?:lock|env)$)[a-z][\w-]{0,30}$/i.test(name)) {
     yield {
@@ -243,7 +243,7 @@ function* referenceProblems(
   name: string | undefined,
   types: readonly string[],
   path: Path,
-): Iterable<Problem> {
+): Iterable<FileProblem> {
   const known = namesWithType(spec, types);
   if (name === undefined || known.includes(name)) return;
   const type = types.join(' or ');
@@ -261,11 +261,11 @@ function* referenceProblems(
     : { ...problem, hint: `declare one under "dependencies", with "type: ${type}"` };
 }
 
-function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterable<Problem> {
+function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterable<FileProblem> {
   const names = new Set<string>(reservedInvariants);
   for (const [index, invariant] of spec.invariants.entries()) {
     const path = ['invariants', index];
-    const name = invariantName(invariant);
+    const name = appInvariantName(invariant);
     if (names.has(name))
       yield {
         path,

@@ -5,11 +5,11 @@ import { connect } from 'node:net';
 import { systemCode } from '../../domain/errors.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../context.ts';
-import type { Action, CommandLine } from '../file/schema.ts';
+import type { AppAction, CommandLine } from '../file/schema.ts';
 import { expand, expandValues, type Variables } from '../file/templates.ts';
 import { endpointOf } from '../services.ts';
 import { Program } from './program.ts';
-import { contextOf } from './settings.ts';
+import { instanceContext } from './settings.ts';
 import { openWorkspace } from './workspace.ts';
 
 export interface CommandResult {
@@ -58,7 +58,7 @@ async function runToEnd(
 
 /** Runs a service with direct addresses until it is ready. @returns the cause of a failure */
 export async function startAndStop(shared: TestContext): Promise<string | undefined> {
-  const own = await contextOf(shared, 'A');
+  const own = await instanceContext(shared, 'A');
   const workspace = await openWorkspace(own, { ...own.environment.variables, instance: 'setup' });
   const { context, variables } = workspace;
   const { command, ready, trigger, timeout } = context.file.app;
@@ -97,7 +97,7 @@ export interface ActionResult {
 /** Has no timeout, because the service may be paused for a whole lease. `context.signal` ends it. */
 export async function runAction(
   context: TestContext,
-  action: Action,
+  action: AppAction,
   variables: Variables,
 ): Promise<ActionResult> {
   if (action.command !== undefined) {
@@ -113,7 +113,7 @@ export async function runAction(
 }
 
 /** Whether the server of an HTTP action accepts connections. It sends no request. */
-export function canConnect({ http: url }: Action, variables: Variables): Promise<ActionResult> {
+export function canConnect({ http: url }: AppAction, variables: Variables): Promise<ActionResult> {
   const address = expand(url ?? '', variables);
   if (!URL.canParse(address)) return Promise.resolve({ ok: true, text: 'not checked' });
   const defaultPort = /^https/i.test(address) ? 443 : 80;
@@ -137,7 +137,7 @@ export function canConnect({ http: url }: Action, variables: Variables): Promise
 }
 
 function send(
-  { http: url = '', method, headers, body = '' }: Action,
+  { http: url = '', method, headers, body = '' }: AppAction,
   variables: Variables,
   signal: AbortSignal,
 ): Promise<{ status: number; body: string }> {

@@ -6,11 +6,11 @@ import type { TestContext } from '../context.ts';
 import type { InstanceGate } from '../engine/gate.ts';
 import { addressVariables } from '../file/templates.ts';
 import type { OwnedSession } from '../lock/attribution.ts';
-import { topologyOf } from '../services.ts';
+import { topologyOfConnection } from '../services.ts';
 import { Container } from './container.ts';
 import { GateSwitch } from './gate-switch.ts';
 import { Program } from './program.ts';
-import { contextOf } from './settings.ts';
+import { instanceContext } from './settings.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
 
 export interface AppProcess extends Pick<Workspace, 'context' | 'variables'> {
@@ -28,7 +28,7 @@ export async function startProcess(
   name: InstanceName,
   gate: InstanceGate,
 ): Promise<AppProcess> {
-  const own = await contextOf(shared, name);
+  const own = await instanceContext(shared, name);
   const { app } = own.file;
   const container = app.container && new Container(own, app.container);
   const { services, variables: direct } = own.environment;
@@ -38,7 +38,7 @@ export async function startProcess(
   const closeProxies = (): Promise<unknown> => Promise.all(proxies.map((proxy) => proxy.close()));
   for (const [channel, service] of services) {
     const { seeds, listeners } = await openProxyGroup(
-      topologyOf(service),
+      topologyOfConnection(service),
       gates.forChannel(channel),
       async (...args) => {
         const proxy = await service.openProxy(...args);

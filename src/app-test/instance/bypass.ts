@@ -10,7 +10,7 @@ import {
   watchConnections,
 } from '../../platform/processes/connections.ts';
 import { serversOf } from '../../proxy/proxy-group.ts';
-import { topologyOf } from '../services.ts';
+import { topologyOfConnection } from '../services.ts';
 import type { TestContext } from '../context.ts';
 import type { AppEnvironment } from '../environment.ts';
 import { Inconclusive } from '../inconclusive.ts';
@@ -50,7 +50,7 @@ export async function requireNoBypass(
   { services }: AppEnvironment,
 ): Promise<void> {
   const servers = [...services].flatMap(([name, service]) =>
-    serversOf(topologyOf(service)).map((endpoint) => ({ name, endpoint })),
+    serversOf(topologyOfConnection(service)).map((endpoint) => ({ name, endpoint })),
   );
   for (const { name, endpoint } of servers) {
     const samePort = connections.filter(({ port }) => port === endpoint.port);

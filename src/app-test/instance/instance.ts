@@ -7,7 +7,7 @@ import type { TestContext } from '../context.ts';
 import type { Variables } from '../file/templates.ts';
 import { deferred } from '../deferred.ts';
 import type { InstanceGate } from '../engine/gate.ts';
-import type { Action } from '../file/schema.ts';
+import type { AppAction } from '../file/schema.ts';
 import { canConnect, runAction, type ActionResult } from './actions.ts';
 import type { AppProcess } from './app-process.ts';
 import type { Program } from './program.ts';
@@ -65,7 +65,7 @@ export class Instance {
   }
 
   /** Sends a second trigger to the same process. */
-  triggerAs(actor: InstanceName, trigger: Action): void {
+  triggerAs(actor: InstanceName, trigger: AppAction): void {
     this.gate.actAs(actor);
     this.gate.trace.progressMs = performance.now();
     this.triggers.set(actor, undefined);
@@ -131,7 +131,7 @@ export class Instance {
     await this.#trigger(this.name, trigger);
   }
 
-  #trigger(actor: InstanceName, trigger: Action): Promise<void> {
+  #trigger(actor: InstanceName, trigger: AppAction): Promise<void> {
     return this.#until(async () => {
       this.readiness = undefined;
       const result = await runAction(this.#context, trigger, {

@@ -1,11 +1,11 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
 import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
-import type { Grant } from '../lock/grant.ts';
+import type { InstanceGrant } from '../lock/grant.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
 import { isNovel, longestGapMs, type Exchange } from './trace.ts';
 
-export interface Profile {
+export interface TimingProfile {
   /** From the start of the process to the first grant or, without one, to the first work. */
   readonly startupMs: number;
   /** The longest silence in that time, once it has sent a request. */
@@ -40,7 +40,7 @@ export interface Profile {
   /** The requests of its work, by signature. */
   readonly requests: ReadonlyMap<string, UsualRequest>;
   /** Set if B has its own command, environment or trigger. */
-  readonly b?: Profile;
+  readonly b?: TimingProfile;
 }
 
 export interface UsualRequest {
@@ -53,12 +53,12 @@ export interface UsualRequest {
 
 const settlingMs = 2000;
 
-export function profileFor(profile: Profile, name: InstanceName): Profile {
+export function profileFor(profile: TimingProfile, name: InstanceName): TimingProfile {
   return (name === 'B' ? profile.b : undefined) ?? profile;
 }
 
 /** @param grants in order */
-export function profileOf(instance: Instance, grants: readonly Grant[]): Profile {
+export function profileOf(instance: Instance, grants: readonly InstanceGrant[]): TimingProfile {
   const { exchanges } = instance.gate.trace;
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);
   const firstMs = work[0]?.arrivedMs ?? instance.startedMs;
@@ -116,7 +116,7 @@ function isSetup({ request, reply }: Exchange): boolean {
 }
 
 /** Whether it is a service without a trigger that releases no lock. */
-function goesOn({ program, triggered }: Instance, grants: readonly Grant[]): boolean {
+function goesOn({ program, triggered }: Instance, grants: readonly InstanceGrant[]): boolean {
   return !program.closed && triggered === undefined && grants.every((one) => !one.releasedBy);
 }
 
@@ -129,9 +129,12 @@ function returnedAfter({ triggered }: Instance, atMs: number): boolean {
 }
 
 function lockUse(
-  grants: readonly Grant[],
+  grants: readonly InstanceGrant[],
   effectsMs: readonly number[],
-): Pick<Profile, 'leaseMs' | 'ends' | 'acquires' | 'releases' | 'keepsLock' | 'outlivesLease'> {
+): Pick<
+  TimingProfile,
+  'leaseMs' | 'ends' | 'acquires' | 'releases' | 'keepsLock' | 'outlivesLease'
+> {
   const leasesMs = grants.flatMap(({ leaseMs }) => leaseMs ?? []);
   const releases = [...new Set(grants.flatMap(({ releasedBy }) => releasedBy?.signature ?? []))];
   const outlivesLease = grants.some(
@@ -150,13 +153,13 @@ function lockUse(
   };
 }
 
-function endOf(grants: readonly Grant[]): Profile['ends'] {
+function endOf(grants: readonly InstanceGrant[]): TimingProfile['ends'] {
   const expiries = grants.map(({ entry }) => entry.expiry);
   if (expiries.includes('server')) return 'unknown-lease';
   return expiries.includes('connection') ? 'with-session' : undefined;
 }
 
-function usualRequests(work: readonly Exchange[], acquiredMs: number): Profile['requests'] {
+function usualRequests(work: readonly Exchange[], acquiredMs: number): TimingProfile['requests'] {
   const requests = new Map<string, UsualRequest>();
   for (const { signature, ordinal, reply, arrivedMs } of work) {
     requests.set(signature, {

@@ -8,7 +8,10 @@ import type { TestContext } from '../context.ts';
 const caFileName = 'proxy-ca.pem';
 
 /** Applies `app.b`, and provides the proxies' CA certificate to a program that uses TLS. */
-export async function contextOf(shared: TestContext, name: InstanceName): Promise<TestContext> {
+export async function instanceContext(
+  shared: TestContext,
+  name: InstanceName,
+): Promise<TestContext> {
   const { file, env, environment, folder } = shared;
   const own = name === 'B' ? file.app.b : undefined;
   const app = {

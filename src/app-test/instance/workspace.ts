@@ -8,7 +8,7 @@ import { systemReason, UsageError } from '../../domain/errors.ts';
 import { listenOnLoopback, type Listener } from '../../proxy/listen.ts';
 import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { TestContext } from '../context.ts';
-import { fileNameOf, ownerOf } from '../file/rendered-files.ts';
+import { fileNameOf, userIdsOf } from '../file/rendered-files.ts';
 import { expand, isNamedPort, variablesUnder, type Variables } from '../file/templates.ts';
 import { createRedactor } from '../redactor.ts';
 
@@ -109,7 +109,7 @@ function writeFolder(path: string, texts: ReadonlyMap<string, string>, user?: st
   const folders = [join(path, 'files'), join(path, 'dir')];
   for (const folder of [path, ...folders]) mkdirSync(folder, 0o700);
   for (const [file, text] of texts) writeFileSync(file, text, { mode: 0o600 });
-  const owner = user === undefined ? undefined : ownerOf(user);
+  const owner = user === undefined ? undefined : userIdsOf(user);
   if (owner === undefined) return;
   for (const one of [...texts.keys(), ...folders]) chownSync(one, owner.uid, owner.gid);
   chmodSync(path, 0o711);

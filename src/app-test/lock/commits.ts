@@ -99,7 +99,7 @@ type Change = Pick<RecordChange, 'before' | 'after'>;
 type Steps = readonly Pick<RecordChange, 'after' | 'cause'>[];
 
 /** Divides the change of one lock among the requests that may have made it. */
-export function stepsOf(
+export function commitStepsOf(
   change: Change,
   commits: readonly Exchange[],
   statements: Causes['statements'] = new Map(),

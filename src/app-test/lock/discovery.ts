@@ -4,19 +4,19 @@ import { parseText, stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { LockStore, RecordKind } from '../services.ts';
-import type { Grant, LockScope } from './grant.ts';
+import type { InstanceGrant, LockScope } from './grant.ts';
 import { lockInUse } from './tracker.ts';
 
 export interface IdentifiedLock {
   readonly scope: LockScope;
-  readonly grants: readonly Grant[];
+  readonly grants: readonly InstanceGrant[];
   /** Other records that the program used like a lock. */
   readonly otherNames: readonly string[];
 }
 
 /** The records that look most like the lock. */
 export interface Choice {
-  readonly grants: readonly Grant[];
+  readonly grants: readonly InstanceGrant[];
   readonly guessed: boolean;
 }
 
@@ -36,7 +36,7 @@ export class LockDiscovery {
   readonly #store: LockStore;
   readonly #pattern: string | undefined;
   readonly #matches: (record: string) => boolean;
-  readonly #labels = new WeakMap<Grant, Label>();
+  readonly #labels = new WeakMap<InstanceGrant, Label>();
   #records: readonly string[] = [];
 
   /** @param pattern `lock.name` */
@@ -74,7 +74,7 @@ export class LockDiscovery {
   }
 
   /** The grants so far that rank highest. This excludes a fencing counter even if it matches the glob. */
-  choose(all: readonly Grant[]): Choice {
+  choose(all: readonly InstanceGrant[]): Choice {
     const candidates = all.filter(
       (grant) => this.#matches(grant.record) && this.#isCandidate(grant),
     );
@@ -84,12 +84,12 @@ export class LockDiscovery {
     const guessed =
       this.#pattern === undefined && first.every((grant) => this.#certainty(grant) === 'guess');
     const isUnsure = guessed && (shapes.size > 1 || !first.some(({ guardsWork }) => guardsWork));
-    const isChosen = ({ record }: Grant): boolean =>
+    const isChosen = ({ record }: InstanceGrant): boolean =>
       this.#matches(record) && shapes.has(maskName(record));
     return { grants: isUnsure ? [] : all.filter(isChosen), guessed };
   }
 
-  identify(all: readonly Grant[]): IdentifiedLock {
+  identify(all: readonly InstanceGrant[]): IdentifiedLock {
     const { grants, guessed } = this.choose(all);
     const shapes = shapesOf(grants);
     const includes = (record: string): boolean =>
@@ -114,16 +114,16 @@ export class LockDiscovery {
     };
   }
 
-  namesOf(grants: readonly Grant[]): readonly string[] {
+  namesOf(grants: readonly InstanceGrant[]): readonly string[] {
     return [...new Set(grants.map(({ record }) => this.#store.nameOf(record)))].slice(0, 10);
   }
 
-  #isCandidate(grant: Grant): boolean {
+  #isCandidate(grant: InstanceGrant): boolean {
     return this.#pattern !== undefined || this.#certainty(grant) !== 'none';
   }
 
   /** By certainty, then by whether the work happens under it, then by the number of signs. */
-  #rank(grant: Grant): number {
+  #rank(grant: InstanceGrant): number {
     const { releasedBy, entry, acquiredBy, guardsWork } = grant;
     const signs =
       (releasedBy === undefined ? 0 : 2.5) +
@@ -133,7 +133,7 @@ export class LockDiscovery {
     return certainties.indexOf(this.#certainty(grant)) * 100 + (guardsWork ? 10 : 0) + signs;
   }
 
-  #certainty(grant: Grant): Certainty {
+  #certainty(grant: InstanceGrant): Certainty {
     const signs = Number(grant.entry.expiry !== 'never') + Number(grant.releasedBy !== undefined);
     const label = this.#labelOf(grant);
     if (label === 'auxiliary' || signs === 0) return 'none';
@@ -145,7 +145,7 @@ export class LockDiscovery {
   }
 
   /** What its name and the inspector's conventions say. */
-  #labelOf(grant: Grant): Label {
+  #labelOf(grant: InstanceGrant): Label {
     const { record, entry } = grant;
     const hasLockName = (): boolean =>
       hasLockWord(stringToText(record), true) || /semaphore/i.test(record);
@@ -159,11 +159,11 @@ export class LockDiscovery {
 }
 
 /** A lock that is taken by a read and then a plain write is faulty, but it is a lock. */
-function certaintyOfPlainWrite({ releasedBy }: Grant, isNamed: boolean): Certainty {
+function certaintyOfPlainWrite({ releasedBy }: InstanceGrant, isNamed: boolean): Certainty {
   const signs = Number(releasedBy !== undefined) + Number(isNamed);
   return (['none', 'guess', 'clear'] as const)[signs] ?? 'none';
 }
 
-function shapesOf(grants: readonly Grant[]): ReadonlySet<string> {
+function shapesOf(grants: readonly InstanceGrant[]): ReadonlySet<string> {
   return new Set(grants.map(({ record }) => maskName(record)));
 }

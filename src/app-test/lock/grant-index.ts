@@ -1,20 +1,20 @@
 /** The grants of one execution, indexed so that the cost of a request does not grow with their number. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Exchange } from '../instance/trace.ts';
-import { expires, isWorkUnder, type Grant, type LockScope } from './grant.ts';
+import { expires, isWorkUnder, type InstanceGrant, type LockScope } from './grant.ts';
 
 export class GrantIndex {
   /** In the order in which they began. */
-  readonly all: Grant[] = [];
+  readonly all: InstanceGrant[] = [];
   /** Increases when a grant begins, ends or is found to guard work. */
   revision = 0;
   readonly #scope: LockScope;
   /** By owner and record. */
-  readonly #open = new Map<string, Grant>();
+  readonly #open = new Map<string, InstanceGrant>();
   /** The open grants of the lock. */
-  readonly #held = new Set<Grant>();
+  readonly #held = new Set<InstanceGrant>();
   /** Open grants under which no work has been seen. */
-  readonly #unused = new Set<Grant>();
+  readonly #unused = new Set<InstanceGrant>();
   /** The number of open grants, by the signature of the request that acquired them. */
   readonly #counts = new Map<string | undefined, number>();
 
@@ -22,11 +22,11 @@ export class GrantIndex {
     this.#scope = scope;
   }
 
-  open(owner: InstanceName, record: string): Grant | undefined {
+  open(owner: InstanceName, record: string): InstanceGrant | undefined {
     return this.#open.get(owner + record);
   }
 
-  heldBy(owner: InstanceName): readonly Grant[] {
+  heldBy(owner: InstanceName): readonly InstanceGrant[] {
     return [...this.#held].filter((grant) => grant.owner === owner);
   }
 
@@ -35,7 +35,7 @@ export class GrantIndex {
     return this.#counts.get(signature) ?? 0;
   }
 
-  begin(grant: Grant): void {
+  begin(grant: InstanceGrant): void {
     this.all.push(grant);
     this.#open.set(grant.owner + grant.record, grant);
     this.#unused.add(grant);
@@ -44,11 +44,11 @@ export class GrantIndex {
   }
 
   /** A record may count as the lock only once it has an expiry. */
-  classify(grant: Grant): void {
+  classify(grant: InstanceGrant): void {
     if (this.#scope.isLock(grant.record, expires(grant))) this.#held.add(grant);
   }
 
-  end(grant: Grant): void {
+  end(grant: InstanceGrant): void {
     grant.toMs = performance.now();
     this.#open.delete(grant.owner + grant.record);
     this.#held.delete(grant);
@@ -66,7 +66,7 @@ export class GrantIndex {
     }
   }
 
-  #count({ acquiredBy }: Grant, change: number): void {
+  #count({ acquiredBy }: InstanceGrant, change: number): void {
     const signature = acquiredBy?.signature;
     this.#counts.set(signature, (this.#counts.get(signature) ?? 0) + change);
     this.revision += 1;

@@ -4,7 +4,7 @@ import type { Exchange } from '../instance/trace.ts';
 import type { LockEntry } from '../services.ts';
 
 /** The time during which an instance held a record. */
-export interface Grant {
+export interface InstanceGrant {
   readonly record: string;
   readonly owner: InstanceName;
   readonly fromMs: number;
@@ -39,12 +39,12 @@ export interface LockScope {
   readonly guessed?: boolean;
 }
 
-export function expires({ entry, leaseMs }: Grant): boolean {
+export function expires({ entry, leaseMs }: InstanceGrant): boolean {
   return leaseMs !== undefined || entry.expiry !== 'never';
 }
 
 /** Whether a completed request changed data while its instance had this grant. */
-export function isWorkUnder({ owner, record, fromMs }: Grant, exchange: Exchange): boolean {
+export function isWorkUnder({ owner, record, fromMs }: InstanceGrant, exchange: Exchange): boolean {
   const { instance, reply, sentMs = 0 } = exchange;
   const isUnder = instance === owner && sentMs >= fromMs;
   return isUnder && reply?.status === 'accepted' && changesData(exchange, record);
@@ -57,6 +57,6 @@ function changesData({ channel, request, tableUse }: Exchange, lock: string): bo
   return writes && (tableUse?.business ?? request.records?.some((one) => one !== lock) ?? false);
 }
 
-export function actorOf({ owner, acquiredBy }: Grant): InstanceName {
+export function actorOf({ owner, acquiredBy }: InstanceGrant): InstanceName {
   return acquiredBy?.actor ?? owner;
 }

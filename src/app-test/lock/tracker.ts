@@ -4,7 +4,11 @@
  * cannot affect the lock needs no read, unless the lock may have changed on its own.
  */
 import pLimit from 'p-limit';
-import type { BuiltInInvariant, Cause, InstanceName } from '../../domain/run/app-report.ts';
+import type {
+  BuiltInInvariant,
+  ViolationCause,
+  InstanceName,
+} from '../../domain/run/app-report.ts';
 import { GuardRefused } from '../../domain/errors.ts';
 import type { RecordedViolation } from '../engine/record.ts';
 import type { Exchange } from '../instance/trace.ts';
@@ -17,11 +21,11 @@ import {
   type RecordChange,
 } from './attribution.ts';
 import { foreignWrite } from './foreign-write.ts';
-import { actorOf, expires, type Grant, type LockScope } from './grant.ts';
+import { actorOf, expires, type InstanceGrant, type LockScope } from './grant.ts';
 import { GrantIndex } from './grant-index.ts';
 import { ReadPolicy } from './read-policy.ts';
 import { withinTimeout } from './reply-timeout.ts';
-import { CommitLog, lastStatementOf, leaseWriteOf, stepsOf, waitBriefly } from './commits.ts';
+import { CommitLog, lastStatementOf, leaseWriteOf, commitStepsOf, waitBriefly } from './commits.ts';
 
 /** Records that are read although the request does not name them. */
 const maxFollowedRecords = 32;
@@ -66,7 +70,7 @@ export class LockTracker {
     this.#commits = store.tables && new CommitLog(store.tables);
   }
 
-  get grants(): readonly Grant[] {
+  get grants(): readonly InstanceGrant[] {
     return this.#grants.all;
   }
 
@@ -75,18 +79,18 @@ export class LockTracker {
     return this.#grants.revision;
   }
 
-  grantsOf(owner: InstanceName): readonly Grant[] {
+  grantsOf(owner: InstanceName): readonly InstanceGrant[] {
     return this.grants.filter(
       (grant) => grant.owner === owner && this.#scope.isLock(grant.record, expires(grant)),
     );
   }
 
-  heldBy(owner: InstanceName): readonly Grant[] {
+  heldBy(owner: InstanceName): readonly InstanceGrant[] {
     return this.#grants.heldBy(owner);
   }
 
   /** The grants to an actor, who may share a process with the other. */
-  grantsToActor(actor: InstanceName): readonly Grant[] {
+  grantsToActor(actor: InstanceName): readonly InstanceGrant[] {
     return [...this.grantsOf('A'), ...this.grantsOf('B')].filter((one) => actorOf(one) === actor);
   }
 
@@ -183,7 +187,7 @@ export class LockTracker {
     return true;
   }
 
-  #withoutExpiry(owner: InstanceName): Grant | undefined {
+  #withoutExpiry(owner: InstanceName): InstanceGrant | undefined {
     return this.heldBy(owner).find(({ record }) =>
       this.entriesOf(owner, record).some(({ expiry }) => expiry === 'never'),
     );
@@ -292,7 +296,11 @@ export class LockTracker {
     );
     for (const record of records) {
       const before = this.#records.get(record)?.entries ?? [];
-      for (const step of stepsOf({ before, after: rows.get(record) ?? [] }, commits, statements))
+      for (const step of commitStepsOf(
+        { before, after: rows.get(record) ?? [] },
+        commits,
+        statements,
+      ))
         this.#apply({ record, ...step }, readMs);
     }
     return records;
@@ -346,7 +354,7 @@ export class LockTracker {
     }
   }
 
-  #updateLease(grant: Grant, entry: OwnedEntry): void {
+  #updateLease(grant: InstanceGrant, entry: OwnedEntry): void {
     grant.leaseMs ??= this.#leaseMs(entry);
     grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
     this.#grants.classify(grant);
@@ -386,7 +394,7 @@ export class LockTracker {
     this.violations.push(foreignWrite({ request, owner, lock, effect, hasEntry }));
   }
 
-  #violate(invariant: BuiltInInvariant, detail: string, cause: Cause): void {
+  #violate(invariant: BuiltInInvariant, detail: string, cause: ViolationCause): void {
     this.violations.push({ invariant, kind: 'lock', detail, cause });
   }
 }

@@ -13,7 +13,7 @@ import { profileFor } from '../instance/profile.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 import { resetServers, takeSnapshot } from '../reset.ts';
 import type { RestoreData } from '../server-data.ts';
-import { behavesAsNew, pathOf } from './kept-state.ts';
+import { behavesAsNew, codePathOf } from './kept-state.ts';
 import { writesAtStartup } from './sharing.ts';
 
 /** Whether each path has left a process like new. All the pools of a test share it. */
@@ -84,7 +84,7 @@ export class KeptProcesses implements ProcessPool {
     const path = [
       this.#context.file.app.b && name,
       triggered?.text,
-      pathOf(gate.trace.exchanges, this.#baseline),
+      codePathOf(gate.trace.exchanges, this.#baseline),
     ].join();
     if (triggered === undefined || this.#paths.get(path) === false) return false;
     this.#keep(instance, tracker, path);

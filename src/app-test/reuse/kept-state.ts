@@ -22,7 +22,7 @@ function stepsOf(
 }
 
 /** The distinct requests and replies of a run. Runs with the same path are taken to leave the same state. */
-export function pathOf(exchanges: readonly Exchange[], usual: Usual): string {
+export function codePathOf(exchanges: readonly Exchange[], usual: Usual): string {
   const steps = stepsOf(exchanges, usual).map(
     ({ signature, reply }) => `${signature} ${reply?.text ?? ''}`,
   );

@@ -2,7 +2,7 @@
 import type { AppFile } from '../file/read.ts';
 import type { CommandLine } from '../file/schema.ts';
 import { variablesUnder } from '../file/templates.ts';
-import type { Profile } from '../instance/profile.ts';
+import type { TimingProfile } from '../instance/profile.ts';
 
 const databaseClient =
   /^(?:\S*\/)?(?:(?:redis|valkey)-cli|psql|mysql|mariadb|etcdctl) [^;&|>`\n]*$/;
@@ -14,12 +14,12 @@ export function wantsReuse({ app }: AppFile): boolean {
   return app.reuse && app.trigger !== undefined;
 }
 
-export function writesAtStartup(profile: Profile): boolean {
+export function writesAtStartup(profile: TimingProfile): boolean {
   return profile.writesAtStartup || profile.b?.writesAtStartup === true;
 }
 
 /** Why a service with a trigger must be started for every trial. */
-export function reuseObstacle(file: AppFile, profile: Profile): string | undefined {
+export function reuseObstacle(file: AppFile, profile: TimingProfile): string | undefined {
   if (profile.keepsLock) return 'it keeps its lock.';
   if (profile.consumesQueue === true) return 'it takes its work from a queue.';
   if (writesAtStartup(profile) && file.setup.length > 0)

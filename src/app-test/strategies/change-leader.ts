@@ -3,7 +3,7 @@ import { lockChannel } from '../../domain/run/app-report.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { neverExpires, passed, pointNotReached, undelivered } from './outcomes.ts';
 import { conclude, requireProof, runTo, takeOver, wait } from './steps.ts';
-import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 export const changeLeader: Strategy = {
   needsLock: true,
@@ -12,7 +12,7 @@ export const changeLeader: Strategy = {
   fix: 'A request can fail during an election although the session survives. Make the write conditional on a fencing token, and safe to retry',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const { point } = plan;
   // Only this request is held, so A can reconnect and keep its session alive.
   const held = yield* runTo({ point, at: 'request' }, plan);

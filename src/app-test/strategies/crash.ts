@@ -1,7 +1,7 @@
 /** `crash`: A is killed before or after a request, its lease ends, and B redoes the work. */
 import { neverExpires, noTakeover, passed, pointNotReached, shutOut } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, takeOver } from './steps.ts';
-import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 export const crash: Strategy = {
   needsLock: false,
@@ -17,7 +17,7 @@ export const crash: Strategy = {
   fix: 'Make related writes in one transaction, and make the work safe to repeat',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const at = plan.timing === 'after' ? 'reply' : 'request';
   const held = yield* runTo({ point: plan.point, at, suspends: 'all' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);

@@ -13,7 +13,7 @@ import {
 } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { delayedReply, expireBeforeB, finish, runTo, takeOver } from './steps.ts';
-import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 /** A program notices a cut by its timers, so a lease of up to this length is never shortened. */
 const maxNaturalLeaseMs = 10_000;
@@ -28,7 +28,7 @@ export const cut: Strategy = {
   fix: 'Stop when the lock is lost, and make the write conditional on a fencing token or on the state that was read',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
   const { leaseMs = 0, sectionMs } = program.profile;
   const held = yield* runTo({ point, at: 'request', suspends: 'all' }, plan);

@@ -6,7 +6,7 @@ import type { HeldLock, InstanceState, WorldState } from '../engine/state.ts';
 import { neverExpires, notReached, passed, pointNotReached, shutOut } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import { before, beginB, conclude, recover, requireProof, runTo, succeed, wait } from './steps.ts';
-import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 
 /** `lock-released` allows a lock to stay behind for this long. */
@@ -20,7 +20,7 @@ export const error: Strategy = {
   fix: 'Stop at the first error, make related writes in one transaction, and make the work safe to repeat',
 };
 
-function* thenB(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* thenB(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const held = yield* runTo({ point: plan.point, at: 'request' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);
   const failed = yield { type: 'fail', instance: 'A' };
@@ -37,7 +37,7 @@ function* thenB(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
   return { ...found, ...(shutOut(yield* conclude(program), program) ?? passed) };
 }
 
-function* betweenWrites(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* betweenWrites(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const held = yield* runBothTo({ point: plan.point, at: 'request' }, program);
   if (!held.A.held) return pointNotReached(plan, program, held);
   requireProof(yield { type: 'fail', instance: 'A', breakpoint: before(plan.pair) }, plan);
@@ -79,7 +79,7 @@ function longLived({ A }: WorldState): HeldLock | undefined {
   return A.locks.find(({ leftMs = Infinity }) => leftMs > maxLeftBehindMs);
 }
 
-function leak({ name, leftMs }: HeldLock, { point }: TrialPlan, state: WorldState): Outcome {
+function leak({ name, leftMs }: HeldLock, { point }: TrialPlan, state: WorldState): StrategyResult {
   const left = leftMs === undefined ? 'without an expiry' : `for ${formatDuration(leftMs)}`;
   const detail = state.timedOut
     ? `A still held ${name} ${formatDuration(maxLeftBehindMs)} after the error`

@@ -2,7 +2,7 @@
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedRequest } from '../engine/record.ts';
 import type { InstanceState, WorldState } from '../engine/state.ts';
-import { profileFor, type Profile } from '../instance/profile.ts';
+import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { ProgramFacts } from './strategy.ts';
 
@@ -16,7 +16,7 @@ export function gaveUp(
 }
 
 /** What it always writes before it asks for the lock, such as a log row, is not its work. */
-function isWork(request: RecordedRequest, profile: Profile): boolean {
+function isWork(request: RecordedRequest, profile: TimingProfile): boolean {
   const { role, writes, committedMs, signature, text } = request;
   return (
     role === 'data' &&
@@ -29,7 +29,7 @@ function isWork(request: RecordedRequest, profile: Profile): boolean {
 }
 
 /** A script can refuse without an error, by returning nothing. */
-function isRefused({ reply, signature }: RecordedRequest, { requests }: Profile): boolean {
+function isRefused({ reply, signature }: RecordedRequest, { requests }: TimingProfile): boolean {
   const isNegative = reply?.status === 'rejected' || /^(?:nil|returned 0)$/.test(reply?.text ?? '');
   return isNegative && reply?.text !== requests.get(signature)?.reply;
 }
@@ -37,7 +37,7 @@ function isRefused({ reply, signature }: RecordedRequest, { requests }: Profile)
 /** Whether even the last run stopped at what seems to be a lock, whose lease fencepost cannot end. */
 export function isShutOut({ A, B }: WorldState, program: ProgramFacts): boolean {
   const again = [...A.requests, ...B.requests].filter(({ rerun }) => rerun === true);
-  const profileOf = ({ instance }: RecordedRequest): Profile =>
+  const profileOf = ({ instance }: RecordedRequest): TimingProfile =>
     profileFor(program.profile, instance);
   return (
     !again.some((one) => isWork(one, profileOf(one))) &&

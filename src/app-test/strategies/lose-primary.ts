@@ -10,7 +10,7 @@ import {
 } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { finish, requireProof, takeOver, wait } from './steps.ts';
-import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 export const losePrimary: Strategy = {
   needsLock: true,
@@ -20,7 +20,7 @@ export const losePrimary: Strategy = {
   fix: 'A failover can reset a counter in the lock service. Take the fencing token from the database that checks it, or make the write conditional on the state that was read',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
   // Sentinel repairs held replication after a while, so the hold waits for A's first request.
   const standby = !program.profile.writesAtStartup;

@@ -13,7 +13,7 @@ import {
   takeOver,
   wait,
 } from './steps.ts';
-import type { Outcome, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
 /** Servers notice an expired session a little late. */
 const sessionGraceMs = 4000;
@@ -29,7 +29,7 @@ export const loseReply: Strategy = {
   fix: 'A request that failed may have taken effect. Make it safe to repeat, or read its result before you retry or undo it',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const { point } = plan;
   const held = yield* runTo({ point, at: 'reply' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);
@@ -48,7 +48,11 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
 }
 
 /** B takes the lock before A can retry. One pair shows whether the retry deletes the lock of B. */
-function* afterRelease(held: WorldState, plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* afterRelease(
+  held: WorldState,
+  plan: TrialPlan,
+  program: ProgramFacts,
+): Script<StrategyResult> {
   const taken = yield* takeOver(held, plan.pair);
   const lost = yield { type: 'lose-reply', instance: 'A' };
   requireProof(lost, plan);
@@ -63,7 +67,7 @@ function* afterRelease(held: WorldState, plan: TrialPlan, program: ProgramFacts)
  * A may wait for the lock from its lost acquire. A TTL runs out, but a session lasts as long as A.
  * @returns the outcome, if that lock never ends
  */
-function* endOrphan({ A }: WorldState, program: ProgramFacts): Script<Outcome | undefined> {
+function* endOrphan({ A }: WorldState, program: ProgramFacts): Script<StrategyResult | undefined> {
   if (A.exited || !(yield wait('A', 'works', 0)).timedOut) return undefined;
   yield { type: 'note', instance: 'A', kind: 'blocked', text: 'its own lock' };
   if (!A.locks.some(({ inSession }) => inSession)) {

@@ -4,17 +4,17 @@ import type { WorldState } from '../engine/state.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { isSamePoint } from '../points.ts';
 import { isShutOut } from './gave-up.ts';
-import type { Outcome, ProgramFacts, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, TrialPlan } from './strategy.ts';
 
-export const passed: Outcome = { outcome: 'passed' };
+export const passed: StrategyResult = { outcome: 'passed' };
 
 /** A lock without expiry is a violation, and nothing can follow it. */
-export const neverExpires: Outcome = {
+export const neverExpires: StrategyResult = {
   outcome: 'violated',
   note: 'the trial ended early, because the lock never expires',
 };
 
-export function notReached(note: string): Outcome {
+export function notReached(note: string): StrategyResult {
   return { outcome: 'not-reached', note };
 }
 
@@ -23,7 +23,7 @@ export function pointNotReached(
   { point }: TrialPlan,
   { stable }: ProgramFacts,
   { A }: WorldState,
-): Outcome {
+): StrategyResult {
   const isStable = stable.some((one) => isSamePoint(one, point));
   if (point.writes && (isStable || point.lockEffect === 'acquire')) {
     throw new Inconclusive(
@@ -40,7 +40,7 @@ export function pointNotReached(
  * @param state at the `during` check
  * @throws {Inconclusive}
  */
-export function noTakeover({ unexpired, B }: WorldState, end: WorldState): Outcome {
+export function noTakeover({ unexpired, B }: WorldState, end: WorldState): StrategyResult {
   const { requests, summary } = end.B;
   if (unexpired === 'row-locked') {
     return notReached(
@@ -58,7 +58,7 @@ export function noTakeover({ unexpired, B }: WorldState, end: WorldState): Outco
   );
 }
 
-export function pairNotReached({ pair }: TrialPlan, { B }: WorldState): Outcome | undefined {
+export function pairNotReached({ pair }: TrialPlan, { B }: WorldState): StrategyResult | undefined {
   if (pair === undefined || B.lastHeld !== undefined) return undefined;
   return notReached('instance B never sent the request at which this trial pauses it');
 }
@@ -67,7 +67,7 @@ export function pairNotReached({ pair }: TrialPlan, { B }: WorldState): Outcome 
 export function undelivered(
   state: WorldState,
   names: readonly InstanceName[],
-): Outcome | undefined {
+): StrategyResult | undefined {
   const lost = names.map((name) => state[name].lastHeld).find((held) => held?.delivered === false);
   if (lost === undefined) return undefined;
   if (lost.abandoned === true)
@@ -89,7 +89,7 @@ export function undelivered(
 }
 
 /** After A was interrupted, the work may only be waiting for a lease that fencepost cannot see. */
-export function shutOut(end: WorldState, program: ProgramFacts): Outcome | undefined {
+export function shutOut(end: WorldState, program: ProgramFacts): StrategyResult | undefined {
   if (end.violated.length === 0 || !isShutOut(end, program)) return undefined;
   const note = 'A seems to have left a lock that fencepost does not follow, so B could not run';
   return { ...notReached(note), invalid: 'unknown-lock' };

@@ -10,7 +10,7 @@ import { anyPointsOf, pairsOf } from './pairs.ts';
 import { beginB, conclude, runTo, wait } from './steps.ts';
 import type {
   FinishedTrial,
-  Outcome,
+  StrategyResult,
   ProgramFacts,
   Script,
   Strategy,
@@ -55,7 +55,7 @@ function rank({ point }: TrialPlan): number {
   return priority(point) + (point.lockEffect === undefined ? 0 : 8);
 }
 
-function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair, variant } = plan;
   const held = yield* runBothTo({ point, at: 'request' }, program);
   if (!held.A.held) return pointNotReached(plan, program, held);
@@ -82,7 +82,7 @@ function hasPairs({ point }: TrialPlan, { anyPoints, profile }: ProgramFacts): b
   return !onlyBegins(point.request) && (point.id !== first?.id || profile.b !== undefined);
 }
 
-function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const held = yield* runTo({ point: plan.point, at: 'request' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'start', instance: 'B', sameProcess: true };
@@ -111,7 +111,7 @@ function leaseKept({ A }: WorldState): readonly Evidence[] {
   }));
 }
 
-function busyOutcome({ blockedBy, requests }: InstanceState): Outcome['busy'] {
+function busyOutcome({ blockedBy, requests }: InstanceState): StrategyResult['busy'] {
   // A wait for a row lock has no timeout worth testing, but a wait for a session lock may.
   const waitsForRow =
     blockedBy?.kind === 'database' && !isApparentLock(requests.at(-1)?.text ?? '');

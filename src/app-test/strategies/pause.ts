@@ -10,7 +10,14 @@ import {
 } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { expireBeforeB, finish, runTo, takeOver } from './steps.ts';
-import type { Outcome, Place, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type {
+  StrategyResult,
+  Place,
+  ProgramFacts,
+  Script,
+  Strategy,
+  TrialPlan,
+} from './strategy.ts';
 
 /** A leader is idle once it has sent nothing for a third of its longest silence, within these bounds. */
 const [minIdleMs, maxIdleMs] = [15, 700];
@@ -34,7 +41,7 @@ function idlePlaces({ kind, profile, acquirePoints, points }: ProgramFacts): rea
     .reverse();
 }
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
   const isIdle = plan.timing === 'after';
   const held = yield* runTo({ point, at: isIdle ? 'reply' : 'request', suspends: 'all' }, plan);

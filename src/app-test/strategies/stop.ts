@@ -12,7 +12,14 @@ import {
   shutOut,
 } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
-import type { Outcome, Place, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type {
+  StrategyResult,
+  Place,
+  ProgramFacts,
+  Script,
+  Strategy,
+  TrialPlan,
+} from './strategy.ts';
 
 /** Silence after which the signal handler has done what it can do without the reply. */
 const handlerMs = 300;
@@ -32,7 +39,7 @@ function afterLease({ acquirePoints, points }: ProgramFacts): readonly Place[] {
   return [...acquirePoints, ...work].slice(-1).map((point) => ({ point, variant: 'expired' }));
 }
 
-function* withLease(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* withLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const held = yield* runTo({ point: plan.point, at: 'reply' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);
   requireProof(yield { type: 'stop', instance: 'A' }, plan);
@@ -44,7 +51,7 @@ function* withLease(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
   return shutOut(yield* conclude(program), program) ?? passed;
 }
 
-function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<Outcome> {
+function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const held = yield* runTo({ point: plan.point, at: 'reply', suspends: 'all' }, plan);
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'pause', instance: 'A' };
@@ -60,7 +67,7 @@ function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<Outcome> 
   return { ...takenOver(taken, end), need: 'lost-lease' };
 }
 
-function takenOver(taken: WorldState, end: WorldState): Outcome {
+function takenOver(taken: WorldState, end: WorldState): StrategyResult {
   if (!taken.takeover) return noTakeover(taken, end);
   return taken.B.locks.length > 0 ? passed : notReached('B had released the lock before A stopped');
 }

@@ -1,16 +1,16 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { Need } from '../../domain/run/app-faults.ts';
+import type { FaultNeed } from '../../domain/run/app-faults.ts';
 import type { PausePoint, TrialReport, TrialSpec, Violation } from '../../domain/run/app-report.ts';
 import type { Action } from '../engine/action.ts';
 import type { WorldState } from '../engine/state.ts';
-import type { Profile } from '../instance/profile.ts';
+import type { TimingProfile } from '../instance/profile.ts';
 
 export type Script<Result = WorldState> = Generator<Action, Result, WorldState>;
 
 /** What the baselines found out about the program. */
 export interface ProgramFacts {
-  readonly profile: Profile;
+  readonly profile: TimingProfile;
   /** Empty if no lock was recognized. */
   readonly lockNames: readonly string[];
   /** The requests under the lock. */
@@ -36,14 +36,14 @@ export interface TrialPlan extends TrialSpec {
 
 export type Place = Omit<TrialSpec, 'fault'>;
 
-export interface Outcome extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
+export interface StrategyResult extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
   /** In addition to that of the actions. A trial passes only with evidence, all of which holds. */
   readonly evidence?: readonly Evidence[];
   /** One that the strategy itself has established. */
   readonly violation?: Violation;
   readonly exercised?: readonly string[];
   /** If it is not the usual one of the fault. */
-  readonly need?: Need;
+  readonly need?: FaultNeed;
   /** Something else than the fault may have caused the violations, so they do not count. */
   readonly invalid?: 'disturbed' | 'unknown-lock';
   /** The points at which a pair could hold the instance that ran second. */
@@ -54,7 +54,7 @@ export interface Outcome extends Pick<TrialReport, 'outcome' | 'note' | 'problem
 
 export interface FinishedTrial {
   readonly report: TrialReport;
-  readonly outcome: Outcome;
+  readonly outcome: StrategyResult;
   /** A reused process did not behave as a new one does, so the trial does not count. */
   readonly keptState?: boolean;
 }
@@ -67,7 +67,7 @@ export interface Strategy {
   /** The trials that the results so far call for. It is asked until it returns no new ones. */
   followUps?(finished: readonly FinishedTrial[], program: ProgramFacts): readonly TrialPlan[];
   /** @throws {Inconclusive} */
-  run(plan: TrialPlan, program: ProgramFacts): Script<Outcome>;
+  run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult>;
   /** For a violation whose cause the record does not show, without a final period. */
   readonly fix: string;
 }

@@ -4,7 +4,7 @@ import type { Breakpoint } from '../engine/action.ts';
 import type { WorldState } from '../engine/state.ts';
 import { notReached, undelivered } from './outcomes.ts';
 import { conclude, wait } from './steps.ts';
-import type { Outcome, ProgramFacts, Script } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
 
 /** A longer wait at its first request could trigger B's timeouts. */
 const maxStandbyMs = 3000;
@@ -48,7 +48,7 @@ export function notInterleaved(
   turn: WorldState,
   end: WorldState,
   { profile }: ProgramFacts,
-): Outcome | undefined {
+): StrategyResult | undefined {
   if (end.deadlocked) return { outcome: 'violated' };
   if (end.disturbance !== undefined) {
     if (!profile.outlivesLease) return { ...notReached(end.disturbance), invalid: 'disturbed' };
@@ -59,7 +59,7 @@ export function notInterleaved(
   return undelivered(end, ['A', 'B']);
 }
 
-export function ranMeanwhile({ B }: WorldState): NonNullable<Outcome['evidence']> {
+export function ranMeanwhile({ B }: WorldState): NonNullable<StrategyResult['evidence']> {
   const sent = B.requests.filter(({ role }) => role !== 'setup').length;
   const fact = `B sent ${amount(sent, 'request')} while A was held${sent > 0 ? '' : ` (${B.summary})`}`;
   return [{ source: 'proxies', fact, proves: 'the instances overlapped', holds: sent > 0 }];

@@ -8,7 +8,7 @@ import { points, type Point } from './points.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { AuditSuite } from '../suite.ts';
 
-export interface Draft {
+export interface ChecklistDraft {
   readonly service: string;
   /** Undefined if neither a target nor `--for` was given. */
   readonly system: { readonly kind: TargetKind; readonly suite: AuditSuite } | undefined;
@@ -20,7 +20,7 @@ export interface Draft {
 }
 
 /** Returns a complete, valid file. Points without an answer stay unanswered. */
-export function draftChecklist(draft: Draft): string {
+export function draftChecklist(draft: ChecklistDraft): string {
   return [
     '# Pre-release checklist for the locks of this service. Evaluate it with `fencepost checklist`.',
     '# The evidence is audit checks, scenario runs, application tests and signed answers.',
@@ -35,7 +35,7 @@ export function draftChecklist(draft: Draft): string {
   ].join('\n');
 }
 
-function pointLines(point: Point, number: number, draft: Draft): readonly string[] {
+function pointLines(point: Point, number: number, draft: ChecklistDraft): readonly string[] {
   const { id, question, person } = point;
   const scenarios =
     draft.hasAppFile === true ? [] : [...point.scenarios, ...failoverScenarios(id, draft)];
@@ -58,14 +58,14 @@ function pointLines(point: Point, number: number, draft: Draft): readonly string
   ];
 }
 
-function systemChecks(point: PointId, { system }: Draft): readonly string[] {
+function systemChecks(point: PointId, { system }: ChecklistDraft): readonly string[] {
   if (system === undefined) return [];
   const { kind, suite } = system;
   const applicable = suite.checks.filter(({ kinds = suite.kinds }) => kinds.includes(kind));
   return applicable.map(({ id }) => id).filter((id) => suite.checklist[point]?.includes(id));
 }
 
-function failoverScenarios(id: PointId, { system }: Draft): readonly string[] {
+function failoverScenarios(id: PointId, { system }: ChecklistDraft): readonly string[] {
   const scenario = system?.suite.failoverScenarios?.[system.kind];
   return scenario !== undefined && (id === 'failover' || id === 'fault-tests') ? [scenario] : [];
 }

@@ -1,5 +1,5 @@
 /** Builds one shell command that collects all the missing evidence of a checklist. */
-import type { ChecklistReport, Need } from '../../domain/audit/checklist.ts';
+import type { ChecklistReport, NeededEvidence } from '../../domain/audit/checklist.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';
 
 export interface CommandContext {
@@ -27,7 +27,10 @@ export function nextCommand({ points }: ChecklistReport, context: CommandContext
   return [...audit, ...runs.map((words) => [...words, ...out])].map(wrap).join('; \\\n');
 }
 
-function runCommands(needs: readonly Need[], context: CommandContext): readonly string[][] {
+function runCommands(
+  needs: readonly NeededEvidence[],
+  context: CommandContext,
+): readonly string[][] {
   const scenarios = needs.filter((need) => need.kind === 'scenario');
   return group(scenarios.map(({ column = context.column, name }) => [column, name])).map(
     ([column, names]) => [
@@ -39,7 +42,7 @@ function runCommands(needs: readonly Need[], context: CommandContext): readonly 
   );
 }
 
-function testCommands(needs: readonly Need[]): readonly string[][] {
+function testCommands(needs: readonly NeededEvidence[]): readonly string[][] {
   const tests = needs.filter((need) => need.kind === 'test');
   return group(tests.map(({ file, fault }) => [file, fault])).map(([file, faults]) => [
     'fencepost test',

@@ -46,7 +46,7 @@ export interface Deployment {
   close(): Promise<void>;
 }
 
-export interface Driver {
+export interface DeploymentDriver {
   /**
    * @param members the minimum number of servers; ignored for a live target
    * @param journal records each action on a live server before it runs

@@ -3,7 +3,7 @@ import type { Lab } from '../../lab/lab.ts';
 import { advanceClock, withMovableClocks } from '../../lab/server-clock.ts';
 import { installServers } from '../../lab/install/install.ts';
 import { startLab } from '../../lab/start-lab.ts';
-import type { Driver, DeploymentServers } from './driver.ts';
+import type { DeploymentDriver, DeploymentServers } from './driver.ts';
 import { moveAddress, type MovedAddress } from './moved-address.ts';
 import { topologyOf } from '../../lab/lab-spec.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
@@ -18,7 +18,7 @@ export function labDriver(
   labRecipe: (topology: string) => Promise<LabRecipe>,
   env: Readonly<Record<string, string | undefined>>,
   report: (line: string) => void = () => undefined,
-): Driver {
+): DeploymentDriver {
   return {
     async open(kind, min, signal, _journal, options) {
       let recipe = await labRecipe(kind);

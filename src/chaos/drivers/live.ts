@@ -8,24 +8,30 @@ import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../.
 import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
-import type { Driver, DeploymentServers } from './driver.ts';
-import { workersOnly, type LiveMeans } from './live-means.ts';
+import type { DeploymentDriver, DeploymentServers } from './driver.ts';
+import { workersOnly, type LivePermissions } from './live-permissions.ts';
 import { endServer, runServerCommand, settledWithinMs, startServer } from './server-command.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 
-/** @param means the allowed server faults; none by default */
-export function liveDriver(systems: ChaosSystems, target: Target, means = workersOnly): Driver {
+/** @param permissions the allowed server faults; none by default */
+export function liveDriver(
+  systems: ChaosSystems,
+  target: Target,
+  permissions = workersOnly,
+): DeploymentDriver {
   return {
     async open(_kind, _members, signal, journal) {
       const servers =
-        means.allowed.length === 0 ? undefined : await reachServers(systems, target, means);
+        permissions.allowed.length === 0
+          ? undefined
+          : await reachServers(systems, target, permissions);
       return {
         target,
         throwaway: false,
         logs: [],
         ...(servers === undefined
           ? {}
-          : { servers: new LiveServers(servers, means, journal, signal) }),
+          : { servers: new LiveServers(servers, permissions, journal, signal) }),
         // The watchdog cleans up workers from the undo journal.
         adopt: () => undefined,
         close: () => Promise.resolve(),
@@ -40,7 +46,7 @@ type Reached = DeploymentServers['all'][number] & { readonly hooked: HookedServe
 async function reachServers(
   systems: ChaosSystems,
   target: Target,
-  { servers }: LiveMeans,
+  { servers }: LivePermissions,
 ): Promise<readonly Reached[]> {
   const readId = systems.supportOf(target.kind).replicationId?.[target.kind];
   if (readId !== undefined && servers.length > 0) return replicated(target, servers, readId);
@@ -104,7 +110,7 @@ class LiveServers implements DeploymentServers {
 
   constructor(
     all: readonly Reached[],
-    { context }: LiveMeans,
+    { context }: LivePermissions,
     journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
     signal: AbortSignal,
   ) {

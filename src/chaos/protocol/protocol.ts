@@ -70,16 +70,20 @@ export interface AcquireRequest {
   readonly waitMs: number;
 }
 
+export type GrantReply = Reply<{ grant: Grant }>;
+
+export type LostListener = (lock: string, reason: string) => void;
+
 /** One worker's client. No hidden retries: one call is one request on the wire. */
 export interface LockClient {
-  acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>>;
+  acquire(request: AcquireRequest): Promise<GrantReply>;
   /** Reads the lock again. Succeeds if this owner still holds it. */
-  confirm(request: AcquireRequest): Promise<Reply<{ grant: Grant }>>;
+  confirm(request: AcquireRequest): Promise<GrantReply>;
   renew(lock: string, grant: Grant, leaseMs: number): Promise<Reply<{ grantedTtlMs: number }>>;
   /** Fails with `not-owner` if the record is gone or has another owner. */
   release(lock: string, grant: Grant): Promise<Reply<object>>;
   /** Calls `listener` when the service reports that the lease or session is lost. */
-  onLost(listener: (lock: string, reason: string) => void): void;
+  onLost(listener: LostListener): void;
   close(): Promise<void>;
 }
 

@@ -1,14 +1,11 @@
-/** What scenarios require of a lock system. Workers load it, so it must import its parts lazily. */
+/** What `run`, `test` and `heal` require of a lock system. Workers load it, so it must import its parts lazily. */
 import type { LockProtocol } from './protocol.ts';
 import type { Target, TargetKind, Endpoint } from '../../domain/target.ts';
-import type { Fault } from '../../scenario-run/faults/fault.ts';
 import type { SystemTraits } from './system-traits.ts';
 
 export interface ChaosSupport extends SystemTraits {
   /** In a scenario, `fenced` and `unfenced` select the first matching entry for the topology. */
   readonly protocols: readonly ProtocolEntry[];
-  /** The faults that only this system has. */
-  faults?(): Promise<readonly Fault[]>;
   /** Reverts a change to one server. The key is the `handler` of an undo journal entry. */
   readonly undoHandlers?: Readonly<Record<string, ServerRequest<void>>>;
   /** The shell command with which an operator sets the permission key. */

@@ -4,11 +4,11 @@ import type { LockProtocol } from './protocol.ts';
 import type { ChaosSupport } from './support.ts';
 import type { Target, TargetKind } from '../../domain/target.ts';
 
-export interface ChaosSystems {
+export interface ChaosSystems<Support extends ChaosSupport = ChaosSupport> {
   /** The topologies that can be columns of the matrix. */
   readonly kinds: readonly TargetKind[];
   readonly parseTarget: (url: string) => Target;
-  supportOf(kind: TargetKind): ChaosSupport;
+  supportOf(kind: TargetKind): Support;
   /** The protocols of one topology, or of all. */
   protocolIds(kind?: TargetKind): readonly string[];
   /**
@@ -18,10 +18,10 @@ export interface ChaosSystems {
   openProtocol(name: string, kind: TargetKind): Promise<LockProtocol>;
 }
 
-export function combineSystems(
-  supports: ReadonlyMap<TargetKind, ChaosSupport>,
+export function combineSystems<Support extends ChaosSupport>(
+  supports: ReadonlyMap<TargetKind, Support>,
   parseTarget: ChaosSystems['parseTarget'],
-): ChaosSystems {
+): ChaosSystems<Support | ChaosSupport> {
   const all = [...new Set(supports.values())].flatMap(({ protocols }) => protocols);
   const entries = (kind?: TargetKind): typeof all =>
     all.filter(({ kinds }) => kind === undefined || kinds.includes(kind));

@@ -23,8 +23,7 @@ import {
 } from '../../platform/processes/process-evidence.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
 import { containerCommandShape } from './container-command.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
+import type { Environment } from '../../domain/env.ts';
 
 const identity = z.object({ pid: z.int().positive(), startTime: z.string() });
 
@@ -110,7 +109,7 @@ const lineShape = z.discriminatedUnion('kind', [
 type Line = z.infer<typeof lineShape>;
 
 /** One action that has not been undone. */
-export interface Pending {
+export interface PendingUndo {
   readonly id: number;
   readonly what: string;
   readonly undo: Undo;
@@ -121,7 +120,7 @@ export interface JournalState {
   readonly runId: string;
   readonly owner: ProcessIdentity;
   /** Latest action first: the order of undoing. */
-  readonly pending: readonly Pending[];
+  readonly pending: readonly PendingUndo[];
 }
 
 export class UndoJournal {
@@ -279,7 +278,7 @@ function textOf(file: string): string | undefined {
 export function readJournal(file: string): JournalState | undefined {
   const text = textOf(file);
   if (text === undefined) return undefined;
-  const pending = new Map<number, Pending>();
+  const pending = new Map<number, PendingUndo>();
   let head: Extract<Line, { kind: 'run' }> | undefined;
   for (const line of text.split('\n').flatMap(parseLine)) {
     if (line.kind === 'run') head = line;
@@ -302,7 +301,9 @@ function parseLine(text: string): readonly Line[] {
 }
 
 /** Returns the state of the journal's process. A stopped run cannot end its faults on time. */
-export async function ownerOf({ owner }: JournalState): Promise<'runs' | 'stopped' | 'gone'> {
+export async function journalProcessState({
+  owner,
+}: JournalState): Promise<'runs' | 'stopped' | 'gone'> {
   const facts = await openProcessReader().read(owner.pid);
   if (facts?.startTime !== owner.startTime || facts.state === 'Z') return 'gone';
   return facts.state === 'T' ? 'stopped' : 'runs';

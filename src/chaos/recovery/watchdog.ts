@@ -4,7 +4,7 @@ import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { builtModule } from '../../platform/built-module.ts';
-import type { HealSecrets } from '../heal.ts';
+import type { HealSecrets } from './secrets.ts';
 
 const watchdogMain = fileURLToPath(builtModule('cli/entry/watchdog-main.js'));
 

@@ -6,11 +6,7 @@
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
-import type {
-  ActiveFault,
-  ServerFault,
-  ServerFaultContext,
-} from '../../scenario-run/faults/fault.ts';
+import type { ActiveFault, ServerFault, ServerFaultContext } from './fault.ts';
 import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { notApplied } from './not-applied.ts';

@@ -2,11 +2,11 @@
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
-import type { ServerFaultContext, FaultPlace } from '../../scenario-run/faults/fault.ts';
+import type { ServerFaultContext, FaultPlace } from './fault.ts';
 import { notApplied } from './not-applied.ts';
 import type { MemberAccess, MemberRole } from '../protocol/system-traits.ts';
 
-export interface Member {
+export interface EnsembleMember {
   readonly name: string;
   readonly endpoint: Endpoint;
 }
@@ -23,7 +23,7 @@ export interface Ensemble {
   readonly access: MemberAccess;
   readonly target: Target;
   readonly servers: DeploymentServers;
-  readonly members: readonly Member[];
+  readonly members: readonly EnsembleMember[];
   /** Queries each member for its role. Keyed by member name. */
   roles(): Promise<ReadonlyMap<string, MemberRole>>;
 }

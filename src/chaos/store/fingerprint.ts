@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { systemCode } from '../../domain/errors.ts';
-import type { Environment } from '../recovery/undo-journal.ts';
+import type { Environment } from '../../domain/env.ts';
 import { sha256 } from './run-seal.ts';
 
 const maxScriptBytes = 1024 ** 2;

@@ -15,7 +15,7 @@ import {
   throwProblems,
   type FileKind,
   type Path,
-  type Problem,
+  type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 
 const checklistFile: FileKind = {
@@ -64,7 +64,7 @@ export function parseChecklist(
   nowMs: number,
 ): Checklist {
   const source = readYaml(text, file, checklistFile);
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
   const maxAgeMs = parsed?.maxAge ?? usualMaxAgeMs;
   const points = new Map<PointId, PointSources>(
@@ -111,7 +111,7 @@ function checkIds(
   named: readonly string[],
   checks: readonly CheckDescription[],
   base: Path,
-  problems: Problem[],
+  problems: FileProblem[],
 ): void {
   const ids = checks.map(({ id }) => id);
   for (const [at, id] of named.entries()) {
@@ -124,7 +124,7 @@ function checkDays(
   answer: z.output<typeof answerShape> | undefined,
   base: Path,
   nowMs: number,
-  problems: Problem[],
+  problems: FileProblem[],
 ): void {
   if (answer === undefined) return;
   const { when, expires } = answer;

@@ -6,7 +6,8 @@ import { globMatcher } from '../../domain/glob.ts';
 import { nearestName } from '../../domain/nearest.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { Context, Contexts } from './contexts-schema.ts';
-import { placeOf, readUserFile, usualPlace, type Environment, type UserFile } from './user-file.ts';
+import { userFilePath, readUserFile, usualPlace, type UserFile } from './user-file.ts';
+import type { Environment } from '../../domain/env.ts';
 
 const configFile: UserFile = {
   what: 'config file',
@@ -50,7 +51,7 @@ export async function loadContexts(
 
 /** Where a new file would be written. */
 export function contextsPlace(named: string | undefined, env: Environment): string {
-  return placeOf(configFile, named, env);
+  return userFilePath(configFile, named, env);
 }
 
 /** Any user who can write the file controls the password command. */

@@ -9,7 +9,7 @@ import {
   readYaml,
   throwProblems,
   type FileKind,
-  type Problem,
+  type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 import { problemOf, type LockNames } from './lock-names.ts';
 import { parseTarget } from '../../systems/registry.ts';
@@ -22,7 +22,7 @@ export type PasswordPlace =
   | { readonly command: string };
 
 /** Maps a glob over lock names to the key from which the resource reads the fence floor. */
-export interface FenceKey {
+export interface FenceKeyRule {
   readonly locks: string;
   /** `{name}` stands for the name of the lock. */
   readonly key: string;
@@ -42,7 +42,7 @@ export interface Context {
   /** Name patterns that make a plain record a lock. Undefined means the defaults. */
   readonly patterns: readonly string[] | undefined;
   /** The first matching glob wins. */
-  readonly fenceKeys: readonly FenceKey[];
+  readonly fenceKeys: readonly FenceKeyRule[];
   readonly ownerLinks: readonly OwnerLink[];
   /** Maps resource names to lock names. The first matching glob wins. */
   readonly lockNames: readonly LockNames[];
@@ -180,7 +180,7 @@ const contextName = /^[A-Za-z0-9][A-Za-z0-9._-]{0,60}$/;
  */
 export function parseContexts(text: string, file: string): Contexts {
   const source = readYaml(text, file, configFile);
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
   const byName = new Map<string, Context>();
   for (const [key, value] of Object.entries(parsed?.contexts ?? {})) {
@@ -204,7 +204,7 @@ export function parseContexts(text: string, file: string): Contexts {
 export function checkContext(
   key: string,
   value: unknown,
-  problems: Problem[],
+  problems: FileProblem[],
 ): Context | undefined {
   const path = ['contexts', key];
   if (!contextName.test(key)) {

@@ -8,7 +8,7 @@ import {
   readYaml,
   throwProblems,
   type FileKind,
-  type Problem,
+  type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 
 const conventionsFile: FileKind = {
@@ -28,7 +28,7 @@ export function parseConventions(
   catalogs: ConventionCatalogs,
 ): readonly ConventionInfo[] {
   const source = readYaml(text, file, conventionsFile);
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const systemShape = z.looseObject({ system: z.enum([...catalogs.keys()]) });
   const values = checkShape(fileShape, source.value, [], problems)?.conventions ?? [];
   const conventions: ConventionInfo[] = [];

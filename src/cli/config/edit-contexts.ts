@@ -4,7 +4,7 @@
  */
 import { isCollection, isMap, parseDocument, YAMLMap, type Document } from 'yaml';
 import { FencepostError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
-import type { Problem } from '../../platform/files/yaml-source.ts';
+import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import { replaceFile } from '../../platform/files/replace-file.ts';
 import { checkContext, parseContexts, type PasswordPlace } from './contexts-schema.ts';
 
@@ -83,7 +83,7 @@ function requireKnown(name: string, known: readonly string[]): void {
 }
 
 function checkEntry(name: string, entry: ContextEntry): void {
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   checkContext(name, plain(entry), problems);
   const [first] = problems;
   if (first === undefined) return;

@@ -1,6 +1,7 @@
 /** Loads an audit profile. It has no default path, because it can lower a finding's severity. */
-import type { Profile } from '../../domain/audit/profile.ts';
-import { readUserFile, type Environment, type NamedFile } from './user-file.ts';
+import type { AuditProfile } from '../../domain/audit/profile.ts';
+import { readUserFile, type NamedFile } from './user-file.ts';
+import type { Environment } from '../../domain/env.ts';
 import type { AuditSuite } from '../../audit/suite.ts';
 
 const profileFile: NamedFile = {
@@ -19,7 +20,7 @@ export async function loadProfile(
   named: string | undefined,
   env: Environment,
   suites: readonly AuditSuite[],
-): Promise<Profile | undefined> {
+): Promise<AuditProfile | undefined> {
   const found = await readUserFile(profileFile, named, env);
   if (found === undefined) return undefined;
   const { parseProfile } = await import('./profile-schema.ts');

@@ -4,9 +4,9 @@ import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import {
   purposes,
   versionNumber,
-  type FenceSource,
+  type IssuedFence,
   type LockGroup,
-  type Profile,
+  type AuditProfile,
   type Threshold,
 } from '../../domain/audit/profile.ts';
 import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
@@ -15,14 +15,14 @@ import {
   throwProblems,
   type FileKind,
   type Path,
-  type Problem,
+  type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 import { combineChecks } from '../../audit/registry.ts';
 import type { AuditSuite } from '../../audit/suite.ts';
 
 const profileFile: FileKind = { code: 'bad-profile', consequence: 'no server was contacted' };
 
-const groupShape = (sources: readonly FenceSource[]): z.ZodType<LockGroup> =>
+const groupShape = (sources: readonly IssuedFence[]): z.ZodType<LockGroup> =>
   z
     .strictObject({
       names: z.array(z.string().min(1).max(500)).min(1).max(100),
@@ -73,10 +73,14 @@ const valueShapes: Readonly<Record<Threshold['unit'], z.ZodType<number>>> = {
  * @param suites define the valid thresholds and fence sources
  * @throws {InputFileError} with every error found, each with line and column
  */
-export function parseProfile(text: string, file: string, suites: readonly AuditSuite[]): Profile {
+export function parseProfile(
+  text: string,
+  file: string,
+  suites: readonly AuditSuite[],
+): AuditProfile {
   const shape = groupShape(suites.flatMap(({ fenceSource }) => fenceSource ?? []));
   const source = readYaml(text, file, profileFile);
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
   const groups = (parsed?.locks ?? []).flatMap((value, at) => {
     const group = checkShape(shape, value, ['locks', at], problems);
@@ -90,7 +94,7 @@ export function parseProfile(text: string, file: string, suites: readonly AuditS
 function readThresholds(
   given: Readonly<Record<string, Readonly<Record<string, unknown>>>>,
   checks: readonly CheckDescription[],
-  problems: Problem[],
+  problems: FileProblem[],
 ): ReadonlyMap<Threshold, number> {
   const overrides = new Map<Threshold, number>();
   const movable = checks.filter(({ thresholds = [] }) => thresholds.length > 0);
@@ -113,7 +117,7 @@ function readValues(
   values: Readonly<Record<string, unknown>>,
   known: readonly Threshold[],
   base: Path,
-  problems: Problem[],
+  problems: FileProblem[],
   overrides: Map<Threshold, number>,
 ): void {
   for (const [name, value] of Object.entries(values)) {

@@ -3,8 +3,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
 import { readText, writtenByHand } from '../../platform/files/bounded-text.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
+import type { Environment } from '../../domain/env.ts';
 
 /** A file that is read only when it is named. */
 export interface NamedFile {
@@ -58,7 +57,7 @@ function requestedFor(
 }
 
 /** Returns the path that `readUserFile` reads, even if it does not exist. */
-export function placeOf(kind: UserFile, named: string | undefined, env: Environment): string {
+export function userFilePath(kind: UserFile, named: string | undefined, env: Environment): string {
   return requestedFor(kind, named, env) ?? usualPlace(kind, env);
 }
 

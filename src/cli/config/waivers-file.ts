@@ -1,7 +1,8 @@
 /** Loads the waiver file. It has no default path. */
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import type { Waiver } from '../../domain/audit/waiver.ts';
-import { readUserFile, type Environment, type NamedFile } from './user-file.ts';
+import { readUserFile, type NamedFile } from './user-file.ts';
+import type { Environment } from '../../domain/env.ts';
 
 const waiverFile: NamedFile = {
   what: 'waiver file',

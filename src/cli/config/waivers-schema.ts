@@ -8,7 +8,7 @@ import {
   readYaml,
   throwProblems,
   type FileKind,
-  type Problem,
+  type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 
 const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'no server was contacted' };
@@ -42,7 +42,7 @@ export function parseWaivers(
   nowMs: number,
 ): readonly Waiver[] {
   const source = readYaml(text, file, waiverFile);
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
   const ids = checks.map(({ id }) => id);
   const waivers = (parsed?.waivers ?? []).flatMap((value, at) => {
@@ -60,7 +60,7 @@ export function parseWaivers(
   return waivers;
 }
 
-function wrongExpiry(expires: string, nowMs: number): Omit<Problem, 'path'> | undefined {
+function wrongExpiry(expires: string, nowMs: number): Omit<FileProblem, 'path'> | undefined {
   if (dayStartMs(expires) === undefined) {
     return { message: `"${expires}" is not a date`, hint: 'write it as 2027-01-31' };
   }

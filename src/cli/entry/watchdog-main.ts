@@ -6,8 +6,9 @@
  * Usage: node watchdog-main.js JOURNAL_FILE, with a pipe from the run as standard input. Passwords
  * come from FENCEPOST_PASSWORD and FENCEPOST_RESOURCE.
  */
-import { endStopped, healJournal, secretsFrom } from '../../chaos/heal.ts';
-import { ownerOf, readJournal } from '../../chaos/recovery/undo-journal.ts';
+import { endStopped, healJournal } from '../../chaos/heal.ts';
+import { secretsFrom } from '../../chaos/recovery/secrets.ts';
+import { journalProcessState, readJournal } from '../../chaos/recovery/undo-journal.ts';
 import { chaosSystems } from '../../systems/registry.ts';
 
 /** The pipe closes when the run ends. A stopped run is detected by polling. */
@@ -31,7 +32,7 @@ async function main(file: string): Promise<void> {
   for (;;) {
     const journal = readJournal(file);
     if (journal === undefined) return;
-    const owner = await ownerOf(journal);
+    const owner = await journalProcessState(journal);
     if (owner === 'gone') break;
     // Count polls instead of clock time, so that a system suspend does not count.
     stoppedForMs = owner === 'stopped' ? stoppedForMs + pauseMs : 0;

@@ -27,7 +27,7 @@ import { openFirstConnection } from '../../scenario-run/workers/first-connection
 import { workerMutationOf } from '../../scenario-run/workers/worker-mutations.ts';
 import { setWallClock } from '../../scenario-run/workers/worker-clock.ts';
 import { ConnectionQueue } from '../../scenario-run/workers/worker-queue.ts';
-import { starve } from '../../scenario-run/workers/worker-starve.ts';
+import { blockEventLoop } from '../../scenario-run/workers/worker-starve.ts';
 import { WorkerSession } from '../../scenario-run/workers/worker-session.ts';
 import { parseTarget, openProtocol } from '../../systems/registry.ts';
 
@@ -115,7 +115,7 @@ async function handle(message: ControllerMessage): Promise<void> {
       session?.go(message.id);
       return;
     case 'starve':
-      starve(message);
+      blockEventLoop(message);
       return;
     case 'set-clock':
       setWallClock(message.byMs);

@@ -78,7 +78,7 @@ export type SourceState =
   | 'idle';
 
 /** Evidence that a command can collect. */
-export type Need =
+export type NeededEvidence =
   | { readonly kind: 'check'; readonly name: string }
   | { readonly kind: 'scenario'; readonly name: string; readonly column: string | undefined }
   | { readonly kind: 'test'; readonly file: string | undefined; readonly fault: string };
@@ -92,7 +92,7 @@ export interface SourceResult {
   readonly next?: string;
   /** True if there is no result at all, not even an inconclusive one. */
   readonly absent?: boolean;
-  readonly need?: Need | undefined;
+  readonly need?: NeededEvidence | undefined;
 }
 
 export interface PointResult {

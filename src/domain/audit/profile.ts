@@ -5,7 +5,7 @@ export const purposes = ['efficiency', 'correctness', 'leadership', 'long-task']
 export type Purpose = (typeof purposes)[number];
 
 /** Fencing tokens that a lock system issues. */
-export interface FenceSource {
+export interface IssuedFence {
   /** The value of `fenceSource` in a profile. */
   readonly name: string;
   /** Set if a lock can exist without such a token. */
@@ -47,7 +47,7 @@ export function versionWord(number: number): string {
   return `${Math.floor(number / 1000)}.${number % 1000}`;
 }
 
-export interface Profile {
+export interface AuditProfile {
   /** File it came from, for reports. */
   readonly file: string;
   /** Lease that pauses are measured against. */

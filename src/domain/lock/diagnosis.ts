@@ -8,10 +8,11 @@ import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } f
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-export interface Cause {
+export interface StuckCause {
   /** The code of a note, or a lock state. */
   readonly code: string;
-  readonly cure: 'release' | 'clean' | 'show';
+  /** The command that the advice refers to. */
+  readonly action: 'release' | 'clean' | 'show';
   readonly advice: string;
 }
 
@@ -20,64 +21,68 @@ const findHolder = 'Find the holder, and stop it if its work is stuck.';
 const removeWaiters = 'Remove expired waiters and notify the others.';
 
 /** Worst first. */
-const causes: readonly Cause[] = [
+const causes: readonly StuckCause[] = [
   {
     code: 'wait-cycle',
-    cure: 'release',
+    action: 'release',
     advice: 'Stop one holder in the cycle, or release one of its locks.',
   },
-  { code: 'backup-blocks', cure: 'show', advice: 'Let the backup finish, unless it has stalled.' },
+  {
+    code: 'backup-blocks',
+    action: 'show',
+    advice: 'Let the backup finish, unless it has stalled.',
+  },
   {
     code: 'blocker',
-    cure: 'release',
+    action: 'release',
     advice: 'If the session is not making progress, end it. An open transaction is rolled back.',
   },
-  { code: 'no-session', cure: 'show', advice: 'Its coordinator knows whether it must commit.' },
-  { code: 'holder-blocked', cure: 'show', advice: 'End the session that blocks the holder.' },
-  { code: 'holder-blocks', cure: 'show', advice: 'Stop the migration, and run it again.' },
-  { code: 'schema-changing', cure: 'show', advice: 'Let the migration finish.' },
-  { code: 'failed-migration', cure: 'show', advice: 'fencepost never clears this flag.' },
-  { code: 'extra-rows', cure: 'show', advice: 'Repair the table.' },
+  { code: 'no-session', action: 'show', advice: 'Its coordinator knows whether it must commit.' },
+  { code: 'holder-blocked', action: 'show', advice: 'End the session that blocks the holder.' },
+  { code: 'holder-blocks', action: 'show', advice: 'Stop the migration, and run it again.' },
+  { code: 'schema-changing', action: 'show', advice: 'Let the migration finish.' },
+  { code: 'failed-migration', action: 'show', advice: 'fencepost never clears this flag.' },
+  { code: 'extra-rows', action: 'show', advice: 'Repair the table.' },
   {
     code: 'migration-lock',
-    cure: 'release',
+    action: 'release',
     advice: 'If no migration is running, release the lock.',
   },
-  { code: 'no-ttl', cure: 'release', advice: checkHolder },
+  { code: 'no-ttl', action: 'release', advice: checkHolder },
   {
     code: 'lease-overdue',
-    cure: 'release',
+    action: 'release',
     advice: 'Check that workers are running. If the holder has stopped, release the lock.',
   },
   {
     code: 'stranded-in-pool',
-    cure: 'release',
+    action: 'release',
     advice: 'End the pooled database session that holds the lock.',
   },
   {
     code: 'implausible-deadline',
-    cure: 'clean',
+    action: 'clean',
     advice:
       "Check the waiter's clock. If the waiter has stopped, expire its queue entry, then clean the queue.",
   },
-  { code: 'dead-waiter', cure: 'clean', advice: removeWaiters },
+  { code: 'dead-waiter', action: 'clean', advice: removeWaiters },
   {
     code: 'unsubscribed-waiter',
-    cure: 'clean',
+    action: 'clean',
     advice: 'If the waiter has stopped, expire its queue entry, then clean the queue.',
   },
-  { code: 'orphan-waiters', cure: 'clean', advice: removeWaiters },
-  { code: 'implausible-ttl', cure: 'release', advice: checkHolder },
-  { code: 'dead-holder', cure: 'release', advice: 'Wait for the lock to expire, or release it.' },
-  { code: 'not-renewed', cure: 'show', advice: 'Wait for the lock to expire.' },
-  { code: 'split', cure: 'show', advice: 'Select the owner to release.' },
-  { code: 'partial', cure: 'release', advice: checkHolder },
-  { code: 'long-held', cure: 'show', advice: findHolder },
-  { code: 'still-renewed', cure: 'show', advice: findHolder },
-  { code: 'stalled-queue', cure: 'show', advice: findHolder },
+  { code: 'orphan-waiters', action: 'clean', advice: removeWaiters },
+  { code: 'implausible-ttl', action: 'release', advice: checkHolder },
+  { code: 'dead-holder', action: 'release', advice: 'Wait for the lock to expire, or release it.' },
+  { code: 'not-renewed', action: 'show', advice: 'Wait for the lock to expire.' },
+  { code: 'split', action: 'show', advice: 'Select the owner to release.' },
+  { code: 'partial', action: 'release', advice: checkHolder },
+  { code: 'long-held', action: 'show', advice: findHolder },
+  { code: 'still-renewed', action: 'show', advice: findHolder },
+  { code: 'stalled-queue', action: 'show', advice: findHolder },
   {
     code: 'zone-unknown',
-    cure: 'show',
+    action: 'show',
     advice: 'Set time-zone for its table in a conventions file.',
   },
 ];
@@ -215,8 +220,8 @@ export function worstFirst(notes: readonly LockNote[]): readonly LockNote[] {
 }
 
 /** The worst problem of a lock that needs attention. */
-export function causeOf({ state, notes }: LockSnapshot): Cause & { readonly text: string } {
+export function causeOf({ state, notes }: LockSnapshot): StuckCause & { readonly text: string } {
   const ofState = warning(state, `the state is ${state}`);
   const [{ code, text } = ofState] = worstFirst([...notes, ofState]);
-  return { code, cure: 'show', advice: 'Inspect the lock.', ...causes[rankOf(code)], text };
+  return { code, action: 'show', advice: 'Inspect the lock.', ...causes[rankOf(code)], text };
 }

@@ -39,9 +39,9 @@ export const faultHeadings: Readonly<Record<AppFaultName, string>> = {
 
 /** What must go wrong for a violation to occur. A team should fix them in this order. */
 export const needs = ['no-fault', 'failed-request', 'crash', 'lost-lease', 'failover'] as const;
-export type Need = (typeof needs)[number];
+export type FaultNeed = (typeof needs)[number];
 
-export const faultNeeds: Readonly<Record<AppFaultName, Need>> = {
+export const faultNeeds: Readonly<Record<AppFaultName, FaultNeed>> = {
   overlap: 'no-fault',
   error: 'failed-request',
   'lose-reply': 'failed-request',

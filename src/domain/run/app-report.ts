@@ -1,5 +1,5 @@
 /** The result of `fencepost test`, as stored in `run.json`. It holds no request values. */
-import type { AppFaultName, Need, SkippedFault } from './app-faults.ts';
+import type { AppFaultName, FaultNeed, SkippedFault } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
 import { shortRequest } from './short-request.ts';
 
@@ -115,7 +115,7 @@ export interface Violation {
   /** For `serial`: the first differences from the most similar serial run. */
   readonly differences?: readonly RowDifference[];
   /** Set if the record of the trial shows it. */
-  readonly cause?: Cause | undefined;
+  readonly cause?: ViolationCause | undefined;
   /** It needed nothing that A sent after its lease was shortened, so A could not have prevented it. */
   readonly alreadySent?: true | undefined;
   /** The reason under `tolerate` in the application file. */
@@ -141,14 +141,14 @@ export type CauseCode =
   | 'no-expiry'
   | 'lease-too-long';
 
-export interface Cause {
+export interface ViolationCause {
   readonly code: CauseCode;
   /** A sentence about this trial. */
   readonly text: string;
 }
 
 /** One line of a schedule. */
-export interface Step {
+export interface ScheduleStep {
   readonly instance: InstanceName;
   readonly text: string;
   /** It is one of the steps that together cause the violation. */
@@ -224,8 +224,8 @@ export interface TrialReport extends TrialSpec {
   /** The invariants that the trial could have violated. Absent in older reports. */
   readonly exercised?: readonly string[];
   /** Set if there are violations: what they needed, and the schedule that led to them. */
-  readonly need?: Need | undefined;
-  readonly steps?: readonly Step[] | undefined;
+  readonly need?: FaultNeed | undefined;
+  readonly steps?: readonly ScheduleStep[] | undefined;
   /** The file with all actions and requests of the trial, relative to the run folder. */
   readonly record?: string;
   readonly evidence: readonly {
@@ -251,8 +251,8 @@ export interface Finding extends Violation {
   readonly confirmed: boolean;
   readonly unrepeated?: Unrepeated | undefined;
   /** These two are absent in older reports. */
-  readonly need?: Need | undefined;
-  readonly steps?: readonly Step[] | undefined;
+  readonly need?: FaultNeed | undefined;
+  readonly steps?: readonly ScheduleStep[] | undefined;
   /** The steps as sentences. */
   readonly interleaving: readonly string[];
   readonly fix: string;

@@ -1,5 +1,5 @@
 /** What the trials of a test, or of all its shards, show together. */
-import { faultNeeds, needs, type Need } from './app-faults.ts';
+import { faultNeeds, needs, type FaultNeed } from './app-faults.ts';
 import type {
   AppProblem,
   AppReport,
@@ -13,7 +13,7 @@ export function isFailure({ confirmed, tolerated }: Finding): boolean {
   return confirmed && tolerated === undefined;
 }
 
-export function needOf({ need, fault }: Pick<Finding, 'need' | 'fault'>): Need {
+export function needOf({ need, fault }: Pick<Finding, 'need' | 'fault'>): FaultNeed {
   return need ?? faultNeeds[fault];
 }
 

@@ -15,7 +15,7 @@ import type { InvariantSpec } from './scenario.ts';
  */
 export type Outcome = 'ok' | 'fail' | 'unknown';
 
-export type Action =
+export type HistoryAction =
   'acquire' | 'confirm' | 'renew' | 'release' | 'write' | 'effect' | 'checkpoint';
 
 export type EventSource = 'worker' | 'proxy' | 'service' | 'resource' | 'driver';
@@ -55,7 +55,7 @@ export interface InvokeEvent extends EventBase {
   readonly kind: 'invoke';
   /** Unique id of this operation in the history. */
   readonly op: string;
-  readonly action: Action;
+  readonly action: HistoryAction;
   readonly worker: string;
   readonly attempt: number;
   readonly lock: string;

@@ -1,7 +1,7 @@
 /** A history line with its position, for error messages. */
 import { InputFileError } from '../../domain/errors.ts';
 
-export interface Line {
+export interface HistoryLine {
   readonly text: string;
   readonly file: string;
   /** 1-based. */
@@ -12,7 +12,7 @@ export interface Line {
 
 /** Throws an error at the position of `field`, or else at the start of the line. */
 export function failAt(
-  line: Line,
+  line: HistoryLine,
   field: string,
   code: string,
   message: string,

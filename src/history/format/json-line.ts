@@ -1,13 +1,13 @@
 /** Parses a JSON line, and keeps what JSON.parse discards: repeated keys and the digits of numbers. */
 import { InputFileError } from '../../domain/errors.ts';
-import type { Line } from './history-line.ts';
+import type { HistoryLine } from './history-line.ts';
 
 /**
  * Returns the top-level numbers of a valid JSON object as they are written, by key.
  * @throws {InputFileError} a key is repeated in a top-level field that is used
  */
 export function scanFields(
-  line: Line,
+  line: HistoryLine,
   isUsed: (field: string) => boolean,
 ): ReadonlyMap<string, string> {
   const { text } = line;
@@ -37,7 +37,7 @@ export function scanFields(
 
 const afterKey = /\s*:\s*(-?\d[\d.eE+-]*)?/y;
 
-function duplicate({ file, number }: Line, key: string, at: number): InputFileError {
+function duplicate({ file, number }: HistoryLine, key: string, at: number): InputFileError {
   return new InputFileError(
     `duplicate key ${JSON.stringify(key)}`,
     { file, line: number, column: at + 1 },
@@ -52,7 +52,7 @@ function endOfString(text: string, from: number): number {
   return at + 1;
 }
 
-export function parseJson(line: Line): unknown {
+export function parseJson(line: HistoryLine): unknown {
   try {
     return JSON.parse(line.text);
   } catch (error) {

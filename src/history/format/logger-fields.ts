@@ -1,6 +1,6 @@
 /** Converts the fields that a JSON logger wrote to those of the history format. */
 import { intendedField, isMisspelling } from './foreign-content.ts';
-import { failAt, type Line } from './history-line.ts';
+import { failAt, type HistoryLine } from './history-line.ts';
 import { lineSchemas, type LineKind } from './history-schema.ts';
 import { scanFields } from './json-line.ts';
 import { parseTimestamp } from './timestamps.ts';
@@ -34,11 +34,11 @@ export class LoggerFields {
   /** Pairs of a kind and a key that resembles no field of that kind. */
   readonly #unrelated = new Set<string>();
   #firstTimestamp:
-    { readonly line: Line; readonly field: string; readonly hasZone: boolean } | undefined;
+    { readonly line: HistoryLine; readonly field: string; readonly hasZone: boolean } | undefined;
   #timestamps = 0;
 
   /** @throws {InputFileError} a misspelled or repeated field, or an invalid timestamp */
-  convert(written: Fields, kind: LineKind, line: Line): Fields {
+  convert(written: Fields, kind: LineKind, line: HistoryLine): Fields {
     const { shape } = lineSchemas[kind];
     const needsTime = kind !== 'header' && written['atNs'] === undefined;
     const timeField = needsTime ? timeFields.find((name) => name in written) : undefined;
@@ -85,7 +85,7 @@ export class LoggerFields {
     if (this.#ignored.size <= maxListedFields) this.#ignored.add(key.slice(0, 40));
   }
 
-  #requireUnrelated(key: string, written: Fields, kind: LineKind, line: Line): void {
+  #requireUnrelated(key: string, written: Fields, kind: LineKind, line: HistoryLine): void {
     const pair = `${kind} ${key}`;
     if (this.#unrelated.has(pair)) return;
     const all = Object.keys(lineSchemas[kind].shape);
@@ -105,7 +105,7 @@ export class LoggerFields {
       this.#unrelated.add(pair);
   }
 
-  #unixNs(text: string, field: string, line: Line): string {
+  #unixNs(text: string, field: string, line: HistoryLine): string {
     const hint = 'write a time such as 2026-12-02T03:10:02.100Z, or a Unix time';
     const timestamp = parseTimestamp(text);
     if (timestamp === undefined)
@@ -126,7 +126,7 @@ function isCodeLocation(key: string, value: unknown): boolean {
   return key === 'source' && !sources.some((word) => isMisspelling(textOf(value), word));
 }
 
-function requireUnixDeadline({ validUntilNs }: Fields, line: Line): void {
+function requireUnixDeadline({ validUntilNs }: Fields, line: HistoryLine): void {
   if (validUntilNs === undefined || /^\d{19}$/.test(textOf(validUntilNs))) return;
   failAt(
     line,

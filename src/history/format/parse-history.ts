@@ -8,7 +8,7 @@ import { InputFileError } from '../../domain/errors.ts';
 import type { HistoryHeader } from '../../domain/run/event.ts';
 import { fields } from '../model/event-fields.ts';
 import { EventTable } from '../model/event-table.ts';
-import { failAt, type Line } from './history-line.ts';
+import { failAt, type HistoryLine } from './history-line.ts';
 import { orderSharedLog } from './shared-log.ts';
 import { LineParser } from './parse-line.ts';
 import { LineReader } from './read-lines.ts';
@@ -51,7 +51,7 @@ export class HistoryParser {
   /** The start of an incomplete line. */
   #rest: Buffer[] = [];
   #restBytes = 0;
-  #unnumbered: Line | undefined;
+  #unnumbered: HistoryLine | undefined;
   #numbered = false;
 
   /** @param file the name to use in messages */
@@ -147,7 +147,7 @@ export class HistoryParser {
     }
   }
 
-  #addHeader(header: HistoryHeader, line: Line): void {
+  #addHeader(header: HistoryHeader, line: HistoryLine): void {
     if (this.#header === undefined) this.#header = header;
     else if (isDeepStrictEqual(header, this.#header)) this.#partStarts.add(this.#table.length);
     else {
@@ -174,7 +174,7 @@ export class HistoryParser {
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-function decode(bytes: Buffer, line: Line): string {
+function decode(bytes: Buffer, line: HistoryLine): string {
   try {
     return utf8.decode(bytes);
   } catch (error) {

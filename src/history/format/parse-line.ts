@@ -6,7 +6,7 @@ import { nearestName } from '../../domain/nearest.ts';
 import { describeIssue } from '../../platform/files/schema-errors.ts';
 import { isPlainText, resemblesEvent } from './foreign-content.ts';
 import { lineSchemas, type LineKind, type RawEvent } from './history-schema.ts';
-import { failAt, type Line } from './history-line.ts';
+import { failAt, type HistoryLine } from './history-line.ts';
 import { parseJson } from './json-line.ts';
 import { LoggerFields, type Fields } from './logger-fields.ts';
 
@@ -16,10 +16,10 @@ const kinds = Object.keys(lineSchemas) as readonly LineKind[];
 export class LineParser {
   readonly #fields = new LoggerFields();
   #ignoredLines = 0;
-  #firstIgnored: Line | undefined;
+  #firstIgnored: HistoryLine | undefined;
 
   /** Returns undefined for a log line that is unrelated to the history. @throws {InputFileError} */
-  parse(line: Line, needsHeader: boolean): HistoryHeader | RawEvent | undefined {
+  parse(line: HistoryLine, needsHeader: boolean): HistoryHeader | RawEvent | undefined {
     const written = Object(isPlainText(line.text) ? {} : parseJson(line)) as Fields;
     const word = typeof written['kind'] === 'string' ? written['kind'] : undefined;
     const kind = kinds.find((one) => one === word);
@@ -51,13 +51,13 @@ export class LineParser {
   }
 }
 
-function failWithoutHeader(line: Line): never {
+function failWithoutHeader(line: HistoryLine): never {
   failAt(line, 'kind', 'no-header', 'the history does not start with a header', {
     hint: 'add {"schemaVersion":1,"kind":"header","clock":"NAME"} as the first line; see --schema',
   });
 }
 
-function failWithUnknownKind(kind: string | undefined, line: Line): never {
+function failWithUnknownKind(kind: string | undefined, line: HistoryLine): never {
   const near = nearestName(kind ?? '', kinds);
   failAt(
     line,
@@ -73,7 +73,7 @@ function failWithUnknownKind(kind: string | undefined, line: Line): never {
   );
 }
 
-function validate(kind: LineKind, fields: Fields, line: Line): HistoryHeader | RawEvent {
+function validate(kind: LineKind, fields: Fields, line: HistoryLine): HistoryHeader | RawEvent {
   const parsed = schemas[kind].safeParse(fields);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.flatMap((issue) =>

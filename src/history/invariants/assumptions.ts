@@ -5,7 +5,7 @@
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import { fields } from '../model/event-fields.ts';
 import type { EventTable } from '../model/event-table.ts';
-import type { Grant, HistoryFacts, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, HistoryFacts, IndexedLock, Operation } from '../model/history.ts';
 import { lastSeq } from './witness.ts';
 
 export const assumptionsName = 'assumptions';
@@ -36,7 +36,7 @@ export class AssumptionsCheck {
     this.#facts = facts;
   }
 
-  add(lock: LockHistory): void {
+  add(lock: IndexedLock): void {
     // Scenario workers follow the worker protocol. Other programs may overlap and retry requests.
     const isScenario = this.#facts.header.scenario !== undefined;
     const overlap = isScenario ? brokenConcurrency : ambiguousGrant;
@@ -133,8 +133,8 @@ function brokenClocks(clocks: ReadonlySet<string>): string | undefined {
 }
 
 /** A release can be matched to its permit only if each permit has a distinct owner. */
-function sharedPermitOwner({ grants }: LockHistory): string | undefined {
-  const last = new Map<string, Grant>();
+function sharedPermitOwner({ grants }: IndexedLock): string | undefined {
+  const last = new Map<string, HistoryGrant>();
   for (const grant of grants) {
     if (grant.sharing === undefined || grant.sharing.limit === Infinity) continue;
     const owner = grant.owner ?? grant.worker;

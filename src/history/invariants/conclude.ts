@@ -1,7 +1,7 @@
 /** Converts a checker's findings on one lock to a result, in the same way for all checkers. */
 import type { InvariantSpec, Span } from '../../domain/run/scenario.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
-import type { HistoryIndex, LockHistory } from '../model/history.ts';
+import type { HistoryIndex, IndexedLock } from '../model/history.ts';
 
 /** A checker's findings on one lock. The precedence is violation, doubt, then not exercised. */
 export interface Findings {
@@ -29,7 +29,7 @@ export function invariantName(spec: Pick<InvariantSpec, 'name' | 'level'>): stri
 export function perLock(
   history: HistoryIndex,
   spec: Pick<InvariantSpec, 'name' | 'level'>,
-  judge: (lock: LockHistory) => Findings,
+  judge: (lock: IndexedLock) => Findings,
 ): readonly CheckResult[] {
   const invariant = invariantName(spec);
   if (history.locks.size === 0) {
@@ -43,7 +43,7 @@ export function perLock(
   }));
 }
 
-function conclude(found: Findings, lock: LockHistory): Omit<CheckResult, 'invariant' | 'lock'> {
+function conclude(found: Findings, lock: IndexedLock): Omit<CheckResult, 'invariant' | 'lock'> {
   const { exercised } = found;
   const say = (note: string): string => [note, ...(found.remarks ?? [])].join('; ');
   if (found.violation !== undefined) {

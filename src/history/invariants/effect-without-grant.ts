@@ -1,7 +1,7 @@
 /** No work is accepted from a worker whose grant is missing, pending or already released. */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Attempt, LockHistory, Operation } from '../model/history.ts';
+import type { Attempt, IndexedLock, Operation } from '../model/history.ts';
 import { lastSeq } from './witness.ts';
 
 type Violation = NonNullable<Findings['violation']>;
@@ -12,7 +12,7 @@ export const noEffectWithoutGrant: Checker = {
   check: (history, spec) => perLock(history, spec, judge),
 };
 
-function judge(lock: LockHistory): Findings {
+function judge(lock: IndexedLock): Findings {
   const faults = lock.attempts.flatMap((attempt) => {
     const fault = ungranted(attempt);
     return fault === undefined ? [] : [{ fault, sure: isSure(lock, attempt) }];
@@ -29,7 +29,7 @@ function judge(lock: LockHistory): Findings {
 }
 
 /** False if the work may not have been applied, or a grant's reply may have been lost. */
-function isSure(lock: LockHistory, { fate, operation }: Attempt): boolean {
+function isSure(lock: IndexedLock, { fate, operation }: Attempt): boolean {
   if (fate !== 'counted' || operation.grant !== undefined) return fate === 'counted';
   const { worker } = operation.invoke;
   return lock.acquires.every(
@@ -44,7 +44,7 @@ function isSure(lock: LockHistory, { fate, operation }: Attempt): boolean {
 
 /** Whether the service's complete list of grants, read after the work, lacks this owner. */
 function surelyNotGranted(
-  { observations }: LockHistory,
+  { observations }: IndexedLock,
   { invoke: { owner } }: Operation,
   workSeq: number,
 ): boolean {

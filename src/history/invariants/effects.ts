@@ -7,7 +7,7 @@ import type { InvokeRow, ObservationRow } from '../model/event-rows.ts';
 import { arrived, ledgerReads, rowCounts } from '../model/attempts.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Attempt, LockHistory } from '../model/history.ts';
+import type { Attempt, IndexedLock } from '../model/history.ts';
 import { lastSeq } from './witness.ts';
 
 /** The field that identifies a counted item, and an optional business step to filter by. */
@@ -57,7 +57,7 @@ function onceChecker(name: string, title: string, counted: Counted): Checker {
   };
 }
 
-function judgeOnce(lock: LockHistory, what: Counted): Findings {
+function judgeOnce(lock: IndexedLock, what: Counted): Findings {
   const { noun } = what;
   const subjects = collect(lock, what);
   let exercised = 0;
@@ -91,7 +91,7 @@ function judgeOnce(lock: LockHistory, what: Counted): Findings {
   };
 }
 
-function collect(lock: LockHistory, { field, business }: Counted): ReadonlyMap<number, Subject> {
+function collect(lock: IndexedLock, { field, business }: Counted): ReadonlyMap<number, Subject> {
   const subjects = new Map<number, Subject>();
   const reads = ledgerReads(lock);
   const keyOf = (row: InvokeRow | ObservationRow): number =>

@@ -6,7 +6,7 @@ import type { ObservationRow } from '../model/event-rows.ts';
 import { tellsLoss } from '../model/build-grants.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, HistoryIndex, IndexedLock, Operation } from '../model/history.ts';
 import { lastSeq } from './witness.ts';
 
 export const noRerunAfterEmptyRelease: Checker = {
@@ -17,7 +17,7 @@ export const noRerunAfterEmptyRelease: Checker = {
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock)),
 };
 
-function judge(history: HistoryIndex, lock: LockHistory): Findings {
+function judge(history: HistoryIndex, lock: IndexedLock): Findings {
   const empty = lock.releases.filter(({ complete }) => tellsLoss(complete));
   const ends = endsByOwner(lock);
   const causes = new Map<string, number>();
@@ -36,7 +36,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
 }
 
 /** Returns the service's observation of how each owner's hold ended. */
-function endsByOwner({ observations }: LockHistory): ReadonlyMap<string, ObservationRow> {
+function endsByOwner({ observations }: IndexedLock): ReadonlyMap<string, ObservationRow> {
   const ends = new Map<string, ObservationRow>();
   for (const row of observations) {
     const { fact, owner } = row;
@@ -47,8 +47,11 @@ function endsByOwner({ observations }: LockHistory): ReadonlyMap<string, Observa
 }
 
 /** Finds an effect that a worker repeated after its release matched nothing. */
-function secondRun(lock: LockHistory, empty: readonly Operation[]): Findings['violation'] {
-  const done = new Map<string, { readonly seq: number; readonly grant: Grant | undefined }>();
+function secondRun(lock: IndexedLock, empty: readonly Operation[]): Findings['violation'] {
+  const done = new Map<
+    string,
+    { readonly seq: number; readonly grant: HistoryGrant | undefined }
+  >();
   const ended = new Map(
     empty.flatMap((release) =>
       release.grant === undefined ? [] : [[release.grant, release] as const],
@@ -75,7 +78,7 @@ function secondRun(lock: LockHistory, empty: readonly Operation[]): Findings['vi
 /** Infers why the record was missing from the observations, faults and other grants. */
 function causeOf(
   history: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   release: Operation,
   ends: ReadonlyMap<string, ObservationRow>,
 ): string {
@@ -100,7 +103,7 @@ const removals: Readonly<Record<string, string>> = {
 function endedBy(
   history: HistoryIndex,
   end: ObservationRow | undefined,
-  grant: Grant,
+  grant: HistoryGrant,
 ): string | undefined {
   const fault = history.faults.find(
     (one) =>

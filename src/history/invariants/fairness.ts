@@ -5,7 +5,7 @@
  */
 import { numberOption, type Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, HistoryIndex, IndexedLock, Operation } from '../model/history.ts';
 import { isBusy } from './false-busy.ts';
 import { lastSeq } from './witness.ts';
 
@@ -20,7 +20,7 @@ export const fairness: Checker = {
   },
 };
 
-function judge(history: HistoryIndex, lock: LockHistory, bound: number, graceNs: number): Findings {
+function judge(history: HistoryIndex, lock: IndexedLock, bound: number, graceNs: number): Findings {
   const waits = waitsOf(history, lock, graceNs);
   const times = overtakings(waits, lock.grants);
   let worst = 0;
@@ -53,7 +53,7 @@ interface Wait {
   readonly untilNs: number;
 }
 
-function waitsOf(history: HistoryIndex, lock: LockHistory, graceNs: number): readonly Wait[] {
+function waitsOf(history: HistoryIndex, lock: IndexedLock, graceNs: number): readonly Wait[] {
   return lock.acquires.flatMap((operation) => {
     const { outcome, startNs, complete } = operation;
     const waited = outcome !== 'fail' || isBusy(operation);
@@ -65,7 +65,7 @@ function waitsOf(history: HistoryIndex, lock: LockHistory, graceNs: number): rea
 }
 
 /** For each wait, how many grants were requested after it was queued and given before it ended. */
-function overtakings(waits: readonly Wait[], grants: readonly Grant[]): readonly number[] {
+function overtakings(waits: readonly Wait[], grants: readonly HistoryGrant[]): readonly number[] {
   // Visit waits from last to first, so that the tree holds exactly the later requests.
   const order = waits.map((_, at) => at).sort((a, b) => queued(waits, b) - queued(waits, a));
   const byStart = [...grants].sort((a, b) => b.startNs - a.startNs);
@@ -90,7 +90,7 @@ function queued(waits: readonly Wait[], at: number): number {
 }
 
 /** Returns the waiter and the fewest grants that exceed the bound. */
-function witnessOf(wait: Wait, grants: readonly Grant[], bound: number): readonly number[] {
+function witnessOf(wait: Wait, grants: readonly HistoryGrant[], bound: number): readonly number[] {
   const passed = grants.filter(
     ({ startNs, grantedNs }) => startNs > wait.queuedNs && grantedNs < wait.untilNs,
   );

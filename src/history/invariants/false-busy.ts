@@ -5,7 +5,7 @@
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Grant, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, IndexedLock, Operation } from '../model/history.ts';
 import { IntervalList, type Interval } from '../model/interval-list.ts';
 import { judgeSharedRefusals } from './shared-refusals.ts';
 import { bothSeqs } from './witness.ts';
@@ -31,7 +31,7 @@ function wasTakenBack({ outcome, complete }: Operation): boolean {
   return outcome === 'fail' && takenBackCodes.has(complete?.code ?? '');
 }
 
-function judge(lock: LockHistory): Findings {
+function judge(lock: IndexedLock): Findings {
   const refusals = lock.acquires.filter(isBusy);
   if (lock.shared) return judgeSharedRefusals(lock, refusals);
   const holds = lock.grants.map((grant) => possibleHold(lock, grant));
@@ -73,7 +73,7 @@ function judge(lock: LockHistory): Findings {
  * Returns the interval from acquire invocation to release reply. It starts no earlier than the end
  * of the previous definite hold, and ends no later than the next grant.
  */
-function possibleHold(lock: LockHistory, grant: Grant): Interval<Grant> {
+function possibleHold(lock: IndexedLock, grant: HistoryGrant): Interval<HistoryGrant> {
   const released = grant.release?.outcome === 'ok' ? grant.release.replyNs : Infinity;
   const next = lock.grants[grant.index + 1]?.grantedNs ?? Infinity;
   const before = lock.grants[grant.index - 1]?.endNs ?? -Infinity;
@@ -82,7 +82,7 @@ function possibleHold(lock: LockHistory, grant: Grant): Interval<Grant> {
 }
 
 /** A lease starts no later than the reply that granted or renewed it. */
-function leaseLimit(grant: Grant): number {
+function leaseLimit(grant: HistoryGrant): number {
   if (grant.leaseMs === undefined) return Infinity;
   const given = grant.renewals.at(-1)?.replyNs ?? grant.grantedNs;
   return given + grant.leaseMs * 1e6;
@@ -94,7 +94,7 @@ function leaseLimit(grant: Grant): number {
  * the k-th therefore requires k lost acquires invoked by then.
  */
 function unmatched(
-  lock: LockHistory,
+  lock: IndexedLock,
   holdsFrom: readonly number[],
   alone: readonly Operation[],
 ): Operation | undefined {

@@ -7,7 +7,7 @@ import type { ObservationRow } from '../model/event-rows.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { ExactNumber } from '../model/event-table.ts';
-import type { Grant, LockHistory } from '../model/history.ts';
+import type { HistoryGrant, IndexedLock } from '../model/history.ts';
 import { findOverlap, holdOf } from '../model/holds.ts';
 import { compare } from './ranked-order.ts';
 import { grantName, lastSeq } from './witness.ts';
@@ -20,7 +20,7 @@ export const fenceStrictlyGrows: Checker = {
   check: (history, spec) => perLock(history, spec, judge),
 };
 
-function judge(lock: LockHistory): Findings {
+function judge(lock: IndexedLock): Findings {
   // Shared holds are unordered, so only exclusive ones are compared.
   const exclusive = lock.grants.filter(({ sharing }) => sharing === undefined);
   const fenced = exclusive.filter(({ token }) => token !== undefined);
@@ -45,7 +45,7 @@ function judge(lock: LockHistory): Findings {
 }
 
 /** Fast path: tokens that increase in reply order pass every check in `againstOrder`. */
-function rise(grants: readonly Grant[]): boolean {
+function rise(grants: readonly HistoryGrant[]): boolean {
   let last: ExactNumber = -Infinity;
   for (const grant of grants) {
     if (token(grant) <= last) return false;
@@ -54,13 +54,13 @@ function rise(grants: readonly Grant[]): boolean {
   return true;
 }
 
-function againstOrder(grants: readonly Grant[]): Violation | undefined {
+function againstOrder(grants: readonly HistoryGrant[]): Violation | undefined {
   return duplicate(grants) ?? againstRealTime(grants) ?? alongHolds(grants);
 }
 
 /** Finds two grants with one token, whose holders the resource cannot distinguish. */
-function duplicate(grants: readonly Grant[]): Violation | undefined {
-  const byFence = new Map<ExactNumber, Grant>();
+function duplicate(grants: readonly HistoryGrant[]): Violation | undefined {
+  const byFence = new Map<ExactNumber, HistoryGrant>();
   for (const grant of grants) {
     const twin = byFence.get(token(grant));
     if (twin !== undefined) return against(twin, grant);
@@ -70,10 +70,10 @@ function duplicate(grants: readonly Grant[]): Violation | undefined {
 }
 
 /** An acquire's token must exceed that of every acquire that completed before it was invoked. */
-function againstRealTime(grants: readonly Grant[]): Violation | undefined {
+function againstRealTime(grants: readonly HistoryGrant[]): Violation | undefined {
   const invocations = [...grants].sort((a, b) => a.startNs - b.startNs);
   let replied = 0;
-  let largest: Grant | undefined;
+  let largest: HistoryGrant | undefined;
   for (const grant of invocations) {
     for (let next = grants[replied]; next !== undefined; next = grants[replied]) {
       if (next.grantedNs >= grant.startNs) break;
@@ -86,10 +86,10 @@ function againstRealTime(grants: readonly Grant[]): Violation | undefined {
 }
 
 /** Disjoint holds are ordered by their replies, even if their acquires overlapped. */
-function alongHolds(grants: readonly Grant[]): Violation | undefined {
+function alongHolds(grants: readonly HistoryGrant[]): Violation | undefined {
   const held = grants.filter((grant) => grant.endNs > grant.grantedNs);
   if (findOverlap(held.map((grant) => holdOf(grant, grant.endNs))) !== undefined) return undefined;
-  let previous: Grant | undefined;
+  let previous: HistoryGrant | undefined;
   for (const grant of held) {
     if (previous !== undefined && token(previous) >= token(grant)) return against(previous, grant);
     previous = grant;
@@ -119,7 +119,7 @@ function againstServiceOrder(observed: readonly ObservationRow[]): Violation | u
   return undefined;
 }
 
-function changedByRenewal(grants: readonly Grant[]): Violation | undefined {
+function changedByRenewal(grants: readonly HistoryGrant[]): Violation | undefined {
   for (const grant of grants) {
     const changed = grant.renewals.find(
       ({ complete }) => ![undefined, grant.token].includes(complete?.exact(fields.fence)),
@@ -133,13 +133,13 @@ function changedByRenewal(grants: readonly Grant[]): Violation | undefined {
   return undefined;
 }
 
-function against(before: Grant, after: Grant): Violation {
+function against(before: HistoryGrant, after: HistoryGrant): Violation {
   return {
     witness: [lastSeq(before.proof), lastSeq(after.proof)],
     note: `${grantName(after)} was granted after ${grantName(before)}`,
   };
 }
 
-function token(grant: Grant | undefined): ExactNumber {
+function token(grant: HistoryGrant | undefined): ExactNumber {
   return grant?.token ?? -1;
 }

@@ -7,7 +7,7 @@
 import type { ObservationRow } from '../model/event-rows.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, HistoryIndex, IndexedLock, Operation } from '../model/history.ts';
 import { exclusiveHolds } from '../model/holds.ts';
 import type { IntervalList } from '../model/interval-list.ts';
 import { grantName, lastSeq } from './witness.ts';
@@ -25,7 +25,7 @@ export const noForeignRelease: Checker = {
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock)),
 };
 
-function judge(history: HistoryIndex, lock: LockHistory): Findings {
+function judge(history: HistoryIndex, lock: IndexedLock): Findings {
   const reader = new SightingsReader(history, lock);
   const releases = foreignReleases(lock, () => unexplainedLosses(history, lock, reader));
   const exercised = new Set(releases.map(({ release }) => release)).size;
@@ -63,7 +63,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
 }
 
 /** Whether the client events alone suggest that the release removed the victim's record. */
-function isSuspect(release: Operation, victim: Grant, lock: LockHistory): boolean {
+function isSuspect(release: Operation, victim: HistoryGrant, lock: IndexedLock): boolean {
   if (lossOf(victim, release, lock, undefined) !== undefined) return true;
   if (release.outcome === 'fail') return false;
   // A retried release is refused if the first attempt succeeded, so that refusal is not a loss.
@@ -71,7 +71,7 @@ function isSuspect(release: Operation, victim: Grant, lock: LockHistory): boolea
   return lostEarly || (release.outcome === 'ok' && release.startNs > victim.grantedNs);
 }
 
-function firstReleaseNs({ release }: Grant): number {
+function firstReleaseNs({ release }: HistoryGrant): number {
   if (release === undefined) return Infinity;
   return release.outcome === 'unknown' ? release.startNs : release.replyNs;
 }
@@ -80,22 +80,22 @@ function firstReleaseNs({ release }: Grant): number {
  * A plain deletion does not identify its sender. If the holder's release succeeded and the other
  * failed, a removal reported afterward is attributed to the holder.
  */
-function isOwnDoing(victim: Grant, release: Operation, loss: Loss): boolean {
+function isOwnDoing(victim: HistoryGrant, release: Operation, loss: Loss): boolean {
   const own = victim.release;
   return release.outcome === 'fail' && own?.outcome === 'ok' && loss.atNs >= own.startNs;
 }
 
 /** Pairs each release with every other grant that was definitely held when it may have arrived. */
 function foreignReleases(
-  lock: LockHistory,
-  readLosses: () => IntervalList<Grant>,
-): readonly { readonly release: Operation; readonly victim: Grant }[] {
+  lock: IndexedLock,
+  readLosses: () => IntervalList<HistoryGrant>,
+): readonly { readonly release: Operation; readonly victim: HistoryGrant }[] {
   const holds = lock.exclusiveHolds();
-  let lost: IntervalList<Grant> | undefined;
+  let lost: IntervalList<HistoryGrant> | undefined;
   return lock.releases.flatMap((release) => {
     if (neverSent(release)) return [];
     const { startNs, replyNs } = release;
-    const isForeign = (grant: Grant): boolean =>
+    const isForeign = (grant: HistoryGrant): boolean =>
       grant !== release.grant && !sameOwner(grant, release);
     const first = holds.firstMeeting(startNs, replyNs, isForeign);
     if (first === undefined) return [];
@@ -118,9 +118,9 @@ function foreignReleases(
 /** The holds whose record an observer saw disappear without a known cause. */
 function unexplainedLosses(
   history: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   reader: SightingsReader,
-): IntervalList<Grant> {
+): IntervalList<HistoryGrant> {
   return exclusiveHolds(
     lock.grants.filter((grant) => {
       const seen = reader.of(grant);
@@ -135,7 +135,7 @@ function neverSent({ complete }: Operation): boolean {
   return complete?.outcome === 'fail' && (code === 'no-grant' || code === 'worker-busy');
 }
 
-function sameOwner(grant: Grant, { invoke }: Operation): boolean {
+function sameOwner(grant: HistoryGrant, { invoke }: Operation): boolean {
   // A worker's read lock and write lock are released independently.
   const named = invoke.owner !== undefined || invoke.mode === 'shared';
   return named && invoke.owner === grant.owner && invoke.worker === grant.worker;
@@ -156,12 +156,12 @@ interface Fact {
 
 /** Caches the facts about each victim's hold. */
 class SightingsReader {
-  readonly #lock: LockHistory;
+  readonly #lock: IndexedLock;
   readonly #facts: readonly Fact[];
   readonly #early: readonly Fact[];
-  readonly #known = new Map<Grant, Sightings>();
+  readonly #known = new Map<HistoryGrant, Sightings>();
 
-  constructor(history: HistoryIndex, lock: LockHistory) {
+  constructor(history: HistoryIndex, lock: IndexedLock) {
     this.#lock = lock;
     this.#facts = lock.observations
       .map((fact) => ({ fact, atNs: history.timeOf(fact) }))
@@ -169,13 +169,13 @@ class SightingsReader {
     this.#early = this.#facts.filter(({ fact }) => fact.cause === 'removed-early');
   }
 
-  of(victim: Grant): Sightings {
+  of(victim: HistoryGrant): Sightings {
     const known = this.#known.get(victim) ?? this.#withReportedLater(victim, this.#read(victim));
     this.#known.set(victim, known);
     return known;
   }
 
-  #read(victim: Grant): Sightings {
+  #read(victim: HistoryGrant): Sightings {
     const lookedBefore = new Set<string>();
     let seen: Sightings = { loss: undefined, lastSeenNs: -Infinity, expiry: undefined };
     const untilNs = recordEndNs(victim);
@@ -194,7 +194,7 @@ class SightingsReader {
   }
 
   /** Includes an early removal that was reported after the hold ended. */
-  #withReportedLater(victim: Grant, seen: Sightings): Sightings {
+  #withReportedLater(victim: HistoryGrant, seen: Sightings): Sightings {
     if (seen.loss !== undefined) return seen;
     const untilNs = recordEndNs(victim);
     const reported = this.#early.find(
@@ -226,7 +226,7 @@ class SightingsReader {
  * Returns the time until which the victim's record should exist. A loss notice is itself caused by
  * the removal, so observations after it still count.
  */
-function recordEndNs(victim: Grant): number {
+function recordEndNs(victim: HistoryGrant): number {
   if (victim.endNs !== victim.lossNs) return victim.endNs;
   return Math.min(victim.release?.startNs ?? Infinity, victim.validUntilNs);
 }
@@ -234,7 +234,7 @@ function recordEndNs(victim: Grant): number {
 /** Detects a reported removal, or a record missing from an observer's second or later poll. */
 function lossShownBy(
   fact: ObservationRow,
-  victim: Grant,
+  victim: HistoryGrant,
   lookedBefore: ReadonlySet<string>,
 ): string | undefined {
   const own = fact.owner !== undefined && fact.owner === victim.owner;
@@ -250,9 +250,9 @@ function lossShownBy(
 }
 
 function lossOf(
-  victim: Grant,
+  victim: HistoryGrant,
   release: Operation,
-  lock: LockHistory,
+  lock: IndexedLock,
   observed: Loss | undefined,
 ): Loss | undefined {
   if (observed !== undefined && observed.atNs >= release.startNs) return observed;
@@ -268,14 +268,19 @@ function lossOf(
 }
 
 /** Returns the next grant if it conflicts with the victim's and came before that hold ended. */
-function overlappingGrant(victim: Grant, lock: LockHistory): Grant | undefined {
+function overlappingGrant(victim: HistoryGrant, lock: IndexedLock): HistoryGrant | undefined {
   const next = lock.grants[victim.index + 1];
   if (next === undefined || next.grantedNs >= victim.endNs) return undefined;
   return next.worker === victim.worker && next.sharing !== undefined ? undefined : next;
 }
 
 /** Whether the victim's record was observed or renewed after the release. */
-function survived(victim: Grant, release: Operation, lock: LockHistory, seen: Sightings): boolean {
+function survived(
+  victim: HistoryGrant,
+  release: Operation,
+  lock: IndexedLock,
+  seen: Sightings,
+): boolean {
   // After another grant, a renewal that succeeds may have extended the other holder's record.
   const replacedNs = overlappingGrant(victim, lock)?.grantedNs ?? Infinity;
   const renewedNs =
@@ -293,7 +298,7 @@ const disruptive =
 
 function explanation(
   history: HistoryIndex,
-  victim: Grant,
+  victim: HistoryGrant,
   loss: Loss,
   seen: Sightings,
 ): string | undefined {

@@ -4,7 +4,7 @@
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, HistoryIndex, IndexedLock, Operation } from '../model/history.ts';
 import { IntervalList } from '../model/interval-list.ts';
 import { bothSeqs, grantName, lastSeq } from './witness.ts';
 
@@ -16,7 +16,7 @@ export const noForeignRenewal: Checker = {
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock)),
 };
 
-function judge(history: HistoryIndex, lock: LockHistory): Findings {
+function judge(history: HistoryIndex, lock: IndexedLock): Findings {
   const holds = lock.exclusiveHolds();
   const foreign = lock.renewals.flatMap((renewal) => {
     const { complete, startNs, replyNs } = renewal;
@@ -47,13 +47,13 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
 }
 
 /** A worker may renew its read lock while it holds the write lock. */
-function isOwn(grant: Grant, { grant: renewed }: Operation): boolean {
+function isOwn(grant: HistoryGrant, { grant: renewed }: Operation): boolean {
   return grant === renewed || (renewed?.sharing !== undefined && renewed.worker === grant.worker);
 }
 
 interface ForeignRenewal {
   readonly renewal: Operation;
-  readonly victim: Grant;
+  readonly victim: HistoryGrant;
 }
 
 /** Whether the renewal succeeded entirely within the victim's hold. */
@@ -70,7 +70,7 @@ function accepted({ renewal, victim }: ForeignRenewal): Violation {
 }
 
 /** Finds a TTL that rose between two readings while only another owner renewed. */
-function prolonged(history: HistoryIndex, lock: LockHistory): Violation | undefined {
+function prolonged(history: HistoryIndex, lock: IndexedLock): Violation | undefined {
   if (lock.observations.length === 0) return undefined;
   const renewals = new IntervalList(
     lock.renewals
@@ -104,7 +104,7 @@ function prolonged(history: HistoryIndex, lock: LockHistory): Violation | undefi
 }
 
 /** Groups by owner the operations that may extend its record: acquires, confirms and renewals. */
-function ownSigns(lock: LockHistory): ReadonlyMap<string, IntervalList<Operation>> {
+function ownSigns(lock: IndexedLock): ReadonlyMap<string, IntervalList<Operation>> {
   const byOwner = new Map<string, Operation[]>();
   for (const operation of lock.operations) {
     const owner = operation.invoke.owner ?? operation.grant?.owner;
@@ -122,7 +122,7 @@ function ownSigns(lock: LockHistory): ReadonlyMap<string, IntervalList<Operation
 }
 
 /** Finds a record that reappeared after a renewal, without an acquire by its owner. */
-function recreated(lock: LockHistory): Violation | undefined {
+function recreated(lock: IndexedLock): Violation | undefined {
   const goneSince = new Map<string, number>();
   let present: string | undefined;
   for (const fact of lock.observations) {
@@ -145,7 +145,7 @@ function recreated(lock: LockHistory): Violation | undefined {
 
 /** A renewal of `owner` between two events; undefined when an acquire may explain it as well. */
 function revivedBy(
-  lock: LockHistory,
+  lock: IndexedLock,
   owner: string,
   since: number,
   until: number,

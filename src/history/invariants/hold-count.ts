@@ -4,7 +4,7 @@
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Grant, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, IndexedLock, Operation } from '../model/history.ts';
 import { grantName, lastSeq } from './witness.ts';
 
 export const holdCount: Checker = {
@@ -22,8 +22,8 @@ interface Depth {
   readonly seq: number;
 }
 
-function judge(lock: LockHistory): Findings {
-  const depths = new Map<Grant, Depth>();
+function judge(lock: IndexedLock): Findings {
+  const depths = new Map<HistoryGrant, Depth>();
   let violation: Findings['violation'];
   let nested = 0;
   for (const operation of lock.operations) {
@@ -52,7 +52,7 @@ function saidCount({ outcome, complete }: Operation): number | undefined {
 }
 
 function miscounted(
-  grant: Grant,
+  grant: HistoryGrant,
   operation: Operation,
   before: Depth | undefined,
   expected: Depth,

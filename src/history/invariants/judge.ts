@@ -9,7 +9,7 @@ import { AssumptionsCheck, type Assumptions } from './assumptions.ts';
 import type { IndexOptions } from '../model/build-grants.ts';
 import { openIndex, tableOf, type TableHistory } from '../model/build-index.ts';
 import { invariantName } from './conclude.ts';
-import type { HistoryFacts, HistoryIndex, LockHistory } from '../model/history.ts';
+import type { HistoryFacts, HistoryIndex, IndexedLock } from '../model/history.ts';
 import { findChecker } from './registry.ts';
 
 export type JudgeOptions = IndexOptions;
@@ -57,7 +57,7 @@ class InvariantJudge {
     this.#spec = spec;
   }
 
-  add(lock: LockHistory): void {
+  add(lock: IndexedLock): void {
     this.#check(new Map([[lock.name, lock]]));
   }
 

@@ -5,7 +5,7 @@
 import { isBusiness } from '../model/attempts.ts';
 import type { Checker } from './checker.ts';
 import { count, formatNs, perLock, type Findings } from './conclude.ts';
-import type { Grant, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, IndexedLock, Operation } from '../model/history.ts';
 import { grantName, lastSeq } from './witness.ts';
 
 export const noWorkAfterKnownLoss: Checker = {
@@ -14,9 +14,9 @@ export const noWorkAfterKnownLoss: Checker = {
   check: (history, spec) => perLock(history, spec, judge),
 };
 
-function judge(lock: LockHistory): Findings {
+function judge(lock: IndexedLock): Findings {
   let violation: Findings['violation'];
-  const actedAfterLoss = new Set<Grant>();
+  const actedAfterLoss = new Set<HistoryGrant>();
   for (const operation of lock.operations) {
     const { grant } = operation;
     if (grant === undefined || operation === grant.proof) continue;
@@ -42,7 +42,7 @@ function isWork({ invoke, complete }: Operation): boolean {
   return isBusiness(invoke.action);
 }
 
-function begunTooLate(operation: Operation, grant: Grant): Findings['violation'] {
+function begunTooLate(operation: Operation, grant: HistoryGrant): Findings['violation'] {
   const { startNs, invoke } = operation;
   const what = invoke.business ?? invoke.action;
   if (startNs > grant.lossNs && grant.lossSeq !== undefined) {
@@ -60,7 +60,7 @@ function begunTooLate(operation: Operation, grant: Grant): Findings['violation']
 }
 
 /** Holders that released only after their lease had ended, and who held the lock meanwhile. */
-function overruns(lock: LockHistory): { overrun: number; remarks: readonly string[] } {
+function overruns(lock: IndexedLock): { overrun: number; remarks: readonly string[] } {
   let overrun = 0;
   let first: string | undefined;
   for (const grant of lock.grants) {
@@ -72,7 +72,7 @@ function overruns(lock: LockHistory): { overrun: number; remarks: readonly strin
   return { overrun, remarks: first === undefined ? [] : [first] };
 }
 
-function overrunNote(lock: LockHistory, grant: Grant, endNs: number): string {
+function overrunNote(lock: IndexedLock, grant: HistoryGrant, endNs: number): string {
   const next = lock.grants[grant.index + 1];
   const outlived = `${grantName(grant)} kept working for ${formatNs(endNs - grant.validUntilNs)} after its lease expired`;
   if (next === undefined || next.grantedNs >= endNs) return `${outlived}, with no other holder`;

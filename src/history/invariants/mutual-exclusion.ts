@@ -10,7 +10,7 @@ import { arrived } from '../model/attempts.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { ExactNumber } from '../model/event-table.ts';
-import type { Attempt, Grant, HistoryIndex, LockHistory } from '../model/history.ts';
+import type { Attempt, HistoryGrant, HistoryIndex, IndexedLock } from '../model/history.ts';
 import { isBusy } from './false-busy.ts';
 import {
   areApart,
@@ -29,7 +29,7 @@ import {
 } from './ranked-order.ts';
 import { grantName } from './witness.ts';
 
-type Judge = (lock: LockHistory, history: HistoryIndex) => Findings;
+type Judge = (lock: IndexedLock, history: HistoryIndex) => Findings;
 
 export const mutualExclusion: Checker = {
   name: 'mutual-exclusion',
@@ -50,7 +50,7 @@ export const mutualExclusion: Checker = {
 };
 
 /** At the service, a grant lasts until its release, its loss, or the end of its lease. */
-function judgeService(lock: LockHistory, history: HistoryIndex): Findings {
+function judgeService(lock: IndexedLock, history: HistoryIndex): Findings {
   if (lock.shared)
     return judgeShared(lock, ({ endNs }) => endNs, 'were granted the lock at the same time');
   const pair = areApart(lock.grants)
@@ -70,7 +70,7 @@ function judgeService(lock: LockHistory, history: HistoryIndex): Findings {
 }
 
 /** A worker's belief lasts from the reply until it releases or is notified of the loss. */
-function judgeBelief(lock: LockHistory): Findings {
+function judgeBelief(lock: IndexedLock): Findings {
   if (lock.shared)
     return judgeShared(lock, beliefEnd, 'believed that they held the lock at the same time');
   const beliefs = lock.grants.map((grant) => holdOf(grant, beliefEnd(grant)));
@@ -83,12 +83,16 @@ function judgeBelief(lock: LockHistory): Findings {
   };
 }
 
-function beliefEnd(grant: Grant): number {
+function beliefEnd(grant: HistoryGrant): number {
   return Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
 }
 
 /** Readers may overlap, a writer is exclusive, and the permits held never exceed the limit. */
-function judgeShared(lock: LockHistory, endOf: (grant: Grant) => number, what: string): Findings {
+function judgeShared(
+  lock: IndexedLock,
+  endOf: (grant: HistoryGrant) => number,
+  what: string,
+): Findings {
   const holds = sharedHolds(lock, endOf);
   const pair = findIntrusion(holds);
   const limit = permitLimit(lock);
@@ -114,9 +118,9 @@ function judgeShared(lock: LockHistory, endOf: (grant: Grant) => number, what: s
 }
 
 /** Counts signs of contention: handovers to another owner, and refusals if there was a grant. */
-function contested(lock: LockHistory): number {
+function contested(lock: IndexedLock): number {
   let handovers = 0;
-  let previous: Grant | undefined;
+  let previous: HistoryGrant | undefined;
   for (const grant of lock.grants) {
     const both = previous?.sharing !== undefined && grant.sharing !== undefined;
     if (previous !== undefined && !both && contender(previous) !== contender(grant)) handovers += 1;
@@ -126,7 +130,7 @@ function contested(lock: LockHistory): number {
 }
 
 /** Returns the owner's ID, or the worker's if there is no owner. */
-function contender({ ownerId, workerId }: Grant): number {
+function contender({ ownerId, workerId }: HistoryGrant): number {
   return ownerId === 0 ? workerId : ownerId;
 }
 
@@ -150,7 +154,7 @@ function instant(ns: number): string {
  * Observations can reveal a grant whose reply was lost. An overlap that depends on them is
  * inconclusive, never a violation.
  */
-function sightedOverlap(lock: LockHistory, history: HistoryIndex): string | undefined {
+function sightedOverlap(lock: IndexedLock, history: HistoryIndex): string | undefined {
   const seen = sightings(history, lock);
   if (seen.length === 0) return undefined;
   const cores = lock.grants.map((grant) =>
@@ -163,7 +167,7 @@ function sightedOverlap(lock: LockHistory, history: HistoryIndex): string | unde
 }
 
 /** Detects work of an older grant that was accepted after work of a newer one. */
-function judgeEffect(lock: LockHistory): Findings {
+function judgeEffect(lock: IndexedLock): Findings {
   // Work under shared holds is unordered.
   const attempts = lock.attempts.filter(({ operation }) => operation.grant?.sharing === undefined);
   const fenced = attempts.every(({ token }) => token !== undefined);

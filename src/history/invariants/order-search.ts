@@ -27,7 +27,7 @@ export interface Stay extends Share {
 }
 
 /** An acquire that other holders blocked. */
-export interface Refusal extends Share {
+export interface BlockedAcquire extends Share {
   readonly at: Bounds;
 }
 
@@ -55,7 +55,7 @@ const comparisonsAsOne = 20;
  */
 export function isExplained(
   stays: readonly Stay[],
-  refusals: readonly Refusal[],
+  refusals: readonly BlockedAcquire[],
 ): boolean | undefined {
   const moves = [
     ...stays.flatMap((stay) => [

@@ -2,7 +2,7 @@
 import { arrived, rowCounts } from '../model/attempts.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Attempt, LockHistory } from '../model/history.ts';
+import type { Attempt, IndexedLock } from '../model/history.ts';
 
 type Step = 'pay' | 'close';
 
@@ -19,7 +19,7 @@ export const paidOrderNeverClosed: Checker = {
   check: (history, spec) => perLock(history, spec, judge),
 };
 
-function judge(lock: LockHistory): Findings {
+function judge(lock: IndexedLock): Findings {
   const orders = collect(lock);
   let exercised = 0;
   let violation: Findings['violation'];
@@ -47,7 +47,7 @@ function judge(lock: LockHistory): Findings {
 }
 
 /** Collects the orders. Returns none unless the lock has both kinds of step. */
-function collect(lock: LockHistory): ReadonlyMap<string, Order> {
+function collect(lock: IndexedLock): ReadonlyMap<string, Order> {
   const steps = new Set([
     ...new Set(lock.attempts.map(({ operation }) => operation.invoke.business)),
     ...new Set(lock.observations.map(({ business }) => business)),

@@ -4,11 +4,11 @@
  * lease, minus a margin. A client that counts from the reply can start work after the server has
  * granted the lock to another.
  */
-import type { Action } from '../../domain/run/event.ts';
+import type { HistoryAction } from '../../domain/run/event.ts';
 import { isBusiness } from '../model/attempts.ts';
 import { numberOption, type Checker } from './checker.ts';
 import { count, formatNs, perLock, type Findings } from './conclude.ts';
-import type { Grant, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, IndexedLock, Operation } from '../model/history.ts';
 import { bothSeqs } from './witness.ts';
 
 export const noStepPastDeadline: Checker = {
@@ -23,13 +23,13 @@ export const noStepPastDeadline: Checker = {
   },
 };
 
-const extending: readonly Action[] = ['renew', 'confirm'];
+const extending: readonly HistoryAction[] = ['renew', 'confirm'];
 
 /** The code of a step that the worker skipped after checking its deadline. */
 const keptBack = 'self-check';
 
-function judge(lock: LockHistory, marginNs: number): Findings {
-  const renewed = new Map<Grant, Operation[]>();
+function judge(lock: IndexedLock, marginNs: number): Findings {
+  const renewed = new Map<HistoryGrant, Operation[]>();
   let violation: Findings['violation'];
   let [onTime, refrained] = [0, 0];
   for (const operation of lock.operations) {
@@ -57,12 +57,16 @@ function judge(lock: LockHistory, marginNs: number): Findings {
 }
 
 /** Returns the last renewal that completed before the step began, or else the grant's proof. */
-function latestSource(grant: Grant, renewals: readonly Operation[], startNs: number): Operation {
+function latestSource(
+  grant: HistoryGrant,
+  renewals: readonly Operation[],
+  startNs: number,
+): Operation {
   return renewals.findLast(({ replyNs }) => replyNs <= startNs) ?? grant.proof;
 }
 
 /** Returns the end of the lease that `source` obtained, or Infinity if its length is unknown. */
-function endOf(source: Operation, grant: Grant): number {
+function endOf(source: Operation, grant: HistoryGrant): number {
   const leaseMs = source.complete?.grantedTtlMs ?? source.invoke.leaseMs ?? grant.leaseMs;
   return leaseMs === undefined ? Infinity : source.startNs + leaseMs * 1e6;
 }

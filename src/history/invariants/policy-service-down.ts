@@ -4,7 +4,7 @@
  * duration.
  */
 import { count, formatNs, type Findings } from './conclude.ts';
-import type { Attempt, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type { Attempt, HistoryIndex, IndexedLock, Operation } from '../model/history.ts';
 import { isBusy } from './false-busy.ts';
 
 /** A period in which one worker, or all workers, could not reach the service. */
@@ -16,7 +16,7 @@ interface Outage {
 
 export function judgeServiceDown(
   history: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   declared: 'refuse' | 'degrade',
 ): Findings {
   const outages = outagesOf(history);

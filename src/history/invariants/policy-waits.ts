@@ -5,7 +5,13 @@
  */
 import { count, formatNs, type Findings } from './conclude.ts';
 import { isBusy } from './false-busy.ts';
-import type { Attempt, Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type {
+  Attempt,
+  HistoryGrant,
+  HistoryIndex,
+  IndexedLock,
+  Operation,
+} from '../model/history.ts';
 import { bothSeqs, lastSeq } from './witness.ts';
 
 /** Most replies arrive within this time. */
@@ -21,10 +27,10 @@ interface Try {
   readonly fromNs: number;
   readonly tookNs: number;
   /** A grant that was definitely held during the acquire. */
-  readonly holder: Grant | undefined;
+  readonly holder: HistoryGrant | undefined;
 }
 
-function triesOf(history: HistoryIndex, lock: LockHistory): readonly Try[] {
+function triesOf(history: HistoryIndex, lock: IndexedLock): readonly Try[] {
   const holds = lock.exclusiveHolds();
   return lock.acquires.flatMap((operation) => {
     const { complete, invoke, startNs: fromNs } = operation;
@@ -46,7 +52,7 @@ function isNoSlowTry({ operation, tookNs }: Try): boolean {
   return operation.invoke.waitMs !== 0 || tookNs > requestNs;
 }
 
-export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: number): Findings {
+export function judgeWait(history: HistoryIndex, lock: IndexedLock, boundNs: number): Findings {
   const waits = triesOf(history, lock);
   const longest = waits.reduce((max, { tookNs }) => Math.max(max, tookNs), 0);
   const long = waits.filter(({ tookNs }) => tookNs > boundNs + promptNs);
@@ -66,7 +72,7 @@ export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: num
   };
 }
 
-export function judgeWaiters(history: HistoryIndex, lock: LockHistory, max: number): Findings {
+export function judgeWaiters(history: HistoryIndex, lock: IndexedLock, max: number): Findings {
   const waits = triesOf(history, lock).filter(({ tookNs }) => tookNs > promptNs);
   const sure = crowdOf(waits.filter(isAnswered), requestNs, max);
   const { peak } = crowdOf(waits.filter(isNoSlowTry), promptNs, max);
@@ -112,7 +118,7 @@ function crowdOf(
   return { peak, tooMany };
 }
 
-export function judgeHerd(history: HistoryIndex, lock: LockHistory, bound: number): Findings {
+export function judgeHerd(history: HistoryIndex, lock: IndexedLock, bound: number): Findings {
   const { max, after } = herdOf(lock);
   return {
     violation:
@@ -131,7 +137,7 @@ export function judgeHerd(history: HistoryIndex, lock: LockHistory, bound: numbe
 /**
  * Returns the largest number of acquires started within 100 ms after a release, and that release.
  */
-function herdOf({ releases, acquires }: LockHistory): {
+function herdOf({ releases, acquires }: IndexedLock): {
   readonly max: number;
   readonly after: Operation | undefined;
 } {
@@ -152,7 +158,7 @@ function herdOf({ releases, acquires }: LockHistory): {
 
 type BusyRule = 'skip' | 'queue' | 'retry';
 
-export function judgeBusy(history: HistoryIndex, lock: LockHistory, declared: BusyRule): Findings {
+export function judgeBusy(history: HistoryIndex, lock: IndexedLock, declared: BusyRule): Findings {
   const tries = triesOf(history, lock);
   const nextOf = nextAcquires(lock);
   const breaches = tries.flatMap((one) => {
@@ -176,7 +182,7 @@ export function judgeBusy(history: HistoryIndex, lock: LockHistory, declared: Bu
 }
 
 /** Maps each acquire to the same worker's next acquire, regardless of outcome. */
-function nextAcquires({ acquires }: LockHistory): ReadonlyMap<Operation, Operation> {
+function nextAcquires({ acquires }: IndexedLock): ReadonlyMap<Operation, Operation> {
   const latest = new Map<string, Operation>();
   const next = new Map<Operation, Operation>();
   for (const one of acquires) {
@@ -215,7 +221,7 @@ function notSkipped(one: Try, next: Operation | undefined): string | undefined {
 }
 
 /** Returns the largest number of acquires that a worker needed for one grant. */
-function maxTries({ acquires }: LockHistory): number {
+function maxTries({ acquires }: IndexedLock): number {
   const since = new Map<string, number>();
   let max = 0;
   for (const { invoke, outcome } of acquires) {
@@ -233,7 +239,7 @@ export interface Work {
   readonly skipped: boolean;
 }
 
-export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): Findings {
+export function judgeDeadline(lock: IndexedLock, boundNs: number, work: Work): Findings {
   const { needsNs: workNs, skipped } = work;
   const requested = skipped ? undefined : firstRequested(lock);
   const workOf = attemptsByGrant(lock);
@@ -267,7 +273,7 @@ export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): F
 /**
  * Maps each granted acquire to the start of its worker's first attempt since the previous grant.
  */
-function firstRequested({ acquires }: LockHistory): ReadonlyMap<Operation, number> {
+function firstRequested({ acquires }: IndexedLock): ReadonlyMap<Operation, number> {
   const open = new Map<string, number>();
   const requested = new Map<Operation, number>();
   for (const one of acquires) {
@@ -282,8 +288,8 @@ function firstRequested({ acquires }: LockHistory): ReadonlyMap<Operation, numbe
 }
 
 /** Groups the business steps that were sent by grant. */
-function attemptsByGrant({ attempts }: LockHistory): ReadonlyMap<Grant, readonly Attempt[]> {
-  const found = new Map<Grant, Attempt[]>();
+function attemptsByGrant({ attempts }: IndexedLock): ReadonlyMap<HistoryGrant, readonly Attempt[]> {
+  const found = new Map<HistoryGrant, Attempt[]>();
   for (const attempt of attempts) {
     const { grant, complete } = attempt.operation;
     if (grant === undefined || complete?.code === 'self-check') continue;
@@ -294,7 +300,7 @@ function attemptsByGrant({ attempts }: LockHistory): ReadonlyMap<Grant, readonly
   return found;
 }
 
-export function judgeWork({ grants }: LockHistory, boundNs: number): Findings {
+export function judgeWork({ grants }: IndexedLock, boundNs: number): Findings {
   const done = grants
     .flatMap((grant) =>
       grant.release === undefined

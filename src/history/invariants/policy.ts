@@ -6,7 +6,7 @@ import { UsageError } from '../../domain/errors.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { Checker } from './checker.ts';
 import { perLock, spanNs, type Findings } from './conclude.ts';
-import type { HistoryIndex, LockHistory } from '../model/history.ts';
+import type { HistoryIndex, IndexedLock } from '../model/history.ts';
 import { judgeServiceDown } from './policy-service-down.ts';
 import {
   judgeBusy,
@@ -40,7 +40,7 @@ export const declaredPolicy: Checker = {
 /** Checks one policy key. Returns undefined if the key has no value. */
 type Judge = (
   history: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   options: InvariantSpec['options'],
   boundNs: number | undefined,
 ) => Findings | undefined;
@@ -66,7 +66,7 @@ const judges: Readonly<Record<PolicyWord, Judge>> = {
     boundNs === undefined ? undefined : judgeWork(lock, boundNs),
 };
 
-function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): Findings {
+function judge(history: HistoryIndex, lock: IndexedLock, spec: InvariantSpec): Findings {
   const boundNs = spec.within === undefined ? undefined : spanNs(spec.within, longestLease(lock));
   if (spec.within !== undefined && boundNs === undefined) {
     return {
@@ -89,7 +89,7 @@ function nsOf(ms: string | number | boolean | undefined): number {
   return typeof ms === 'number' ? ms * 1e6 : 0;
 }
 
-function longestLease({ grants }: LockHistory): number | undefined {
+function longestLease({ grants }: IndexedLock): number | undefined {
   const leases = grants.flatMap(({ leaseMs }) => (leaseMs === undefined ? [] : [leaseMs]));
   return leases.length === 0 ? undefined : leases.reduce((a, b) => Math.max(a, b));
 }

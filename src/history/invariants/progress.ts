@@ -5,7 +5,7 @@
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { Checker } from './checker.ts';
 import { formatNs, perLock, spanNs, type Findings } from './conclude.ts';
-import type { HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryIndex, IndexedLock, Operation } from '../model/history.ts';
 
 export const progress: Checker = {
   name: 'progress',
@@ -15,7 +15,7 @@ export const progress: Checker = {
 
 const defaultSpan = { leaseFactor: 3, addMs: 0 };
 
-function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): Findings {
+function judge(history: HistoryIndex, lock: IndexedLock, spec: InvariantSpec): Findings {
   const idle = {
     exercised: 0,
     held: '',
@@ -90,7 +90,7 @@ function succeeded({ outcome, complete }: Operation): boolean {
   return outcome === 'ok' && complete?.accepted !== false;
 }
 
-function longestLease(lock: LockHistory): number | undefined {
+function longestLease(lock: IndexedLock): number | undefined {
   const leases = lock.grants.flatMap(({ leaseMs }) => (leaseMs === undefined ? [] : [leaseMs]));
   return leases.length === 0 ? undefined : leases.reduce((a, b) => Math.max(a, b));
 }

@@ -3,21 +3,27 @@
  * Definite holders explain almost all refusals. The rest depend on possible overlaps and lost
  * acquires, which requires a search for a valid order.
  */
-import { sharingOf } from '../model/build-grants.ts';
+import { grantSharing } from '../model/build-grants.ts';
 import { count, type Findings } from './conclude.ts';
 import { fields } from '../model/event-fields.ts';
-import type { LockHistory, Operation } from '../model/history.ts';
+import type { IndexedLock, Operation } from '../model/history.ts';
 import { IntervalList } from '../model/interval-list.ts';
-import { isExplained, isInTheWay, type Refusal, type Share, type Stay } from './order-search.ts';
+import {
+  isExplained,
+  isInTheWay,
+  type BlockedAcquire,
+  type Share,
+  type Stay,
+} from './order-search.ts';
 import { findCrowd, findIntrusion, permitLimit, sharedHolds } from '../model/shared-holds.ts';
 import { bothSeqs } from './witness.ts';
 
-interface Refused extends Refusal {
+interface Refused extends BlockedAcquire {
   readonly operation: Operation;
 }
 
 /** @param refused acquires that were refused as busy */
-export function judgeSharedRefusals(lock: LockHistory, refused: readonly Operation[]): Findings {
+export function judgeSharedRefusals(lock: IndexedLock, refused: readonly Operation[]): Findings {
   const refusals = refused.map((operation) => ({
     ...shareOf(operation),
     at: { from: operation.startNs, to: operation.replyNs },
@@ -39,7 +45,7 @@ export function judgeSharedRefusals(lock: LockHistory, refused: readonly Operati
 }
 
 function searched(
-  lock: LockHistory,
+  lock: IndexedLock,
   refusals: readonly Refused[],
 ): Pick<Findings, 'violation' | 'doubt'> {
   const holds = sharedHolds(lock, ({ endNs }) => endNs);
@@ -63,7 +69,7 @@ function searched(
 
 /** Reports the first refusal that cannot be explained together with the earlier ones. */
 function unexplained(
-  lock: LockHistory,
+  lock: IndexedLock,
   stays: readonly Stay[],
   refusals: readonly Refused[],
 ): Pick<Findings, 'violation' | 'doubt'> {
@@ -95,12 +101,12 @@ function waitedBeside(one: Operation, wanted: Refused): boolean {
 }
 
 function shareOf({ invoke }: Operation): Share {
-  const { permits, limit } = sharingOf(invoke) ?? { permits: 0, limit: Infinity };
+  const { permits, limit } = grantSharing(invoke) ?? { permits: 0, limit: Infinity };
   return { identity: `${invoke.worker} ${invoke.owner ?? ''}`, permits, limit };
 }
 
 /** Grants, and acquires that may have been granted. */
-function staysOf(lock: LockHistory): readonly Stay[] {
+function staysOf(lock: IndexedLock): readonly Stay[] {
   const limit = permitLimit(lock);
   const holds = sharedHolds(lock, ({ endNs }) => endNs);
   const known = lock.grants.map((grant, at) => ({
@@ -141,7 +147,7 @@ function isKeptOut({ permits, limit }: Share, crowd: Crowd): boolean {
 }
 
 /** Returns the holder counts for each interval between changes. */
-function crowdOverTime(lock: LockHistory): IntervalList<Crowd> {
+function crowdOverTime(lock: IndexedLock): IntervalList<Crowd> {
   const holds = sharedHolds(lock, ({ endNs }) => endNs).filter((one) => one.endNs > one.startNs);
   const changes = holds
     .flatMap(({ startNs, endNs, permits }) => [

@@ -1,7 +1,7 @@
 /** A checkpoint of an older attempt at a task is refused once a newer attempt's has been accepted. */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { Attempt, LockHistory } from '../model/history.ts';
+import type { Attempt, IndexedLock } from '../model/history.ts';
 import { findInversion, findPossibleInversion, sentOutOfOrder } from './ranked-order.ts';
 
 export const staleCheckpointRefused: Checker = {
@@ -10,7 +10,7 @@ export const staleCheckpointRefused: Checker = {
   check: (history, spec) => perLock(history, spec, judge),
 };
 
-function judge(lock: LockHistory): Findings {
+function judge(lock: IndexedLock): Findings {
   const tasks = new Map<number, Attempt[]>();
   for (const attempt of lock.attempts) {
     if (attempt.operation.invoke.action !== 'checkpoint') continue;

@@ -6,7 +6,7 @@ import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import { fields } from '../model/event-fields.ts';
 import type { ExactNumber } from '../model/event-table.ts';
-import type { Attempt, LockHistory } from '../model/history.ts';
+import type { Attempt, IndexedLock } from '../model/history.ts';
 import { compare, findInversion, findPossibleInversion, sentOutOfOrder } from './ranked-order.ts';
 
 export const noStaleWriteAccepted: Checker = {
@@ -15,7 +15,7 @@ export const noStaleWriteAccepted: Checker = {
   check: (history, spec) => perLock(history, spec, judge),
 };
 
-function judge(lock: LockHistory): Findings {
+function judge(lock: IndexedLock): Findings {
   const { attempts } = lock;
   const rows = rowsOf(attempts);
   let exercised = 0;

@@ -7,12 +7,12 @@ import type { FaultRow } from '../model/event-rows.ts';
 import type { InvariantSpec, Span } from '../../domain/run/scenario.ts';
 import type { Checker } from './checker.ts';
 import { count, formatNs, perLock, spanNs, type Findings } from './conclude.ts';
-import type { Grant, HistoryIndex, LockHistory } from '../model/history.ts';
+import type { HistoryGrant, HistoryIndex, IndexedLock } from '../model/history.ts';
 import { grantName, lastSeq } from './witness.ts';
 
 interface Takeover {
-  readonly from: Grant;
-  readonly to: Grant | undefined;
+  readonly from: HistoryGrant;
+  readonly to: HistoryGrant | undefined;
   readonly startNs: number;
   /** When the old lease ended. */
   readonly endedNs: number;
@@ -28,7 +28,7 @@ export const takeover: Checker = {
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock, spec)),
 };
 
-function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): Findings {
+function judge(history: HistoryIndex, lock: IndexedLock, spec: InvariantSpec): Findings {
   const takeovers = takeoversOf(history, lock, spec.options['from'] === 'expiry');
   const verdicts = takeovers.map((one) => lateness(history, lock, one, spec.within));
   const done = takeovers.filter(({ to }, at) => to !== undefined && verdicts[at] !== 'unasked');
@@ -53,7 +53,7 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
 /** A takeover lasts from a fault on the holder (or the lease's end) to the next grant. */
 function takeoversOf(
   history: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   fromExpiry: boolean,
 ): readonly Takeover[] {
   const faults = history.faults.filter(
@@ -70,7 +70,7 @@ function takeoversOf(
   });
 }
 
-function strikes(history: HistoryIndex, fault: FaultRow, grant: Grant): boolean {
+function strikes(history: HistoryIndex, fault: FaultRow, grant: HistoryGrant): boolean {
   const at = history.timeOf(fault);
   const target = fault.target;
   const aimed = target === grant.worker || target === grant.process;
@@ -78,7 +78,12 @@ function strikes(history: HistoryIndex, fault: FaultRow, grant: Grant): boolean 
 }
 
 /** Returns the lease's end as observed after the fault, or else the holder's own deadline. */
-function leaseEnd(history: HistoryIndex, lock: LockHistory, grant: Grant, faultNs: number): number {
+function leaseEnd(
+  history: HistoryIndex,
+  lock: IndexedLock,
+  grant: HistoryGrant,
+  faultNs: number,
+): number {
   const seen = lock.observations.find(
     (fact) =>
       history.timeOf(fact) >= faultNs &&
@@ -94,7 +99,7 @@ type Lateness = Violation | 'in-time' | 'open' | 'unasked' | 'unknown-lease';
 
 function lateness(
   history: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   { from, to, startNs, startSeq }: Takeover,
   within: Span | undefined,
 ): Lateness {
@@ -118,7 +123,7 @@ function lateness(
   };
 }
 
-function describeLongest(lock: LockHistory, takeovers: readonly Takeover[]): string {
+function describeLongest(lock: IndexedLock, takeovers: readonly Takeover[]): string {
   const spans = takeovers.flatMap((one) =>
     one.to === undefined ? [] : [{ one, to: one.to, tookNs: one.to.grantedNs - one.startNs }],
   );

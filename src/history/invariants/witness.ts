@@ -1,5 +1,5 @@
 /** Names and event numbers of grants and operations, for notes and witnesses. */
-import type { Grant, Operation } from '../model/history.ts';
+import type { HistoryGrant, Operation } from '../model/history.ts';
 
 /** Event number of the completion, or of the invocation if there is no completion. */
 export function lastSeq(operation: Operation): number {
@@ -12,12 +12,12 @@ export function bothSeqs(operation: Operation): number[] {
 }
 
 /** The minimal evidence that `grant` outlasted its first lease: its reply and last renewal. */
-export function holdSeqs(grant: Grant): number[] {
+export function holdSeqs(grant: HistoryGrant): number[] {
   const renewal = grant.renewals.at(-1);
   return [lastSeq(grant.proof), ...(renewal === undefined ? [] : [lastSeq(renewal)])];
 }
 
 /** `A (fence 41)`, or `A`. */
-export function grantName(grant: Grant): string {
+export function grantName(grant: HistoryGrant): string {
   return grant.fence === undefined ? grant.worker : `${grant.worker} (fence ${grant.fence})`;
 }

@@ -2,10 +2,10 @@
  * Classifies each attempt on the resource as counted, refused, repeated, absent or unknown. The
  * resource's ledger resolves attempts whose reply was lost.
  */
-import type { Action } from '../../domain/run/event.ts';
+import type { HistoryAction } from '../../domain/run/event.ts';
 import { fields } from './event-fields.ts';
 import type { ObservationRow } from './event-rows.ts';
-import type { Attempt, Fate, LockHistory, Operation } from './history.ts';
+import type { Attempt, Fate, IndexedLock, Operation } from './history.ts';
 import { lastSeq } from '../invariants/witness.ts';
 
 /** The attempts of business operations, in the order of their invocations. */
@@ -31,7 +31,7 @@ export function rowCounts(row: ObservationRow): boolean {
 }
 
 /** Returns the complete ledger reads, in order. */
-export function ledgerReads(lock: LockHistory): readonly ObservationRow[] {
+export function ledgerReads(lock: IndexedLock): readonly ObservationRow[] {
   return lock.observations.filter(
     (fact) => fact.fact === 'read-to-end' && fact.resource !== undefined,
   );
@@ -46,7 +46,7 @@ interface Ledger {
 }
 
 /** Work on the protected resource; the other actions are on the lock. */
-export function isBusiness(action: Action): boolean {
+export function isBusiness(action: HistoryAction): boolean {
   return action === 'write' || action === 'effect' || action === 'checkpoint';
 }
 

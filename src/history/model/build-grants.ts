@@ -5,7 +5,7 @@
 import { fields } from './event-fields.ts';
 import type { CompleteRow, InvokeRow, NoticeRow, ObservationRow } from './event-rows.ts';
 import type { ExactNumber } from './event-table.ts';
-import type { Grant, Operation, Sharing } from './history.ts';
+import type { HistoryGrant, Operation, Sharing } from './history.ts';
 import type { OperationRow } from './operation-row.ts';
 import { OpenGrant } from './open-grant.ts';
 
@@ -38,7 +38,7 @@ export function buildGrants(
   timeline: readonly (OperationRow | NoticeRow | ObservationRow)[],
   timeOf: TimeOf,
   options: IndexOptions,
-): readonly Grant[] {
+): readonly HistoryGrant[] {
   const builder = new GrantBuilder(timeOf, options);
   for (const entry of timeline) {
     if (entry.kind === 'invoke') builder.add(entry);
@@ -106,7 +106,7 @@ class GrantBuilder {
     if (decided || ranOut) grant.endedBy ??= fact;
   }
 
-  finish(): readonly Grant[] {
+  finish(): readonly HistoryGrant[] {
     this.#grants.sort((a, b) => a.grantedNs - b.grantedNs);
     this.#grants.forEach((grant, index) => {
       grant.index = index;
@@ -195,7 +195,7 @@ class GrantBuilder {
   #grant(operation: OperationRow, startNs: number): void {
     const { invoke, complete } = operation;
     const leaseMs = complete?.grantedTtlMs ?? invoke.leaseMs ?? this.#options.leaseMs;
-    const grant = new OpenGrant(operation, startNs, sharingOf(invoke), leaseMs);
+    const grant = new OpenGrant(operation, startNs, grantSharing(invoke), leaseMs);
     grant.validUntilNs = this.#validUntil(operation, grant);
     operation.grant = grant;
     this.#grants.push(grant);
@@ -214,7 +214,7 @@ class GrantBuilder {
   }
 
   /** Counts the lease from before the request was sent, so the server's cannot end earlier. */
-  #validUntil(operation: Operation, grant: Pick<Grant, 'leaseMs'>): number {
+  #validUntil(operation: Operation, grant: Pick<HistoryGrant, 'leaseMs'>): number {
     const { invoke, complete } = operation;
     if (complete?.validUntilNs !== undefined) {
       const leftNs = Number(complete.validUntilNs - invoke.atNs);
@@ -251,7 +251,7 @@ class GrantBuilder {
 }
 
 /** The sharing mode of an acquire; undefined for an exclusive lock. */
-export function sharingOf({ mode, limit, permits }: InvokeRow): Sharing | undefined {
+export function grantSharing({ mode, limit, permits }: InvokeRow): Sharing | undefined {
   if (limit !== undefined) return { permits: permits ?? 1, limit };
   return mode === 'shared' ? { permits: 1, limit: Infinity } : undefined;
 }

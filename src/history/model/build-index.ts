@@ -1,12 +1,12 @@
 /** Indexes a history for the checkers: pairs operations, sorts facts by lock, builds the grants. */
 import type { History, HistoryHeader } from '../../domain/run/event.ts';
 import { attemptsOf } from './attempts.ts';
-import { buildGrants, sharingOf, type IndexOptions } from './build-grants.ts';
+import { buildGrants, grantSharing, type IndexOptions } from './build-grants.ts';
 import { arrange } from './arrange-table.ts';
 import { fields } from './event-fields.ts';
 import { rowOf, type FaultRow, type NoticeRow, type ObservationRow } from './event-rows.ts';
 import { EventTable, wordIds } from './event-table.ts';
-import type { Grant, HistoryFacts, HistoryIndex, LockHistory } from './history.ts';
+import type { HistoryGrant, HistoryFacts, HistoryIndex, IndexedLock } from './history.ts';
 import { exclusiveHolds } from './holds.ts';
 import type { IntervalList } from './interval-list.ts';
 import { OperationRow } from './operation-row.ts';
@@ -31,7 +31,7 @@ export function tableOf({ header, events }: History): TableHistory {
 /** Indexes all locks at once, for diagrams. See assumptions.ts for history validation. */
 export function buildIndex(history: TableHistory, options: IndexOptions = {}): HistoryIndex {
   const { facts, visitLocks } = openIndex(history, options);
-  const locks = new Map<string, LockHistory>();
+  const locks = new Map<string, IndexedLock>();
   visitLocks((lock) => locks.set(lock.name, lock));
   return { ...facts, locks };
 }
@@ -40,7 +40,7 @@ export function buildIndex(history: TableHistory, options: IndexOptions = {}): H
  * Builds and visits one lock at a time to limit memory use. An iterator would retain each lock
  * until the next is built, which doubles memory use and slows garbage collection.
  */
-export type VisitLocks = (visit: (lock: LockHistory) => void) => void;
+export type VisitLocks = (visit: (lock: IndexedLock) => void) => void;
 
 export interface OpenIndex {
   readonly facts: HistoryFacts;
@@ -77,7 +77,7 @@ function lockOf(
   name: string,
   { rows, completions }: { readonly rows: Int32Array; readonly completions: Int32Array },
   options: IndexOptions,
-): LockHistory {
+): IndexedLock {
   const { header, table } = facts;
   const operations: OperationRow[] = [];
   const observations: ObservationRow[] = [];
@@ -105,7 +105,7 @@ function lockOf(
     lastClock = clock;
     if (kind === wordIds.invoke) {
       const operation = new OperationRow(table, row, completions[row] ?? -1);
-      shared ||= sharingOf(operation) !== undefined;
+      shared ||= grantSharing(operation) !== undefined;
       operations.push(operation);
       timeline.push(operation);
       byAction.get(table.id(fields.action, row))?.push(operation);
@@ -120,7 +120,7 @@ function lockOf(
   const grants = buildGrants(timeline, facts.timeOf, options);
   // Requires the grants: an attempt without a token inherits its grant's token.
   const attempts = attemptsOf(business, observations);
-  let holds: IntervalList<Grant> | undefined;
+  let holds: IntervalList<HistoryGrant> | undefined;
   return {
     ...{ name, operations, acquires, renewals, releases, grants, shared, attempts },
     ...{ observations, notices, clocks },

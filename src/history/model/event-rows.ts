@@ -1,6 +1,6 @@
 /** Event views of table rows. Each uses two words of memory and looks up its fields on demand. */
 import type {
-  Action,
+  HistoryAction,
   CompleteEvent,
   EventSource,
   FaultEvent,
@@ -135,8 +135,8 @@ export class InvokeRow extends Row implements InvokeEvent {
     return this.name(op);
   }
 
-  get action(): Action {
-    return this.name(action) as Action;
+  get action(): HistoryAction {
+    return this.name(action) as HistoryAction;
   }
 
   get worker(): string {

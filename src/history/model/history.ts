@@ -20,7 +20,7 @@ export interface Operation {
   /** Infinity after `unknown`: it may take effect at any later time. */
   readonly replyNs: number;
   /** The grant that this operation created or ran under, matched by owner and worker. */
-  readonly grant: Grant | undefined;
+  readonly grant: HistoryGrant | undefined;
 }
 
 /** At most `limit` permits can be held at once. The limit is Infinity for read locks. */
@@ -30,7 +30,7 @@ export interface Sharing {
 }
 
 /** One grant of a lock that its holder knows of. */
-export interface Grant {
+export interface HistoryGrant {
   readonly lock: string;
   readonly worker: string;
   readonly process: string;
@@ -97,16 +97,16 @@ export interface Attempt {
 }
 
 /** The indexed events of one lock. */
-export interface LockHistory {
+export interface IndexedLock {
   readonly name: string;
   readonly operations: readonly Operation[];
   /** Subsets of `operations`, by action. */
   readonly acquires: readonly Operation[];
   readonly renewals: readonly Operation[];
   readonly releases: readonly Operation[];
-  readonly grants: readonly Grant[];
+  readonly grants: readonly HistoryGrant[];
   /** The intervals in which exclusive grants were definitely held. Built on first use. */
-  readonly exclusiveHolds: () => IntervalList<Grant>;
+  readonly exclusiveHolds: () => IntervalList<HistoryGrant>;
   /** Read locks or permits were requested: their grants may overlap, and have no order. */
   readonly shared: boolean;
   /** Writes, effects and checkpoints among the operations. */
@@ -131,5 +131,5 @@ export interface HistoryFacts {
 
 /** Contains all locks, or only those currently being checked. */
 export interface HistoryIndex extends HistoryFacts {
-  readonly locks: ReadonlyMap<string, LockHistory>;
+  readonly locks: ReadonlyMap<string, IndexedLock>;
 }

@@ -1,5 +1,5 @@
 /** Intervals in which a lock was definitely held, and a sweep that finds overlaps. */
-import type { Grant, HistoryIndex, LockHistory } from './history.ts';
+import type { HistoryGrant, HistoryIndex, IndexedLock } from './history.ts';
 import { IntervalList } from './interval-list.ts';
 import { grantName, holdSeqs } from '../invariants/witness.ts';
 
@@ -14,7 +14,7 @@ export interface Hold {
 }
 
 /** The hold of one grant until `endNs`. */
-export function holdOf(grant: Grant, endNs: number, identity = String(grant.index)): Hold {
+export function holdOf(grant: HistoryGrant, endNs: number, identity = String(grant.index)): Hold {
   return {
     identity,
     name: grantName(grant),
@@ -25,7 +25,7 @@ export function holdOf(grant: Grant, endNs: number, identity = String(grant.inde
 }
 
 /** The holds that a foreign renewal or release can affect. Shared holds end independently. */
-export function exclusiveHolds(grants: readonly Grant[]): IntervalList<Grant> {
+export function exclusiveHolds(grants: readonly HistoryGrant[]): IntervalList<HistoryGrant> {
   const exclusive = grants.filter(({ sharing }) => sharing === undefined);
   return new IntervalList(
     exclusive.map((grant) => ({ from: grant.grantedNs, to: grant.endNs, value: grant })),
@@ -36,7 +36,7 @@ export function exclusiveHolds(grants: readonly Grant[]): IntervalList<Grant> {
  * Checks in one pass for the common case that no holds overlap. `grants` must be in reply order. If
  * this returns false, `findOverlap` decides.
  */
-export function areApart(grants: readonly Grant[]): boolean {
+export function areApart(grants: readonly HistoryGrant[]): boolean {
   let latestEndNs = -Infinity;
   for (const { grantedNs, endNs } of grants) {
     if (endNs <= grantedNs) continue;
@@ -79,7 +79,7 @@ export function longestTwo<Item extends Hold>(open: readonly Item[], hold: Item)
  * seen repeatedly existed from the first read to the second-to-last. The last read may have been
  * served at any time after that.
  */
-export function sightings(history: HistoryIndex, lock: LockHistory): readonly Hold[] {
+export function sightings(history: HistoryIndex, lock: IndexedLock): readonly Hold[] {
   const open = new Map<string, Hold & { lastNs: number }>();
   const done: Hold[] = [];
   for (const fact of lock.observations) {

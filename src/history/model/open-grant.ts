@@ -2,9 +2,9 @@
 import { fields } from './event-fields.ts';
 import type { ObservationRow } from './event-rows.ts';
 import type { ExactNumber } from './event-table.ts';
-import type { Grant, Operation, Sharing } from './history.ts';
+import type { HistoryGrant, Operation, Sharing } from './history.ts';
 
-export class OpenGrant implements Grant {
+export class OpenGrant implements HistoryGrant {
   readonly workerId: number;
   readonly ownerId: number;
   readonly token: ExactNumber | undefined;

@@ -3,11 +3,11 @@ import type { Outcome } from '../../domain/run/event.ts';
 import { fields } from './event-fields.ts';
 import { CompleteRow, InvokeRow } from './event-rows.ts';
 import { wordIds, type EventTable } from './event-table.ts';
-import type { Grant, Operation } from './history.ts';
+import type { HistoryGrant, Operation } from './history.ts';
 
 export class OperationRow extends InvokeRow implements Operation {
   readonly complete: CompleteRow | undefined;
-  grant: Grant | undefined;
+  grant: HistoryGrant | undefined;
 
   /** @param completion the completion's row, or -1 if there is none */
   constructor(table: EventTable, row: number, completion: number) {

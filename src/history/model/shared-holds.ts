@@ -2,7 +2,7 @@
  * Finds conflicting holds of read/write locks and semaphores. As for exclusive locks, the check is
  * exact: placing each acquire at its reply and each release at its invocation minimizes every hold.
  */
-import type { Grant, LockHistory } from './history.ts';
+import type { HistoryGrant, IndexedLock } from './history.ts';
 import { holdOf, longestTwo, type Hold } from './holds.ts';
 
 /** The interval in which a grant was definitely held. */
@@ -16,8 +16,8 @@ export interface SharedHold extends Hold {
  * identity (upgrade, downgrade). Each semaphore grant has its own.
  */
 export function sharedHolds(
-  lock: LockHistory,
-  endOf: (grant: Grant) => number,
+  lock: IndexedLock,
+  endOf: (grant: HistoryGrant) => number,
 ): readonly SharedHold[] {
   return lock.grants.map((grant) => {
     const { sharing, worker, owner, index } = grant;
@@ -76,7 +76,7 @@ export function findCrowd(holds: readonly SharedHold[], limit: number): Crowd {
  * Returns the highest limit of any grant, because a semaphore may have been resized. Returns
  * Infinity for a read/write lock.
  */
-export function permitLimit(lock: LockHistory): number {
+export function permitLimit(lock: IndexedLock): number {
   let max: number | undefined;
   for (const { sharing } of lock.grants) {
     if (sharing === undefined || sharing.limit === Infinity) continue;

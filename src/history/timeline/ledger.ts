@@ -5,7 +5,7 @@
 import { fields } from '../model/event-fields.ts';
 import type { ObservationRow } from '../model/event-rows.ts';
 import type { ExactNumber } from '../model/event-table.ts';
-import type { Attempt, Fate, Grant, LockHistory, Operation } from '../model/history.ts';
+import type { Attempt, Fate, HistoryGrant, IndexedLock, Operation } from '../model/history.ts';
 
 export interface Ledger {
   /** The ledger row that each operation wrote. */
@@ -15,7 +15,7 @@ export interface Ledger {
 }
 
 /** Each row belongs to one operation at most, and each operation has one row at most. */
-export function readLedger(lock: LockHistory): Ledger {
+export function readLedger(lock: IndexedLock): Ledger {
   const rowOf = new Map<Operation, ObservationRow>();
   const alone: ObservationRow[] = [];
   const open = new OpenAttempts(lock.attempts);
@@ -76,7 +76,10 @@ class OpenAttempts {
 }
 
 /** The grant that a row was written under, by its token or its owner. */
-export function grantOfRow({ fence, owner }: ObservationRow, lock: LockHistory): Grant | undefined {
+export function grantOfRow(
+  { fence, owner }: ObservationRow,
+  lock: IndexedLock,
+): HistoryGrant | undefined {
   return lock.grants.find((grant) =>
     fence === undefined || grant.fence === undefined
       ? owner !== undefined && grant.owner === owner

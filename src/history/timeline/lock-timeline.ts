@@ -4,11 +4,11 @@
  */
 import { isBusiness } from '../model/attempts.ts';
 import type { ObservationRow } from '../model/event-rows.ts';
-import type { Grant, HistoryFacts, LockHistory, Operation } from '../model/history.ts';
+import type { HistoryGrant, HistoryFacts, IndexedLock, Operation } from '../model/history.ts';
 import { grantName } from '../invariants/witness.ts';
 import { fateIn, grantOfRow, readLedger, type Ledger } from './ledger.ts';
 
-export interface TimelineEntry {
+export interface LockTimelineEntry {
   /** Nanoseconds since the first event. Undefined if the entry is on a different clock. */
   readonly atNs: number | undefined;
   readonly what: string;
@@ -29,7 +29,7 @@ export interface WorkOverlap {
 
 export interface LockTimeline {
   /** Sorted by time. */
-  readonly entries: readonly TimelineEntry[];
+  readonly entries: readonly LockTimelineEntry[];
   readonly overlaps: readonly WorkOverlap[];
 }
 
@@ -41,9 +41,9 @@ const maxOverlaps = 1000;
  * @param seen entries from other sources, merged by time
  */
 export function tellLock(
-  lock: LockHistory,
+  lock: IndexedLock,
   facts: Pick<HistoryFacts, 'endNs' | 'timeOf'>,
-  seen: readonly TimelineEntry[] = [],
+  seen: readonly LockTimelineEntry[] = [],
 ): LockTimeline {
   const ledger = readLedger(lock);
   const timeOf = (row: ObservationRow): number | undefined =>
@@ -73,17 +73,20 @@ export function tellLock(
       entry(fromNs, `${first} and ${second} work concurrently from here`, true),
     ),
   ];
-  const place = ({ atNs = Infinity }: TimelineEntry): number => atNs;
+  const place = ({ atNs = Infinity }: LockTimelineEntry): number => atNs;
   // Subtracting two unknown times would give NaN.
   entries.sort((a, b) => (place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : 0));
   return { entries, overlaps };
 }
 
-function entry(atNs: number | undefined, what: string, flag = false): TimelineEntry {
+function entry(atNs: number | undefined, what: string, flag = false): LockTimelineEntry {
   return { atNs, what, flag };
 }
 
-function grantEntries(grant: Grant, before: Grant | undefined): readonly TimelineEntry[] {
+function grantEntries(
+  grant: HistoryGrant,
+  before: HistoryGrant | undefined,
+): readonly LockTimelineEntry[] {
   const name = grantName(grant);
   const took = before !== undefined && before.worker !== grant.worker;
   const lease = grant.leaseMs === undefined ? '' : `, lease ${grant.leaseMs} ms`;
@@ -104,7 +107,7 @@ function grantEntries(grant: Grant, before: Grant | undefined): readonly Timelin
   return entries;
 }
 
-function workEntry(operation: Operation, { rowOf }: Ledger): readonly TimelineEntry[] {
+function workEntry(operation: Operation, { rowOf }: Ledger): readonly LockTimelineEntry[] {
   const { invoke, complete, outcome, replyNs, startNs } = operation;
   if (!isBusiness(invoke.action)) return [];
   const step = stepWords(invoke.worker, invoke.business ?? invoke.action, invoke);
@@ -122,10 +125,10 @@ function workEntry(operation: Operation, { rowOf }: Ledger): readonly TimelineEn
 interface LoneRow {
   readonly row: ObservationRow;
   readonly atNs: number | undefined;
-  readonly grant: Grant | undefined;
+  readonly grant: HistoryGrant | undefined;
 }
 
-function rowEntry({ row, atNs, grant }: LoneRow): TimelineEntry {
+function rowEntry({ row, atNs, grant }: LoneRow): LockTimelineEntry {
   const who = grant?.worker ?? (row.witness === 'ledger' ? row.owner : row.process) ?? '?';
   const step = stepWords(who, row.business ?? 'work', row);
   return entry(atNs, `${step} ${decisionWords(row)} (${row.witness})`, row.accepted === false);
@@ -146,7 +149,7 @@ function stepWords(
 }
 
 interface Work {
-  readonly grant: Grant;
+  readonly grant: HistoryGrant;
   readonly fromNs: number;
   readonly toNs: number;
 }
@@ -161,7 +164,7 @@ interface WorkFacts {
  * Returns the period in which a holder worked. It ends at the release or loss notification, or else
  * at the holder's deadline, because the holder may have died. Evidence of later work extends it.
  */
-function workOf(grant: Grant, lock: LockHistory, { endNs, alone }: WorkFacts): Work {
+function workOf(grant: HistoryGrant, lock: IndexedLock, { endNs, alone }: WorkFacts): Work {
   const stoppedNs = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
   const believed = stoppedNs === Infinity ? grant.validUntilNs : stoppedNs;
   const signs = [
@@ -175,7 +178,7 @@ function workOf(grant: Grant, lock: LockHistory, { endNs, alone }: WorkFacts): W
   return { grant, fromNs: grant.grantedNs, toNs };
 }
 
-function overlapsOf(lock: LockHistory, facts: WorkFacts): readonly WorkOverlap[] {
+function overlapsOf(lock: IndexedLock, facts: WorkFacts): readonly WorkOverlap[] {
   const work = lock.grants
     .filter(({ sharing }) => sharing === undefined)
     .map((grant) => workOf(grant, lock, facts))
@@ -201,9 +204,9 @@ function overlapsOf(lock: LockHistory, facts: WorkFacts): readonly WorkOverlap[]
 
 /** Returns the outcomes of the work done under a grant in the interval. */
 function fatesWithin(
-  grant: Grant,
+  grant: HistoryGrant,
   { fromNs, toNs }: Pick<Work, 'fromNs' | 'toNs'>,
-  lock: LockHistory,
+  lock: IndexedLock,
   { ledger, alone }: WorkFacts,
 ): readonly string[] {
   return [

@@ -1,13 +1,13 @@
 /** The lock service's lane: each observed record's owner, lifetime and cause of removal. */
 import type { ObservationRow } from '../model/event-rows.ts';
 import type { PictureBar, PictureMark } from '../../domain/run/run-picture.ts';
-import type { HistoryIndex, LockHistory } from '../model/history.ts';
+import type { HistoryIndex, IndexedLock } from '../model/history.ts';
 import { atText, toMs, type Lanes } from './picture-lanes.ts';
 
 /** Returns one bar for each interval in which the record had the same owner. */
 export function recordBars(
   index: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   lanes: Lanes,
   endMs: number,
 ): readonly PictureBar[] {
@@ -60,7 +60,7 @@ function shownOwner(fact: ObservationRow): { readonly owner: string | undefined 
   }
 }
 
-function grantOf(lock: LockHistory, owner: string, fence: bigint | undefined): number {
+function grantOf(lock: IndexedLock, owner: string, fence: bigint | undefined): number {
   const found = lock.grants.find(
     (grant) => grant.owner === owner && (fence === undefined || grant.fence === fence),
   );
@@ -70,7 +70,7 @@ function grantOf(lock: LockHistory, owner: string, fence: bigint | undefined): n
 /** Marks how each record ended, as reported by the service. */
 export function recordMarks(
   index: HistoryIndex,
-  lock: LockHistory,
+  lock: IndexedLock,
   lanes: Lanes,
 ): readonly PictureMark[] {
   const lane = lanes.service(lock.name);

@@ -11,7 +11,13 @@ import type {
   RunPicture,
 } from '../../domain/run/run-picture.ts';
 import { isBusiness } from '../model/attempts.ts';
-import type { Attempt, Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import type {
+  Attempt,
+  HistoryGrant,
+  HistoryIndex,
+  IndexedLock,
+  Operation,
+} from '../model/history.ts';
 import { atText, Lanes, operationsOf, toMs } from './picture-lanes.ts';
 import { Places, replyOf } from './picture-places.ts';
 import { recordBars, recordMarks } from './picture-record.ts';
@@ -55,7 +61,7 @@ export function drawPicture(index: HistoryIndex, violations: readonly Pointed[])
   };
 }
 
-function holdBars(grant: Grant, lanes: Lanes, endMs: number): readonly PictureBar[] {
+function holdBars(grant: HistoryGrant, lanes: Lanes, endMs: number): readonly PictureBar[] {
   const shared = { lane: lanes.worker(grant.worker), grant: grant.index };
   const name = grantName(grant);
   const [fromMs, heldMs] = [toMs(grant.grantedNs), Math.min(toMs(grant.endNs), endMs)];
@@ -129,7 +135,7 @@ function attemptMark({ operation, fate, token: fence }: Attempt, lanes: Lanes): 
   };
 }
 
-function linksOf(lock: LockHistory, lanes: Lanes): readonly PictureLink[] {
+function linksOf(lock: IndexedLock, lanes: Lanes): readonly PictureLink[] {
   return lock.attempts.map(({ operation, fate }) => ({
     from: { lane: lanes.worker(operation.invoke.worker), atMs: toMs(operation.startNs) },
     to: { lane: lanes.resource(operation.invoke.resource), atMs: toMs(replyOf(operation)) },

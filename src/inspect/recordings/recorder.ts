@@ -33,7 +33,7 @@ const aliveEveryMs = 30_000;
 /** The limit on lines buffered while the disk is full. The oldest are dropped and counted. */
 const maxPending = 20_000;
 
-export class Recorder {
+export class WatchRecorder {
   readonly #id: string;
   readonly #file: RecordingFile;
   readonly #facts: RecorderFacts;
@@ -63,9 +63,9 @@ export class Recorder {
     file: string,
     facts: RecorderFacts,
     options: RecorderOptions = {},
-  ): Promise<Recorder> {
+  ): Promise<WatchRecorder> {
     await refuseForeign(file);
-    const recorder = new Recorder(file, facts, options);
+    const recorder = new WatchRecorder(file, facts, options);
     recorder.#push({ kind: 'alive', at: new Date().toISOString() });
     try {
       await recorder.#write();

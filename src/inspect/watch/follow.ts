@@ -7,7 +7,7 @@ import { FencepostError, PermissionError, TargetError } from '../../domain/error
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
 import { sleep, Wakeable } from '../../domain/waiting.ts';
 import { FollowedLocks } from './followed-locks.ts';
-import { Listener } from './listener.ts';
+import { ChangeListener } from './listener.ts';
 import type { Observation } from './observation.ts';
 
 export interface FollowOptions {
@@ -89,7 +89,7 @@ class Pursuit {
   readonly #signal: AbortSignal;
   readonly #locks: FollowedLocks;
   readonly #wake: Wakeable;
-  readonly #listener: Listener;
+  readonly #listener: ChangeListener;
   #whole = true;
   #lookedMs = 0;
   #listAtMs = 0;
@@ -104,7 +104,7 @@ class Pursuit {
     const follower = 'unsupported' in backend.follow ? undefined : backend.follow(options.query);
     const max = Math.min(options.rereadsPerSecond ?? Infinity, follower?.maxPerSecond ?? 1);
     this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: max });
-    this.#listener = new Listener(follower, {
+    this.#listener = new ChangeListener(follower, {
       touched: (ref) => {
         // If there is no room for the name, the next listing finds it.
         if (this.#locks.touch(ref)) this.#wake.up();

@@ -5,7 +5,7 @@ import type { LockRef } from '../../domain/lock/lock.ts';
 /** The minimum time between subscription attempts. */
 const againMs = 1000;
 
-export class Listener {
+export class ChangeListener {
   readonly #follower: LockFollower | undefined;
   readonly #on: { readonly touched: (ref: LockRef) => void; readonly lost: () => void };
   #reported: ReportedByServer = 'nothing';

@@ -6,7 +6,8 @@
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { TargetError } from '../../domain/errors.ts';
-import { cacheFolder, type Environment } from '../folders.ts';
+import { cacheFolder } from '../folders.ts';
+import type { Environment } from '../../domain/env.ts';
 import type { LabRecipe, ServerProgram } from '../recipe.ts';
 import { findOnPath, treeFolder } from '../programs.ts';
 import { openApt, type Apt } from './apt.ts';

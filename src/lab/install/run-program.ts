@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { Interrupted, TargetError } from '../../domain/errors.ts';
 import { bytesToText } from '../../domain/text.ts';
 
-export interface RunOptions {
+export interface RunProgramOptions {
   readonly env?: Readonly<Record<string, string | undefined>>;
   readonly cwd?: string;
   readonly signal?: AbortSignal | undefined;
@@ -17,7 +17,7 @@ export interface RunOptions {
 export function runProgram(
   file: string,
   args: readonly string[],
-  options: RunOptions = {},
+  options: RunProgramOptions = {},
 ): Promise<string> {
   const env = { ...process.env, ...options.env, LC_ALL: 'C', DEBIAN_FRONTEND: 'noninteractive' };
   return new Promise((resolve, reject) => {

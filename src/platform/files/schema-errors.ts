@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { amount } from '../../domain/amount.ts';
 import { nearestName } from '../../domain/nearest.ts';
-import type { Path, Problem } from './yaml-source.ts';
+import type { Path, FileProblem } from './yaml-source.ts';
 
 type Issue = z.core.$ZodIssue;
 
@@ -12,7 +12,7 @@ export function describeIssue(
   shape: z.ZodType,
   value: unknown,
   base: Path,
-): readonly Problem[] {
+): readonly FileProblem[] {
   const path = [...base, ...issue.path];
   if (issue.code === 'unrecognized_keys') {
     const known = keysAt(shape, issue.path);

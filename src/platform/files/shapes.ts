@@ -5,7 +5,7 @@ import { UsageError } from '../../domain/errors.ts';
 import { parseSpan } from '../../domain/run/span.ts';
 import { respell } from './respell.ts';
 import { describeIssue, suggest } from './schema-errors.ts';
-import type { Path, Problem } from './yaml-source.ts';
+import type { Path, FileProblem } from './yaml-source.ts';
 
 /** `2x lease`, `lease + 2s`, `500ms`. */
 export const spanShape = unitShape(parseSpan);
@@ -36,7 +36,7 @@ export function checkShape<T>(
   shape: z.ZodType<T>,
   value: unknown,
   path: Path,
-  problems: Problem[],
+  problems: FileProblem[],
 ): T | undefined {
   const parsed = shape.safeParse(value);
   if (parsed.success) return parsed.data;
@@ -48,7 +48,7 @@ export function checkExactShape<T>(
   shape: z.ZodType<T>,
   value: unknown,
   path: Path,
-  problems: Problem[],
+  problems: FileProblem[],
 ): T | undefined {
   const parsed = shape.safeParse(value);
   if (parsed.success) return parsed.data;
@@ -68,6 +68,6 @@ export function unknownWord(
   word: string,
   known: readonly string[],
   what: string,
-): Omit<Problem, 'path'> {
+): Omit<FileProblem, 'path'> {
   return { message: `${what} "${word}"`, hint: suggest(word, known) };
 }

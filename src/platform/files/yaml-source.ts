@@ -26,7 +26,7 @@ export interface FileKind extends YamlDialect {
   readonly consequence: string;
 }
 
-export interface Problem {
+export interface FileProblem {
   /** The location in the document. Falls back to the nearest existing parent. */
   readonly path: Path;
   /** Points to the key of the last path part instead of its value. */
@@ -165,7 +165,7 @@ export function joinErrors(
 
 /** Throws one error that lists all problems, if there are any. */
 export function throwProblems(
-  problems: readonly Problem[],
+  problems: readonly FileProblem[],
   source: YamlSource,
   kind: FileKind,
 ): void {

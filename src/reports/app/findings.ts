@@ -1,17 +1,17 @@
 /** The violations and verdicts of an application report, as every format shows them. */
 import { amount } from '../../domain/amount.ts';
-import { faultNeeds, needs, type Need } from '../../domain/run/app-faults.ts';
+import { faultNeeds, needs, type FaultNeed } from '../../domain/run/app-faults.ts';
 import {
   unrepeatedTexts,
   type AppReport,
   type Finding,
-  type Step,
+  type ScheduleStep,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
 import { isFailure, needOf } from '../../domain/run/app-verdicts.ts';
 import type { Tone } from './text.ts';
 
-const needTitles: Readonly<Record<Need, string>> = {
+const needTitles: Readonly<Record<FaultNeed, string>> = {
   'no-fault': 'With no fault',
   'failed-request': 'After a failed request',
   crash: 'After a crash or stop',
@@ -22,7 +22,7 @@ const needTitles: Readonly<Record<Need, string>> = {
 /** The findings that one schedule shows. */
 export interface Exhibit {
   readonly findings: readonly Finding[];
-  readonly steps: readonly Step[];
+  readonly steps: readonly ScheduleStep[];
   /** Older reports have sentences instead of steps. */
   readonly lines: readonly string[];
   readonly replay: string;
@@ -74,11 +74,11 @@ function exhibitsOf(findings: readonly Finding[]): readonly Exhibit[] {
     }));
 }
 
-export function stepText({ text, folded }: Step): string {
+export function stepText({ text, folded }: ScheduleStep): string {
   return folded === undefined ? text : `… ${text}`;
 }
 
-export function conflictLegend(steps: readonly Step[]): string | undefined {
+export function conflictLegend(steps: readonly ScheduleStep[]): string | undefined {
   return steps.some(({ conflict }) => conflict) ? '! marks the steps that conflict.' : undefined;
 }
 

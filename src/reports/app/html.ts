@@ -1,7 +1,7 @@
 /** An application report as one HTML page: the violations first, then every trial. */
 import type {
   AppReport,
-  Step,
+  ScheduleStep,
   TrialReport,
   TrialSpec,
   Violation,
@@ -155,7 +155,7 @@ function withCode(text: string, [request, ...others]: readonly string[]): string
     .join(element('code', request));
 }
 
-function scheduleHtml(steps: readonly Step[]): string {
+function scheduleHtml(steps: readonly ScheduleStep[]): string {
   const rows = steps.map((step, index) => {
     const className =
       step.conflict === true ? 'conflict' : step.folded === undefined ? undefined : 'faint';

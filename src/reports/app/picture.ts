@@ -1,7 +1,7 @@
 /** Draws the timeline of a trial: a lane for each instance and for each service. */
 import {
   lockChannel,
-  type Step,
+  type ScheduleStep,
   type TrialEvent,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
@@ -99,7 +99,7 @@ function labelOf(text: string): string {
 }
 
 /** A step may end in the reply. Of a long request, an event and a step share only the beginning. */
-function shows(step: Step, channel: string, request: string): boolean {
+function shows(step: ScheduleStep, channel: string, request: string): boolean {
   const [head = ''] = shortRequest(request).split(' … ');
   const start = `${channel}: ${head}`;
   return step.text === start || [' (', ' … '].some((next) => step.text.startsWith(start + next));

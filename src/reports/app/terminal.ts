@@ -1,5 +1,5 @@
 /** An application report for a terminal. */
-import type { AppReport, Step } from '../../domain/run/app-report.ts';
+import type { AppReport, ScheduleStep } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
@@ -71,7 +71,11 @@ export function renderAppTerminal(
 }
 
 /** One step per line. Each instance has a column, and a step may run into the empty one beside it. */
-function scheduleLines(steps: readonly Step[], paint: Paint, columns: number): readonly string[] {
+function scheduleLines(
+  steps: readonly ScheduleStep[],
+  paint: Paint,
+  columns: number,
+): readonly string[] {
   if (steps.length === 0) return [];
   const margin = 8;
   const width = Math.max(30, columns - margin);

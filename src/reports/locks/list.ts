@@ -23,7 +23,7 @@ import { worstFirst } from '../../domain/lock/diagnosis.ts';
 import {
   stuckHeadline,
   undecidedLine,
-  type Diagnosis,
+  type StuckDiagnosis,
   type StuckSummary,
   undecidedAdvice,
 } from './stuck.ts';
@@ -35,7 +35,7 @@ export interface ListedLock {
   readonly context: string | undefined;
   readonly lock: LockSnapshot;
   /** Only with `--stuck`. */
-  readonly diagnosis?: Diagnosis;
+  readonly diagnosis?: StuckDiagnosis;
 }
 
 export type TargetWord = 'target' | 'context';

@@ -35,7 +35,7 @@ export interface StuckSummary {
   readonly undecided: readonly Undecided[];
 }
 
-export interface Diagnosis {
+export interface StuckDiagnosis {
   readonly cause: string;
   readonly text: string;
   readonly advice: string;
@@ -64,7 +64,7 @@ export function undecidedLine({ count, names, reason }: Undecided): string {
 
 export function cureLines(
   { ref, chain = [] }: LockSnapshot,
-  { text, advice, command }: Diagnosis,
+  { text, advice, command }: StuckDiagnosis,
 ): readonly string[] {
   return [
     `${ref.name}: ${text}. ${advice}`,

@@ -16,13 +16,13 @@ import type { Cell } from '../plan/cells.ts';
 import { runExecution } from './execution.ts';
 import type { Deployment } from '../../chaos/drivers/driver.ts';
 import { runDatabaseDeployment } from '../resource/deployment.ts';
-import { serverFaults, needsMovableClocks, serversNeeded } from '../plan/require-faults.ts';
+import { serverFaultsOf, needsMovableClocks, serversNeeded } from '../plan/require-faults.ts';
 import { planControl, seedOfRound } from '../plan/plan.ts';
 import { type EarlyEnd, interrupted } from '../../chaos/early-end.ts';
 import { archiveExecution, saveExecution, prepareExecutionFolder } from './save-execution.ts';
 import { keepLogs } from '../../chaos/store/run-folder.ts';
 import type { RunContext, RunRequest } from './run-request.ts';
-import { coded, withProblems, isRefusal, whyNot } from './problems.ts';
+import { coded, withProblems, isInputError, whyNot } from './problems.ts';
 import {
   checksUserState,
   hasUnexpectedViolation,
@@ -69,7 +69,7 @@ export class CellRunner {
     this.#journal = journal;
     this.#shared =
       request.live !== undefined &&
-      request.scenarios.some((one) => serverFaults(one, request.catalog).length > 0);
+      request.scenarios.some((one) => serverFaultsOf(one, request.catalog).length > 0);
     this.#executions = pLimit(this.#shared ? 1 : executionsAtOnce);
     this.#end = end;
   }
@@ -101,7 +101,7 @@ export class CellRunner {
       if (deployment !== undefined)
         keepLogs(this.#context.folder, cell.folderName, deployment.logs);
       const report = this.#notRun(cell, deployment, error);
-      if (isRefusal(error) && report.outcome === 'inconclusive') this.refusals.push(error);
+      if (isInputError(error) && report.outcome === 'inconclusive') this.refusals.push(error);
       return report;
     } finally {
       await deployment?.close();
@@ -187,7 +187,7 @@ export class CellRunner {
     const { catalog, live, resourceUrl, failFast } = this.#request;
     if (this.#end.signal.aborted || (this.#failed && failFast === true)) return false;
     // The user's servers get only the planned faults.
-    if (live !== undefined && serverFaults(scenario, catalog).length > 0) return false;
+    if (live !== undefined && serverFaultsOf(scenario, catalog).length > 0) return false;
     // What the first attempt left in the user's data could look like a violation.
     return !checksUserState(scenario, resourceUrl);
   }
@@ -359,7 +359,7 @@ export class CellRunner {
     if (earlyEnd !== undefined)
       return this.#without(cell, deployment, earlyEnd.outcome, earlyEnd.problem);
     const unreachable = error instanceof TargetError || error instanceof PermissionError;
-    if (!unreachable && !isRefusal(error)) throw error;
+    if (!unreachable && !isInputError(error)) throw error;
     return this.#without(
       cell,
       deployment,

@@ -10,7 +10,7 @@ import { stringToText } from '../../domain/text.ts';
 import type { LockObserver } from '../../chaos/protocol/protocol.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
 import { startResourceServer } from '../resource/resource-server.ts';
-import { withoutPassword } from '../resource/resource-url.ts';
+import { withoutPassword } from '../../chaos/recovery/resource-url.ts';
 import { stockRun, type LedgerRow, type ResourceServer } from '../resource/resource.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
@@ -21,8 +21,8 @@ import { untilTrue } from '../../platform/until-true.ts';
 import { LockWatch } from './lock-watch.ts';
 import { withGranularity } from '../plan/granularity.ts';
 import { isCustomCheck, CustomChecks } from '../../chaos/custom-checks.ts';
-import { coded, type Problem } from './problems.ts';
-import { Recorder } from '../../history/recorder.ts';
+import { coded, type ExecutionProblem } from './problems.ts';
+import { HistoryRecorder } from '../../history/recorder.ts';
 import { brokenRule } from '../file/schema.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
@@ -38,8 +38,8 @@ import {
 } from './start-workers.ts';
 import { runDatabaseAt, isRunDatabase } from '../resource/run-database.ts';
 
-export interface Environment {
-  readonly recorder: Recorder;
+export interface ExecutionEnvironment {
+  readonly recorder: HistoryRecorder;
   readonly actors: ReadonlyMap<string, Actor>;
   readonly watch: LockWatch;
   /** Watches of the other locks that steps use, by name. */
@@ -49,7 +49,7 @@ export interface Environment {
   readonly routes: RouteCheck;
   readonly bypass: BypassCheck;
   /** Nonfatal setup problems. */
-  readonly notes: readonly Problem[];
+  readonly notes: readonly ExecutionProblem[];
   endWorkers(): Promise<void>;
   /** Reads every attempt that reached the resource into the history. */
   recordLedger(): Promise<readonly LedgerRow[]>;
@@ -70,7 +70,7 @@ export async function prepareEnvironment(
   original: ExecutionRequest,
   context: ExecutionContext,
   undoing: Undoing,
-): Promise<Environment> {
+): Promise<ExecutionEnvironment> {
   const database = isRunDatabase(original.target.kind)
     ? await openResource(original, undoing)
     : undefined;
@@ -87,7 +87,7 @@ export async function prepareEnvironment(
   const notes = await steadyState(request, observer, `${prefix}/steady-state`);
   const resource = database ?? (await openResource(request, undoing));
   const originNs = process.hrtime.bigint();
-  const recorder = new Recorder(headerOf(request), originNs);
+  const recorder = new HistoryRecorder(headerOf(request), originNs);
   const watch = watchOf(request, { observer, lock, recorder });
   const others = watchOthers(request, { observer, prefix, recorder });
   // Workers are slow to start, so check for Ctrl-C first.
@@ -176,7 +176,11 @@ function watchOthers(
   {
     prefix,
     ...seen
-  }: { readonly observer: LockObserver; readonly prefix: string; readonly recorder: Recorder },
+  }: {
+    readonly observer: LockObserver;
+    readonly prefix: string;
+    readonly recorder: HistoryRecorder;
+  },
 ): ReadonlyMap<string, LockWatch> {
   const names = request.scenario.steps.flatMap((step) => ('lock' in step ? [step.lock] : []));
   return new Map(
@@ -193,7 +197,11 @@ function startWatching(watches: readonly LockWatch[], undoing: Undoing): void {
 
 function watchOf(
   { scenario, protocol }: ExecutionRequest,
-  what: { readonly observer: LockObserver; readonly lock: string; readonly recorder: Recorder },
+  what: {
+    readonly observer: LockObserver;
+    readonly lock: string;
+    readonly recorder: HistoryRecorder;
+  },
 ): LockWatch {
   return new LockWatch({
     ...what,
@@ -228,7 +236,7 @@ function openFaults(options: FaultLogOptions, undoing: Undoing): FaultLog {
   return faults;
 }
 
-function headerOf(request: ExecutionRequest): ConstructorParameters<typeof Recorder>[0] {
+function headerOf(request: ExecutionRequest): ConstructorParameters<typeof HistoryRecorder>[0] {
   const { scenario, runId, tool, seed, mutation, protocol } = request;
   return {
     runId,
@@ -351,7 +359,7 @@ async function openResource(request: ExecutionRequest, undoing: Undoing): Promis
 
 async function recordLedger(
   server: ResourceServer,
-  recorder: Recorder,
+  recorder: HistoryRecorder,
   lock: string,
   resource: string,
 ): Promise<readonly LedgerRow[]> {

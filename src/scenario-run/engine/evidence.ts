@@ -5,7 +5,7 @@
 import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { LedgerRow } from '../resource/resource.ts';
-import { coded, type Problem } from './problems.ts';
+import { coded, type ExecutionProblem } from './problems.ts';
 import type { Performed } from './script.ts';
 
 export interface ExecutionFacts {
@@ -26,11 +26,11 @@ export interface ExecutionFacts {
   readonly leaseMs: number;
   readonly machine: string;
   /** Other problems during the execution. */
-  readonly notes: readonly Problem[];
+  readonly notes: readonly ExecutionProblem[];
 }
 
 /** Returns the gaps in an execution's evidence. */
-export function missingEvidence(facts: ExecutionFacts): readonly Problem[] {
+export function missingEvidence(facts: ExecutionFacts): readonly ExecutionProblem[] {
   return [
     ...facts.notes,
     ...coded('step-failed', stepProblems(facts.steps)),

@@ -13,9 +13,9 @@ import { withGranularity } from '../plan/granularity.ts';
 import { ClockMeter } from './clock-meter.ts';
 import { LagMeter, type SilentTime } from './lag-meter.ts';
 import { isCustomCheck } from '../../chaos/custom-checks.ts';
-import { coded, withProblems, type Problem } from './problems.ts';
-import { runScript, scriptNotRun, type ScriptResult } from './script.ts';
-import { prepareEnvironment, type Environment } from './environment.ts';
+import { coded, withProblems, type ExecutionProblem } from './problems.ts';
+import { runScenarioSteps, scriptNotRun, type ScriptResult } from './script.ts';
+import { prepareEnvironment, type ExecutionEnvironment } from './environment.ts';
 import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
@@ -62,18 +62,18 @@ interface Executed {
 }
 
 interface Observed extends Executed {
-  readonly environment: Environment;
+  readonly environment: ExecutionEnvironment;
   readonly ledger: readonly LedgerRow[] | undefined;
   readonly grantOwners: readonly OwnerToken[] | undefined;
   readonly expiredOwners: readonly OwnerToken[];
-  readonly notes: readonly Problem[];
+  readonly notes: readonly ExecutionProblem[];
 }
 
 /** Runs the steps and ends their faults. Measures scheduler lag and clock steps meanwhile. */
 async function execute(
   request: ExecutionRequest,
   context: ExecutionContext,
-  environment: Environment,
+  environment: ExecutionEnvironment,
 ): Promise<Executed> {
   await context.onReady();
   const lag = new LagMeter(environment.actors.values(), heartbeatEveryMs);
@@ -93,7 +93,7 @@ async function execute(
 /** Reads the final state of the lock and the resource, and runs the last custom checks. */
 async function check(
   request: ExecutionRequest,
-  environment: Environment,
+  environment: ExecutionEnvironment,
   executed: Executed,
 ): Promise<Observed> {
   const { initialFailures } = executed;
@@ -145,10 +145,10 @@ function report(
 function runSteps(
   { scenario, protocol }: ExecutionRequest,
   context: ExecutionContext,
-  environment: Environment,
+  environment: ExecutionEnvironment,
 ): Promise<ScriptResult> {
   const limit = timeoutSignal(scenario.limits.runMs);
-  return runScript({
+  return runScenarioSteps({
     scenario,
     ...environment,
     granularityMs: protocol.expiryGranularityMs,
@@ -161,7 +161,7 @@ function runSteps(
 const settlingNs = 1_000_000_000n;
 
 /** The periods in which a fault explains the late heartbeats of a worker. */
-function silentTimes({ faults, recorder }: Environment): readonly SilentTime[] {
+function silentTimes({ faults, recorder }: ExecutionEnvironment): readonly SilentTime[] {
   return faults.reports().map(({ target, beganAtMs, endedAtMs }) => ({
     worker: target,
     fromNs: recorder.monotonicNs(beganAtMs) - settlingNs,
@@ -170,9 +170,9 @@ function silentTimes({ faults, recorder }: Environment): readonly SilentTime[] {
 }
 
 function notesOf(
-  { actors, bypass, routes, faults }: Environment,
+  { actors, bypass, routes, faults }: ExecutionEnvironment,
   { scenario }: ExecutionRequest,
-): readonly Problem[] {
+): readonly ExecutionProblem[] {
   const errors = [...actors.values()].flatMap(({ handle }) =>
     handle.problems().map(({ message }) => message),
   );
@@ -186,7 +186,7 @@ function notesOf(
 
 /** Stops the workers first, so that no request arrives after the final reads. */
 async function readWitnesses(
-  environment: Environment,
+  environment: ExecutionEnvironment,
   notes: string[],
 ): Promise<Pick<Observed, 'ledger' | 'grantOwners'>> {
   await environment.endWorkers();

@@ -7,8 +7,9 @@ import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts
 import type { Step } from '../../domain/run/scenario.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { BypassCheck } from './bypass-check.ts';
-import type { ActiveFault, Fault, FaultContext, SharedFaultContext } from '../faults/fault.ts';
-import type { Recorder } from '../../history/recorder.ts';
+import type { Fault, FaultContext, SharedFaultContext } from '../faults/fault.ts';
+import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
+import type { HistoryRecorder } from '../../history/recorder.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import type { FindFault } from '../faults/catalog.ts';
 import { participantOf } from '../faults/participant.ts';
@@ -25,7 +26,7 @@ interface Entry {
 }
 
 export interface FaultLogOptions {
-  readonly recorder: Recorder;
+  readonly recorder: HistoryRecorder;
   readonly journal: UndoJournal;
   readonly findFault: FindFault;
   readonly context: SharedFaultContext;
@@ -262,7 +263,7 @@ function isProven(evidence: readonly EvidenceReport[]): boolean {
 
 function toReport(
   { source, atNs, fact, proves, holds }: Evidence,
-  recorder: Recorder,
+  recorder: HistoryRecorder,
 ): EvidenceReport {
   const atMs = atNs === undefined ? undefined : recorder.reportMs(atNs);
   return { source, atMs, fact, proves, holds };

@@ -10,14 +10,14 @@ import type {
   ObservedGrant,
   ObservedState,
 } from '../../chaos/protocol/protocol.ts';
-import type { Recorder } from '../../history/recorder.ts';
+import type { HistoryRecorder } from '../../history/recorder.ts';
 
 export interface WatchedLock {
   readonly observer: LockObserver;
   readonly lock: string;
   /** Name of the service's witness, for the history. */
   readonly witness: string;
-  readonly recorder: Recorder;
+  readonly recorder: HistoryRecorder;
   readonly everyMs: number;
 }
 

@@ -2,16 +2,19 @@
 import type { ExecutionReport, ReasonCode } from '../../domain/run/run-report.ts';
 import { failedPath, FencepostError, systemReason, UsageError } from '../../domain/errors.ts';
 
-export interface Problem {
+export interface ExecutionProblem {
   readonly code: ReasonCode;
   readonly message: string;
 }
 
-export function coded(code: ReasonCode, messages: readonly string[]): readonly Problem[] {
+export function coded(code: ReasonCode, messages: readonly string[]): readonly ExecutionProblem[] {
   return messages.map((message) => ({ code, message }));
 }
 
-export function withProblems(report: ExecutionReport, added: readonly Problem[]): ExecutionReport {
+export function withProblems(
+  report: ExecutionReport,
+  added: readonly ExecutionProblem[],
+): ExecutionReport {
   return {
     ...report,
     problems: [...report.problems, ...added.map(({ message }) => message)],
@@ -20,7 +23,7 @@ export function withProblems(report: ExecutionReport, added: readonly Problem[])
 }
 
 /** Whether this is an input or file error, which does not affect other scenarios. */
-export function isRefusal(error: unknown): error is Error {
+export function isInputError(error: unknown): error is Error {
   return error instanceof UsageError || failedPath(error) !== undefined;
 }
 

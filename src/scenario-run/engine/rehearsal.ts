@@ -12,7 +12,8 @@ import { newRunId } from '../../chaos/store/run-folder.ts';
 import type { RunRequest } from './run-request.ts';
 import { queryWorker, findRoute } from './start-workers.ts';
 import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
-import { UndoJournal, type Environment } from '../../chaos/recovery/undo-journal.ts';
+import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
+import type { Environment } from '../../domain/env.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
 
 /**

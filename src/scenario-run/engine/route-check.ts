@@ -5,7 +5,7 @@
 import { displayEndpoint } from '../../domain/target.ts';
 import type { LockObserver, ServerConnections } from '../../chaos/protocol/protocol.ts';
 import type { Actor } from '../workers/actor.ts';
-import { coded, type Problem } from './problems.ts';
+import { coded, type ExecutionProblem } from './problems.ts';
 
 /** The worker fields that identify its connections. */
 export type ConnectedWorker = Pick<Actor, 'id' | 'clientName'> & {
@@ -30,7 +30,7 @@ export class RouteCheck {
   }
 
   /** Empty if every connection is confirmed to come from a proxy. */
-  get problems(): readonly Problem[] {
+  get problems(): readonly ExecutionProblem[] {
     return [
       ...coded('proxy-bypassed', [...this.#problems]),
       ...coded('evidence-missing', [...this.#doubts]),

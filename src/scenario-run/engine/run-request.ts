@@ -2,9 +2,9 @@
 import type { StepReport } from '../../domain/run/run-report.ts';
 import type { Target } from '../../domain/target.ts';
 import type { CellRequest } from '../plan/cells.ts';
-import type { Driver } from '../../chaos/drivers/driver.ts';
-import type { HealSecrets } from '../../chaos/heal.ts';
-import type { Environment } from '../../chaos/recovery/undo-journal.ts';
+import type { DeploymentDriver } from '../../chaos/drivers/driver.ts';
+import type { HealSecrets } from '../../chaos/recovery/secrets.ts';
+import type { Environment } from '../../domain/env.ts';
 
 export interface RunRequest extends CellRequest {
   readonly seed: string;
@@ -19,7 +19,7 @@ export interface RunRequest extends CellRequest {
 }
 
 export interface RunContext {
-  readonly driver: Driver;
+  readonly driver: DeploymentDriver;
   /** The live target, on which the run holds its marker. Undefined in the lab. */
   readonly target?: Target | undefined;
   readonly runId: string;
@@ -37,13 +37,13 @@ export interface RunContext {
    * execution.
    */
   readonly permittedMs?: () => Promise<number>;
-  readonly onProgress: (progress: Progress) => void;
+  readonly onProgress: (progress: StepProgress) => void;
   /** Receives notices that are not part of the report. */
   readonly onNote?: (note: string) => void;
 }
 
 /** Reported when a step finishes. */
-export interface Progress {
+export interface StepProgress {
   readonly scenario: string;
   readonly column: string;
   readonly execution: string;

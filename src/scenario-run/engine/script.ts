@@ -12,7 +12,7 @@ import type { Actor, Order, Sent } from '../workers/actor.ts';
 import type { FaultLog } from './fault-log.ts';
 import { expiryEvidence } from './expiry.ts';
 import type { LockWatch } from './lock-watch.ts';
-import type { Recorder } from '../../history/recorder.ts';
+import type { HistoryRecorder } from '../../history/recorder.ts';
 import { findBegun } from '../file/script.ts';
 import { stepText } from '../file/step-text.ts';
 import type { RouteCheck } from './route-check.ts';
@@ -29,7 +29,7 @@ export interface ScriptContext {
   readonly watch: LockWatch;
   /** Watches of the other locks that steps use. */
   readonly others: ReadonlyMap<string, LockWatch>;
-  readonly recorder: Recorder;
+  readonly recorder: HistoryRecorder;
   readonly faults: FaultLog;
   readonly routes: Pick<RouteCheck, 'beforeFault'>;
   /** Expiry granularity of the server, added to every lease. */
@@ -67,7 +67,7 @@ interface Parked {
 }
 
 /** Runs the script. Step failures are part of the result. Only unexpected errors are thrown. */
-export async function runScript(context: ScriptContext): Promise<ScriptResult> {
+export async function runScenarioSteps(context: ScriptContext): Promise<ScriptResult> {
   const script = new Script(context);
   const steps: StepReport[] = [];
   let failed = false;

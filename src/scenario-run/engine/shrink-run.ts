@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { FencepostError } from '../../domain/errors.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import { seedOfRound, type Column } from '../plan/plan.ts';
+import { seedOfRound, type MatrixColumn } from '../plan/plan.ts';
 import type { ScenarioSource } from '../plan/plan-file.ts';
 import { newRunId } from '../../chaos/store/run-folder.ts';
 import type { RunContext, RunRequest } from './run-request.ts';
@@ -105,7 +105,7 @@ function parsedOrNone(parse: () => Scenario): Scenario | undefined {
 async function runOnce(
   { request, context }: Pick<Shrinking, 'request' | 'context'>,
   scenario: Scenario,
-  column: Column,
+  column: MatrixColumn,
   seed: string,
 ): Promise<readonly string[]> {
   const alone = { ...request, scenarios: [{ ...scenario, controls: [] }], columns: [column] };

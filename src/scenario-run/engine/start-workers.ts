@@ -4,7 +4,7 @@ import type { ResourceServer } from '../resource/resource.ts';
 import { Actor } from '../workers/actor.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import type { ServiceRoute } from '../workers/open-proxy.ts';
-import type { Recorder } from '../../history/recorder.ts';
+import type { HistoryRecorder } from '../../history/recorder.ts';
 import { callerOf } from '../file/policy.ts';
 import { brokenRule } from '../file/schema.ts';
 import { heartbeatEveryMs, requestTimeoutMs } from '../../chaos/protocol/timing.ts';
@@ -95,7 +95,7 @@ function commandOf({ worker }: ExecutionRequest['scenario']): WorkerCommand {
 interface Context extends WorkersOfExecution {
   readonly pool: WorkerPool;
   readonly resource: ResourceServer;
-  readonly recorder: Recorder;
+  readonly recorder: HistoryRecorder;
   readonly originNs: bigint;
   /** Returns the next attempt number, across all workers of the execution. */
   readonly nextAttempt: () => number;

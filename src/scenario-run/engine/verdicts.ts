@@ -161,13 +161,13 @@ export function cellOutcome(main: ExecutionReport, problems: readonly string[]):
   const complete = main.problems.length === 0;
   const counts = ({ verdict }: InvariantReport): boolean =>
     complete || (verdict === 'violated' && main.clockStepMs === undefined);
-  if (named.some((one) => isFailure(one) && counts(one))) return 'failed';
+  if (named.some((one) => isFailedOutcome(one) && counts(one))) return 'failed';
   const off = named.some(({ verdict, expected }) => verdict !== expected);
   return off || problems.length > 0 ? 'inconclusive' : 'passed';
 }
 
 /** Violated although it should hold, or held although it is known to break. */
-export function isFailure({ verdict, expected }: InvariantReport): boolean {
+export function isFailedOutcome({ verdict, expected }: InvariantReport): boolean {
   return verdict !== expected && (verdict === 'violated' || expected === 'violated')
     ? verdict === 'violated' || verdict === 'held'
     : false;

@@ -1,7 +1,8 @@
 /** Limits a network fault to some of the independent servers: `servers: [4, 5]`. */
 import { z } from 'zod';
 import type { ServiceProxy } from '../../proxy/proxy.ts';
-import type { FaultContext, FaultPlace } from './fault.ts';
+import type { FaultContext } from './fault.ts';
+import type { FaultPlace } from '../../chaos/server-faults/fault.ts';
 
 /** 1-based positions in the target. Options are scalars, so the list is stored as `4,5`. */
 export const serversOption = {

@@ -15,7 +15,13 @@ import { removeRecord } from './remove-record.ts';
 import { retryHerd } from './retry-herd.ts';
 import { starve } from './starve.ts';
 import { interventionNames } from '../../chaos/protocol/protocol.ts';
+import type { ChaosSupport } from '../../chaos/protocol/support.ts';
 import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
+
+export interface ScenarioSupport extends ChaosSupport {
+  /** The faults that only this system has. */
+  faults?(): Promise<readonly Fault[]>;
+}
 
 export type FindFault = (name: string) => Fault | undefined;
 
@@ -27,7 +33,7 @@ export interface ChaosCatalog extends ChaosSystems {
 const processFaults = [pause, crash, starve, exhaustPool, retryHerd, clockJump];
 const networkFaults = [cut, delay, halfOpen, loseRequest, loseReply];
 
-export async function loadCatalog(systems: ChaosSystems): Promise<ChaosCatalog> {
+export async function loadCatalog(systems: ChaosSystems<ScenarioSupport>): Promise<ChaosCatalog> {
   const supports = new Set(systems.kinds.map((kind) => systems.supportOf(kind)));
   const specific: Fault[] = [];
   for (const support of supports) specific.push(...((await support.faults?.()) ?? []));

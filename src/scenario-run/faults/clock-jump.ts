@@ -8,7 +8,8 @@ import { FencepostError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { durationShape } from '../../platform/files/shapes.ts';
 import type { ClockCheck, Received, WorkerHandle } from '../workers/worker.ts';
-import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { channelOf } from './participant.ts';
 

@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
-import type { ActiveFault, Fault, FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 import type { Participant } from './participant.ts';
 import { notApplied } from '../../chaos/server-faults/not-applied.ts';
 

@@ -9,7 +9,8 @@ import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Direction, WorkerProxy } from '../../proxy/proxy.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import { aimedProxies, cannotAim, serversOption } from './aimed-servers.ts';
-import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { openCanaryClient, type CanaryClient } from './canary-client.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 

@@ -9,13 +9,8 @@ import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { ObservedState } from '../../chaos/protocol/protocol.ts';
 import type { ArmedDrop, Dropped, DropRule, WorkerProxy } from '../../proxy/proxy.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
-import {
-  endOnce,
-  type ActiveFault,
-  type Fault,
-  type FaultContext,
-  type FaultPlace,
-} from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault, type FaultPlace } from '../../chaos/server-faults/fault.ts';
 import { openCanaryClient } from './canary-client.ts';
 
 /** Applies the drop rule to a proxy. Tests replace it to verify the evidence. */

@@ -6,13 +6,8 @@ import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
-import {
-  endOnce,
-  type ActiveFault,
-  type Fault,
-  type FaultContext,
-  type FaultPlace,
-} from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault, type FaultPlace } from '../../chaos/server-faults/fault.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { channelOf } from './participant.ts';

@@ -6,17 +6,18 @@
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { WorkerProxy } from '../../proxy/proxy.ts';
-import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { notApplied } from '../../chaos/server-faults/not-applied.ts';
 
 /** Applies the fault to a proxy. Tests replace it to verify the evidence. */
-interface Halver {
+interface HalfOpenInjector {
   halve(proxy: WorkerProxy): void;
   close(proxy: WorkerProxy): void;
 }
 
-const byProxy: Halver = {
+const byProxy: HalfOpenInjector = {
   halve: (proxy) => void proxy.halve(),
   close(proxy) {
     proxy.closeHalves();
@@ -25,7 +26,7 @@ const byProxy: Halver = {
 const seenWithinMs = 2000;
 
 /** @param broken overrides parts of the default injector */
-export function createHalfOpen(broken: Partial<Halver> = {}): Fault {
+export function createHalfOpen(broken: Partial<HalfOpenInjector> = {}): Fault {
   return {
     name: 'half-open',
     title: "silently break a worker's connections to the lock service",
@@ -40,7 +41,10 @@ export function createHalfOpen(broken: Partial<Halver> = {}): Fault {
 
 export const halfOpen: Fault = createHalfOpen();
 
-async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<ActiveFault> {
+async function beginHalfOpen(
+  context: FaultContext,
+  injector: HalfOpenInjector,
+): Promise<ActiveFault> {
   const { worker, nowNs } = context;
   const before = worker.proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
   if (before.length === 0) {
@@ -50,11 +54,11 @@ async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<Act
   const count = (what: 'open' | 'closed'): number =>
     worker.proxies.service.reduce((sum, proxy) => sum + proxy.halves()[what], 0);
   const reportedBefore = count('closed');
-  for (const proxy of worker.proxies.service) halver.halve(proxy);
+  for (const proxy of worker.proxies.service) injector.halve(proxy);
   const open = count('open');
   const end = (): Promise<readonly Evidence[]> => {
     const [left, reported] = [count('open'), count('closed') - reportedBefore];
-    for (const proxy of worker.proxies.service) halver.close(proxy);
+    for (const proxy of worker.proxies.service) injector.close(proxy);
     const itself = open - left - reported;
     return Promise.resolve([
       {

@@ -5,7 +5,8 @@
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Intervention, InterventionName, ObservedEnd } from '../../chaos/protocol/protocol.ts';
-import type { ActiveFault, Fault, FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { notApplied } from '../../chaos/server-faults/not-applied.ts';
 
 /** Describes an intervention and the end causes that the observer may report for it. */

@@ -7,7 +7,8 @@ import { z } from 'zod';
 import { parseDuration } from '../../domain/duration.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { waitShape } from '../../platform/files/shapes.ts';
-import type { ActiveFault, Fault, FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 import {
   leaderIn,
   minMembers,

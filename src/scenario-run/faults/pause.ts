@@ -12,7 +12,8 @@ import {
   waitUntilStopped,
 } from '../../platform/processes/pause-evidence.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
-import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 import type { Participant } from './participant.ts';
 import { notApplied } from '../../chaos/server-faults/not-applied.ts';

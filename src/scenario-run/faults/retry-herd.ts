@@ -13,7 +13,8 @@ import { durationShape } from '../../platform/files/shapes.ts';
 import type { AcquireRequest, LockClient } from '../../chaos/protocol/protocol.ts';
 import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
 import { workerMutationOf } from '../workers/worker-mutations.ts';
-import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 
 /** The outcome of one acquire attempt. */

@@ -10,7 +10,8 @@ import type { Evidence } from '../../domain/lock/evidence.ts';
 import { openProcessReader, type ProcessFacts } from '../../platform/processes/process-evidence.ts';
 import type { WorkerHandle } from '../workers/worker.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
-import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
+import type { Fault, FaultContext } from './fault.ts';
+import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 import { channelOf } from './participant.ts';
 

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { CustomCheck, CustomCheckTime } from '../../domain/run/scenario.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
-import type { Path, Problem } from '../../platform/files/yaml-source.ts';
+import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
 
 const times = ['before', 'during', 'after'] as const satisfies readonly CustomCheckTime[];
 
@@ -49,7 +49,7 @@ export function parseCustomCheck(
   kind: CustomCheckKind,
   value: unknown,
   place: { readonly path: Path; readonly folder: string },
-  problems: Problem[],
+  problems: FileProblem[],
 ): { readonly name: string; readonly probe: CustomCheck } | undefined {
   if (kind === 'sql') {
     const parsed = checkShape(shapes.sql, value, place.path, problems);

@@ -11,7 +11,7 @@ import {
   spanShape,
   unknownWord,
 } from '../../platform/files/shapes.ts';
-import type { Path, Problem } from '../../platform/files/yaml-source.ts';
+import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
 import {
   isCustomCheckKind,
   parseCustomCheck,
@@ -36,7 +36,7 @@ export function parseInvariants(
   raw: readonly unknown[],
   { list, folder }: { readonly list: string; readonly folder: string },
   known: InvariantNames,
-  problems: Problem[],
+  problems: FileProblem[],
 ): readonly InvariantSpec[] {
   return raw.flatMap((value, index) => {
     const found = parseInvariant(value, { path: [list, index], folder }, known, problems);
@@ -48,7 +48,7 @@ function parseInvariant(
   value: unknown,
   { path, folder }: { readonly path: Path; readonly folder: string },
   known: InvariantNames,
-  problems: Problem[],
+  problems: FileProblem[],
 ): InvariantSpec | undefined {
   const [entry, more] =
     typeof value === 'string' ? [nameAndLevel(value, known)] : (entriesOf(value) ?? []);
@@ -92,7 +92,7 @@ function customInvariant(
   detail: unknown,
   place: { readonly path: Path; readonly folder: string },
   known: InvariantNames,
-  problems: Problem[],
+  problems: FileProblem[],
 ): InvariantSpec | undefined {
   const custom = parseCustomCheck(kind, detail, place, problems);
   if (custom === undefined || !Object.hasOwn(known, custom.name)) {
@@ -124,7 +124,7 @@ function checkLevel(
   level: string | undefined,
   levels: readonly string[],
   path: Path,
-  problems: Problem[],
+  problems: FileProblem[],
 ): void {
   if (level === undefined && levels.length > 0) {
     problems.push({

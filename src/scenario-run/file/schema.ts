@@ -20,7 +20,7 @@ import {
   readYaml,
   type FileKind,
   type Path,
-  type Problem,
+  type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 
@@ -118,7 +118,7 @@ export function parseScenario(
     });
   }
   const source = readYaml(text, file, scenarioFile);
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const stop = (): never => {
     throw joinErrors(
       problems.map(({ path, atKey, message, hint }) => ({
@@ -203,7 +203,7 @@ function expectationsOf(expect: NonNullable<File['expect']>): Pick<Scenario, 'ex
 function checkWorkers(
   workers: readonly string[],
   reserved: readonly string[],
-  problems: Problem[],
+  problems: FileProblem[],
 ): void {
   for (const [index, worker] of workers.entries()) {
     const path = ['workers', index];
@@ -219,7 +219,7 @@ function checkWorkers(
   }
 }
 
-function checkCustomNames(specs: readonly InvariantSpec[], problems: Problem[]): void {
+function checkCustomNames(specs: readonly InvariantSpec[], problems: FileProblem[]): void {
   const custom = specs.filter(({ probe }) => probe !== undefined).map(({ name }) => name);
   const twice = custom.find((name, index) => custom.indexOf(name) !== index);
   if (twice === undefined) return;
@@ -232,7 +232,7 @@ function checkCustomNames(specs: readonly InvariantSpec[], problems: Problem[]):
 function checkExpectations(
   file: File,
   invariants: readonly InvariantSpec[],
-  problems: Problem[],
+  problems: FileProblem[],
 ): void {
   const names = invariants.map(invariantId);
   const check = (expect: Readonly<Record<string, unknown>>, path: Path): void => {

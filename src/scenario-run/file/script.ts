@@ -3,7 +3,7 @@
  * resume one that is running.
  */
 import type { Step } from '../../domain/run/scenario.ts';
-import type { Problem } from '../../platform/files/yaml-source.ts';
+import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import type { FindFault } from '../faults/catalog.ts';
 import type { Fault } from '../faults/fault.ts';
 
@@ -19,7 +19,7 @@ interface Life {
 export function checkScript(
   steps: readonly Step[],
   findFault: FindFault,
-  problems: Problem[],
+  problems: FileProblem[],
 ): void {
   const lives = new Map<string, Life>();
   const active = new Map<string, Step & { kind: 'fault' }>();

@@ -7,7 +7,7 @@ import type { Step, StepExpectation } from '../../domain/run/scenario.ts';
 import { parseSpan } from '../../domain/run/span.ts';
 import { businessActions, parkPoints, type BusinessAction } from '../workers/worker-protocol.ts';
 import { checkShape, entriesOf, spanShape, unknownWord } from '../../platform/files/shapes.ts';
-import type { Path, Problem } from '../../platform/files/yaml-source.ts';
+import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 
 /** Step keywords, which cannot be worker names. */
@@ -72,7 +72,7 @@ export interface StepNames {
 export function parseSteps(
   raw: readonly unknown[],
   names: StepNames,
-  problems: Problem[],
+  problems: FileProblem[],
 ): readonly Step[] {
   const steps: Step[] = [];
   const taken = new Set<string>();
@@ -91,7 +91,7 @@ function parseStep(
   raw: unknown,
   path: Path,
   names: StepNames,
-  problems: Problem[],
+  problems: FileProblem[],
 ): Draft | undefined {
   const entries = entriesOf(raw);
   if (entries === undefined) {
@@ -119,7 +119,7 @@ function headOf(
   entries: readonly (readonly [string, unknown])[],
   path: Path,
   names: StepNames,
-  problems: Problem[],
+  problems: FileProblem[],
 ): readonly [string, unknown] | undefined {
   const known = [...names.workers, ...stepWords(names.catalog)];
   const heads = entries.filter(([key]) => key !== 'id' && key !== 'expect');
@@ -148,7 +148,7 @@ function hasReply(draft: Draft): draft is ReplyDraft {
 interface At {
   readonly path: Path;
   readonly names: StepNames;
-  readonly problems: Problem[];
+  readonly problems: FileProblem[];
 }
 
 function workerStep(worker: string, value: unknown, at: At): Draft | undefined {
@@ -315,7 +315,7 @@ function needWorker(value: unknown, path: Path, at: At): string | undefined {
   return undefined;
 }
 
-function unknownWorker(worker: string, names: StepNames): Omit<Problem, 'path'> {
+function unknownWorker(worker: string, names: StepNames): Omit<FileProblem, 'path'> {
   return {
     message: `there is no worker "${worker}"`,
     hint: `workers: ${names.workers.join(', ')}`,
@@ -325,7 +325,7 @@ function unknownWorker(worker: string, names: StepNames): Omit<Problem, 'path'> 
 function readExpectation(
   entries: readonly (readonly [string, unknown])[],
   path: Path,
-  problems: Problem[],
+  problems: FileProblem[],
 ): StepExpectation | undefined {
   const entry = entries.find(([key]) => key === 'expect');
   if (entry === undefined) return undefined;
@@ -345,7 +345,7 @@ function stepId(
   draft: Draft,
   taken: ReadonlySet<string>,
   path: Path,
-  problems: Problem[],
+  problems: FileProblem[],
 ): string {
   const customId = typeof raw === 'object' && raw !== null && 'id' in raw ? raw.id : undefined;
   if (customId !== undefined) {

@@ -4,9 +4,9 @@ import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
-import type { LiveMeans } from '../../chaos/drivers/live-means.ts';
+import type { LivePermissions } from '../../chaos/drivers/live-permissions.ts';
 import { requireFaults } from './require-faults.ts';
-import type { Column } from './plan.ts';
+import type { MatrixColumn } from './plan.ts';
 import { withoutExclusion } from '../file/without-exclusion.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { isRunDatabase } from '../resource/run-database.ts';
@@ -15,7 +15,7 @@ import type { Shard } from '../../domain/run/shard.ts';
 /** One scenario on one column, once. */
 export interface Cell {
   readonly scenario: Scenario;
-  readonly column: Column;
+  readonly column: MatrixColumn;
   readonly protocol: LockProtocol;
   readonly round: number;
   readonly folderName: string;
@@ -24,11 +24,11 @@ export interface Cell {
 export interface CellRequest {
   readonly catalog: ChaosCatalog;
   readonly scenarios: readonly Scenario[];
-  readonly columns: readonly Column[];
+  readonly columns: readonly MatrixColumn[];
   readonly repeat: number;
   readonly shard?: Shard | undefined;
   /** The faults allowed on live servers. Undefined in the lab. */
-  readonly live?: LiveMeans | undefined;
+  readonly live?: LivePermissions | undefined;
 }
 
 export interface ChosenCells {
@@ -87,7 +87,7 @@ function cellsOfShard(cells: readonly Cell[], shard: Shard | undefined): readonl
  */
 export async function onColumn(
   scenario: Scenario,
-  column: Column,
+  column: MatrixColumn,
   { catalog, live }: Pick<CellRequest, 'catalog' | 'live'>,
 ): Promise<Pick<Cell, 'scenario' | 'protocol'> | UsageError> {
   const { kind } = column;

@@ -5,8 +5,8 @@ import type { TargetKind } from '../../domain/target.ts';
 import { UsageError } from '../../domain/errors.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import { onColumn } from './cells.ts';
-import { whateverAllowed, type LiveMeans } from '../../chaos/drivers/live-means.ts';
-import { serverFaults, serversNeeded } from './require-faults.ts';
+import { allPermissions, type LivePermissions } from '../../chaos/drivers/live-permissions.ts';
+import { serverFaultsOf, serversNeeded } from './require-faults.ts';
 import { invariantId } from '../file/invariants.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 
@@ -49,7 +49,7 @@ export function listScenarios(
 async function listed(scenario: Scenario, catalog: ChaosCatalog): Promise<ListedScenario> {
   const { name, title, protocol, steps, worker, controls } = scenario;
   const lab = await protocolsOf(scenario, catalog, undefined);
-  const target = await protocolsOf(scenario, catalog, whateverAllowed);
+  const target = await protocolsOf(scenario, catalog, allPermissions);
   const faults = steps.flatMap((step) => (step.kind === 'fault' ? [step.fault] : []));
   return {
     name,
@@ -60,7 +60,7 @@ async function listed(scenario: Scenario, catalog: ChaosCatalog): Promise<Listed
     controls: controls.map(({ mutate }) => mutate),
     lab: [...lab.keys()],
     target: [...target.keys()],
-    allow: serverFaults(scenario, catalog),
+    allow: serverFaultsOf(scenario, catalog),
     servers: Math.max(
       1,
       ...[...lab.values()].map((one) => serversNeeded(scenario, catalog, one.replicas)),
@@ -74,7 +74,7 @@ async function listed(scenario: Scenario, catalog: ChaosCatalog): Promise<Listed
 async function protocolsOf(
   scenario: Scenario,
   catalog: ChaosCatalog,
-  live: LiveMeans | undefined,
+  live: LivePermissions | undefined,
 ): Promise<ReadonlyMap<TargetKind, LockProtocol>> {
   const found = new Map<TargetKind, LockProtocol>();
   for (const kind of catalog.kinds) {

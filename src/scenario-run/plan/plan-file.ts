@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { systemReason, UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import { planRun, type CellPlan, type Column, type RunPlan } from './plan.ts';
+import { planRun, type CellPlan, type MatrixColumn, type RunPlan } from './plan.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { Shard } from '../../domain/run/shard.ts';
@@ -49,7 +49,7 @@ export interface PlayedPlan {
   readonly repeat: number;
   readonly varySeed: boolean;
   readonly shard?: Shard | undefined;
-  readonly columns: readonly Column[];
+  readonly columns: readonly MatrixColumn[];
   readonly wording: readonly CellWording[];
   readonly scenarios: readonly ScenarioSource[];
 }
@@ -57,7 +57,7 @@ export interface PlayedPlan {
 /** The text of `plan.json`. */
 export function planFileText(
   plan: RunPlan,
-  columns: readonly Column[],
+  columns: readonly MatrixColumn[],
   sources: readonly ScenarioSource[],
 ): string {
   const stored = sources.map(({ scenario, text }) => ({

@@ -17,7 +17,7 @@ import type { FindFault } from '../faults/catalog.ts';
 import type { Shard } from '../../domain/run/shard.ts';
 
 /** One column of the matrix: a kind of target and a protocol. */
-export interface Column {
+export interface MatrixColumn {
   readonly name: string;
   readonly kind: TargetKind;
   /** `fenced`, `unfenced` or a protocol ID. Defaults to the scenario's protocol. */
@@ -76,7 +76,7 @@ export interface RunPlan {
 /** Plans one scenario on one column. */
 export function planCell(
   scenario: Scenario,
-  column: Column,
+  column: MatrixColumn,
   protocol: LockProtocol,
   findFault: FindFault,
 ): CellPlan {

@@ -1,8 +1,8 @@
 /** Checks the requirements of a scenario's faults before the run changes anything. */
 import { UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import { missingPermission } from '../../chaos/drivers/live-means.ts';
-import type { Fault, FaultContext, FaultPlace } from '../faults/fault.ts';
+import { whyUnavailable, type FaultPlace } from '../../chaos/server-faults/fault.ts';
+import type { Fault } from '../faults/fault.ts';
 import type { ChaosCatalog, FindFault } from '../faults/catalog.ts';
 
 /** @throws {UsageError} `fault-unavailable` with every step whose fault cannot run, and why */
@@ -24,25 +24,12 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
   );
 }
 
-/** Returns the reason why a fault cannot run on this target, if any. */
-export function whyUnavailable(
-  fault: Fault,
-  place: FaultPlace,
-  options: FaultContext['options'],
-): string | undefined {
-  const why = fault.unavailable?.(place, options);
-  if (why !== undefined || place.live === undefined) return why;
-  const needed = fault.live?.(place);
-  if (needed === undefined || typeof needed === 'string') return needed;
-  return missingPermission(fault.name, needed, place.live);
-}
-
 function faultsOf({ steps }: Scenario, { findFault }: ChaosCatalog): readonly Fault[] {
   return steps.flatMap((step) => (step.kind === 'fault' ? (findFault(step.fault) ?? []) : []));
 }
 
 /** The faults that act on servers. On a live target, they require permission. */
-export function serverFaults(scenario: Scenario, catalog: ChaosCatalog): readonly string[] {
+export function serverFaultsOf(scenario: Scenario, catalog: ChaosCatalog): readonly string[] {
   const faults = faultsOf(scenario, catalog).filter((fault) => fault.live !== undefined);
   return [...new Set(faults.map(({ name }) => name))];
 }

@@ -1,10 +1,10 @@
 /** Decides whether the resource accepts a fencing token, given the last accepted one. Pure. */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { AcceptRule } from '../../domain/run/scenario.ts';
-import type { Refusal } from './resource.ts';
+import type { WriteRefusal } from './resource.ts';
 
 /** The owner and fencing token of a write. */
-export interface Claim {
+export interface WriteClaim {
   readonly owner: string | undefined;
   readonly fence: FencingToken | undefined;
 }
@@ -17,12 +17,12 @@ const largestToken = 2n ** 63n - 1n;
  */
 export function admit(
   rule: AcceptRule,
-  last: Claim,
-  asks: Claim,
+  last: WriteClaim,
+  asks: WriteClaim,
 ):
   | 'admitted'
   | Extract<
-      Refusal,
+      WriteRefusal,
       'stale-token' | 'token-used' | 'fence-fault' | 'no-token' | 'token-out-of-range'
     > {
   const { fence } = asks;

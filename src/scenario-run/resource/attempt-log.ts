@@ -5,7 +5,7 @@
 import pg from 'pg';
 import { Interrupted, TargetError, UsageError } from '../../domain/errors.ts';
 import { redactUrl } from '../../domain/redact.ts';
-import { checkResourceUrl } from './resource-url.ts';
+import { checkResourceUrl } from '../../chaos/recovery/resource-url.ts';
 
 /** One attempt, accepted or refused. */
 export interface LoggedAttempt {

@@ -2,14 +2,14 @@
 
 /** BIGINT columns are bigint, text is string, NULL is null. */
 export type SqlValue = string | bigint | null;
-export type SqlRow = Readonly<Record<string, SqlValue>>;
+export type DatabaseRow = Readonly<Record<string, SqlValue>>;
 
 /** Statements inside one transaction; `?` marks a parameter. */
 export interface SqlSession {
-  all(sql: string, params: readonly SqlValue[]): Promise<readonly SqlRow[]>;
+  all(sql: string, params: readonly SqlValue[]): Promise<readonly DatabaseRow[]>;
 }
 
-export interface Database {
+export interface ResourceDatabase {
   /** Appended to a SELECT that must hold its row until the end of the transaction. */
   readonly forUpdate: '' | ' FOR UPDATE';
   /** The column type of an auto-increment key. */

@@ -55,4 +55,4 @@ export const leaseReply = z.union([
     error: z.string(),
   }),
 ]);
-export type LeaseReply = z.infer<typeof leaseReply>;
+export type LeaseTableReply = z.infer<typeof leaseReply>;

@@ -3,8 +3,13 @@
  * increments `attempt` and `fence`. Leases expire by the database clock. A free lock keeps its row,
  * so its fence never decreases. A second table records every grant and how it ended.
  */
-import { CommitUnknown, type Database, type SqlSession, type SqlValue } from './database.ts';
-import type { LeaseReply, LeaseRequest, LeaseStep } from './lease-request.ts';
+import {
+  CommitUnknown,
+  type ResourceDatabase,
+  type SqlSession,
+  type SqlValue,
+} from './database.ts';
+import type { LeaseTableReply, LeaseRequest, LeaseStep } from './lease-request.ts';
 
 export const leaseTables = (countedKey: string): readonly string[] => [
   `leases (name TEXT PRIMARY KEY, owner TEXT, attempt BIGINT NOT NULL, fence BIGINT NOT NULL,
@@ -19,7 +24,10 @@ interface Statement {
 }
 
 /** Runs one request in one transaction. Never rejects: database errors are returned as replies. */
-export async function queryLease(database: Database, request: LeaseRequest): Promise<LeaseReply> {
+export async function queryLease(
+  database: ResourceDatabase,
+  request: LeaseRequest,
+): Promise<LeaseTableReply> {
   const { requestId, step, name, owner = '', leaseMs = 0, fence = '0' } = request;
   const requested = { name, owner, lease: BigInt(leaseMs), fence: BigInt(fence) };
   const { sql, params } = statements[step](requested, database.nowMs);

@@ -5,13 +5,13 @@
 import LibsqlDatabase from 'libsql';
 import {
   asSubquery,
-  type Database,
-  type SqlRow,
+  type ResourceDatabase,
+  type DatabaseRow,
   type SqlSession,
   type SqlValue,
 } from './database.ts';
 
-export function openLibsql(file: string): Database {
+export function openLibsql(file: string): ResourceDatabase {
   const writer = open(file);
   writer.exec('PRAGMA journal_mode = WAL');
   writer.exec('PRAGMA synchronous = NORMAL');
@@ -73,7 +73,7 @@ async function runTransaction<T>(
   }
 }
 
-function toRow(raw: unknown): SqlRow {
+function toRow(raw: unknown): DatabaseRow {
   const row: Record<string, SqlValue> = {};
   if (typeof raw !== 'object' || raw === null) return row;
   for (const [name, value] of Object.entries(raw)) row[name] = toValue(value);
@@ -86,7 +86,7 @@ function toValue(value: unknown): SqlValue {
   throw new TypeError('a column is neither number nor text');
 }
 
-function toTexts(row: SqlRow): Record<string, string | null> {
+function toTexts(row: DatabaseRow): Record<string, string | null> {
   return Object.fromEntries(
     Object.entries(row).map(([name, value]) => [name, value === null ? null : String(value)]),
   );

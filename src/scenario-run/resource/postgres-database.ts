@@ -6,8 +6,8 @@ import pg from 'pg';
 import {
   asSubquery,
   CommitUnknown,
-  type Database,
-  type SqlRow,
+  type ResourceDatabase,
+  type DatabaseRow,
   type SqlSession,
   type SqlValue,
 } from './database.ts';
@@ -17,7 +17,7 @@ const connections = 4;
 const bigintType = 20;
 
 /** Creates the schema of this run and uses it. */
-export async function openPostgres(url: string, run: string): Promise<Database> {
+export async function openPostgres(url: string, run: string): Promise<ResourceDatabase> {
   const schema = runSchema(run);
   const pool = openPool(url);
   await pool.query(`CREATE SCHEMA IF NOT EXISTS ${schema}`);
@@ -106,7 +106,7 @@ function sessionOf(client: pg.PoolClient): SqlSession {
       const text = sql.replace(/\?/g, () => `$${(index += 1)}`);
       const values = params.map((value) => (typeof value === 'bigint' ? String(value) : value));
       const result = await client.query<Record<string, SqlValue>>(text, values);
-      return result.rows satisfies readonly SqlRow[];
+      return result.rows satisfies readonly DatabaseRow[];
     },
   };
 }

@@ -7,7 +7,7 @@
 import { createServer, type Socket } from 'node:net';
 import { z } from 'zod';
 import { LineSplitter } from '../../domain/line-splitter.ts';
-import type { Database } from './database.ts';
+import type { ResourceDatabase } from './database.ts';
 import { queryLease } from './lease-table.ts';
 import {
   ledgerPage,
@@ -16,18 +16,18 @@ import {
   stockRun,
   type ResourceAction,
   type ResourceRequest,
-  type ServerSettings,
+  type ResourceSettings,
 } from './resource.ts';
 import { createTables, guards } from './shop-schema.ts';
 import { drawFence, readSubject, write } from './shop.ts';
 
 /** Both are the same database unless `stockApart` is set. */
 interface Databases {
-  readonly main: Database;
-  readonly stock: Database;
+  readonly main: ResourceDatabase;
+  readonly stock: ResourceDatabase;
 }
 
-async function openDatabases(settings: ServerSettings): Promise<Databases> {
+async function openDatabases(settings: ResourceSettings): Promise<Databases> {
   const main = await openDatabase(settings);
   await createTables(main);
   if (!settings.stockApart) return { main, stock: main };
@@ -37,7 +37,7 @@ async function openDatabases(settings: ServerSettings): Promise<Databases> {
   return { main, stock };
 }
 
-async function openDatabase(settings: ServerSettings): Promise<Database> {
+async function openDatabase(settings: ResourceSettings): Promise<ResourceDatabase> {
   if (settings.url === null)
     return (await import('./libsql-database.ts')).openLibsql(settings.file);
   const { openPostgres } = await import('./postgres-database.ts');
@@ -46,10 +46,10 @@ async function openDatabase(settings: ServerSettings): Promise<Database> {
 
 async function answer(
   { main, stock }: Databases,
-  settings: ServerSettings,
+  settings: ResourceSettings,
   request: ResourceRequest,
 ): Promise<unknown> {
-  const databaseOf = (action: ResourceAction): Database =>
+  const databaseOf = (action: ResourceAction): ResourceDatabase =>
     guards[action].table === 'stock' ? stock : main;
   switch (request.kind) {
     case 'write':
@@ -71,7 +71,7 @@ async function answer(
   }
 }
 
-async function rows(database: Database, requestId: string, sql: string): Promise<unknown> {
+async function rows(database: ResourceDatabase, requestId: string, sql: string): Promise<unknown> {
   try {
     return { requestId, rows: await database.select(sql) };
   } catch (error) {
@@ -102,7 +102,7 @@ function parseRequest(line: string): ResourceRequest | { readonly refused: unkno
   };
 }
 
-function serve(socket: Socket, databases: Databases, settings: ServerSettings): void {
+function serve(socket: Socket, databases: Databases, settings: ResourceSettings): void {
   const lines = new LineSplitter();
   let queue: Promise<void> = Promise.resolve();
   const handle = async (line: string): Promise<void> => {
@@ -131,7 +131,7 @@ function serve(socket: Socket, databases: Databases, settings: ServerSettings): 
   });
 }
 
-async function main(settings: ServerSettings): Promise<void> {
+async function main(settings: ResourceSettings): Promise<void> {
   const databases = await openDatabases(settings);
   const server = createServer((socket) => {
     serve(socket, databases, settings);

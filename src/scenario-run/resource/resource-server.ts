@@ -18,7 +18,7 @@ import {
   type ResourceOptions,
   type ResourceServer,
   type ResourceRequest,
-  type ServerSettings,
+  type ResourceSettings,
 } from './resource.ts';
 
 const serverMain = fileURLToPath(builtModule('scenario-run/resource/resource-server-main.js'));
@@ -42,7 +42,7 @@ export async function startResourceServer(options: ResourceOptions): Promise<Res
   const { pid } = child;
   if (pid === undefined) throw new InternalError('the resource did not start', { code: 'no-pid' });
   await options.onSpawn?.(pid);
-  const settings: ServerSettings = {
+  const settings: ResourceSettings = {
     accept: options.accept,
     url: options.url ?? null,
     file: join(options.folder, `resource-${options.run}.db`),

@@ -104,7 +104,7 @@ export const serverSettings = z.object({
   /** The stock goes to a second database: file or schema of `stockRun`. */
   stockApart: z.boolean(),
 });
-export type ServerSettings = z.infer<typeof serverSettings>;
+export type ResourceSettings = z.infer<typeof serverSettings>;
 
 /** Returns the schema or file name of the separate stock database. */
 export function stockRun(run: string): string {
@@ -166,7 +166,7 @@ export const refusals = [
   'wrong-state',
   'effect-in-doubt',
 ] as const;
-export type Refusal = (typeof refusals)[number];
+export type WriteRefusal = (typeof refusals)[number];
 
 /** One attempt that reached the resource. */
 export interface LedgerRow {

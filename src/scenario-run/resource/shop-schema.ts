@@ -3,7 +3,7 @@
  * its owner. There are no UNIQUE constraints on effects that an unprotected control must be able to
  * repeat.
  */
-import type { Database } from './database.ts';
+import type { ResourceDatabase } from './database.ts';
 import { leaseTables } from './lease-table.ts';
 import type { ResourceAction } from './resource.ts';
 
@@ -61,7 +61,7 @@ const tables = (countedKey: string): readonly string[] => [
     replayed BIGINT NOT NULL, code TEXT NOT NULL, at_ns TEXT NOT NULL)`,
 ];
 
-export async function createTables(database: Database): Promise<void> {
+export async function createTables(database: ResourceDatabase): Promise<void> {
   await database.transaction(async (session) => {
     for (const table of tables(database.countedKey)) {
       await session.all(`CREATE TABLE IF NOT EXISTS ${table}`, []);

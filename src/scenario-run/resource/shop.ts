@@ -6,8 +6,8 @@ import type { AcceptRule } from '../../domain/run/scenario.ts';
 import { admit } from './admission.ts';
 import {
   CommitUnknown,
-  type Database,
-  type SqlRow,
+  type ResourceDatabase,
+  type DatabaseRow,
   type SqlSession,
   type SqlValue,
 } from './database.ts';
@@ -16,7 +16,7 @@ import type {
   DrawRequest,
   ReadReply,
   ReadRequest,
-  Refusal,
+  WriteRefusal,
   WriteReply,
   WriteRequest,
 } from './resource.ts';
@@ -25,7 +25,7 @@ import { applyStep } from './shop-steps.ts';
 
 interface Decision {
   readonly accepted: boolean;
-  readonly code: 'accepted' | 'duplicate' | Refusal;
+  readonly code: 'accepted' | 'duplicate' | WriteRefusal;
   /** The version to return instead of the new ledger row's. */
   readonly version?: bigint;
   /** The request is admitted and new. Its step is applied after the ledger row is inserted. */
@@ -34,7 +34,7 @@ interface Decision {
 
 /** Never rejects: database errors are returned as replies. */
 export async function write(
-  database: Database,
+  database: ResourceDatabase,
   rule: AcceptRule,
   request: WriteRequest,
 ): Promise<WriteReply> {
@@ -50,7 +50,7 @@ export async function write(
 
 async function attempt(
   session: SqlSession,
-  database: Database,
+  database: ResourceDatabase,
   rule: AcceptRule,
   request: WriteRequest,
 ): Promise<WriteReply> {
@@ -78,9 +78,9 @@ async function attempt(
 
 async function lockSubject(
   session: SqlSession,
-  database: Database,
+  database: ResourceDatabase,
   { action, subject }: WriteRequest,
-): Promise<SqlRow> {
+): Promise<DatabaseRow> {
   const { table } = guards[action];
   await session.all(`INSERT INTO ${table} (id) VALUES (?) ON CONFLICT DO NOTHING`, [subject]);
   const [row] = await session.all(`SELECT * FROM ${table} WHERE id = ?${database.forUpdate}`, [
@@ -94,7 +94,7 @@ async function decide(
   session: SqlSession,
   rule: AcceptRule,
   request: WriteRequest,
-  row: SqlRow,
+  row: DatabaseRow,
 ): Promise<Decision> {
   const [first] = await session.all(
     'SELECT owner, fence, seq FROM operations WHERE operation_id = ? AND action = ?',
@@ -135,7 +135,7 @@ async function repeatedByAnother(session: SqlSession, request: WriteRequest): Pr
 }
 
 /** An order is closed or paid once, and only while open; everything else is allowed in any state. */
-function rightState({ action }: WriteRequest, row: SqlRow): boolean {
+function rightState({ action }: WriteRequest, row: DatabaseRow): boolean {
   return (action !== 'close-order' && action !== 'pay-order') || row['status'] === 'open';
 }
 
@@ -177,7 +177,10 @@ async function appendToLedger(
 }
 
 /** Returns the subject's current row. */
-export async function readSubject(database: Database, request: ReadRequest): Promise<ReadReply> {
+export async function readSubject(
+  database: ResourceDatabase,
+  request: ReadRequest,
+): Promise<ReadReply> {
   const { table } = guards[request.action];
   const [row = {}] = await database.transaction((session) =>
     session.all(`SELECT * FROM ${table} WHERE id = ?`, [request.subject]),
@@ -191,7 +194,7 @@ export async function readSubject(database: Database, request: ReadRequest): Pro
 
 /** Increments the token in one statement, so a rolled-back transaction consumes no token. */
 export async function drawFence(
-  database: Database,
+  database: ResourceDatabase,
   { requestId, subject }: DrawRequest,
 ): Promise<DrawReply> {
   try {

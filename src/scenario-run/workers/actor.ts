@@ -3,10 +3,10 @@
  * in the history. Each acquire uses a new owner token.
  */
 import { randomBytes } from 'node:crypto';
-import type { Action } from '../../domain/run/event.ts';
+import type { HistoryAction } from '../../domain/run/event.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import { stringToText } from '../../domain/text.ts';
-import type { Recorder } from '../../history/recorder.ts';
+import type { HistoryRecorder } from '../../history/recorder.ts';
 import type {
   InvokedMessage,
   LostMessage,
@@ -22,7 +22,7 @@ export interface ActorOptions {
   readonly proxies: WorkerProxies;
   /** The client name of the worker's connections. */
   readonly clientName: string;
-  readonly recorder: Recorder;
+  readonly recorder: HistoryRecorder;
   readonly lock: string;
   /** The prefix of all its lock names. */
   readonly prefix: string;
@@ -264,7 +264,7 @@ function otherLockOf(op: OpMessage | undefined): string | undefined {
 }
 
 /** The history distinguishes effects and checkpoints. All other business steps are writes. */
-function actionOf(action: OpMessage['action'], op: OpMessage | undefined): Action {
+function actionOf(action: OpMessage['action'], op: OpMessage | undefined): HistoryAction {
   if (action !== 'business') return action;
   if (op?.action !== 'business') return 'write';
   if (op.business === 'relay') return 'effect';

@@ -8,7 +8,7 @@ import type { AcquireRequest, Grant, LockClient, Reply } from '../../chaos/proto
 import type { ResourceClient } from '../resource/resource-client.ts';
 
 /** Requests the next token of `lock` from the resource. Returns undefined on failure. */
-export async function drawFence(
+export async function requestFence(
   resource: ResourceClient,
   requestId: string,
   lock: string,
@@ -27,7 +27,7 @@ export function withDrawnFence(client: LockClient, resource: ResourceClient): Lo
   ): Promise<Reply<{ grant: Grant }>> => {
     if (reply.outcome !== 'ok') return reply;
     drawn += 1;
-    const fence = await drawFence(resource, `${reply.grant.owner}/draw-${drawn}`, lock);
+    const fence = await requestFence(resource, `${reply.grant.owner}/draw-${drawn}`, lock);
     // The lock is held without a valid token, so work under it could not be fenced.
     const without = (code: string): Reply<never> => ({ outcome: 'unknown', code });
     if (fence === undefined) return without('fence-not-drawn');

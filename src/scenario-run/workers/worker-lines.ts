@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { stringToText } from '../../domain/text.ts';
 import { checkExactShape, entriesOf } from '../../platform/files/shapes.ts';
-import type { Problem } from '../../platform/files/yaml-source.ts';
+import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import { readReply, readRequest, writeReply, writeRequest } from '../resource/resource.ts';
 import {
   controllerMessage,
@@ -19,7 +19,7 @@ export function readMessage(line: string): WorkerMessage | string {
   } catch {
     return `a line is not JSON: "${stringToText(line.slice(0, 80))}"`;
   }
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const message = checkExactShape(workerMessage, value, [], problems);
   if (message !== undefined) return message;
   const { path, message: what } = problems[0] ?? { path: [], message: 'it is invalid' };

@@ -11,7 +11,7 @@ import {
 } from '../../chaos/protocol/protocol.ts';
 import type { ResourceClient } from '../resource/resource-client.ts';
 import { CallerDeadline } from './caller-deadline.ts';
-import { drawFence } from './drawn-fence.ts';
+import { requestFence } from './drawn-fence.ts';
 import { runBusiness } from './worker-business.ts';
 import { acquireAs, confirmAs } from './worker-acquire.ts';
 import { workerMutationOf, type WorkerMutation } from './worker-mutations.ts';
@@ -233,7 +233,7 @@ export class WorkerSession {
     const { workerId, lock, fence: from } = this.#init;
     const owner = stringToText(`${workerId}.bypass`);
     const fence =
-      from === 'resource' ? await drawFence(this.#resource, `${id}/draw`, lock) : undefined;
+      from === 'resource' ? await requestFence(this.#resource, `${id}/draw`, lock) : undefined;
     return { owner, fence, grantedTtlMs: 0, validUntilNs: nowNs(), record: lock };
   }
 

@@ -7,7 +7,7 @@ const busyMs = 3;
 const idleMs = 9;
 
 /** Returns when the file is removed, or after `atMostMs`. */
-export function starve({ untilGone, atMostMs }: StarveMessage): void {
+export function blockEventLoop({ untilGone, atMostMs }: StarveMessage): void {
   const nothing = new Int32Array(new SharedArrayBuffer(4));
   const deadline = performance.now() + atMostMs;
   while (existsSync(untilGone) && performance.now() < deadline) {

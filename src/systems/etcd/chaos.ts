@@ -1,8 +1,8 @@
 /** etcd in scenarios and in application tests. */
-import type { ChaosSupport } from '../../chaos/protocol/support.ts';
+import type { ScenarioSupport } from '../../scenario-run/faults/catalog.ts';
 import type { AppSupport } from '../../app-test/services.ts';
 
-export const chaos: ChaosSupport = {
+export const chaos: ScenarioSupport = {
   protocols: [
     {
       id: 'etcd-lease',

@@ -1,12 +1,12 @@
 /** Redis in scenarios and in application tests. */
 import { parseTargetUrl } from '../../domain/parse-target.ts';
 import { redisSchemes } from './target.ts';
-import type { ChaosSupport } from '../../chaos/protocol/support.ts';
+import type { ScenarioSupport } from '../../scenario-run/faults/catalog.ts';
 import type { AppSupport } from '../../app-test/services.ts';
 
 const kinds = ['redis', 'redis-sentinel', 'redis-cluster'];
 
-export const chaos: ChaosSupport = {
+export const chaos: ScenarioSupport = {
   protocols: [
     {
       id: 'redis-fenced',

@@ -98,7 +98,7 @@ it('restores ZooKeeper nodes, unless one is ephemeral', async () => {
   const client = await attach({
     target,
     session: undefined,
-    wishMs: 30_000,
+    requestedTimeoutMs: 30_000,
     lastZxid: 0n,
     requestTimeoutMs: 10_000,
   });

@@ -1,7 +1,7 @@
 /** Runs a built-in scenario in-process, without controls, using the caller's faults. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { Driver } from '../../../src/chaos/drivers/driver.ts';
+import type { DeploymentDriver } from '../../../src/chaos/drivers/driver.ts';
 import { liveDriver } from '../../../src/chaos/drivers/live.ts';
 import type { Fault } from '../../../src/scenario-run/faults/fault.ts';
 import { newRunId } from '../../../src/chaos/store/run-folder.ts';
@@ -32,7 +32,7 @@ export function runClassic(
 
 export interface RunPlace {
   readonly kind: TargetKind;
-  readonly driver: Driver;
+  readonly driver: DeploymentDriver;
   readonly folder: string;
 }
 

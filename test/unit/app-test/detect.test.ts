@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { valueOf } from '../../../src/app-test/detect/values.ts';
+import { templateFor } from '../../../src/app-test/detect/values.ts';
 import { findAddresses } from '../../../src/app-test/detect/addresses.ts';
 import {
   requireRedirectable,
@@ -29,7 +29,7 @@ function redirect(files: Texts, env: Texts = {}) {
   const channelOf = (server: string) =>
     /^(?:http:(.*)|(postgres|mysql|redis|etcd))$/.exec(server)?.slice(1).join('');
   return Object.fromEntries(
-    addresses.map((one) => [one.variable, valueOf(one, channelOf(one.server))]),
+    addresses.map((one) => [one.variable, templateFor(one, channelOf(one.server))]),
   );
 }
 

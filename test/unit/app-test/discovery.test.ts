@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import type { Exchange } from '../../../src/app-test/instance/trace.ts';
 import { LockDiscovery } from '../../../src/app-test/lock/discovery.ts';
 import { emptyStore } from '../../../src/app-test/lock/no-locks.ts';
-import type { Grant } from '../../../src/app-test/lock/grant.ts';
+import type { InstanceGrant } from '../../../src/app-test/lock/grant.ts';
 import type { RecordKind } from '../../../src/app-test/services.ts';
 
 /** @param use words: nx, script, plain; expires; released; work; undeclared */
-function grant(record: string, use: string): Grant {
+function grant(record: string, use: string): InstanceGrant {
   const has = (word: string) => use.split(' ').includes(word);
   const condition = has('nx') ? undefined : has('script') ? 'hidden' : 'none';
   const records = has('undeclared') ? [] : [record];

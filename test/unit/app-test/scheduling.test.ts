@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { AppFile } from '../../../src/app-test/file/read.ts';
-import type { Profile } from '../../../src/app-test/instance/profile.ts';
+import type { TimingProfile } from '../../../src/app-test/instance/profile.ts';
 import { parallelObstacle, reuseObstacle } from '../../../src/app-test/reuse/sharing.ts';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import { SweepProgress } from '../../../src/app-test/sweep-progress.ts';
@@ -101,7 +101,7 @@ it('runs one trial at a time on servers that are not temporary', () => {
 });
 
 it('does not reuse a process whose files or start-up data are reset', () => {
-  const profile = (writesAtStartup: boolean) => ({ writesAtStartup }) as Profile;
+  const profile = (writesAtStartup: boolean) => ({ writesAtStartup }) as TimingProfile;
   expect(reuseObstacle(file(resetsFile), profile(false))).toBeUndefined();
   expect(reuseObstacle(file({}), profile(true))).toBeUndefined();
   expect(reuseObstacle(file(resetsFile), profile(true))).toBeDefined();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Inconclusive } from '../../../src/app-test/inconclusive.ts';
 import { planTrials, strategies } from '../../../src/app-test/strategies/registry.ts';
-import type { Outcome, TrialPlan } from '../../../src/app-test/strategies/strategy.ts';
+import type { StrategyResult, TrialPlan } from '../../../src/app-test/strategies/strategy.ts';
 import { appFaultNames, type AppFaultName } from '../../../src/domain/run/app-faults.ts';
 import { trialId, type TrialReport } from '../../../src/domain/run/app-report.ts';
 import { anywhere, lock, play, point, program, request } from './fake-world.ts';
@@ -124,14 +124,14 @@ describe('overlap', () => {
   });
 
   test('lets B give up once, and at every point only if it then uses the data', () => {
-    const done = (plan: TrialPlan, outcome: Partial<Outcome>) => ({
+    const done = (plan: TrialPlan, outcome: Partial<StrategyResult>) => ({
       report: { ...plan, events: [] } as unknown as TrialReport,
       outcome: { outcome: 'passed', ...outcome } as const,
     });
     const singles = [point('SELECT'), update].map((one) =>
       done(at('overlap', { point: one }), { busy: 'waited', pairs: [update] }),
     );
-    const next = (busy?: Outcome['busy']) => {
+    const next = (busy?: StrategyResult['busy']) => {
       const patient = busy && done(at('overlap', { variant: 'gives-up' }), { busy });
       return strategies.overlap
         .followUps?.([singles, patient ?? []].flat(), program())

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { stepsOf } from '../../../src/app-test/lock/commits.ts';
+import { commitStepsOf } from '../../../src/app-test/lock/commits.ts';
 import { Trace } from '../../../src/app-test/instance/trace.ts';
 import { skipAttributes } from '../../../src/systems/sql/mysql/app/packets.ts';
 import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
@@ -25,13 +25,13 @@ it('separates a release from the acquisition that it unblocked', () => {
   });
   const row = (id: string) => ({ id, values: [id], waiting: false, expiry: 'server' }) as const;
   expect(
-    stepsOf({ before: [{ ...row('A'), owner: 'A' }], after: [row('B')] }, commits),
+    commitStepsOf({ before: [{ ...row('A'), owner: 'A' }], after: [row('B')] }, commits),
   ).toMatchObject([
     { after: [], cause: { instance: 'A' } },
     { after: [{ id: 'B' }], cause: { instance: 'B' } },
   ]);
   // B's upsert waited for A's acquisition, and changed nothing.
-  expect(stepsOf({ before: [], after: [row('A')] }, commits)).toMatchObject([
+  expect(commitStepsOf({ before: [], after: [row('A')] }, commits)).toMatchObject([
     { cause: { instance: 'A' } },
   ]);
 });

@@ -80,7 +80,7 @@ export const registerAudit: RegisterCommand = (program, io, setExit) => {
     .argument('<check>', 'check ID, such as R04')
     .addHelpText('after', explainExamples)
     .action(async (id: string) => {
-      const { explain } = await import('./run.ts');
+      const { printCheck: explain } = await import('./run.ts');
       setExit(await explain(id, io));
     });
 };

@@ -9,7 +9,7 @@ import { amount } from '../../../domain/amount.ts';
 import type { AuditReport, Severity } from '../../../domain/audit/audit-report.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
-import type { Profile } from '../../../domain/audit/profile.ts';
+import type { AuditProfile } from '../../../domain/audit/profile.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { auditJson, auditJunit, auditMarkdown } from '../../../reports/audit/terminal.ts';
 import { explainCheck, renderCheckList } from '../../../reports/audit/checks.ts';
@@ -47,7 +47,7 @@ const defaultLeaseMs = 10_000;
  * Describes one check in full.
  * @throws {UsageError} `unknown-check`
  */
-export async function explain(id: string, io: Io): Promise<ExitCode> {
+export async function printCheck(id: string, io: Io): Promise<ExitCode> {
   const check = findCheck(combineChecks(await auditSuites()), id);
   return print(
     explainCheck(check)
@@ -137,7 +137,7 @@ function auditOne(backend: Backend, plan: AuditPlan, io: Io): Promise<AuditRepor
 
 function leaseLimit(
   { lease }: AuditOptions,
-  profile: Profile | undefined,
+  profile: AuditProfile | undefined,
 ): Pick<Limits, 'leaseMs' | 'leaseFrom'> {
   if (lease !== undefined) return { leaseMs: lease, leaseFrom: '--lease' };
   if (profile?.leaseMs === undefined) return { leaseMs: defaultLeaseMs };

@@ -9,7 +9,7 @@ import { knownWord } from '../../../reports/locks/words.ts';
 import { contextsOf, type ConfigOption } from '../../contexts.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
-import { telling } from '../../output.ts';
+import { withProgress } from '../../output.ts';
 import { withTarget } from '../../target-options.ts';
 
 export interface TestContextsOptions extends ConfigOption {
@@ -77,7 +77,7 @@ export async function testContexts(
 async function testOne(context: Context, options: TestContextsOptions, io: Io): Promise<Tested> {
   const here = { ...options, context: [context.name] };
   const seen = await withTarget(here, io, (backend) =>
-    telling(`asking ${context.name}`, io, async () => ({
+    withProgress(`asking ${context.name}`, io, async () => ({
       target: backend.display,
       probe: await backend.probe(io.signal),
       ...(await poll(backend, io)),

@@ -25,7 +25,8 @@ export const registerHeal: RegisterCommand = (program, io, setExit) => {
     );
   addOutputOption(command, ['table', 'json']).addHelpText('after', details);
   command.action(async (options: { output: string }) => {
-    const { heal, secretsFrom } = await import('../../../chaos/heal.ts');
+    const { heal } = await import('../../../chaos/heal.ts');
+    const { secretsFrom } = await import('../../../chaos/recovery/secrets.ts');
     const runs = await heal(await chaosSystems(), io.env, secretsFrom(io.env));
     const { tidyLabs } = await import('../../../lab/leftovers.ts');
     const labs = await tidyLabs(io.env);

@@ -3,7 +3,7 @@
  * log and a `watch --record` file.
  */
 import { buildIndex, type TableHistory } from '../../../history/model/build-index.ts';
-import type { HistoryIndex, LockHistory } from '../../../history/model/history.ts';
+import type { HistoryIndex, IndexedLock } from '../../../history/model/history.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { parseText } from '../../../domain/text.ts';
@@ -14,7 +14,7 @@ import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/termina
 import {
   tellLock,
   type LockTimeline,
-  type TimelineEntry,
+  type LockTimelineEntry,
   type WorkOverlap,
 } from '../../../history/timeline/lock-timeline.ts';
 import { addResourceRows, wallClockOf } from '../../../history/timeline/wall-clock.ts';
@@ -88,9 +88,9 @@ function recordingOf(name: string, options: HistoryOptions): Promise<Recorded | 
 /** Converts a recording to entries on the events' timeline. */
 function seenBy(
   recorded: Recorded | undefined,
-  { grants }: LockHistory,
+  { grants }: IndexedLock,
   wallMs: number | undefined,
-): readonly TimelineEntry[] {
+): readonly LockTimelineEntry[] {
   if (recorded === undefined) return [];
   if (wallMs === undefined) {
     throw new UsageError(
@@ -158,7 +158,7 @@ function secondsOf(ns: number): string {
 }
 
 function statements(
-  { grants }: LockHistory,
+  { grants }: IndexedLock,
   { entries, overlaps }: LockTimeline,
   wallMs: number | undefined,
 ): readonly string[] {

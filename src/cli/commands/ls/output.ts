@@ -12,7 +12,7 @@ import {
 } from '../../../reports/locks/list.ts';
 import type { Column } from '../../../platform/terminal/table.ts';
 import type { Io } from '../../io.ts';
-import { paintFor, type LineWriter, type Progress } from '../../output.ts';
+import { paintFor, type LineWriter, type ProgressLine } from '../../output.ts';
 import { writeNotes } from '../../fitted-output.ts';
 import { fitTable, hasValue, type FittedTable } from '../../../reports/locks/fitted-table.ts';
 import { displayWidth } from '../../../platform/terminal/width.ts';
@@ -31,7 +31,7 @@ export interface ListingSink {
 /** Prints each server warning once, because it applies to many rows. */
 export function serverWarner(
   io: Io,
-  progress: Progress,
+  progress: ProgressLine,
 ): (answer: Pick<LockSnapshot, 'server'>) => void {
   const warned = new Set<string>();
   return ({ server }) => {
@@ -47,7 +47,7 @@ export function serverWarner(
 
 export interface ListingPlace {
   readonly writer: LineWriter;
-  readonly progress: Progress;
+  readonly progress: ProgressLine;
   /** With several targets, the label that identifies each row's source. */
   readonly withTarget: TargetWord | false;
   /** Set if the locks come from a capture. */

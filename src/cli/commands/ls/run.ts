@@ -6,7 +6,7 @@ import { parseText } from '../../../domain/text.ts';
 import { summaryLines, type TargetWord } from '../../../reports/locks/list.ts';
 import { reportMissing } from '../../exit.ts';
 import type { Io } from '../../io.ts';
-import { lineWriter, progressOn, readWords, ticking, type Progress } from '../../output.ts';
+import { lineWriter, progressOn, readWords, ticking, type ProgressLine } from '../../output.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import type { FailedTarget } from '../../chosen-targets.ts';
 import { openEach, targetFlag, type OpenedTarget } from '../../target-options.ts';
@@ -188,7 +188,7 @@ function queryOf(
 interface ListContext extends Listing {
   readonly sink: ListingSink;
   readonly totals: Totals;
-  readonly progress: Progress;
+  readonly progress: ProgressLine;
 }
 
 /** `index` is the position in the list of targets. */

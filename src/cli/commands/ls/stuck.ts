@@ -1,5 +1,5 @@
 /** `ls --stuck`: buffers a listing, then prints the locks that need attention and their fixes. */
-import { causeOf, type Cause } from '../../../domain/lock/diagnosis.ts';
+import { causeOf, type StuckCause } from '../../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import type { Subject } from '../../../inspect/triage/observe.ts';
@@ -10,7 +10,7 @@ import type { Context } from '../../config/contexts-schema.ts';
 import type { Io } from '../../io.ts';
 import { refFlags } from '../../lock-ref.ts';
 import { aboutLock, isSessionLock } from '../../next-command.ts';
-import { telling } from '../../output.ts';
+import { withProgress } from '../../output.ts';
 import { targetFlag } from '../../target-options.ts';
 import type { ListOptions } from './options.ts';
 import type { ListingSink } from './output.ts';
@@ -52,7 +52,7 @@ export class StuckListing {
 
   async print({ sink, totals, save }: Output): Promise<void> {
     const backends = this.#sources.map(({ backend }) => backend);
-    const { stuck, summary } = await telling('observing the locks', this.#io, () =>
+    const { stuck, summary } = await withProgress('observing the locks', this.#io, () =>
       this.#triage.finish(backends, this.#io.signal),
     );
     const cures: string[] = [];
@@ -84,19 +84,19 @@ export class StuckListing {
       const flags = [...this.#targetFlags(target, 'release'), '--end-session', '--execute'];
       return aboutLock('release', lock.blockedBy, flags);
     }
-    const cure = cureOf(subject, backend);
+    const action = actionOf(subject, backend);
     const { pattern = [] } = this.#options;
-    return aboutLock(cure, lock.ref.name, [
-      ...this.#targetFlags(target, cure),
-      ...refFlags({ pattern }, cure === 'clean' ? { name: lock.ref.name } : lock.ref),
-      ...(cure === 'release' && isSessionLock(lock) ? ['--end-session'] : []),
-      ...(cure === 'show' ? [] : ['--execute']),
+    return aboutLock(action, lock.ref.name, [
+      ...this.#targetFlags(target, action),
+      ...refFlags({ pattern }, action === 'clean' ? { name: lock.ref.name } : lock.ref),
+      ...(action === 'release' && isSessionLock(lock) ? ['--end-session'] : []),
+      ...(action === 'show' ? [] : ['--execute']),
     ]);
   }
 
-  #targetFlags(index: number, cure: Cause['cure']): readonly string[] {
+  #targetFlags(index: number, action: StuckCause['action']): readonly string[] {
     const context = this.#sources[index]?.context;
-    const usesOtherAccount = cure !== 'show' && context?.release !== undefined;
+    const usesOtherAccount = action !== 'show' && context?.release !== undefined;
     const options: ListOptions = usesOtherAccount
       ? { ...this.#options, passwordIsReadOnly: true }
       : this.#options;
@@ -112,7 +112,7 @@ export class StuckListing {
     const { save, state, limit } = this.#options;
     if (backend === undefined || this.#sources.length > 1 || stuck.length < 2) return [];
     const needsRelease = (one: Subject): boolean =>
-      cureOf(one, backend) === 'release' && one.isInCycle !== true && !isSessionLock(one.lock);
+      actionOf(one, backend) === 'release' && one.isInCycle !== true && !isSessionLock(one.lock);
     if ((state ?? limit) !== undefined || !stuck.every(needsRelease)) return [];
     const words = [shellQuote(save ?? 'FILE'), ...this.#targetFlags(0, 'release'), '--execute'];
     return [
@@ -123,12 +123,12 @@ export class StuckListing {
 }
 
 /** Falls back to `show` if the usual fix cannot work on this lock. */
-function cureOf({ lock, detail }: Subject, backend: Backend): Cause['cure'] {
-  const { cure } = causeOf(lock);
+function actionOf({ lock, detail }: Subject, backend: Backend): StuckCause['action'] {
+  const { action } = causeOf(lock);
   const isPossible = {
     release: lock.identity !== undefined,
     clean: backend.cleaning.can && (detail === undefined || detail.leftovers !== undefined),
     show: true,
   };
-  return isPossible[cure] && lock.server.replicaOf === undefined ? cure : 'show';
+  return isPossible[action] && lock.server.replicaOf === undefined ? action : 'show';
 }

@@ -1,5 +1,5 @@
 /** Counts a listing across all its targets and builds the summary. */
-import type { ListTally, Perhaps } from '../../../locks/backend.ts';
+import type { ListTally, PossibleLocks } from '../../../locks/backend.ts';
 import { isOtherRecord, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { UndescribedTable } from '../../../domain/lock/undescribed-table.ts';
 import type { ListSummary } from '../../../reports/locks/list.ts';
@@ -22,7 +22,7 @@ export class Totals {
   #read = 0;
   #others = 0;
   #hidden = 0;
-  #perhaps: Perhaps = { count: 0, names: [] };
+  #perhaps: PossibleLocks = { count: 0, names: [] };
   #limited = false;
   #missed = 0;
   #below: string | undefined;

@@ -7,7 +7,7 @@ import { executeBulkRelease } from '../../../inspect/release/bulk-execute.ts';
 import { planBulkRelease, type BulkPlan } from '../../../inspect/release/bulk-plan.ts';
 import { clusterIdOf, type PlanRequest } from '../../../inspect/release/plan.ts';
 import type { Io } from '../../io.ts';
-import { telling } from '../../output.ts';
+import { withProgress } from '../../output.ts';
 import { askLine } from '../../prompts.ts';
 import { contextRules, mustType, openAuditLog } from '../../release-consent.ts';
 import { withTarget } from '../../target-options.ts';
@@ -43,7 +43,7 @@ export async function runBulkRelease(
       io.err(`fencepost: the capture has several targets; this plan covers only ${display}\n`);
     checkConfirmOption(locks.length, options, io);
     const log = await openAuditLog(options, io);
-    let plan = await telling('reading the locks', io, (onProgress) =>
+    let plan = await withProgress('reading the locks', io, (onProgress) =>
       planBulkRelease(locks, { backend, probe, memory: log, signal, requestFor, onProgress }),
     );
     const how = executeOptions(request, options);
@@ -58,7 +58,7 @@ export async function runBulkRelease(
     if (!executing || !view.json) await showBulkPlan(plan, view, io);
     if (!executing) return exitCodeOf(bulkRows(plan));
     if (mustType(request, options, io)) plan = await confirmTyped(plan, io);
-    const report = await telling('releasing', io, (onProgress) =>
+    const report = await withProgress('releasing', io, (onProgress) =>
       executeBulkRelease(plan.ready, { ...how, backend, log, signal, onProgress }),
     );
     await showBulkOutcome(plan, report, view, io);

@@ -8,7 +8,7 @@ import type { ExecuteOptions } from '../../../inspect/release/execute.ts';
 import { soonMs } from '../../../inspect/release/guards/owner.ts';
 import type { PlanRequest } from '../../../inspect/release/plan.ts';
 import type { ChosenTarget } from '../../chosen-targets.ts';
-import type { FenceKey } from '../../config/contexts-schema.ts';
+import type { FenceKeyRule } from '../../config/contexts-schema.ts';
 import type { Io } from '../../io.ts';
 import { operator, requestedAction, userName } from '../../release-consent.ts';
 import type { ReleaseCommandOptions } from './options.ts';
@@ -47,7 +47,7 @@ export function executeOptions(
 }
 
 /** Returns the fence key that the context configures for this lock name. */
-function fenceKeyOf(name: Text, keys: readonly FenceKey[]): Text | undefined {
+function fenceKeyOf(name: Text, keys: readonly FenceKeyRule[]): Text | undefined {
   const found = keys.find(({ locks }) => globMatcher([locks], 'exact')(name));
   return found === undefined ? undefined : parseText(found.key.replaceAll('{name}', () => name));
 }

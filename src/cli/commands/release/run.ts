@@ -11,7 +11,7 @@ import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
 import { leaseWatch } from '../../lease-watch.ts';
 import { namedLock } from '../../lock-name.ts';
-import { telling } from '../../output.ts';
+import { withProgress } from '../../output.ts';
 import {
   contextRules,
   givenReason,
@@ -72,7 +72,7 @@ function makePlan(
   log: AuditLog,
   io: Io,
 ): Promise<ReleasePlan> {
-  return telling('reading the lock', io, (say, tell) =>
+  return withProgress('reading the lock', io, (say, tell) =>
     planRelease(backend, request, log, io.signal, leaseWatch(request.observe, say, tell)),
   );
 }
@@ -120,7 +120,7 @@ async function execute(
     ? await confirmTyped(planned, options, io)
     : planned;
   const how = executeOptions(plan.request, options);
-  const report = await telling('releasing', io, (say) => {
+  const report = await withProgress('releasing', io, (say) => {
     const onPoll = (seen: string, elapsedMs: number, totalMs: number): void => {
       say(`now ${seen}; verifying, ${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}…`);
     };
@@ -154,7 +154,7 @@ async function wait(
   io: Io,
   until?: 'expiry-or-renewal',
 ): Promise<ExitCode> {
-  const waited = await telling('reading the lock', io, (say) =>
+  const waited = await withProgress('reading the lock', io, (say) =>
     waitForExpiry(
       backend,
       request,

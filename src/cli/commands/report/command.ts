@@ -28,7 +28,7 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
   command.action(async (runs: readonly string[], options: ReportOptions) => {
     const { readMergedRun, reportOf } = await import('../../saved-shards.ts');
     const { printRun } = await import('../run/output.ts');
-    const { exitOf } = await import('../run/places.ts');
+    const { runExitWith: exitOf } = await import('../run/places.ts');
     const { printAppReport } = await import('../test/output.ts');
     const found = readMergedRun(runs, options.out);
     await ('folder' in found

@@ -1,15 +1,15 @@
 /** Selects the scenarios or plan, the lab or target, and the matrix columns for `run`. */
 import { randomBytes } from 'node:crypto';
-import type { Driver } from '../../../chaos/drivers/driver.ts';
+import type { DeploymentDriver } from '../../../chaos/drivers/driver.ts';
 import { labDriver } from '../../../chaos/drivers/lab.ts';
 import { liveDriver } from '../../../chaos/drivers/live.ts';
-import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
+import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
 import {
   readPlanFile,
   type PlayedPlan,
   type ScenarioSource,
 } from '../../../scenario-run/plan/plan-file.ts';
-import type { Column } from '../../../scenario-run/plan/plan.ts';
+import type { MatrixColumn } from '../../../scenario-run/plan/plan.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import {
   displayTarget,
@@ -21,7 +21,7 @@ import { rulingContext } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
 import type { RunOptions } from './options.ts';
-import { meansOf } from './permission.ts';
+import { permissionsOf } from './permission.ts';
 import { requirePlaces } from './places.ts';
 import { readScenarios, toScenario } from './scenario-files.ts';
 import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
@@ -30,17 +30,17 @@ import { labRecipe, systemOf } from '../../../systems/registry.ts';
 import type { Shard } from '../../../domain/run/shard.ts';
 
 interface ChosenDeployment {
-  readonly driver: Driver;
+  readonly driver: DeploymentDriver;
   readonly password: Secret | undefined;
   /** Undefined for the lab, whose servers have not started yet. */
   readonly target: Target | undefined;
   /** The actions allowed on the target's servers. Undefined for the lab, which allows all. */
-  readonly means: LiveMeans | undefined;
+  readonly permissions: LivePermissions | undefined;
 }
 
 interface ChosenRun {
   readonly scenarios: readonly ScenarioSource[];
-  readonly columns: readonly Column[];
+  readonly columns: readonly MatrixColumn[];
   readonly seed: string;
   readonly repeat: number;
   readonly varySeed: boolean;
@@ -131,7 +131,7 @@ export async function chooseDeployment(
       }),
       password: undefined,
       target: undefined,
-      means: undefined,
+      permissions: undefined,
     };
   }
   if (!named && io.env['FENCEPOST_TARGET'] === undefined) {
@@ -154,8 +154,13 @@ export async function chooseDeployment(
       'use another target, or add `chaos: allowed` to the context',
     );
   }
-  const means = await meansOf(catalog, chosen, options, io);
-  return { driver: liveDriver(catalog, target, means), password: target.password, target, means };
+  const permissions = await permissionsOf(catalog, chosen, options, io);
+  return {
+    driver: liveDriver(catalog, target, permissions),
+    password: target.password,
+    target,
+    permissions,
+  };
 }
 
 /** @param only the target's kind, or undefined for the lab, which can start any kind */
@@ -163,10 +168,10 @@ function columnsOf(
   catalog: ChaosCatalog,
   list: string,
   only: TargetKind | undefined,
-): readonly Column[] {
+): readonly MatrixColumn[] {
   const kinds = only === undefined ? catalog.kinds : [only];
   if (list === 'all') {
-    const columns = kinds.map((kind): Column => ({ name: kind, kind, protocol: undefined }));
+    const columns = kinds.map((kind): MatrixColumn => ({ name: kind, kind, protocol: undefined }));
     // For comparison, add a column with conditional writes and no lock.
     return only === undefined ? [...columns, columnOf(catalog, 'none', kinds)] : columns;
   }
@@ -174,7 +179,7 @@ function columnsOf(
 }
 
 /** `KIND`, `PROTOCOL` on the first kind that it runs on, or `KIND/PROTOCOL`. */
-function columnOf(catalog: ChaosCatalog, word: string, kinds: readonly TargetKind[]): Column {
+function columnOf(catalog: ChaosCatalog, word: string, kinds: readonly TargetKind[]): MatrixColumn {
   const kind = kinds.find((known) => word === known || word.startsWith(`${known}/`));
   if (kind !== undefined && kind === word) return { name: word, kind, protocol: undefined };
   const protocol = kind === undefined ? word : word.slice(kind.length + 1);

@@ -1,6 +1,6 @@
 /** Checks that both the command line and the target permit faults on live servers. */
-import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
-import { serverFaults } from '../../../scenario-run/plan/require-faults.ts';
+import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
+import { serverFaultsOf } from '../../../scenario-run/plan/require-faults.ts';
 import { queryPermission, liveGuards, type LiveFinding } from '../../../chaos/live/permission.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { RunPlan } from '../../../scenario-run/plan/plan.ts';
@@ -25,12 +25,12 @@ import type { CellRequest } from '../../../scenario-run/plan/cells.ts';
  * Returns the actions that the command line and context allow. Does not query the target.
  * @throws {UsageError} `unknown-fault`, `exposed-config`
  */
-export async function meansOf(
+export async function permissionsOf(
   catalog: Pick<ChaosCatalog, 'faultNames'>,
   { context }: ChosenTarget,
   options: TargetOptions & Pick<RunOptions, 'allow'>,
   io: Io,
-): Promise<LiveMeans> {
+): Promise<LivePermissions> {
   const allowed = options.allow ?? [];
   for (const name of allowed) checkFault(name, catalog.faultNames);
   if (context?.chaosAllowed !== true) {
@@ -88,7 +88,10 @@ export interface Permitted {
  * @throws {GuardRefused} `chaos-refused`
  */
 export async function queryTarget(
-  { target, means }: { readonly target: Target | undefined; readonly means: LiveMeans | undefined },
+  {
+    target,
+    permissions,
+  }: { readonly target: Target | undefined; readonly permissions: LivePermissions | undefined },
   { catalog, scenarios }: CellRequest,
   plan: RunPlan,
   options: RunOptions,
@@ -99,8 +102,8 @@ export async function queryTarget(
   const planned = new Set(plan.cells.map(({ scenario }) => scenario));
   const all = scenarios
     .filter(({ name }) => planned.has(name))
-    .flatMap((scenario) => serverFaults(scenario, catalog));
-  return requirePermission(catalog, { target, means }, [...new Set(all)], overrides, io);
+    .flatMap((scenario) => serverFaultsOf(scenario, catalog));
+  return requirePermission(catalog, { target, permissions }, [...new Set(all)], overrides, io);
 }
 
 /**
@@ -110,13 +113,19 @@ export async function queryTarget(
  */
 export async function requirePermission(
   systems: ChaosSystems,
-  { target, means }: Parameters<typeof queryTarget>[0],
+  { target, permissions }: Parameters<typeof queryTarget>[0],
   faults: readonly string[],
   overrides: ReadonlyMap<string, string>,
   io: Io,
 ): Promise<Permitted | undefined> {
-  if (target === undefined || means?.context === undefined || faults.length === 0) return undefined;
-  const { findings, until } = await queryPermission(systems, target, means.context, overrides);
+  if (target === undefined || permissions?.context === undefined || faults.length === 0)
+    return undefined;
+  const { findings, until } = await queryPermission(
+    systems,
+    target,
+    permissions.context,
+    overrides,
+  );
   io.err(`fencepost: ${faults.join(', ')} will act on the servers of ${displayTarget(target)}\n`);
   for (const line of findings.flatMap(linesOf)) io.err(`${printable(line)}\n`);
   const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');

@@ -101,7 +101,7 @@ function whyLost(what: string, act: () => void): readonly string[] {
  * Converts the report's stored number to an exit code. A pass whose evidence could not be saved is
  * inconclusive.
  */
-export function exitOf(
+export function runExitWith(
   { exitCode }: Pick<RunReport, 'exitCode'>,
   unwritten: readonly string[],
 ): ExitCode {

@@ -5,20 +5,24 @@ import { permittedMs } from '../../../chaos/live/permission.ts';
 import { planFileText, requireSamePlan } from '../../../scenario-run/plan/plan-file.ts';
 import { rehearse } from '../../../scenario-run/engine/rehearsal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
-import type { Progress, RunContext, RunRequest } from '../../../scenario-run/engine/run-request.ts';
+import type {
+  StepProgress,
+  RunContext,
+  RunRequest,
+} from '../../../scenario-run/engine/run-request.ts';
 import { planScenarios, runScenarios } from '../../../scenario-run/engine/runner.ts';
 import type { RunPlan } from '../../../scenario-run/plan/plan.ts';
 import { shrinkFailing, type Shrinking } from '../../../scenario-run/engine/shrink-run.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
 import { Secret, type Target } from '../../../domain/target.ts';
-import { checkResourceUrl } from '../../../scenario-run/resource/resource-url.ts';
+import { checkResourceUrl } from '../../../chaos/recovery/resource-url.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { renderPlan } from '../../../reports/run/plan.ts';
 import { version } from '../../version.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
-import { exitOf, saveReport, printFiles, writeReports } from './places.ts';
+import { runExitWith, saveReport, printFiles, writeReports } from './places.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import { printRun } from './output.ts';
 import type { RunOptions } from './options.ts';
@@ -46,7 +50,7 @@ export async function run(
     controls: options.controls,
     failFast: options.failFast === true,
     resourceUrl,
-    live: deployment.means,
+    live: deployment.permissions,
     tool: version(),
   };
   const plan = requireSamePlan(options.plan ?? '', chosen.played, await planScenarios(request));
@@ -84,7 +88,7 @@ export async function run(
     const unwritten = [...lost, ...writeReports({ folder, report }, options)];
     printFiles(folder, unwritten, io);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);
-    return exitOf(report, unwritten);
+    return runExitWith(report, unwritten);
   } finally {
     letExit();
   }
@@ -168,13 +172,13 @@ function printStart(runId: string, { seed, notApplicable }: RunPlan, io: Io): vo
 }
 
 /** Includes the scenario name if there are several. */
-function nameOf({ scenario, column, execution }: Progress, several: boolean): string {
+function nameOf({ scenario, column, execution }: StepProgress, several: boolean): string {
   const cell = several ? `${scenario} on ${column}` : column;
   return execution === 'main' ? cell : `${cell}, control ${execution}`;
 }
 
 function showProgress(
-  { done, total, step }: Progress,
+  { done, total, step }: StepProgress,
   name: string,
   line: ReturnType<typeof progressOn>,
   io: Io,

@@ -26,7 +26,7 @@ import { namedLock } from '../../lock-name.ts';
 import { lockRef, type LockRefOptions } from '../../lock-ref.ts';
 import { perhapsMeant } from '../../near-lock.ts';
 import { cleanCommand, planReleaseCommand, releaseCommand } from '../../next-command.ts';
-import { paintFor, telling } from '../../output.ts';
+import { paintFor, withProgress } from '../../output.ts';
 import { isReplica } from '../../../inspect/release/presence.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedSentences } from '../history/recorded.ts';
@@ -51,7 +51,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
   const { name, options } = await namedLock(word, given, io);
   return withTarget(options, io, async (backend, { context }) => {
     const ref = lockRef(name, options);
-    const lock = await telling('reading the lock', io, () => backend.inspect(ref, io.signal));
+    const lock = await withProgress('reading the lock', io, () => backend.inspect(ref, io.signal));
     if (lock === undefined) throw await noSuchLock(ref, backend, io);
     const readAtMs = performance.now();
     if (options.output === 'name') {
@@ -61,7 +61,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     const sample = await watchLease(backend, lock, options, io);
     const recorded = await recordedHold(lock, backend.display, options);
     const hasChanged = sample?.outcome === 'gone' || sample?.outcome === 'changed-hands';
-    const history = await telling('reading the lock history', io, () =>
+    const history = await withProgress('reading the lock history', io, () =>
       latestFences(backend, ref, io.signal, hasChanged ? undefined : lock),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
@@ -141,7 +141,7 @@ async function watchLease(
   if (options.observe === 'off' || lock.identity === undefined) return undefined;
   const { observe } = options;
   try {
-    return await telling('watching the lease', io, (say, tell) =>
+    return await withProgress('watching the lease', io, (say, tell) =>
       backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell)),
     );
   } catch (error) {

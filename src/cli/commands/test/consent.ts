@@ -4,21 +4,21 @@ import { environmentVariables, expand, variablesIn } from '../../../app-test/fil
 import type { EnvironmentRequest } from '../../../app-test/environment.ts';
 import { systemsFor } from '../../../app-test/services.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
-import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
+import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
 import { appFaultNames } from '../../../domain/run/app-faults.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { rulingContext, urlsOfEnvironment, type ChosenTarget } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
-import { meansOf } from '../run/permission.ts';
+import { permissionsOf } from '../run/permission.ts';
 import type { TestOptions } from './options.ts';
 import { parseTarget } from '../../../systems/registry.ts';
 
 export interface ChosenLockService {
   readonly lockSystem: string | undefined;
   readonly target: Target | undefined;
-  readonly means: LiveMeans | undefined;
+  readonly permissions: LivePermissions | undefined;
 }
 
 function usage(code: string, message: string, hint: string): UsageError {
@@ -46,7 +46,7 @@ export async function chooseLockService(
     if (system === undefined && usesLockService(file))
       throw usage('no-target', '--lab requires lock.system in the application file', choices);
     refuseLiveOptions(options);
-    return { lockSystem: system, target: undefined, means: undefined };
+    return { lockSystem: system, target: undefined, permissions: undefined };
   }
   if (!hasTarget) {
     throw usage(
@@ -67,8 +67,8 @@ export async function chooseLockService(
       'Use a matching target, or --lab.',
     );
   }
-  const means = await meansOf({ faultNames: appFaultNames }, chosen, options, io);
-  return { lockSystem: kind, target: chosen.target, means };
+  const permissions = await permissionsOf({ faultNames: appFaultNames }, chosen, options, io);
+  return { lockSystem: kind, target: chosen.target, permissions };
 }
 
 /** Without one, the test observes only the dependencies. */

@@ -10,13 +10,18 @@ import {
 } from '../../../app-test/detect/commands.ts';
 import {
   firstServers,
-  observe,
+  observeProgram,
   verify,
   type RequestFor,
   type Verified,
 } from '../../../app-test/detect/detect.ts';
-import { channelsOf, draftText, redirected, type Draft } from '../../../app-test/detect/draft.ts';
-import type { Observation } from '../../../app-test/detect/probe.ts';
+import {
+  channelsOf,
+  draftText,
+  redirected,
+  type AppFileDraft,
+} from '../../../app-test/detect/draft.ts';
+import type { ProbeResult } from '../../../app-test/detect/probe.ts';
 import { readProject, type Project } from '../../../app-test/detect/project.ts';
 import { parseAppFile } from '../../../app-test/file/read.ts';
 import { isSqlFile } from '../../../app-test/file/spellings.ts';
@@ -31,7 +36,7 @@ import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
 import { askForInput, type DetectInput } from './detect-input.ts';
-import { commandLineOf, nameOf, nextCommand, requireWritable, writeAppFile } from './init.ts';
+import { commandLineOf, nameOf, nextTestCommand, requireWritable, writeAppFile } from './init.ts';
 import type { InitOptions } from './options.ts';
 import { testProgress } from './progress.ts';
 import { strayAddresses } from './stray-addresses.ts';
@@ -53,7 +58,7 @@ export async function detectAppFile(
   const letExit = io.holdExit();
   let problems: readonly AppProblem[] = [];
   try {
-    const { draft, seen } = await observe(first, requestFor);
+    const { draft, seen } = await observeProgram(first, requestFor);
     const verified = await verify(draft, seen, requestFor);
     ({ problems } = verified);
     progress.clear();
@@ -63,7 +68,7 @@ export async function detectAppFile(
       ...findings(verified, seen),
       '',
       `Wrote ${options.file}. ${next}:`,
-      `  ${nextCommand(options)}`,
+      `  ${nextTestCommand(options)}`,
     ];
     await io.out(printable(`${lines.join('\n')}\n`));
   } catch (error) {
@@ -87,7 +92,7 @@ function firstDraft(
   project: Project,
   { file }: InitOptions,
   io: Io,
-): Draft {
+): AppFileDraft {
   const commands = [words.join(' '), ...input.steps.filter((step) => !isSqlFile(step))];
   const { candidates, ...addresses } = findAddresses(project, io.env, commands.join('\n'));
   requireRedirectable(project, commands, addresses.addresses);
@@ -124,7 +129,7 @@ function firstDraft(
 }
 
 /** The settings that the program reads and only the Compose file provides, and Django's host check. */
-function defaultsOf({ settings, envFile }: Project, { env }: Io): Draft['defaults'] {
+function defaultsOf({ settings, envFile }: Project, { env }: Io): AppFileDraft['defaults'] {
   const isOnlyInCompose = (name: string): boolean =>
     env[name] === undefined &&
     settings.some((one) => one.name === name && one.kind === 'code' && one.value === '') &&
@@ -154,12 +159,12 @@ async function requester(
       io.err(`fencepost: warning: ${printable(address)}, which the test does not replace\n`);
     return {
       ...{ file, lockSystem, systems, chaos, parseTarget, labRecipe, env, signal, folder },
-      ...{ onProgress, target: undefined, means: undefined, runId: newRunId(new Date()) },
+      ...{ onProgress, target: undefined, permissions: undefined, runId: newRunId(new Date()) },
     };
   };
 }
 
-function findings({ draft, baseline }: Verified, seen: Observation): readonly string[] {
+function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly string[] {
   const channels = channelsOf(draft);
   const kind = seen.isJob
     ? 'a job'
@@ -199,7 +204,7 @@ function findings({ draft, baseline }: Verified, seen: Observation): readonly st
     .map(([label, text]) => `${`${label}:`.padEnd(12)}${text}`);
 }
 
-function portlessHosts({ addresses }: Draft): readonly AppProblem[] {
+function portlessHosts({ addresses }: AppFileDraft): readonly AppProblem[] {
   return addresses
     .filter(({ lacksPort, source }) => lacksPort === true && source !== 'the environment')
     .map(({ variable }) => ({

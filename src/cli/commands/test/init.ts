@@ -27,13 +27,13 @@ export async function writeStarterFile(
   writeAppFile(starterText(command, dirname(resolve(file))), options);
   await io.out(
     printable(
-      `Wrote ${file}. Edit env, dependencies and invariants, then run:\n  ${nextCommand(options)}\n` +
+      `Wrote ${file}. Edit env, dependencies and invariants, then run:\n  ${nextTestCommand(options)}\n` +
         'To have fencepost run the program and complete the file, add --detect --force.\n',
     ),
   );
 }
 
-export function nextCommand({ file }: InitOptions): string {
+export function nextTestCommand({ file }: InitOptions): string {
   return `fencepost test${file === defaultAppFile ? '' : ` ${shellQuote(file)}`} --lab`;
 }
 

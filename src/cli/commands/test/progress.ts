@@ -3,12 +3,12 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { fitCells } from '../../../platform/terminal/width.ts';
 import type { Io } from '../../io.ts';
-import { progressOn, type Progress } from '../../output.ts';
+import { progressOn, type ProgressLine } from '../../output.ts';
 
 const lineEveryMs = 5000;
 const maxCells = 160;
 
-export function testProgress(io: Io): Progress {
+export function testProgress(io: Io): ProgressLine {
   const line = progressOn(io);
   const startedMs = performance.now();
   let latest = '';

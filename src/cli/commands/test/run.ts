@@ -1,5 +1,9 @@
 /** Implements `test`: read the file, check consent, run, and write the reports. */
-import { labServers, labSpecOf, type EnvironmentRequest } from '../../../app-test/environment.ts';
+import {
+  labServersFor,
+  labSpecOf,
+  type EnvironmentRequest,
+} from '../../../app-test/environment.ts';
 import { selectFaults, type FaultSelection } from '../../../app-test/fault-selection.ts';
 import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
@@ -14,7 +18,7 @@ import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
 import { targetFlag } from '../../target-options.ts';
 import { version } from '../../version.ts';
-import { exitOf, requirePlaces, printFiles } from '../run/places.ts';
+import { runExitWith, requirePlaces, printFiles } from '../run/places.ts';
 import {
   overridesOf,
   requirePermission,
@@ -70,7 +74,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
     const unwritten = writeAppReports(report, folder, options);
     await printAppReport(report, options.output, io);
     printFiles(folder, unwritten, io);
-    return exitOf(report, unwritten);
+    return runExitWith(report, unwritten);
   } finally {
     progress.clear();
     letExit();
@@ -112,7 +116,7 @@ async function checkServers(
   { override = [] }: TestOptions,
   io: Io,
 ): Promise<Permitted | undefined> {
-  for (const entry of labServers(request)) await labSpecOf(request, entry);
+  for (const entry of labServersFor(request)) await labSpecOf(request, entry);
   const faults = request.faults.filter((fault) => serverFaults.includes(fault));
   return requirePermission(request.chaos, request, faults, overridesOf(override), io);
 }
@@ -123,7 +127,7 @@ function planOf(
   { maxPoints, maxPairs, naturalExpiry }: TestOptions,
 ): Readonly<Record<string, readonly string[]>> {
   const { file, target } = request;
-  const temporary = labServers(request);
+  const temporary = labServersFor(request);
   const others = Object.entries(file.dependencies).filter(([name]) => !temporary.has(name));
   return {
     servers: [

@@ -2,7 +2,7 @@
 import type { Backend } from '../../../locks/backend.ts';
 import { knownFences } from '../../../inspect/recordings/known-fences.ts';
 import { readRecording } from '../../../inspect/recordings/read-recording.ts';
-import { Recorder } from '../../../inspect/recordings/recorder.ts';
+import { WatchRecorder } from '../../../inspect/recordings/recorder.ts';
 import { nothingSeen, type Memory } from '../../../inspect/watch/observation.ts';
 import type { Io } from '../../io.ts';
 import { version } from '../../version.ts';
@@ -26,7 +26,7 @@ export async function openRecording(
     ...(pattern === undefined ? {} : { pattern }),
     everyMs: every,
   };
-  const recorder = await Recorder.open(file, facts, {
+  const recorder = await WatchRecorder.open(file, facts, {
     onProblem: (problem) => {
       const what = problem === undefined ? 'is writable again' : `cannot be written: ${problem}`;
       io.err(`fencepost: the recording ${what}\n`);

@@ -5,7 +5,7 @@ import { type Template, parseTemplate } from './template.ts';
 import { ownerCaptures } from './owner.ts';
 import { wholeKey, type CustomDescription, type OwnerSource } from './description.ts';
 import { checkShape } from '../../../platform/files/shapes.ts';
-import type { Problem } from '../../../platform/files/yaml-source.ts';
+import type { FileProblem } from '../../../platform/files/yaml-source.ts';
 
 export const templateShape = z
   .string()
@@ -49,9 +49,9 @@ export const commonFields = {
 /** Validates one entry. Paths are relative to the entry, and problems are collected, not thrown. */
 export class FileEntry {
   readonly #path: readonly PropertyKey[];
-  readonly #problems: Problem[];
+  readonly #problems: FileProblem[];
 
-  constructor(path: readonly PropertyKey[], problems: Problem[]) {
+  constructor(path: readonly PropertyKey[], problems: FileProblem[]) {
     this.#path = path;
     this.#problems = problems;
   }

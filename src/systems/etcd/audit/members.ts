@@ -5,7 +5,7 @@ import { limit } from '../../../audit/check.ts';
 import {
   failIf,
   inForm,
-  judgeAll,
+  judgeReadings,
   judgeBy,
   judgeTogether,
   notApplicable,
@@ -89,7 +89,7 @@ export const leaderChanges: EtcdCheck = {
         `${changes} in the ${formatDuration(uptimeS * 1000)} since its start`,
       );
     });
-    return judgeAll(readings, wanted);
+    return judgeReadings(readings, wanted);
   },
 };
 

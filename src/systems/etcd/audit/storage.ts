@@ -2,7 +2,7 @@
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { limit } from '../../../audit/check.ts';
-import { failIf, judgeAll, judgeBy, reading } from '../../../audit/readings.ts';
+import { failIf, judgeReadings, judgeBy, reading } from '../../../audit/readings.ts';
 import { metrics, statuses } from './readings.ts';
 import type { EtcdCheck } from './facts.ts';
 
@@ -42,7 +42,7 @@ export const diskLatency: EtcdCheck = {
         );
       }),
     );
-    return judgeAll(readings, wanted);
+    return judgeReadings(readings, wanted);
   },
 };
 
@@ -83,7 +83,7 @@ export const databaseSize: EtcdCheck = {
   fix: 'compact, then `etcdctl defrag` one member after the other; or raise --quota-backend-bytes',
   thresholds: [maxUsed],
   judge: ({ server }, limits) =>
-    judgeAll(
+    judgeReadings(
       metrics(server, quotaName, (values, { status }) => {
         const quota = values.get(quotaName);
         if (quota === undefined || quota <= 0 || status.kind === 'unknown') return undefined;
@@ -127,7 +127,7 @@ export const applyLag: EtcdCheck = {
   fix: 'reduce large range reads and watchers on that member, or use a faster disk (E04)',
   thresholds: [maxBehind],
   judge: ({ server }, limits) =>
-    judgeAll(
+    judgeReadings(
       statuses(server, ({ behind }) =>
         failIf(behind > limit(limits, maxBehind), `${behind} entries behind`),
       ),

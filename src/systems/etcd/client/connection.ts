@@ -15,9 +15,9 @@ import { untilAborted } from '../../../domain/waiting.ts';
 import { clientCommonName } from '../../../platform/tls-files.ts';
 import { statusCall, type MemberStatus } from './reads.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
-import { callOptions, Member, readCredentials, type Call } from './member.ts';
+import { callOptions, EtcdMember, readCredentials, type Call } from './member.ts';
 
-export interface ConnectionOptions {
+export interface EtcdConnectionOptions {
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
 }
@@ -42,20 +42,20 @@ export interface MemberAnswer {
 export class EtcdConnection {
   readonly display: string;
   readonly #target: Target;
-  readonly #options: ConnectionOptions;
-  readonly #members: readonly Member[];
-  #current: Member | undefined;
-  #connecting: Promise<Member> | undefined;
+  readonly #options: EtcdConnectionOptions;
+  readonly #members: readonly EtcdMember[];
+  #current: EtcdMember | undefined;
+  #connecting: Promise<EtcdMember> | undefined;
   #token: Promise<string | undefined> | undefined;
   #closed = false;
 
   /** @throws {UsageError} if a TLS file is unreadable */
-  constructor(target: Target, options: ConnectionOptions) {
+  constructor(target: Target, options: EtcdConnectionOptions) {
     this.#target = target;
     this.#options = options;
     this.display = displayTarget(target);
     const credentials = target.tls === undefined ? undefined : readCredentials(target.tls);
-    this.#members = target.endpoints.map((endpoint) => new Member(endpoint, credentials));
+    this.#members = target.endpoints.map((endpoint) => new EtcdMember(endpoint, credentials));
   }
 
   /** `host:port` of the member in use, or of the first one before any was used. */
@@ -140,7 +140,7 @@ export class EtcdConnection {
    * Discards the member or token that caused the failure.
    * @returns whether a retry may help
    */
-  #mayHelp(error: FencepostError, member: Member): boolean {
+  #mayHelp(error: FencepostError, member: EtcdMember): boolean {
     if (error.code === 'auth-token-refused') {
       this.#token = undefined;
       return true;
@@ -150,7 +150,7 @@ export class EtcdConnection {
     return true;
   }
 
-  async #connected(signal: AbortSignal): Promise<Member> {
+  async #connected(signal: AbortSignal): Promise<EtcdMember> {
     if (signal.aborted) throw new Interrupted();
     if (this.#closed) {
       throw new TargetError(`fencepost has already closed its connection to ${this.display}`, {
@@ -166,7 +166,7 @@ export class EtcdConnection {
   }
 
   /** Selects the first member that replies and sees a leader, without waiting for the others. */
-  async #choose(): Promise<Member> {
+  async #choose(): Promise<EtcdMember> {
     const queries = this.#members.map(async (member) => ({
       member,
       answer: await this.#queryStatus(member, unabortable),
@@ -188,7 +188,7 @@ export class EtcdConnection {
     }
   }
 
-  async #queryStatus(member: Member, signal: AbortSignal): Promise<MemberAnswer> {
+  async #queryStatus(member: EtcdMember, signal: AbortSignal): Promise<MemberAnswer> {
     const timeoutMs = this.#options.connectTimeoutMs;
     const setup = { token: undefined, requireLeader: false, signal, timeoutMs };
     try {
@@ -207,7 +207,7 @@ export class EtcdConnection {
    * for all members if it went to a member without a leader.
    */
   async #queryStatusAsUser(
-    member: Member,
+    member: EtcdMember,
     username: string,
     signal: AbortSignal,
   ): Promise<MemberAnswer> {
@@ -229,7 +229,12 @@ export class EtcdConnection {
     }
   }
 
-  async #send<T>(member: Member, call: Call<T>, how: CallHow, doing: 'read' | 'write'): Promise<T> {
+  async #send<T>(
+    member: EtcdMember,
+    call: Call<T>,
+    how: CallHow,
+    doing: 'read' | 'write',
+  ): Promise<T> {
     const token = await this.#signedIn(member, how.signal);
     const { signal, requireLeader = true } = how;
     if (signal.aborted) throw new Interrupted();
@@ -242,7 +247,7 @@ export class EtcdConnection {
   }
 
   /** Returns the auth token, or undefined if authentication is not in use. */
-  #signedIn(member: Member, signal: AbortSignal): Promise<string | undefined> {
+  #signedIn(member: EtcdMember, signal: AbortSignal): Promise<string | undefined> {
     const { username, password } = this.#target;
     if (username === undefined) return Promise.resolve(undefined);
     this.#token ??= this.#signIn(member, username, password?.reveal()).catch((error: unknown) => {
@@ -253,7 +258,7 @@ export class EtcdConnection {
   }
 
   async #signIn(
-    member: Member,
+    member: EtcdMember,
     name: string,
     password: string | undefined,
   ): Promise<string | undefined> {
@@ -285,7 +290,7 @@ const unabortable = new AbortController().signal;
 setMaxListeners(0, unabortable);
 
 /** A member that refuses the request is still reachable. */
-function withoutStatus({ name }: Member, error: FencepostError): MemberAnswer {
+function withoutStatus({ name }: EtcdMember, error: FencepostError): MemberAnswer {
   return {
     member: name,
     status: undefined,

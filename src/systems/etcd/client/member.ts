@@ -64,7 +64,7 @@ const channelOptions: ChannelOptions = {
 };
 
 /** Connects on the first call. */
-export class Member {
+export class EtcdMember {
   /** `host:port`. */
   readonly name: string;
   readonly #credentials: Credentials | undefined;

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { requireProgram, type Program } from '../../../lab/programs.ts';
+import { requireProgram, type LabProgram } from '../../../lab/programs.ts';
 import { findEtcd } from './program.ts';
 import { postJson, type ClientCertificate } from './query.ts';
 
@@ -33,7 +33,7 @@ export async function planEtcd(deployment: LabDeployment): Promise<LabPlan> {
 
 function planMember(
   deployment: LabDeployment,
-  program: Program,
+  program: LabProgram,
   members: readonly Member[],
   member: Member,
 ): ServerPlan {

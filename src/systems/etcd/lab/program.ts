@@ -1,5 +1,5 @@
-import type { Environment } from '../../../lab/folders.ts';
-import { findProgram, queryVersion, type Program } from '../../../lab/programs.ts';
+import type { Environment } from '../../../domain/env.ts';
+import { findProgram, queryVersion, type LabProgram } from '../../../lab/programs.ts';
 import type { ServerProgram } from '../../../lab/recipe.ts';
 
 export const etcdProgram: ServerProgram = {
@@ -14,6 +14,6 @@ export const etcdProgram: ServerProgram = {
   linkedFiles: () => ({ files: [] }),
 };
 
-export function findEtcd(env: Environment): Program | undefined {
+export function findEtcd(env: Environment): LabProgram | undefined {
   return findProgram(env, 'etcd', 'etcd');
 }

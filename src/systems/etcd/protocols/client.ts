@@ -22,6 +22,7 @@ import { leaseCall, statusCall } from '../client/reads.ts';
 import { openWatch, type Watch } from '../client/watch.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type {
+  LostListener,
   Grant,
   ProtocolContext,
   Reply,
@@ -223,8 +224,6 @@ function onlyReply(
     stream.write({ ID: String(lease) });
   });
 }
-
-export type LostListener = (lock: string, reason: string) => void;
 
 /** Identifies a grant, even if all grants use the same key. */
 type GrantName = Pick<Grant, 'record' | 'owner'>;

@@ -4,7 +4,7 @@ import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 
 /** One grant: the revisions during which its key was first in the queue. */
-export interface Hold {
+export interface RevisionGrant {
   readonly owner: OwnerToken;
   /** Create revision of its key. */
   readonly fence: bigint;
@@ -32,8 +32,8 @@ interface Contender {
 export class HoldLog {
   readonly #keys: LockKeys;
   readonly #contenders = new Map<string, Contender>();
-  readonly #past: Hold[] = [];
-  #present: Hold | undefined;
+  readonly #past: RevisionGrant[] = [];
+  #present: RevisionGrant | undefined;
   /** The owner whose release the current revision records. */
   #releasing: OwnerToken | undefined;
 
@@ -68,7 +68,7 @@ export class HoldLog {
   }
 
   /** In the order of grants. */
-  holds(): readonly Hold[] {
+  holds(): readonly RevisionGrant[] {
     return this.#present === undefined ? this.#past : [...this.#past, this.#present];
   }
 
@@ -101,6 +101,6 @@ export class HoldLog {
   }
 }
 
-function isSame(hold: Hold, contender: Contender): boolean {
+function isSame(hold: RevisionGrant, contender: Contender): boolean {
   return hold.fence === contender.created && hold.owner === contender.owner;
 }

@@ -20,7 +20,7 @@ import {
   releaseKey,
   type EtcdLayout,
 } from './client.ts';
-import { HoldLog, type Hold } from './holds.ts';
+import { HoldLog, type RevisionGrant } from './holds.ts';
 import type {
   LockObserver,
   ObservedEnd,
@@ -150,7 +150,7 @@ class EtcdObserver implements LockObserver {
     return { ...base, cause: elapsedMs < gone.last.ttlMs ? 'session-ended' : 'expired', witness };
   }
 
-  async #leaseLived(hold: Hold, gone: Gone | undefined): Promise<boolean> {
+  async #leaseLived(hold: RevisionGrant, gone: Gone | undefined): Promise<boolean> {
     if (gone?.last.lease === hold.lease) return gone.leaseLived;
     return hold.lease === 0n || (await observeTtlMs(this.#connection, hold.lease)) !== undefined;
   }
@@ -187,7 +187,7 @@ class EtcdObserver implements LockObserver {
   }
 
   /** Every hold since the observer was opened, in the order of grants. */
-  async #replay(lock: string): Promise<readonly Hold[]> {
+  async #replay(lock: string): Promise<readonly RevisionGrant[]> {
     const range = lockRange(this.#layout, lock);
     const { answer } = await this.#connection.read(rangeCall(range, 1), { signal: never });
     const release = releaseKey(lock);

@@ -26,8 +26,8 @@ import {
   transact,
   type EtcdLayout,
   type Granted,
-  type LostListener,
 } from './client.ts';
+import type { LostListener } from '../../../chaos/protocol/protocol.ts';
 
 /** The holder's key, and the revision at which it was read. */
 interface HeldKey {

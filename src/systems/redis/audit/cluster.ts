@@ -3,7 +3,7 @@ import type { ClusterLine, ClusterNodeFacts, ClusterCheck } from './group-facts.
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {
   failIf,
-  judgeAll,
+  judgeReadings,
   judgeEach,
   reading,
   type Description,
@@ -56,7 +56,7 @@ export const replicated: ClusterCheck = {
   why: 'if a primary without a replica fails, the locks in its slots are unavailable',
   fix: 'add a replica: `redis-cli --cluster add-node NEW HOST:PORT --cluster-slave`',
   judge: ({ server }) =>
-    judgeAll(
+    judgeReadings(
       server.nodes.map((node) =>
         lines(node, (all, own) => {
           const replicas = living(all, own);

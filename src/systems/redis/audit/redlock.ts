@@ -6,7 +6,7 @@ import type { Text } from '../../../domain/text.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {
   failIf,
-  judgeAll,
+  judgeReadings,
   judgeBy,
   judgeTogether,
   reading,
@@ -143,7 +143,7 @@ export const remembered: RedlockCheck = {
       const text = `${endpoint} up for ${uptimeS} s${durable ? ', appendfsync always' : ''}`;
       return reading(command, info, () => failIf(!durable && uptimeS * 1000 < longestMs, text));
     });
-    return judgeAll(
+    return judgeReadings(
       readings,
       `up for ${formatDuration(longestMs)}, the longest lease, or appendfsync always`,
     );

@@ -6,7 +6,7 @@ import { isFencedElsewhere } from '../../../audit/lock-group.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {
   failIf,
-  judgeAll,
+  judgeReadings,
   judgeBy,
   judgeEach,
   judgeTogether,
@@ -32,7 +32,7 @@ export const sentinelCount: SentinelCheck = {
   why: 'a failover requires a majority: fewer than three sentinels tolerate no failure, and an even number adds no tolerance',
   fix: 'run three or five sentinels on separate machines',
   judge: ({ server }) =>
-    judgeAll(
+    judgeReadings(
       words(server, 'SENTINEL MASTER', ({ others }) => {
         const total = others + 1;
         return failIf(total < 3 || total % 2 !== 1, `${total} sentinels`);
@@ -49,7 +49,7 @@ export const quorumMajority: SentinelCheck = {
   why: 'with a quorum below the majority, a few partitioned sentinels can declare a healthy primary down',
   fix: 'run SENTINEL SET NAME quorum N on every sentinel, where N is a majority',
   judge: ({ server }) =>
-    judgeAll(
+    judgeReadings(
       words(server, 'SENTINEL MASTER', ({ quorum, others }) => {
         const isMajority = quorum > (others + 1) / 2;
         const text = `${quorum} of ${others + 1}`;

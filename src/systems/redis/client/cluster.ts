@@ -15,7 +15,7 @@ import {
 import type { Text } from '../../../domain/text.ts';
 import { ClusterMap, disagreements, noHost, parseNodeList, resolveAddress } from './cluster-map.ts';
 import { slotOf } from './hash-slot.ts';
-import type { ConnectionOptions, RedisConnection } from './connection.ts';
+import type { RedisConnectionOptions, RedisConnection } from './connection.ts';
 import { tolerated, type Redirection } from './errors.ts';
 import { ConnectionPool } from './pool.ts';
 import { sendWithEquivalents } from './equivalents.ts';
@@ -36,7 +36,7 @@ export class Cluster extends ConnectionPool {
   #disputed = false;
 
   /** @throws {UsageError} on a bad database number or TLS file */
-  constructor(target: Target, options: ConnectionOptions) {
+  constructor(target: Target, options: RedisConnectionOptions) {
     super(target, options);
     this.#target = target;
     this.display = displayTarget(target);

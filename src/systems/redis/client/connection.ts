@@ -18,7 +18,13 @@ import type { ErrorContext } from './errors.ts';
 import { explainAnnounced } from './announced-address.ts';
 import { checkHandshake, handshake, parseDatabase } from './handshake.ts';
 import { throughKeyProxy } from './key-proxy.ts';
-import type { Command, ConnectionOptions, RequestOptions, Sender, Session } from './session.ts';
+import type {
+  Command,
+  RedisConnectionOptions,
+  RequestOptions,
+  Sender,
+  RedisSession,
+} from './session.ts';
 
 export type * from './session.ts';
 
@@ -40,11 +46,11 @@ export class RedisConnection implements Sender {
   readonly #locate: Locate;
   readonly #target: Target;
   readonly #origin: Target;
-  readonly #options: ConnectionOptions;
+  readonly #options: RedisConnectionOptions;
   readonly #tls: ReturnType<typeof tlsOptions> | undefined;
   #endpoint: Endpoint;
-  #current: { readonly session: Session; readonly client: Redis } | undefined;
-  #opening: Promise<Session> | undefined;
+  #current: { readonly session: RedisSession; readonly client: Redis } | undefined;
+  #opening: Promise<RedisSession> | undefined;
   #count = 0;
   #closed = false;
   #isKeyProxy = false;
@@ -54,7 +60,7 @@ export class RedisConnection implements Sender {
    * @param origin the Sentinel or Cluster target that this server belongs to
    * @throws {UsageError} if the database is not a number or a TLS file is unreadable
    */
-  constructor(target: Target, options: ConnectionOptions, locate?: Locate, origin = target) {
+  constructor(target: Target, options: RedisConnectionOptions, locate?: Locate, origin = target) {
     const [first] = target.endpoints;
     this.#target = target;
     this.#options = options;
@@ -80,7 +86,7 @@ export class RedisConnection implements Sender {
   }
 
   /** The current session, or a new one. Concurrent callers share one connection attempt. */
-  async session(signal: AbortSignal, connectTimeoutMs?: number): Promise<Session> {
+  async session(signal: AbortSignal, connectTimeoutMs?: number): Promise<RedisSession> {
     if (signal.aborted) throw new Interrupted();
     if (this.#closed) throw toFencepostError(new Error('closed'), this.#context('connect'));
     if (this.#current?.client.status === 'ready') return this.#current.session;
@@ -101,7 +107,7 @@ export class RedisConnection implements Sender {
   /** Runs `work` on a separate socket to the current server, for commands that keep state, such as WATCH. */
   async withDedicatedSession<T>(
     signal: AbortSignal,
-    work: (session: Session) => Promise<T>,
+    work: (session: RedisSession) => Promise<T>,
   ): Promise<T> {
     const dedicated = new RedisConnection(
       this.#target,
@@ -159,7 +165,7 @@ export class RedisConnection implements Sender {
     });
   }
 
-  async #open(signal: AbortSignal, timeoutMs?: number): Promise<Session> {
+  async #open(signal: AbortSignal, timeoutMs?: number): Promise<RedisSession> {
     const { client, cause } = await this.#connect(signal, timeoutMs);
     const direct = this.#bind(client, cause);
     const session = this.#isKeyProxy ? throughKeyProxy(direct, this.display) : direct;
@@ -252,7 +258,7 @@ export class RedisConnection implements Sender {
     return { client, cause: () => first };
   }
 
-  #bind(client: Redis, cause: () => Error | undefined): Session {
+  #bind(client: Redis, cause: () => Error | undefined): RedisSession {
     const drop = (): void => {
       client.disconnect();
       // ioredis reports `ready` until the socket has closed.

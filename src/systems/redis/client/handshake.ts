@@ -3,13 +3,13 @@ import { UsageError, type FencepostError } from '../../../domain/errors.ts';
 import type { Target } from '../../../domain/target.ts';
 import { databaseOf } from '../target.ts';
 import { isRefusal, isUnknownCommand, toFencepostError, type ErrorContext } from './errors.ts';
-import type { Command, ConnectionOptions } from './session.ts';
+import type { Command, RedisConnectionOptions } from './session.ts';
 
 /** AUTH and SELECT must succeed. SETNAME and NO-TOUCH (Redis 7.2) are optional. */
 export function handshake(
   target: Target,
   database: number,
-  options: ConnectionOptions,
+  options: RedisConnectionOptions,
 ): readonly Command[] {
   const commands: Command[] = [];
   const { username } = target;
@@ -34,7 +34,7 @@ export function checkHandshake(
   commands: readonly Command[],
   answers: readonly unknown[],
   at: ErrorContext,
-  { asApplication = false }: ConnectionOptions,
+  { asApplication = false }: RedisConnectionOptions,
 ): void {
   for (const [index, answer] of answers.entries()) {
     if (!(answer instanceof Error)) continue;

@@ -3,7 +3,7 @@
  * they do not support. Only single-key reads are sent through them: a script could miss keys on other shards.
  */
 import { TargetError } from '../../../domain/errors.ts';
-import type { Session } from './session.ts';
+import type { RedisSession } from './session.ts';
 
 const forwarded = new Set(
   'TYPE PTTL EXISTS GET GETRANGE STRLEN HLEN HGET HGETALL HSCAN LLEN LINDEX LRANGE SCARD SRANDMEMBER SSCAN ZCARD ZRANGE ZSCAN PING'.split(
@@ -12,7 +12,7 @@ const forwarded = new Set(
 );
 
 /** Rejects unsupported commands locally, as a server that lacks them would. */
-export function throughKeyProxy(session: Session, display: string): Session {
+export function throughKeyProxy(session: RedisSession, display: string): RedisSession {
   const unsupported = (name: string): TargetError =>
     new TargetError(`${name} is unavailable because ${display} is a proxy, such as twemproxy`, {
       code: 'unknown-command',

@@ -20,8 +20,8 @@ import {
 import { databaseOf, serverTarget } from '../target.ts';
 import {
   RedisConnection,
-  type ConnectionOptions,
-  type Session,
+  type RedisConnectionOptions,
+  type RedisSession,
   type SessionSource,
 } from './connection.ts';
 import { rootCause, tolerated } from './errors.ts';
@@ -96,7 +96,7 @@ export function neverAborted(): AbortSignal {
 export function connectionOptions({
   requestTimeoutMs,
   clientName,
-}: ClientOptions): ConnectionOptions {
+}: ClientOptions): RedisConnectionOptions {
   return { requestTimeoutMs, connectTimeoutMs: requestTimeoutMs, clientName, asApplication: true };
 }
 
@@ -179,7 +179,7 @@ export class ServerConnection implements TargetConnection {
 }
 
 async function sendOn(
-  session: Session | Error,
+  session: RedisSession | Error,
   [name, ...args]: RedisCommand,
 ): Promise<RedisReply> {
   if (session instanceof Error) return notSent(rootCause(session).message);

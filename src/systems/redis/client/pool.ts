@@ -1,14 +1,14 @@
 /** One connection for each data server of a Sentinel or Cluster target. */
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { serverTarget } from '../target.ts';
-import { RedisConnection, type ConnectionOptions } from './connection.ts';
+import { RedisConnection, type RedisConnectionOptions } from './connection.ts';
 
 export class ConnectionPool {
   readonly #target: Target;
-  readonly #options: ConnectionOptions;
+  readonly #options: RedisConnectionOptions;
   readonly #connections = new Map<string, RedisConnection>();
 
-  constructor(target: Target, options: ConnectionOptions) {
+  constructor(target: Target, options: RedisConnectionOptions) {
     this.#target = target;
     this.#options = options;
   }

@@ -8,13 +8,13 @@ import { Secret, type Target } from '../../../domain/target.ts';
 import { sentinelParams } from '../target.ts';
 
 /** Both fields are undefined for an unauthenticated connection. */
-export type Account = Pick<Target, 'username' | 'password'>;
+export type SentinelAccount = Pick<Target, 'username' | 'password'>;
 
 /**
  * Accounts to try in this order.
  * @throws {UsageError} `password-file` when the file that the target names cannot be read, or is empty
  */
-export function sentinelAccounts(target: Target): readonly [Account, ...Account[]] {
+export function sentinelAccounts(target: Target): readonly [SentinelAccount, ...SentinelAccount[]] {
   const { options, username, password } = target;
   if (!hasSentinelAccount(target)) {
     return [

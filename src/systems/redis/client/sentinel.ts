@@ -22,8 +22,8 @@ import { stringToText } from '../../../domain/text.ts';
 import {
   RedisConnection,
   type Command,
-  type ConnectionOptions,
-  type Session,
+  type RedisConnectionOptions,
+  type RedisSession,
   type SessionSource,
 } from './connection.ts';
 import { badReply, rootCause, tolerated } from './errors.ts';
@@ -42,7 +42,7 @@ export class Sentinels {
   readonly members: readonly Sentinel[];
 
   /** @throws {UsageError} when the target names no primary */
-  constructor(target: Target, options: ConnectionOptions, name = primaryName(target)) {
+  constructor(target: Target, options: RedisConnectionOptions, name = primaryName(target)) {
     this.name = name;
     this.#target = target;
     this.members = target.endpoints.map((endpoint) => new Sentinel(target, endpoint, options));
@@ -156,7 +156,7 @@ export class Sentinel implements SessionSource {
   readonly #hasSentinelAccount: boolean;
   readonly #connections: readonly RedisConnection[];
 
-  constructor(target: Target, endpoint: Endpoint, options: ConnectionOptions) {
+  constructor(target: Target, endpoint: Endpoint, options: RedisConnectionOptions) {
     const sentinel: Target = { ...serverTarget(target, endpoint), path: '' };
     this.#target = target;
     this.#endpoint = endpoint;
@@ -185,7 +185,7 @@ export class Sentinel implements SessionSource {
   }
 
   /** Uses the first account that the sentinel accepts. @throws {PermissionError} if it accepts none */
-  async session(signal: AbortSignal, connectTimeoutMs?: number): Promise<Session> {
+  async session(signal: AbortSignal, connectTimeoutMs?: number): Promise<RedisSession> {
     const open = this.#connections.find(({ isOpen }) => isOpen);
     if (open !== undefined) return open.session(signal);
     let refusal: PermissionError | undefined;

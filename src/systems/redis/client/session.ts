@@ -3,7 +3,7 @@
 export type Argument = string | Buffer | number;
 export type Command = readonly [name: string, ...args: Argument[]];
 
-export interface ConnectionOptions {
+export interface RedisConnectionOptions {
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
   readonly clientName: string;
@@ -28,7 +28,7 @@ export interface Sender {
 }
 
 /** One socket. All of its requests go to the same server process. */
-export interface Session extends Sender {
+export interface RedisSession extends Sender {
   /** Increases with each reconnect. */
   readonly number: number;
   isOpen(): boolean;

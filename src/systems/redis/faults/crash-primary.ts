@@ -9,12 +9,8 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { displayEndpoint } from '../../../domain/target.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
 import { isNamed } from './failover.ts';
-import type {
-  ActiveFault,
-  Fault,
-  FaultContext,
-  FaultPlace,
-} from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault, FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { infoOf, isWatched } from './one-redis.ts';
 import {
   factsOf,

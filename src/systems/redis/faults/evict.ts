@@ -4,7 +4,8 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
 import {
   infoOf,
   memoryLimits,

@@ -9,7 +9,8 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { reachableAt, type Endpoint, type Target } from '../../../domain/target.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
 import {
   factsOf,
   isFollowing,

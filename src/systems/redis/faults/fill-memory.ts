@@ -4,12 +4,8 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import {
-  endOnce,
-  type ActiveFault,
-  type Fault,
-  type FaultContext,
-} from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import { endOnce, type ActiveFault } from '../../../chaos/server-faults/fault.ts';
 import {
   infoOf,
   memoryLimits,

@@ -9,7 +9,7 @@ import {
   type ActiveFault,
   type ServerFault,
   type ServerFaultContext,
-} from '../../../scenario-run/faults/fault.ts';
+} from '../../../chaos/server-faults/fault.ts';
 import {
   cannotChoose,
   openReplicated,
@@ -19,13 +19,13 @@ import {
   withoutReplicas,
   type DataServer,
 } from './redis-servers.ts';
-import { holder, prepareHold, type Holder } from './replication-holds.ts';
+import { holder, prepareHold, type ReplicationBlocker } from './replication-holds.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 
 const arrivesWithinMs = 3000;
 
 /** @param broken overrides for the default injector */
-export function createHoldReplication(broken: Partial<Holder> = {}): ServerFault {
+export function createHoldReplication(broken: Partial<ReplicationBlocker> = {}): ServerFault {
   return {
     name: 'hold-replication',
     title: 'block replication to all replicas, or to the one selected by `replica`',
@@ -42,7 +42,10 @@ export function createHoldReplication(broken: Partial<Holder> = {}): ServerFault
 
 export const holdReplication: ServerFault = createHoldReplication();
 
-async function beginHold(context: ServerFaultContext, how: Holder): Promise<ActiveFault> {
+async function beginHold(
+  context: ServerFaultContext,
+  how: ReplicationBlocker,
+): Promise<ActiveFault> {
   const nodes = await openReplicated(context);
   const { primary, replicas, chosen } = nodes;
   const cutOff = chosen === undefined ? replicas : [chosen];

@@ -1,7 +1,8 @@
 /** Saves the server's data files for a later `restart-older`. The server is not affected. */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
 import { dataFolder, keepData } from './kept-data.ts';
 import { infoOf, reachOneRedis, withoutDecidingRedis } from './one-redis.ts';
 

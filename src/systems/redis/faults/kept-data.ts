@@ -18,7 +18,7 @@ function keptFolder(data: string): string {
   return join(dirname(data), 'kept-data');
 }
 
-export function isKept(data: string): boolean {
+export function isDataKept(data: string): boolean {
   return existsSync(keptFolder(data));
 }
 

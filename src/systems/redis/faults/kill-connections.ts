@@ -7,12 +7,8 @@ import { FaultNotApplied } from '../../../domain/errors.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
-import type {
-  ActiveFault,
-  Fault,
-  FaultContext,
-  FaultPlace,
-} from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault, FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { connectionTo } from './redis-servers.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';

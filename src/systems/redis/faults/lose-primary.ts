@@ -14,7 +14,7 @@ import type {
   ActiveFault,
   ServerFault,
   ServerFaultContext,
-} from '../../../scenario-run/faults/fault.ts';
+} from '../../../chaos/server-faults/fault.ts';
 import {
   cannotChoose,
   factsOf,

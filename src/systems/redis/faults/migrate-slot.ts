@@ -5,13 +5,8 @@
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import {
-  endOnce,
-  type ActiveFault,
-  type Fault,
-  type FaultContext,
-  type FaultPlace,
-} from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import { endOnce, type ActiveFault, type FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { openReplicated, order, type DataServer } from './redis-servers.ts';
 import { items } from '../client/replies.ts';
 

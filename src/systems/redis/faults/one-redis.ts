@@ -5,7 +5,8 @@ import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import type { FaultContext, FaultPlace } from '../../../scenario-run/faults/fault.ts';
+import type { FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { openReplicated } from './redis-servers.ts';
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 
@@ -115,7 +116,7 @@ export async function holdOn(
 }
 
 /** Whether the key exists, or undefined if the query fails. */
-export async function hasKey(
+export async function keyExists(
   connection: ServerConnection,
   key: string,
 ): Promise<boolean | undefined> {

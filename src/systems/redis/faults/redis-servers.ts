@@ -10,7 +10,7 @@ import {
 } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import type { ServerFaultContext, FaultPlace } from '../../../scenario-run/faults/fault.ts';
+import type { ServerFaultContext, FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 

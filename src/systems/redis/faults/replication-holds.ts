@@ -7,20 +7,20 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { rawFraming } from '../../../proxy/framing.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import { startTcpProxy } from '../../../proxy/tcp-proxy.ts';
-import type { ServerFaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ServerFaultContext } from '../../../chaos/server-faults/fault.ts';
 import { factsOf, order, type DataServer, type Replicated } from './redis-servers.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import { items } from '../client/replies.ts';
 
 /** Blocks replication. Tests replace it to verify the evidence checks. */
-export interface Holder {
+export interface ReplicationBlocker {
   cut(proxy: WorkerProxy): void;
   refuse(replica: DataServer, primary: DataServer): Promise<void>;
 }
 
 const unknownPassword = 'fencepost-holds-replication';
 
-export const holder: Holder = {
+export const holder: ReplicationBlocker = {
   cut(proxy) {
     proxy.cut('to-worker');
   },
@@ -44,7 +44,7 @@ export async function prepareHold(
   nodes: Replicated,
   cutOff: readonly DataServer[],
   context: ServerFaultContext,
-  how: Holder,
+  how: ReplicationBlocker,
 ): Promise<PreparedHold> {
   return context.target.kind === 'redis-cluster'
     ? byRefusal(nodes, cutOff, context, how)
@@ -58,7 +58,7 @@ async function byProxies(
   nodes: Replicated,
   cutOff: readonly DataServer[],
   context: ServerFaultContext,
-  how: Holder,
+  how: ReplicationBlocker,
 ): Promise<PreparedHold> {
   const proxies: WorkerProxy[] = [];
   const lift = async (): Promise<void> => {
@@ -147,7 +147,7 @@ async function byRefusal(
   nodes: Replicated,
   cutOff: readonly DataServer[],
   context: ServerFaultContext,
-  how: Holder,
+  how: ReplicationBlocker,
 ): Promise<PreparedHold> {
   await allFollow(nodes, context);
   const before = new Map<DataServer, string>();

@@ -7,8 +7,9 @@ import { z } from 'zod';
 import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import { hasKey, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { keyExists, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
@@ -70,7 +71,7 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
     await untilTrue(async () => (after = await runId()) !== undefined, answersWithinMs, signal);
     let has: boolean | undefined;
     const reported = async (): Promise<boolean> =>
-      (has = await request((connection) => hasKey(connection, held.key))) !== undefined;
+      (has = await request((connection) => keyExists(connection, held.key))) !== undefined;
     await untilTrue(reported, answersWithinMs, signal);
     // The restart closed the observer's connection.
     const looked = (): Promise<boolean> =>

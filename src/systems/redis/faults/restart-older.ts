@@ -7,9 +7,10 @@ import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import { cutTail, dataFolder, isKept, putBack } from './kept-data.ts';
-import { hasKey, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { cutTail, dataFolder, isDataKept, putBack } from './kept-data.ts';
+import { keyExists, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
@@ -57,7 +58,7 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
   const data = await dataFolder(first);
   const before = await tellsOf(first, held.key, lock);
   first.close();
-  if (data === undefined || !isKept(data)) {
+  if (data === undefined || !isDataKept(data)) {
     throw new FaultNotApplied(
       `cannot restart ${name} with older data: no copy of its data was saved`,
       {
@@ -98,7 +99,7 @@ async function tellsOf(connection: ServerConnection, key: string, lock: string):
   const value = counter.outcome === 'ok' ? counter.value : undefined;
   return {
     runId: (await infoOf(connection))('run_id'),
-    has: await hasKey(connection, key),
+    has: await keyExists(connection, key),
     counter: typeof value === 'string' ? BigInt(value) : undefined,
   };
 }

@@ -3,12 +3,8 @@
  * time, so all its leases end that much earlier, and no holder is notified.
  */
 import { z } from 'zod';
-import type {
-  ActiveFault,
-  Fault,
-  FaultContext,
-  FaultPlace,
-} from '../../../scenario-run/faults/fault.ts';
+import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { ActiveFault, FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { durationShape } from '../../../platform/files/shapes.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import type { Environment } from '../../../lab/folders.ts';
-import { findProgram, queryVersion, type Program } from '../../../lab/programs.ts';
+import type { Environment } from '../../../domain/env.ts';
+import { findProgram, queryVersion, type LabProgram } from '../../../lab/programs.ts';
 import type { ServerProgram } from '../../../lab/recipe.ts';
 
 export const redisProgram: ServerProgram = {
@@ -14,7 +14,7 @@ export const redisProgram: ServerProgram = {
   linkedFiles: (root) => ({ files: [join(root, 'usr/bin/redis-server')] }),
 };
 
-export function findRedis(env: Environment): Program | undefined {
+export function findRedis(env: Environment): LabProgram | undefined {
   return findProgram(env, 'redis', 'redis-server');
 }
 

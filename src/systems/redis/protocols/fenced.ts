@@ -19,7 +19,8 @@ import { toFence } from './fenced-history.ts';
 import { observeRedisFenced } from './fenced-observer.ts';
 import { redisDefiniteCodes } from '../client/outcomes.ts';
 import { connectToTarget, redisServers } from '../client/routing.ts';
-import { granted, ScriptClient, type GrantReply, type LockScripts } from './script-client.ts';
+import { granted, ScriptClient, type LockScripts } from './script-client.ts';
+import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
 
 export const redisFenced: LockProtocol = {
   id: 'redis-fenced',

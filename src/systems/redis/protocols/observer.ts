@@ -217,7 +217,7 @@ async function unlinkMatching(
 }
 
 /** One poll of a lock record; times in ms by the server's clock. */
-export interface Poll {
+export interface RecordPoll {
   readonly atMs: number;
   readonly owner: OwnerToken | undefined;
   /** Undefined: no TTL, or no record. */
@@ -227,15 +227,15 @@ export interface Poll {
 }
 
 interface Seen {
-  first: Poll;
-  last: Poll;
+  first: RecordPoll;
+  last: RecordPoll;
   /** Whether the TTL decreased between two polls, or was below the stored lease length. */
   fell: boolean;
   /** First poll that no longer showed this owner. */
   goneAtMs: number | undefined;
 }
 
-function hasFallen(poll: Poll, fromMs: number | undefined): boolean {
+function hasFallen(poll: RecordPoll, fromMs: number | undefined): boolean {
   return poll.ttlMs !== undefined && poll.ttlMs < (fromMs ?? -Infinity);
 }
 
@@ -243,7 +243,7 @@ function hasFallen(poll: Poll, fromMs: number | undefined): boolean {
 export class LockTrack {
   readonly #seen = new Map<OwnerToken, Seen>();
 
-  add(poll: Poll): void {
+  add(poll: RecordPoll): void {
     for (const [owner, seen] of this.#seen) {
       if (owner !== poll.owner) seen.goneAtMs ??= poll.atMs;
     }

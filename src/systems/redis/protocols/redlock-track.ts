@@ -3,7 +3,7 @@
  * read times are not comparable.
  */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { LockTrack, type Poll } from './observer.ts';
+import { LockTrack, type RecordPoll } from './observer.ts';
 
 export class RedlockTrack {
   readonly #servers: readonly LockTrack[];
@@ -16,7 +16,7 @@ export class RedlockTrack {
   }
 
   /** One poll of one server, by that server's clock. */
-  add(server: number, poll: Poll): void {
+  add(server: number, poll: RecordPoll): void {
     this.#servers[server]?.add(poll);
   }
 

@@ -1,6 +1,7 @@
 /** The steps that the plain and the fenced Redis lock share. Each step is one script. */
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import {
+  type GrantReply,
   betweenRequestsOf,
   type AcquireRequest,
   type Grant,
@@ -24,8 +25,6 @@ export interface LockScripts {
   /** The script arguments that identify a grant. */
   readonly grantArgs: (grant: Grant) => readonly RedisArgument[];
 }
-
-export type GrantReply = Reply<{ grant: Grant }>;
 
 export function renewScript(scripts: RenewScripts, mutation: MutationRole | undefined): string {
   if (mutation === 'renew-without-owner-check') return scripts.renewAnyone;

@@ -18,7 +18,8 @@ import { LockTrack, read, unlinkByPrefix, RedisObserver } from './observer.ts';
 import { items } from '../client/replies.ts';
 import { redisDefiniteCodes } from '../client/outcomes.ts';
 import { connectToTarget, redisServers } from '../client/routing.ts';
-import { granted, ScriptClient, type GrantReply, type LockScripts } from './script-client.ts';
+import { granted, ScriptClient, type LockScripts } from './script-client.ts';
+import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
 
 export const redisSetNx: LockProtocol = {
   id: 'redis-set-nx',

@@ -10,8 +10,8 @@ import {
 import { TargetError } from '../../../domain/errors.ts';
 import type { Target } from '../../../domain/target.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
-import type { Claim, Dialect, Gap, Reader } from '../backend/dialect.ts';
-import { lockName } from '../backend/row-snapshot.ts';
+import type { SessionClaim, Dialect, Gap, Reader } from '../backend/dialect.ts';
+import { rowLockName } from '../backend/row-snapshot.ts';
 import { isUnexpired } from '../backend/row-statements.ts';
 import { readRows } from '../backend/rows.ts';
 import { everyTable, findTables, type Catalogue, type LeaseTable } from '../backend/tables.ts';
@@ -158,11 +158,14 @@ export class LeaseStore implements LockStore, LeaseTables {
       const entry = this.#rows.entryOf(table, row);
       const end = (): Promise<unknown> =>
         this.#writer.write(this.#rows.endStatement(table, row), signal);
-      return entry === undefined ? [] : { name: lockName(table, row), entry, end };
+      return entry === undefined ? [] : { name: rowLockName(table, row), entry, end };
     });
   }
 
-  #sessionLock(reader: Reader, { name, granted, session, condition }: Claim): HeldLock | undefined {
+  #sessionLock(
+    reader: Reader,
+    { name, granted, session, condition }: SessionClaim,
+  ): HeldLock | undefined {
     if (!('id' in session)) return undefined;
     const { id } = session;
     const { generation } = reader.connection;

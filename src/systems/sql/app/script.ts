@@ -8,20 +8,20 @@ export interface Statement {
   readonly line: number;
 }
 
-export interface Syntax {
+export interface ScriptSyntax {
   /** Sticky. Whitespace and comments before a statement. */
   readonly blank: RegExp;
   /** The source of a pattern for strings and comments, in which a delimiter has no effect. */
   readonly opaque: string;
 }
 
-export class Script {
+export class SqlScript {
   readonly #text: string;
-  readonly #syntax: Syntax;
+  readonly #syntax: ScriptSyntax;
   #offset = 0;
   #line = 1;
 
-  constructor(text: string, syntax: Syntax) {
+  constructor(text: string, syntax: ScriptSyntax) {
     this.#text = text;
     this.#syntax = syntax;
   }

@@ -1,5 +1,5 @@
 /** A database in application tests: as a dependency, and as the lock service. */
-import type { AppSupport, ServerConnection } from '../../../app-test/services.ts';
+import type { AppSupport, DirectConnection } from '../../../app-test/services.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { FileEntry } from '../../../locks/conventions/custom/entry.ts';
 import type { Dialect } from '../backend/dialect.ts';
@@ -12,7 +12,7 @@ import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 interface Database {
   readonly system: string;
   readonly urlPattern: RegExp;
-  readonly open: (url: string) => Promise<ServerConnection>;
+  readonly open: (url: string) => Promise<DirectConnection>;
   readonly loadDialect: () => Promise<Dialect>;
 }
 

@@ -11,7 +11,7 @@ import { sleep } from '../../../domain/waiting.ts';
 import { Rejected } from '../client/connection.ts';
 import { blockerConvention } from '../conventions/built-in.ts';
 import type { SqlContext } from './context.ts';
-import { preparedId, preparedTransaction, type Claim, type Wait } from './dialect.ts';
+import { preparedId, preparedTransaction, type SessionClaim, type Wait } from './dialect.ts';
 import { recognitionOf } from './row-snapshot.ts';
 import { describeSession, type SessionLock } from './session-snapshot.ts';
 import { longIdleMs, longWaitMs, WaitGraph } from './wait-graph.ts';
@@ -53,7 +53,7 @@ export function blockerLock(graph: WaitGraph, id: string): SessionLock | undefin
   const { condition = 'FALSE', transaction } = 'id' in session ? session : {};
   if (blocked.length === 0 && transaction === undefined) return undefined;
   const base = { name: blockerName(id), shared: false, condition };
-  const waiting = blocked.flatMap((link): Claim[] => {
+  const waiting = blocked.flatMap((link): SessionClaim[] => {
     const waiter = graph.sessions.get(link.session);
     return waiter === undefined ? [] : [{ ...base, granted: false, session: waiter }];
   });

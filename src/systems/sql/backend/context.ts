@@ -3,7 +3,7 @@ import { known } from '../../../domain/known.ts';
 import type { LockRef, ServerView } from '../../../domain/lock/lock.ts';
 import type { SqlConnection } from '../client/connection.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
-import type { Claims, Database, Dialect, Reader } from './dialect.ts';
+import type { Claims, DatabaseInfo, Dialect, Reader } from './dialect.ts';
 import { recognitionOf, tableRecognition, type Origin } from './row-snapshot.ts';
 import { isClaimed, rowFilters } from './row-statements.ts';
 import type { SessionLock } from './session-snapshot.ts';
@@ -17,11 +17,11 @@ export interface SqlContext extends Reader, Origin {
   readonly readsBlockers: boolean;
 }
 
-export function isPooled({ handshakeId }: SqlConnection, { sessionId }: Database): boolean {
+export function isPooled({ handshakeId }: SqlConnection, { sessionId }: DatabaseInfo): boolean {
   return handshakeId !== sessionId;
 }
 
-export function serverView(connection: SqlConnection, database: Database): ServerView {
+export function serverView(connection: SqlConnection, database: DatabaseInfo): ServerView {
   return {
     endpoint: connection.endpoint,
     role: known(database.readOnly ? 'replica' : 'primary'),

@@ -2,9 +2,9 @@
 import type { Known } from '../../../domain/known.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { Driver, Row, SqlConnection } from '../client/connection.ts';
+import type { SqlDriver, Row, SqlConnection } from '../client/connection.ts';
 
-export interface Column {
+export interface SqlColumn {
   /** Quoted. */
   readonly sql: string;
   /** An `instant` has a time zone; a `local-time` has none. */
@@ -17,23 +17,23 @@ export interface Column {
 export interface Syntax {
   quote(identifier: string): string;
   literal(value: string): string;
-  kindOf(type: string): Column['kind'];
+  kindOf(type: string): SqlColumn['kind'];
   /** The column's value as text that is the same in every session. */
-  text(column: Column): string;
+  text(column: SqlColumn): string;
   /** The inverse of `text`, for comparisons that must use an index. */
-  value(column: Column, text: string): string;
+  value(column: SqlColumn, text: string): string;
   /** Compares `text(column)` exactly, whatever the column's collation. */
-  equals(column: Column, text: string): string;
+  equals(column: SqlColumn, text: string): string;
   /**
    * The current time, for comparison with a time column.
    * @param offsetMs from UTC; undefined for the zone of the session
    */
-  now(column: Column, offsetMs: number | undefined): string;
+  now(column: SqlColumn, offsetMs: number | undefined): string;
   msBetween(from: string, to: string): string;
   readonly epochMs: string;
 }
 
-export interface Database {
+export interface DatabaseInfo {
   readonly version: string;
   /** The current database and the default schema. Empty if there is none. */
   readonly name: string;
@@ -53,7 +53,7 @@ export interface Gap {
   readonly remedy: string;
 }
 
-export interface Session {
+export interface DatabaseSession {
   readonly id: string;
   /** Distinguishes sessions that had the same ID. Null if this account may not see it. */
   readonly incarnation: string | null;
@@ -68,7 +68,7 @@ export interface Session {
 }
 
 /** A session that waits, that others wait for, or that has an old idle transaction. */
-export interface WaitingSession extends Session {
+export interface WaitingSession extends DatabaseSession {
   /** Identifies its open transaction, if it has one. */
   readonly transaction: string | undefined;
   /** As in `Claim`, for that transaction. */
@@ -104,7 +104,7 @@ export const preparedTransaction = {
 };
 
 /** A client session of the current database. */
-export interface Activity extends Session {
+export interface Activity extends DatabaseSession {
   /** It has an open transaction. MySQL does not report this. */
   readonly isInTransaction: boolean;
   /** It has locked a table in a mode that schema changes use. */
@@ -112,19 +112,19 @@ export interface Activity extends Session {
 }
 
 /** One session's hold on a lock, or its place in the queue. */
-export interface Claim {
+export interface SessionClaim {
   readonly name: Text;
   readonly granted: boolean;
   readonly shared: boolean;
   /** For a holder without a visible session: what it is, and how to end it. */
-  readonly session: Session | (Gap & { readonly label: string });
+  readonly session: DatabaseSession | (Gap & { readonly label: string });
   /** A condition that is true while the session has this hold. Only the dialect interprets it. */
   readonly condition: string;
 }
 
 export interface Claims {
   /** Waiters are in the order of their arrival. */
-  readonly claims: readonly Claim[];
+  readonly claims: readonly SessionClaim[];
   /** Set if locks, or waiters, may be missing. */
   readonly locksGap?: Gap | undefined;
   readonly waitersGap?: Gap | undefined;
@@ -133,7 +133,7 @@ export interface Claims {
 
 export interface Reader {
   readonly connection: SqlConnection;
-  readonly database: Database;
+  readonly database: DatabaseInfo;
   readonly signal: AbortSignal;
 }
 
@@ -149,30 +149,35 @@ export interface MigrationTable {
 export interface SessionLocks {
   readonly title: string;
   /** The migration tool that uses each lock name by default. */
-  knownKeys(database: Database): ReadonlyMap<string, string>;
+  knownKeys(database: DatabaseInfo): ReadonlyMap<string, string>;
   /** Flyway hashes the name of its schema and table, but all its keys have one form. */
   isFlywayKey(name: Text): boolean;
   /** The stored form of a name as typed. */
-  normalize(name: Text, database: Database): Text;
+  normalize(name: Text, database: DatabaseInfo): Text;
   /** @param name a lock to look for, even if the server cannot list locks */
   read(reader: Reader, name?: Text): Promise<Claims>;
   /** The claims of open transactions that have changed or locked a row that reads as free. */
-  readUncommitted(reader: Reader, table: MigrationTable): Promise<readonly Claim[]>;
-  mayEnd(reader: Reader, session: Session): Promise<Preflight>;
+  readUncommitted(reader: Reader, table: MigrationTable): Promise<readonly SessionClaim[]>;
+  mayEnd(reader: Reader, session: DatabaseSession): Promise<Preflight>;
   /** Ends the session if it still has the hold. Resolves with false if it does not. */
-  end(reader: Reader, session: Session, condition: string, generation: number): Promise<boolean>;
+  end(
+    reader: Reader,
+    session: DatabaseSession,
+    condition: string,
+    generation: number,
+  ): Promise<boolean>;
 }
 
 export interface Dialect {
   readonly system: string;
-  readonly driver: Driver;
+  readonly driver: SqlDriver;
   /** How to let an account read every row of a table. */
   readonly readRemedy: string;
   /** How to let an account see what other sessions do. */
   readonly activityRemedy: string;
   readonly syntax: Syntax;
   readonly sessions: SessionLocks;
-  describe(connection: SqlConnection, signal: AbortSignal): Promise<Database>;
+  describe(connection: SqlConnection, signal: AbortSignal): Promise<DatabaseInfo>;
   /**
    * Reads schema, table, column, type and nullability (`YES`) of every column of the tables that
    * have a column with one of these names, or whose name or a column matches `pattern`.

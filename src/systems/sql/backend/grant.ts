@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { IdentityRecord, LockIdentity, LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { Session } from './dialect.ts';
+import type { DatabaseSession } from './dialect.ts';
 import type { LeaseRow } from './row-statements.ts';
 
 export interface RowGrant {
@@ -11,7 +11,7 @@ export interface RowGrant {
 }
 
 export interface SessionGrant {
-  readonly session: Session;
+  readonly session: DatabaseSession;
   readonly condition: string;
   /** Set if the grant is this transaction of the session, and not one named lock. */
   readonly transaction?: string | undefined;

@@ -13,7 +13,7 @@ import { orUnknown } from '../client/connection.ts';
 import { blockerConvention, sessionLockId } from '../conventions/built-in.ts';
 import { blockerIdIn, blockerLock, namingBlocker, readWaitGraph, withChain } from './blockers.ts';
 import { sessionLocks, uncommittedLock, type SqlContext } from './context.ts';
-import type { Claims, Gap, Session } from './dialect.ts';
+import type { Claims, Gap, DatabaseSession } from './dialect.ts';
 import { migrationEvidence } from './migration-activity.ts';
 import { migrationSnapshot, rowSnapshot } from './row-snapshot.ts';
 import { isNameOf, migrationRows, rowsNamed } from './rows.ts';
@@ -222,7 +222,10 @@ function sessionDetail(
   };
 }
 
-function holderEvidence({ database, dialect }: SqlContext, session: Session): OwnerEvidence {
+function holderEvidence(
+  { database, dialect }: SqlContext,
+  session: DatabaseSession,
+): OwnerEvidence {
   const base = { name: 'holder', source: 'server', points: 'none' } as const;
   if (session.isExecuting === undefined) {
     const reason = `this account cannot see whether session ${session.id} is executing a statement`;

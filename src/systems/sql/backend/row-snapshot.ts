@@ -7,7 +7,7 @@ import type { Lease } from '../../../domain/lock/lease.ts';
 import type { LockNote, LockSnapshot, Recognition, ServerView } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { maxOffsetMs, minOffsetMs, offsetsInUseMs } from '../conventions/time-zones.ts';
-import type { Database } from './dialect.ts';
+import type { DatabaseInfo } from './dialect.ts';
 import { GrantIdentity } from './grant.ts';
 import {
   endedAtMs,
@@ -22,7 +22,7 @@ import type { LeaseTable } from './tables.ts';
 export interface Origin {
   readonly clusterId: string;
   readonly server: ServerView;
-  readonly database: Database;
+  readonly database: DatabaseInfo;
 }
 
 const oldHeartbeatMs = 60_000;
@@ -54,7 +54,7 @@ export function tableRecognition({ convention, doubt }: LeaseTable): Recognition
   return { ...recognitionOf(convention), confidence: doubt === undefined ? 'high' : 'low' };
 }
 
-export function lockName(table: LeaseTable, row: LeaseRow): Text {
+export function rowLockName(table: LeaseTable, row: LeaseRow): Text {
   return table.description.migration === true
     ? table.name
     : (`${table.prefix}${stringToText(row.key.join('/'))}` as Text);
@@ -69,7 +69,7 @@ export function rowSnapshot(
   const state = stateOf(table, row, lease);
   const isHeld = state !== 'free';
   return {
-    ref: { name: lockName(table, row) },
+    ref: { name: rowLockName(table, row) },
     state,
     recognition: tableRecognition(table),
     mode: 'exclusive',

@@ -2,7 +2,7 @@
 import type { Row } from '../client/connection.ts';
 import { deletesRow, type ColumnRole } from '../conventions/lease-table.ts';
 import { currentOffsetMs, minOffsetMs } from '../conventions/time-zones.ts';
-import type { Column } from './dialect.ts';
+import type { SqlColumn } from './dialect.ts';
 import type { LeaseTable } from './tables.ts';
 
 export interface LeaseRow {
@@ -27,7 +27,7 @@ const grantRoles = ['owner', 'acquired', 'fence', 'version'] as const;
 /** Larger epoch times are milliseconds (from 1973), and smaller ones are seconds. */
 export const minEpochMs = 100_000_000_000;
 
-export function hasKnownZone({ description }: LeaseTable, { kind }: Column): boolean {
+export function hasKnownZone({ description }: LeaseTable, { kind }: SqlColumn): boolean {
   const zone = description['time-zone'];
   if (kind === 'number') return true;
   return zone === undefined ? kind === 'instant' : zone !== 'unknown';
@@ -50,17 +50,17 @@ export function identifiesGrant({ columns, description }: LeaseTable): boolean {
   return (uniqueOwner ?? columns.acquired ?? columns.fence ?? columns.version) !== undefined;
 }
 
-export function renewalColumn({ columns }: LeaseTable): Column | undefined {
+export function renewalColumn({ columns }: LeaseTable): SqlColumn | undefined {
   return columns.expiry ?? columns.heartbeat;
 }
 
-function now(table: LeaseTable, column: Column): string {
+function now(table: LeaseTable, column: SqlColumn): string {
   if (!hasKnownZone(table, column)) return table.syntax.now(column, 0);
   const zone = table.description['time-zone'] ?? 'database';
   return table.syntax.now(column, zone === 'database' ? undefined : currentOffsetMs(zone));
 }
 
-function msFromNow(table: LeaseTable, column: Column | undefined): string {
+function msFromNow(table: LeaseTable, column: SqlColumn | undefined): string {
   if (column === undefined) return 'NULL';
   const { sql, kind } = column;
   return kind === 'number'
@@ -81,13 +81,13 @@ function leaseMs({ columns: { lease }, description }: LeaseTable): string {
 export function leaseStart(
   { columns: { heartbeat, acquired, expiry } }: LeaseTable,
   { renewalMs, acquiredMs }: LeaseRow,
-): { readonly column: Column; readonly atMs: number } | undefined {
+): { readonly column: SqlColumn; readonly atMs: number } | undefined {
   if (expiry !== undefined) return undefined;
   if (heartbeat && renewalMs !== undefined) return { column: heartbeat, atMs: renewalMs };
   return acquired && acquiredMs !== undefined ? { column: acquired, atMs: acquiredMs } : undefined;
 }
 
-function isTrue({ sql, kind }: Column): string {
+function isTrue({ sql, kind }: SqlColumn): string {
   return kind === 'boolean' ? sql : `${sql} <> 0`;
 }
 
@@ -137,7 +137,7 @@ export function isAfter(table: LeaseTable, key: readonly string[] | undefined): 
 
 export function selectRows(table: LeaseTable, condition: string, limit: number): string {
   const { syntax, columns, keys } = table;
-  const text = (column: Column | undefined): string =>
+  const text = (column: SqlColumn | undefined): string =>
     column === undefined ? 'NULL' : syntax.text(column);
   const values = [
     `CASE WHEN ${isClaimed(table)} THEN 1 END`,
@@ -174,7 +174,7 @@ export function parseRow(row: Row): LeaseRow {
 export function comparedColumns(
   table: LeaseTable,
   row: LeaseRow,
-): readonly (readonly [Column, string | null])[] {
+): readonly (readonly [SqlColumn, string | null])[] {
   const pairs = grantRoles.map((role) => [table.columns[role], row[role]] as const);
   // Without a grant column, a renewal cannot be told from a new grant, so both prevent the release.
   // Without a zone there is no TTL, so only this comparison detects a renewal after the plan.
@@ -186,7 +186,7 @@ export function comparedColumns(
 }
 
 /** One second ago, in every possible zone: a column with whole seconds could round the current time up. */
-function justPast(table: LeaseTable, column: Column): string {
+function justPast(table: LeaseTable, column: SqlColumn): string {
   return column.kind === 'number'
     ? `FLOOR((${table.syntax.epochMs} - 1000) / (CASE WHEN ${column.sql} >= ${minEpochMs} THEN 1 ELSE 1000 END))`
     : `${now(table, column)}${plusInterval(endedAtMs(table) - 1000)}`;
@@ -195,18 +195,18 @@ function justPast(table: LeaseTable, column: Column): string {
 /** The SET list of a release. */
 export function assignments(table: LeaseTable): string {
   const clears = table.description.release !== 'expire';
-  const cleared = ({ nullable, kind }: Column): string | undefined => {
+  const cleared = ({ nullable, kind }: SqlColumn): string | undefined => {
     if (!clears) return undefined;
     if (nullable) return 'NULL';
     return kind === 'text' ? "''" : undefined;
   };
-  const freed = ({ kind }: Column): string => {
+  const freed = ({ kind }: SqlColumn): string => {
     const { values: status } = table.description;
     if (status !== undefined) return table.syntax.literal(status.free);
     return kind === 'boolean' ? 'FALSE' : '0';
   };
-  const raised = ({ sql }: Column): string => `COALESCE(${sql}, 0) + 1`;
-  const values: readonly (readonly [ColumnRole, (column: Column) => string | undefined])[] = [
+  const raised = ({ sql }: SqlColumn): string => `COALESCE(${sql}, 0) + 1`;
+  const values: readonly (readonly [ColumnRole, (column: SqlColumn) => string | undefined])[] = [
     ['held', freed],
     ['owner', cleared],
     ['acquired', cleared],
@@ -256,7 +256,7 @@ export function expireStatement(table: LeaseTable, row: LeaseRow): string {
 /** Moves the start of a lease into the past, which needs no time zone. */
 export function backdateStatement(table: LeaseTable, row: LeaseRow, byMs: number): string {
   const { owners, syntax, columns } = table;
-  const earlier = ({ sql, kind }: Column): string =>
+  const earlier = ({ sql, kind }: SqlColumn): string =>
     kind === 'number'
       ? `${sql} = ${sql} - (CASE WHEN ${sql} >= ${minEpochMs} THEN ${byMs} ELSE ${Math.ceil(byMs / 1000)} END)`
       : `${sql} = ${sql}${plusInterval(-byMs)}`;

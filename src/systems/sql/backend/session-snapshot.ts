@@ -5,7 +5,7 @@ import type { Lease } from '../../../domain/lock/lease.ts';
 import type { LockNote, LockRef, LockSnapshot, Recognition } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
-import type { Claim, Claims, Gap, Reader, Session } from './dialect.ts';
+import type { SessionClaim, Claims, Gap, Reader, DatabaseSession } from './dialect.ts';
 import { GrantIdentity } from './grant.ts';
 import type { Origin } from './row-snapshot.ts';
 import type { WaitGraph } from './wait-graph.ts';
@@ -13,18 +13,18 @@ import type { WaitGraph } from './wait-graph.ts';
 export interface SessionLock {
   readonly ref: LockRef;
   readonly recognition: Recognition;
-  readonly claims: readonly Claim[];
+  readonly claims: readonly SessionClaim[];
   readonly waitersGap: Gap | undefined;
   readonly isMigration: boolean;
   /** The transaction of a blocker. */
   readonly transaction?: string | undefined;
 }
 
-export function ownerOf({ session }: Claim): Text {
+export function ownerOf({ session }: SessionClaim): Text {
   return stringToText('id' in session ? session.id : session.label);
 }
 
-export function describeSession({ id, details }: Session): string {
+export function describeSession({ id, details }: DatabaseSession): string {
   const visible = Object.entries(details).filter(([, value]) => value !== null && value !== '');
   return stringToText([`session ${id}`, ...visible.map((entry) => entry.join(' '))].join(', '));
 }
@@ -85,7 +85,7 @@ function migrationNote({ recognition }: SessionLock): LockNote {
   return { code: 'migration-lock', severity: 'warn', text };
 }
 
-function participant(claim: Claim): Omit<Holder, 'holds'> {
+function participant(claim: SessionClaim): Omit<Holder, 'holds'> {
   const host = 'id' in claim.session ? claim.session.host : null;
   return {
     owner: ownerOf(claim),
@@ -101,7 +101,7 @@ function participant(claim: Claim): Omit<Holder, 'holds'> {
   };
 }
 
-function leaseOf(claim: Claim, all?: Claims): Lease {
+function leaseOf(claim: SessionClaim, all?: Claims): Lease {
   const { session } = claim;
   if (!('id' in session))
     return { kind: 'unknown', reason: session.reason, remedy: session.remedy };
@@ -113,7 +113,7 @@ function leaseOf(claim: Claim, all?: Claims): Lease {
   };
 }
 
-function otherLocks(holder: Claim, { claims, locksGap }: Claims): Known<readonly Text[]> {
+function otherLocks(holder: SessionClaim, { claims, locksGap }: Claims): Known<readonly Text[]> {
   const held = claims.filter(
     (claim) => claim.granted && claim.name !== holder.name && ownerOf(claim) === ownerOf(holder),
   );
@@ -140,7 +140,7 @@ function waitersOf({ claims, waitersGap }: SessionLock, { sessions, waits }: Wai
   return { kind: 'exact', list };
 }
 
-function holderNotes({ session }: Claim, { database }: Reader): readonly LockNote[] {
+function holderNotes({ session }: SessionClaim, { database }: Reader): readonly LockNote[] {
   if (!('id' in session))
     return [{ code: 'no-session', severity: 'warn', text: `${session.reason}; ${session.remedy}` }];
   // fencepost takes no locks, so its own session can only have inherited this one.

@@ -13,7 +13,7 @@ import {
   type SqlConvention,
   type TableDescription,
 } from '../conventions/lease-table.ts';
-import type { Column, Dialect, Gap, Reader, Syntax } from './dialect.ts';
+import type { SqlColumn, Dialect, Gap, Reader, Syntax } from './dialect.ts';
 import { asUndescribed, lockLikePattern } from './undescribed-tables.ts';
 
 export interface LeaseTable {
@@ -26,10 +26,10 @@ export interface LeaseTable {
   readonly name: Text;
   /** Precedes the names of its locks. */
   readonly prefix: string;
-  readonly keys: readonly Column[];
-  readonly columns: Readonly<Partial<Record<ColumnRole, Column>>>;
+  readonly keys: readonly SqlColumn[];
+  readonly columns: Readonly<Partial<Record<ColumnRole, SqlColumn>>>;
   /** The conditions of `where`. */
-  readonly filters: readonly (readonly [Column, ColumnFilter])[];
+  readonly filters: readonly (readonly [SqlColumn, ColumnFilter])[];
   /** Where the heartbeats are, if each owner has one for all its rows. */
   readonly owners: OwnerTable | undefined;
   /** Why this may be application data. Undefined for a library's usual table, or a described one. */
@@ -39,8 +39,8 @@ export interface LeaseTable {
 interface OwnerTable {
   readonly sql: string;
   readonly name: string;
-  readonly owner: Column;
-  readonly heartbeat: Column;
+  readonly owner: SqlColumn;
+  readonly heartbeat: SqlColumn;
 }
 
 export interface Catalogue {
@@ -55,7 +55,7 @@ interface CatalogueTable {
   readonly schema: string;
   readonly name: string;
   readonly sql: string;
-  readonly columns: Map<string, Column>;
+  readonly columns: Map<string, SqlColumn>;
   readonly owners?: OwnerTable;
 }
 
@@ -172,7 +172,7 @@ function withOwners(
   const prefix = (one: CatalogueTable): string =>
     one.name.slice(0, Math.max(0, one.name.length - owners.table.replace('*', '').length));
   const other = named.find((one) => table.name.startsWith(prefix(one))) ?? named[0];
-  const find = (one: CatalogueTable | undefined, name = ''): Column | undefined =>
+  const find = (one: CatalogueTable | undefined, name = ''): SqlColumn | undefined =>
     one?.columns.get(name.toLowerCase());
   const [own, owner, heartbeat] = [
     find(table, columns.owner),
@@ -236,7 +236,7 @@ function groupByTable(rows: readonly Row[], syntax: Syntax): readonly CatalogueT
   for (const row of rows) {
     const [schema = '', name = '', column = '', type = '', nullable] = row.map(String);
     const sql = `${syntax.quote(schema)}.${syntax.quote(name)}`;
-    const table = tables.get(sql) ?? { schema, name, sql, columns: new Map<string, Column>() };
+    const table = tables.get(sql) ?? { schema, name, sql, columns: new Map<string, SqlColumn>() };
     tables.set(sql, table);
     table.columns.set(column.toLowerCase(), {
       sql: syntax.quote(column),
@@ -255,7 +255,7 @@ function nameMatcher({ table }: TableDescription): (table: CatalogueTable) => bo
 }
 
 const timeKinds = ['instant', 'local-time', 'number'] as const;
-const allowedKinds: Readonly<Partial<Record<ColumnRole, readonly Column['kind'][]>>> = {
+const allowedKinds: Readonly<Partial<Record<ColumnRole, readonly SqlColumn['kind'][]>>> = {
   held: ['boolean', 'number'],
   expiry: timeKinds,
   acquired: timeKinds,
@@ -268,7 +268,7 @@ const allowedKinds: Readonly<Partial<Record<ColumnRole, readonly Column['kind'][
 /** Why the convention does not fit the table. */
 function misfit({ columns }: CatalogueTable, convention: SqlConvention): string | undefined {
   const { description } = convention;
-  const find = (name = ''): Column | undefined => columns.get(name.toLowerCase());
+  const find = (name = ''): SqlColumn | undefined => columns.get(name.toLowerCase());
   const missing = columnNames(convention).filter((name) => !columns.has(name));
   if (missing.length > 0) return `has no column ${missing.join(', ')}`;
   for (const role of columnRoles) {
@@ -284,7 +284,7 @@ function misfit({ columns }: CatalogueTable, convention: SqlConvention): string 
 
 function filterMisfit(
   where: TableDescription['where'],
-  find: (name: string) => Column | undefined,
+  find: (name: string) => SqlColumn | undefined,
 ): string | undefined {
   const [notBoolean] =
     Object.entries(where ?? {}).find(
@@ -306,7 +306,7 @@ function bind(
   const isPrimary = [name, qualified].some(
     (one) => one.toLowerCase() === description.table[0]?.toLowerCase(),
   );
-  const find = (column = ''): Column | undefined => table.columns.get(column.toLowerCase());
+  const find = (column = ''): SqlColumn | undefined => table.columns.get(column.toLowerCase());
   return {
     sql: table.sql,
     owners: table.owners,

@@ -33,7 +33,7 @@ export interface Client {
 
 export type RejectionKind = 'denied' | 'invalid-value' | 'timeout' | 'other';
 
-export interface Driver {
+export interface SqlDriver {
   create(
     target: Target,
     options: BackendOptions,
@@ -90,14 +90,14 @@ export class SqlConnection {
   generation = 0;
   /** A pooler reports an ID of its own here, which differs from the server's session ID. */
   handshakeId = '';
-  readonly #driver: Driver;
+  readonly #driver: SqlDriver;
   readonly #target: Target;
   readonly #options: BackendOptions;
   readonly #serial = pLimit(1);
   #client: Client | undefined;
   #closed = false;
 
-  constructor(driver: Driver, target: Target, options: BackendOptions) {
+  constructor(driver: SqlDriver, target: Target, options: BackendOptions) {
     this.#driver = driver;
     this.#target = target;
     this.#options = options;
@@ -172,7 +172,7 @@ export class SqlConnection {
     }
   }
 
-  #connectError(error: unknown, failure: ReturnType<Driver['connectFailure']>): FencepostError {
+  #connectError(error: unknown, failure: ReturnType<SqlDriver['connectFailure']>): FencepostError {
     if (failure === undefined) return this.#unreachable(messageOf(error), true);
     const { username, password } = this.#target;
     // In `scheme://WORD@host`, the word may be a password without its colon.

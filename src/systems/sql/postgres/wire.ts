@@ -24,7 +24,7 @@ import {
   stringsOf,
   typeOf,
 } from './app/messages.ts';
-import { Replies, type Pending } from './app/replies.ts';
+import { Replies, type PendingReply } from './app/replies.ts';
 
 interface Message {
   readonly bytes: Buffer;
@@ -128,7 +128,7 @@ export class PostgresCodec implements WireCodec {
    * Executes a portal that does not exist in place of the statement. As after any error, the server
    * keeps the statements that it has parsed, aborts the transaction, and skips to the next Sync.
    */
-  #fail(batch: readonly Message[], pending: Pending): Buffer {
+  #fail(batch: readonly Message[], pending: PendingReply): Buffer {
     const executions = batch.filter(({ statement }) => statement !== undefined);
     const failed =
       executions.find(({ statement = '' }) => !preamble.test(statement)) ?? executions.at(-1);
@@ -143,7 +143,7 @@ export class PostgresCodec implements WireCodec {
     return this.#withRollback(bytes, pending);
   }
 
-  #withRollback(bytes: Buffer, pending: Pending): Buffer {
+  #withRollback(bytes: Buffer, pending: PendingReply): Buffer {
     if (!this.#owesRollback || pending.resultsLeft !== Infinity) return bytes;
     this.#owesRollback = false;
     pending.rollback = 'sent';

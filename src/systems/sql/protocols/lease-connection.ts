@@ -10,9 +10,9 @@ import { ResourceClient } from '../../../scenario-run/resource/resource-client.t
 import type { ProtocolContext, Reply } from '../../../chaos/protocol/protocol.ts';
 
 /** A row of the table as text. */
-export type Row = Readonly<Record<string, string | null>>;
+export type ResourceLeaseRow = Readonly<Record<string, string | null>>;
 
-export class LeaseTable {
+export class ResourceLeaseTable {
   readonly #client: ResourceClient;
   readonly #id = randomBytes(4).toString('hex');
   #requests = 0;
@@ -25,7 +25,7 @@ export class LeaseTable {
   async request(
     step: LeaseStep,
     what: Omit<LeaseRequest, 'kind' | 'requestId' | 'step'>,
-  ): Promise<Reply<{ rows: readonly Row[] }>> {
+  ): Promise<Reply<{ rows: readonly ResourceLeaseRow[] }>> {
     const request: LeaseRequest = { kind: 'lease', requestId: this.#nextId(), step, ...what };
     const answer = await this.#client.call(request, leaseReply);
     if (answer.outcome !== 'ok') return answer;
@@ -56,8 +56,8 @@ export class LeaseTable {
 
 /** @throws {TargetError} `observation-failed` */
 export async function read(
-  requested: Promise<Reply<{ rows: readonly Row[] }>>,
-): Promise<readonly Row[]> {
+  requested: Promise<Reply<{ rows: readonly ResourceLeaseRow[] }>>,
+): Promise<readonly ResourceLeaseRow[]> {
   const reply = await requested;
   if (reply.outcome === 'ok') return reply.rows;
   throw new TargetError(`the lease table could not be read: ${reply.detail ?? reply.code}`, {

@@ -10,7 +10,7 @@ import type {
   ServerShown,
   Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
-import { LeaseTable, read, type Row } from './lease-connection.ts';
+import { ResourceLeaseTable, read, type ResourceLeaseRow } from './lease-connection.ts';
 
 /** What an operator does who frees a job by hand. */
 export async function removeRow(
@@ -18,7 +18,7 @@ export async function removeRow(
   lock: string,
   owner: OwnerToken,
 ): Promise<ServerShown | undefined> {
-  const table = new LeaseTable(context);
+  const table = new ResourceLeaseTable(context);
   try {
     const removed = await read(table.request('remove', { name: lock, owner }));
     if (removed.length === 0) return undefined;
@@ -34,10 +34,10 @@ export async function removeRow(
 }
 
 export class LeaseObserver implements LockObserver {
-  readonly #table: LeaseTable;
+  readonly #table: ResourceLeaseTable;
 
   constructor(context: Omit<ProtocolContext, 'mutation'>) {
-    this.#table = new LeaseTable(context);
+    this.#table = new ResourceLeaseTable(context);
   }
 
   async serverTimeMs(): Promise<number> {
@@ -94,11 +94,11 @@ export class LeaseObserver implements LockObserver {
 }
 
 /** Tokens are kept in their escaped form; what somebody else wrote there becomes safe by it. */
-function ownerOf(row: Row): OwnerToken {
+function ownerOf(row: ResourceLeaseRow): OwnerToken {
   return bytesToText(textToBytes(row['owner'] ?? ''));
 }
 
-function endOf(row: Row | undefined): Pick<ObservedEnd, 'cause' | 'witness'> {
+function endOf(row: ResourceLeaseRow | undefined): Pick<ObservedEnd, 'cause' | 'witness'> {
   if (row === undefined) return { cause: 'unknown', witness: 'the table has no such grant' };
   if (row['ended'] === 'released') return { cause: 'released', witness: 'released by its owner' };
   if (row['ended'] === 'removed') {

@@ -18,7 +18,7 @@ import {
   type Reply,
   type WireFormat,
 } from '../../../chaos/protocol/protocol.ts';
-import { LeaseTable, type Row } from './lease-connection.ts';
+import { ResourceLeaseTable, type ResourceLeaseRow } from './lease-connection.ts';
 import { LeaseObserver, removeRow } from './lease-observer.ts';
 import { linesFraming } from '../../../proxy/framing.ts';
 
@@ -85,12 +85,12 @@ const takeAs: Readonly<Partial<Record<MutationRole, LeaseStep>>> = {
 };
 
 class LeaseClient implements LockClient {
-  readonly #table: LeaseTable;
+  readonly #table: ResourceLeaseTable;
   readonly #take: LeaseStep;
   readonly #context: ProtocolContext;
 
   constructor(context: ProtocolContext, take: LeaseStep) {
-    this.#table = new LeaseTable(context);
+    this.#table = new ResourceLeaseTable(context);
     this.#context = context;
     const { mutation } = context;
     this.#take = (mutation === undefined ? undefined : takeAs[mutation]) ?? take;
@@ -184,7 +184,7 @@ const notOwner = { outcome: 'fail', code: 'not-owner' } as const;
 function grantOf(
   lock: string,
   owner: OwnerToken,
-  row: Row,
+  row: ResourceLeaseRow,
   grantedTtlMs: number,
   sentNs: bigint,
 ): Grant {

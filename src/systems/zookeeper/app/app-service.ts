@@ -47,7 +47,7 @@ function connect(target: Target, session: SessionIdentity | undefined): Promise<
   return attach({
     target,
     session,
-    wishMs: 30_000,
+    requestedTimeoutMs: 30_000,
     lastZxid: 0n,
     requestTimeoutMs: serviceTimeoutMs,
   });

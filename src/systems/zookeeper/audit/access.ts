@@ -1,7 +1,14 @@
 /** Checks of lock permissions, encryption and monitoring access. */
 import { known, unknown } from '../../../domain/known.ts';
 import { noLocks, nothingSeen } from '../../../audit/locks.ts';
-import { failIf, inForm, judgeAll, judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
+import {
+  failIf,
+  inForm,
+  judgeReadings,
+  judgeBy,
+  judgeEach,
+  reading,
+} from '../../../audit/readings.ts';
 import { settings } from './readings.ts';
 import type { ZooKeeperCheck } from './facts.ts';
 
@@ -56,7 +63,7 @@ export const operatorAccess: ZooKeeperCheck = {
         },
       ),
     );
-    return judgeAll(readings, 'the AdminServer or four-letter words, for operators only');
+    return judgeReadings(readings, 'the AdminServer or four-letter words, for operators only');
   },
 };
 

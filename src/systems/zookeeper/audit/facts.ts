@@ -28,7 +28,7 @@ export interface ZooKeeperMemberFacts {
 }
 
 /** A session that holds or contends for a sampled lock. */
-export interface LockSession {
+export interface SampledSession {
   /** `0x…` hex. */
   readonly id: Text;
   readonly timeoutMs: number;
@@ -67,7 +67,7 @@ export interface ZooKeeperFacts extends CommonFacts {
   readonly members: readonly ZooKeeperMemberFacts[];
   /** Number of client connections by `ADDRESS at MEMBER`, of the members that reported. */
   readonly connections: Known<ReadonlyMap<string, number>>;
-  readonly sessions: Known<readonly LockSession[]>;
+  readonly sessions: Known<readonly SampledSession[]>;
   readonly queues: Known<readonly LockQueue[]>;
   readonly parents: Known<readonly LockParent[]>;
   readonly folders: Known<readonly LockFolder[]>;

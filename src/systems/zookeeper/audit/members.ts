@@ -4,7 +4,7 @@ import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit } from '../../../audit/check.ts';
 import {
   failIf,
-  judgeAll,
+  judgeReadings,
   judgeBy,
   judgeEach,
   judgeTogether,
@@ -122,7 +122,7 @@ export const synced: ZooKeeperCheck = {
     const disks = server.members.map((one) =>
       diskOf({ ...server, members: [one] }, limit(limits, maxSync)),
     );
-    return judgeAll([...forced, ...disks], wanted);
+    return judgeReadings([...forced, ...disks], wanted);
   },
 };
 

@@ -3,9 +3,9 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { readTlsFiles } from '../../../platform/tls-files.ts';
-import { bitsOf, isAnyone, permissions } from '../backend/acl.ts';
+import { permissionBits, isAnyone, permissions } from '../backend/acl.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { AclEntry, Session } from '../client/session.ts';
+import type { AclEntry, ZooKeeperSession } from '../client/session.ts';
 import { usesSasl } from '../target.ts';
 
 /** The client certificate's subject as an x509 ACL has it: `CN=app,O=Example`. */
@@ -18,7 +18,7 @@ export function certificateSubject({ tls }: Target): string | undefined {
 
 /** Checks the ACLs of the lock parents, or of the root if there are no locks. */
 export async function mayWrite(
-  session: Session,
+  session: ZooKeeperSession,
   target: Target,
   acls: readonly (readonly AclEntry[])[],
 ): Promise<Known<boolean>> {
@@ -29,7 +29,7 @@ export async function mayWrite(
   ]);
   const mine = (one: AclEntry['id']): boolean => isAnyone(one) || own.get(one.scheme) === one.id;
   const writes = permissions.create | permissions.delete | permissions.write;
-  if (judged.some((acl) => acl !== undefined && (bitsOf(acl, mine) & writes) !== 0))
+  if (judged.some((acl) => acl !== undefined && (permissionBits(acl, mine) & writes) !== 0))
     return known(true);
   const unreported = judged.some(
     (acl) =>
@@ -46,7 +46,7 @@ export async function mayWrite(
     : known(false);
 }
 
-async function rootAcl(session: Session): Promise<readonly AclEntry[] | undefined> {
+async function rootAcl(session: ZooKeeperSession): Promise<readonly AclEntry[] | undefined> {
   try {
     return await session.getAcl('/');
   } catch (error) {

@@ -10,7 +10,7 @@ import {
 } from '../../../domain/audit/application-rights.ts';
 import { partial, type Known } from '../../../domain/known.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import { anyone, bitsOf, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
+import { anyone, permissionBits, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
 import type { ParentAcl } from './read-locks.ts';
 
 /** The parent permission that each step requires. Session renewal requires none. */
@@ -44,15 +44,15 @@ export function applicationRights(
 
 /** The required permissions that no entry grants. Entries that may be aliases are inconclusive. */
 function lacking(acl: readonly AclEntry[], user: Text) {
-  const own = bitsOf(acl, (id) => isUser(id, user));
-  const perhaps = bitsOf(acl, ({ scheme }) => !ofUsers.includes(scheme));
+  const own = permissionBits(acl, (id) => isUser(id, user));
+  const perhaps = permissionBits(acl, ({ scheme }) => !ofUsers.includes(scheme));
   return needs
     .filter(({ bit }) => (own & bit) === 0)
     .map((need) => ({ ...need, reported: (perhaps & need.bit) === 0 }));
 }
 
 function tryParent({ path, acl }: ParentAcl, user: Text): LockTrial {
-  const own = bitsOf(acl, (id) => isUser(id, user));
+  const own = permissionBits(acl, (id) => isUser(id, user));
   const why = stringToText(`its ACL gives ${user} ${lettersOf(own) || 'nothing'}`);
   const denied = lacking(acl, user)
     .filter(({ reported }) => reported)

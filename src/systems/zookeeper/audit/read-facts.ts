@@ -3,7 +3,7 @@ import { noUser } from '../../../audit/common.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { readConnections } from '../client/members.ts';
 import { readMonitor, readProperties, readSettings, type MemberQuery } from '../client/reports.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -118,7 +118,7 @@ async function outstandingOf(
 
 /** Reads the dynamic configuration. With a chroot, this requires the AdminServer. */
 async function readVoters(
-  session: Session,
+  session: ZooKeeperSession,
   target: Target,
   states: readonly MemberState[],
   timeoutMs: number,

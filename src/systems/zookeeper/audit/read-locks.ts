@@ -2,12 +2,12 @@
 import { readWatches } from '../client/members.ts';
 import { withCoverage } from '../backend/coverage.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { AclEntry, Session } from '../client/session.ts';
+import type { AclEntry, ZooKeeperSession } from '../client/session.ts';
 import { known, mapKnown, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
-import type { LockFolder, LockSession, LockQueue } from './facts.ts';
+import type { LockFolder, SampledSession, LockQueue } from './facts.ts';
 import { findLock } from '../backend/find.ts';
 import { readIdentity } from '../backend/identity.ts';
 import { chrootOf, type InspectContext } from '../backend/inspect.ts';
@@ -39,7 +39,7 @@ function parentPath({ ref, identity }: LockSnapshot): string {
 
 /** Newer servers can deny reading an ACL, which makes the result partial. */
 export async function readParents(
-  session: Session,
+  session: ZooKeeperSession,
   locks: readonly LockSnapshot[],
 ): Promise<Known<readonly ParentAcl[]>> {
   const paths = [...new Set(locks.map(parentPath))];
@@ -64,7 +64,7 @@ export async function readParents(
 
 /** Counts the children of each lock folder, and the empty nodes in a sample of them. */
 export async function readFolders(
-  session: Session,
+  session: ZooKeeperSession,
   locks: readonly LockSnapshot[],
 ): Promise<Known<readonly LockFolder[]>> {
   const above = new Set(locks.flatMap((lock) => parentOf(parentPath(lock)) ?? []));
@@ -84,7 +84,7 @@ export async function readFolders(
 
 /** An evenly spread sample of the children. Empty if they may not be listed. */
 async function someChildren(
-  session: Session,
+  session: ZooKeeperSession,
   path: string,
 ): Promise<readonly (NodeStat | undefined)[]> {
   try {
@@ -102,12 +102,12 @@ async function someChildren(
 export function sessionsOf(
   locks: readonly LockSnapshot[],
   connections: Connections,
-): Known<readonly LockSession[]> {
+): Known<readonly SampledSession[]> {
   if (connections.kind === 'unknown') return connections;
   const ids = new Set(
     locks.flatMap(({ lease }) => (lease.kind === 'session' ? [lease.sessionId] : [])),
   );
-  const sessions = [...ids].flatMap((id): readonly LockSession[] => {
+  const sessions = [...ids].flatMap((id): readonly SampledSession[] => {
     const timeoutMs = connections.value.get(BigInt(id))?.timeoutMs;
     return timeoutMs === undefined ? [] : [{ id, timeoutMs }];
   });

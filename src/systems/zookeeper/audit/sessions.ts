@@ -7,7 +7,7 @@ import { leaseSource, limit, type Limits } from '../../../audit/check.ts';
 import { nothingSeen } from '../../../audit/locks.ts';
 import {
   failIf,
-  judgeAll,
+  judgeReadings,
   judgeBy,
   notApplicable,
   reading,
@@ -73,7 +73,10 @@ export const clampedTimeouts: ZooKeeperCheck = {
       ...settings(server, 'minSessionTimeout').map((one) => bound(one, 'min', leaseMs)),
       ...settings(server, 'maxSessionTimeout').map((one) => bound(one, 'max', leaseMs)),
     ];
-    return judgeAll(bounds, `bounds around ${formatDuration(leaseMs)} (${leaseSource(limits)})`);
+    return judgeReadings(
+      bounds,
+      `bounds around ${formatDuration(leaseMs)} (${leaseSource(limits)})`,
+    );
   },
 };
 
@@ -126,7 +129,7 @@ export const latency: ZooKeeperCheck = {
         failIf(count > maxOutstanding, `${count} waiting`, `${count} requests wait`),
       ),
     );
-    return judgeAll(
+    return judgeReadings(
       [...waits, ...queue],
       `at most ${formatDuration(maxMs)}, ${Math.round(limit(limits, maxShare) * 100)} % of the shortest session, and ${maxOutstanding} waiting`,
     );
@@ -160,7 +163,7 @@ export const connectionRoom: ZooKeeperCheck = {
   judge: ({ server }, limits) => {
     const maxPercent = limit(limits, maxUsed) * 100;
     const files = server.members.map((one) => filesOf({ ...server, members: [one] }, maxPercent));
-    return judgeAll(
+    return judgeReadings(
       [...files, connectionsOf(server, maxPercent)],
       `at most ${Math.round(maxPercent)} % of each limit`,
     );

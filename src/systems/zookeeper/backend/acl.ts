@@ -18,7 +18,7 @@ export function lettersOf(bits: number): string {
 
 /** The permissions of `world:anyone`. */
 export function anyone(acl: readonly AclEntry[]): number {
-  return bitsOf(acl, isAnyone);
+  return permissionBits(acl, isAnyone);
 }
 
 export function isAnyone({ scheme, id }: AclEntry['id']): boolean {
@@ -26,6 +26,9 @@ export function isAnyone({ scheme, id }: AclEntry['id']): boolean {
 }
 
 /** The combined permissions of the matching entries. */
-export function bitsOf(acl: readonly AclEntry[], whose: (id: AclEntry['id']) => boolean): number {
+export function permissionBits(
+  acl: readonly AclEntry[],
+  whose: (id: AclEntry['id']) => boolean,
+): number {
   return acl.reduce((bits, one) => (whose(one.id) ? bits | one.permission : bits), 0);
 }

@@ -6,7 +6,7 @@ import { TargetError } from '../../../domain/errors.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
-import { openSession, type Session } from '../client/session.ts';
+import { openSession, type ZooKeeperSession } from '../client/session.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { readMembers, readServerView } from './ensemble.ts';
 
@@ -16,7 +16,7 @@ export const memberTimeoutMs = 1_500;
 const sessionTimeoutMs = 10_000;
 
 interface Served {
-  readonly session: Session;
+  readonly session: ZooKeeperSession;
   /** A role change disconnects clients, so the role is constant for this session. */
   readonly server: ServerView;
 }
@@ -25,7 +25,7 @@ export class Connection {
   readonly #target: Target;
   readonly #options: BackendOptions;
   #opening: Promise<Served> | undefined;
-  #live: Session | undefined;
+  #live: ZooKeeperSession | undefined;
   #closed = false;
 
   constructor(target: Target, options: BackendOptions) {
@@ -67,7 +67,7 @@ export class Connection {
     }
   }
 
-  async session(): Promise<Session> {
+  async session(): Promise<ZooKeeperSession> {
     return (await this.served()).session;
   }
 

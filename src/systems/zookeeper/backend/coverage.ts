@@ -2,11 +2,11 @@
 import { partial, valueOf, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { countMembers } from './ensemble.ts';
 
 interface CoverageContext {
-  readonly session: Session;
+  readonly session: ZooKeeperSession;
   readonly target: Target;
   readonly server: ServerView;
 }

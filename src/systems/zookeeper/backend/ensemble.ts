@@ -3,7 +3,7 @@ import { unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
@@ -77,7 +77,7 @@ function wordOr(word: string | undefined, source: string): Known<string> {
 /** The member that serves the session, and its role. */
 export async function readServerView(
   target: Target,
-  session: Session,
+  session: ZooKeeperSession,
   timeoutMs: number,
 ): Promise<ServerView> {
   const used = session.member;
@@ -94,7 +94,7 @@ export async function readServerView(
 }
 
 /** The number of configured members, including observers. Undefined if it cannot be read. */
-export async function countMembers(session: Session): Promise<number | undefined> {
+export async function countMembers(session: ZooKeeperSession): Promise<number | undefined> {
   try {
     const { data } = await session.getData('/zookeeper/config');
     // A standalone server has an empty configuration.

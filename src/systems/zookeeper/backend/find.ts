@@ -2,7 +2,7 @@
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { namesAt, withGate } from './gate.ts';
 import {
   forced,
@@ -15,7 +15,7 @@ import { nodeName, parentOf, rawPath, readRecord, type ReadRecord } from './reco
 import type { Recognized } from './snapshot.ts';
 
 export interface FindContext {
-  readonly session: Session;
+  readonly session: ZooKeeperSession;
   readonly conventions: ZooKeeperConventions;
 }
 

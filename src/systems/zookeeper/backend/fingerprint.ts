@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { childPath } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
@@ -16,7 +16,7 @@ export interface EnsembleConfig {
 
 /** Undefined where it cannot be read: below a chroot, or hidden by an ACL. */
 export async function readConfig(
-  session: Session,
+  session: ZooKeeperSession,
   chroot: string,
 ): Promise<EnsembleConfig | undefined> {
   if (chroot !== '') return undefined;
@@ -28,7 +28,7 @@ export async function readConfig(
 
 /** A 48-bit hex hash of the membership and the oldest node. */
 export async function readFingerprint(
-  session: Session,
+  session: ZooKeeperSession,
   chroot: string,
   config: EnsembleConfig | undefined,
 ): Promise<Known<string>> {
@@ -46,7 +46,7 @@ export async function readFingerprint(
 /** The root usually has few children. Otherwise, only the first by name are sampled. */
 const maxSampledNodes = 100;
 
-async function oldestNode(session: Session): Promise<NodeStat | undefined> {
+async function oldestNode(session: ZooKeeperSession): Promise<NodeStat | undefined> {
   const root = await orNothing(session.getChildren('/'));
   const names = (root?.children ?? []).filter((name) => name !== 'zookeeper').sort();
   const stats = await Promise.all(

@@ -1,6 +1,6 @@
 /** A semaphore's gate is a lock acquired before a permit. Its contenders are the waiters. */
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import type { Text } from '../../../domain/text.ts';
 import { recognise, type ZooKeeperConventions } from './recognise.ts';
 import { bareRecord, rawPath, readRecord } from './records.ts';
@@ -8,7 +8,7 @@ import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.
 
 /** Adds the gate's contenders to the record, if there is a readable gate. */
 export async function withGate(
-  session: Session,
+  session: ZooKeeperSession,
   record: ZooKeeperRecord,
   { gate }: ZooKeeperConvention,
 ): Promise<ZooKeeperRecord> {
@@ -25,7 +25,7 @@ export async function withGate(
 
 /** Like `withGate`, but reads only names, for counting. */
 export async function withGateNames(
-  session: Session,
+  session: ZooKeeperSession,
   record: ZooKeeperRecord,
   { gate }: ZooKeeperConvention,
 ): Promise<ZooKeeperRecord> {
@@ -38,7 +38,7 @@ export async function withGateNames(
 
 /** Whether this lock is an existing semaphore's gate, which is not listed separately. */
 export async function isGate(
-  session: Session,
+  session: ZooKeeperSession,
   path: Text,
   conventions: ZooKeeperConventions,
 ): Promise<boolean> {
@@ -54,7 +54,7 @@ export async function isGate(
 
 /** Reads a node's data and the names of its children. */
 export async function namesAt(
-  session: Session,
+  session: ZooKeeperSession,
   path: string,
 ): Promise<ZooKeeperRecord | 'refused' | undefined> {
   try {

@@ -3,7 +3,7 @@ import { valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import type { NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognise.ts';
 import { parentOf, readRecord } from './records.ts';
@@ -16,7 +16,7 @@ export type GrantState =
   | { readonly kind: 'refused'; readonly reason: string; readonly remedy?: string };
 
 export interface GrantContext {
-  readonly session: Session;
+  readonly session: ZooKeeperSession;
   readonly conventions: ZooKeeperConventions;
 }
 
@@ -43,7 +43,10 @@ export async function readGrantState(
   }
 }
 
-async function readParent(session: Session, grant: NodeIdentity): Promise<GrantState | undefined> {
+async function readParent(
+  session: ZooKeeperSession,
+  grant: NodeIdentity,
+): Promise<GrantState | undefined> {
   if (grant.parentCzxid === undefined) return undefined;
   const parent = await session.exists(parentOf(grant.path) ?? '/');
   if (parent === undefined) return { kind: 'gone' };

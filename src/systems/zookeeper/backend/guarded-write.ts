@@ -6,8 +6,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { isNodeError, isRefused, NodeError, zooKeeperCodes } from '../client/errors.ts';
-import type { Session } from '../client/session.ts';
-import type { Operation } from '../client/transaction.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
+import type { TransactionOperation } from '../client/transaction.ts';
 import type { NodeIdentity } from './identity.ts';
 import { parentOf } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
@@ -32,14 +32,14 @@ const maxDataBytes = 16_384;
  * @throws {FencepostError} BAD_VERSION if the node's data changed, or a connection error
  */
 export async function guardedWrite(
-  session: Session,
+  session: ZooKeeperSession,
   grant: NodeIdentity,
   { data, version, times, timeoutMs }: Writes,
 ): Promise<NodeStat | undefined> {
   if (data.length > maxDataBytes) return undefined;
   const { path } = grant;
   const parent = parentOf(path) ?? '/';
-  const writes = Array.from({ length: times }, (_, at): Operation => ({
+  const writes = Array.from({ length: times }, (_, at): TransactionOperation => ({
     kind: 'setData',
     path,
     data,
@@ -73,7 +73,7 @@ function isUnsupported(error: unknown): boolean {
 
 /** The parent's counter at a time when the grant's node existed. Undefined: unreadable, or no node. */
 async function readCounter(
-  session: Session,
+  session: ZooKeeperSession,
   parent: string,
   grant: NodeIdentity,
 ): Promise<number | undefined> {
@@ -89,9 +89,9 @@ async function readCounter(
   return stat && ((stat.cversion + stat.numChildren) >>> 0) / 2;
 }
 
-function markers(parent: string, counter: number, count: number): Operation[] {
+function markers(parent: string, counter: number, count: number): TransactionOperation[] {
   const prefix = `${parent === '/' ? '' : parent}/fencepost-${randomUUID()}-`;
-  return Array.from({ length: count }, (_, at): Operation[] => [
+  return Array.from({ length: count }, (_, at): TransactionOperation[] => [
     { kind: 'createSequential', path: prefix },
     { kind: 'delete', path: prefix + String(counter + at).padStart(10, '0') },
   ]).flat();

@@ -14,7 +14,7 @@ import {
   type ServerView,
 } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { isGate, withGate, withGateNames } from './gate.ts';
 import { recognise, unclaimed, type ZooKeeperConventions } from './recognise.ts';
@@ -36,7 +36,7 @@ import { isLockChild, lockChildren } from '../conventions/lock-children.ts';
 import { scopeOf } from './scope.ts';
 
 export interface ListContext {
-  readonly session: Session;
+  readonly session: ZooKeeperSession;
   readonly server: ServerView;
   readonly conventions: ZooKeeperConventions;
   readonly admit: () => Promise<void>;
@@ -187,7 +187,7 @@ export async function snapshotOf(
 }
 
 async function readContenders(
-  session: Session,
+  session: ZooKeeperSession,
   seen: Seen,
   recognized: Recognized,
   { withWaiterSessions = false }: LockQuery,
@@ -198,7 +198,10 @@ async function readContenders(
   return { record: await addGate(session, record, recognized.convention), hidden };
 }
 
-async function readQueue(session: Session, bare: ZooKeeperRecord): Promise<Omit<Seen, 'complete'>> {
+async function readQueue(
+  session: ZooKeeperSession,
+  bare: ZooKeeperRecord,
+): Promise<Omit<Seen, 'complete'>> {
   const names = bare.children.map(({ name }) => rawPath(name));
   const read = await readChildren(session, rawPath(bare.path), names);
   const present = read.filter((one) => one !== 'gone');
@@ -272,7 +275,7 @@ function claim(
 
 /** Reads the holders. If they have disappeared since the walk, reads their successors. */
 async function readHolders(
-  session: Session,
+  session: ZooKeeperSession,
   bare: ZooKeeperRecord,
   { convention }: Recognized,
 ): Promise<{ readonly record: ZooKeeperRecord; readonly hidden: number }> {
@@ -306,7 +309,7 @@ function fresh(
 }
 
 async function readSelf(
-  session: Session,
+  session: ZooKeeperSession,
   path: string,
   bare: ZooKeeperRecord,
 ): Promise<ZooKeeperChild> {

@@ -4,10 +4,10 @@ import type { ReleaseResult } from '../../../domain/lock/release.ts';
 
 export const nothingSent = 'nothing was sent';
 
-export type Refusal = ReleaseResult & { readonly outcome: 'refused' };
+export type RefusedRelease = ReleaseResult & { readonly outcome: 'refused' };
 
 /** A refused release, which deleted nothing. */
-export function refusal(reason: string, { remedy }: { readonly remedy?: string }): Refusal {
+export function refusal(reason: string, { remedy }: { readonly remedy?: string }): RefusedRelease {
   return {
     outcome: 'refused',
     reason,

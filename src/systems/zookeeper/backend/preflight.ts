@@ -1,6 +1,6 @@
 /** Checks during planning that the ACLs allow every request of a release. */
 import { isNodeError, isRefused, loginHint, zooKeeperCodes } from '../client/errors.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
 import type { Target } from '../../../domain/target.ts';
@@ -36,7 +36,7 @@ export async function preflightRelease(
 
 /** Only the server can evaluate a restricted ACL, so this sends a request that cannot succeed. */
 async function isAllowed(
-  session: Session,
+  session: ZooKeeperSession,
   action: 'write' | 'delete',
   path: string,
 ): Promise<boolean> {

@@ -3,7 +3,7 @@ import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import type { Target } from '../../../domain/target.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { readMembers, type MemberState } from './ensemble.ts';
 import { readConfig, readFingerprint, type EnsembleConfig } from './fingerprint.ts';
 import { readConnections } from '../client/members.ts';
@@ -12,7 +12,7 @@ import { noEndSession, noHold } from './preview.ts';
 /** Opening a session is a committed write, so it proves that there is a leader and a quorum. */
 export async function probeEnsemble(
   target: Target,
-  { session, server }: { readonly session: Session; readonly server: ServerView },
+  { session, server }: { readonly session: ZooKeeperSession; readonly server: ServerView },
   memberTimeoutMs: number,
 ): Promise<ServerInfo> {
   const config = await readConfig(session, target.path);

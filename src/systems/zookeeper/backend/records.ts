@@ -1,7 +1,7 @@
 /** Reads one parent with its children into the record that conventions decode. */
 import pLimit, { type LimitFunction } from 'p-limit';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
 import type { NodeStat } from '../client/node-stat.ts';
@@ -51,7 +51,10 @@ export interface ReadRecord {
  * @returns undefined if the parent does not exist
  * @throws {PermissionError} if listing the children or reading a child's metadata is denied
  */
-export async function readRecord(session: Session, path: string): Promise<ReadRecord | undefined> {
+export async function readRecord(
+  session: ZooKeeperSession,
+  path: string,
+): Promise<ReadRecord | undefined> {
   try {
     const { children, stat } = await session.getChildren(path);
     const { data } = await session.getData(path);
@@ -103,11 +106,11 @@ const readsInFlight = 64;
 /** Bounds the number of pending promises. */
 const batchSize = 1024;
 /** One limit per session, because a listing reads many queues at once. */
-const limits = new WeakMap<Session, LimitFunction>();
+const limits = new WeakMap<ZooKeeperSession, LimitFunction>();
 
 /** The results are in the order of `names`. */
 export async function readChildren(
-  session: Session,
+  session: ZooKeeperSession,
   parent: string,
   names: readonly string[],
 ): Promise<readonly (ReadChild | 'gone')[]> {
@@ -123,7 +126,7 @@ export async function readChildren(
 
 /** Returns `gone` if the child was deleted after it was listed. */
 async function readChild(
-  session: Session,
+  session: ZooKeeperSession,
   parent: string,
   name: string,
 ): Promise<ReadChild | 'gone'> {

@@ -11,24 +11,24 @@ import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { unknown } from '../../../domain/known.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import { readGrantState, namesBefore, type GrantState } from './grant-state.ts';
-import { changed, gone, lost, nothingSent, refusal, type Refusal } from './outcomes.ts';
+import { changed, gone, lost, nothingSent, refusal, type RefusedRelease } from './outcomes.ts';
 import { impossible, noFloor } from './preview.ts';
 import type { ZooKeeperConventions } from './recognise.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export interface ReleaseContext {
   /** Returns the current session, or a new one if it was lost. */
-  readonly open: () => Promise<Session>;
+  readonly open: () => Promise<ZooKeeperSession>;
   readonly conventions: ZooKeeperConventions;
 }
 
 interface Act {
   readonly open: ReleaseContext['open'];
-  readonly session: Session;
+  readonly session: ZooKeeperSession;
   readonly conventions: ZooKeeperConventions;
   readonly grant: NodeIdentity;
   readonly seen: LockSnapshot;
@@ -261,7 +261,7 @@ async function afterAnswer(
   return changed(`${namesBefore(act)}: its data was modified concurrently${raised}`, reply);
 }
 
-function noRight(right: string, raised: string): Refusal {
+function noRight(right: string, raised: string): RefusedRelease {
   return refusal(`this account cannot ${right}${raised}`, {
     remedy: 'connect with an account that the node’s ACL allows',
   });

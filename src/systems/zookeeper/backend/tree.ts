@@ -1,6 +1,6 @@
 /** Walks the node tree with bounded concurrency. The caller selects the children to visit. */
 import { Interrupted } from '../../../domain/errors.ts';
-import type { Session } from '../client/session.ts';
+import type { ZooKeeperSession } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { childPath } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
@@ -29,7 +29,7 @@ export interface WalkOptions {
  * names and `walkConcurrency`.
  */
 export async function* walk(
-  session: Session,
+  session: ZooKeeperSession,
   options: WalkOptions,
   signal: AbortSignal,
 ): AsyncGenerator<WalkedNode> {
@@ -68,7 +68,7 @@ export async function* walk(
 
 /** Returns undefined if the node is missing or unreadable. The latter calls `onHidden`. */
 async function readTreeNode(
-  session: Session,
+  session: ZooKeeperSession,
   path: string,
   options: WalkOptions,
 ): Promise<WalkedNode | undefined> {

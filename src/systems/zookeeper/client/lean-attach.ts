@@ -19,7 +19,7 @@ export interface Attachment {
   /** Undefined creates a new session. */
   readonly session: SessionIdentity | undefined;
   /** Session timeout requested, in ms; the server grants between 2 and 20 of its ticks. */
-  readonly wishMs: number;
+  readonly requestedTimeoutMs: number;
   /** A member that has not seen this transaction rejects the connection. */
   readonly lastZxid: bigint;
   /** Applies to this call and to each later request. */
@@ -106,12 +106,12 @@ function open(
   });
 }
 
-function connectRequest({ session, wishMs, lastZxid }: Attachment): Buffer {
+function connectRequest({ session, requestedTimeoutMs, lastZxid }: Attachment): Buffer {
   const protocolVersion = 0;
   return new JuteWriter()
     .int(protocolVersion)
     .long(lastZxid)
-    .int(Math.min(Math.round(wishMs), 2 ** 31 - 1))
+    .int(Math.min(Math.round(requestedTimeoutMs), 2 ** 31 - 1))
     .long(session?.id ?? 0n)
     .bytes(session?.password ?? Buffer.alloc(16))
     .bool(false) // a read-only member is of no use to a lock

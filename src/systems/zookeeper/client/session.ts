@@ -7,7 +7,7 @@ import { PermissionError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
 import { usesSasl } from '../target.ts';
 import { toFencepostError } from './errors.ts';
-import { addOperation, type Operation, type RawTransaction } from './transaction.ts';
+import { addOperation, type TransactionOperation, type RawTransaction } from './transaction.ts';
 import { reachableEndpoints } from './reachable.ts';
 import {
   dropConnection,
@@ -68,7 +68,10 @@ export interface ConnectOptions {
  * @throws {TargetError} if no server is reachable, there is no quorum, or the chroot is missing
  * @throws {PermissionError} if authentication fails
  */
-export async function openSession(target: Target, options: ConnectOptions): Promise<Session> {
+export async function openSession(
+  target: Target,
+  options: ConnectOptions,
+): Promise<ZooKeeperSession> {
   const reachable = await reachableEndpoints(target, options.connectTimeoutMs);
   const library = await import('node-zookeeper-client');
   const raw: RawClient & object = rawClient(
@@ -78,7 +81,7 @@ export async function openSession(target: Target, options: ConnectOptions): Prom
       retries: 0,
     }),
   );
-  const session = new Session(raw, target, options);
+  const session = new ZooKeeperSession(raw, target, options);
   try {
     await session.start();
   } catch (error) {
@@ -98,7 +101,7 @@ function rawClient(client: unknown): RawClient {
 }
 
 /** A live session. Paths are relative to the target's chroot. */
-export class Session {
+export class ZooKeeperSession {
   readonly #raw: RawClient;
   readonly #target: Target;
   readonly #options: ConnectOptions;
@@ -264,7 +267,7 @@ export class Session {
   /** Applies all operations or none. Errors name `path`. Returns the last operation's stat, if any. */
   multi(
     path: string,
-    operations: readonly Operation[],
+    operations: readonly TransactionOperation[],
     timeoutMs: number,
   ): Promise<NodeStat | undefined> {
     return this.#call(

@@ -1,6 +1,6 @@
 /** Builds transactions for node-zookeeper-client, whose own builder turns version 0 into "any". */
 
-export type Operation =
+export type TransactionOperation =
   | { readonly kind: 'createSequential' | 'delete'; readonly path: string }
   | {
       readonly kind: 'setData';
@@ -19,7 +19,10 @@ export interface RawTransaction<Stat> {
 const persistentSequential = 2;
 const setDataOpcode = 5;
 
-export function addOperation(transaction: RawTransaction<unknown>, operation: Operation): void {
+export function addOperation(
+  transaction: RawTransaction<unknown>,
+  operation: TransactionOperation,
+): void {
   const { path } = operation;
   if (operation.kind === 'setData') {
     transaction.ops.push({

@@ -22,7 +22,7 @@ export async function watchTree(
     target,
     requestTimeoutMs,
     session: undefined,
-    wishMs: sessionMs,
+    requestedTimeoutMs: sessionMs,
     lastZxid: 0n,
   });
   connection.onEvent(on.event);

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../../../lab/folders.ts';
+import type { Environment } from '../../../domain/env.ts';
 import {
-  childrenOf,
+  folderEntries,
   configuredProgram,
   findOnPath,
   isExecutable,
   libraryPath,
   queryVersion,
   treeFolder,
-  type Program,
+  type LabProgram,
 } from '../../../lab/programs.ts';
 import type { ServerProgram } from '../../../lab/recipe.ts';
 
@@ -35,11 +35,11 @@ export const javaProgram: ServerProgram = {
 
 function javaHomes(root: string): readonly string[] {
   const folder = join(root, 'usr/lib/jvm');
-  return childrenOf(folder).map((name) => join(folder, name));
+  return folderEntries(folder).map((name) => join(folder, name));
 }
 
 /** Java from JAVA_HOME, from PATH, or unpacked. */
-export function findJava(env: Environment): Program | undefined {
+export function findJava(env: Environment): LabProgram | undefined {
   const configured = configuredProgram(env, 'java');
   if (configured !== undefined) return configured;
   const home = env['JAVA_HOME'];

@@ -1,18 +1,18 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
-import type { Environment } from '../../../lab/folders.ts';
+import type { Environment } from '../../../domain/env.ts';
 import {
   badBinary,
-  childrenOf,
+  folderEntries,
   configuredProgram,
   findOnPath,
   treeFolder,
-  type Program,
+  type LabProgram,
 } from '../../../lab/programs.ts';
 import type { ServerProgram } from '../../../lab/recipe.ts';
 
 export interface ZooKeeperProgram {
-  readonly java: Program;
+  readonly java: LabProgram;
   readonly classPath: string;
   readonly from: string;
 }
@@ -119,7 +119,7 @@ function jarFolderOf(script: string): string | undefined {
 }
 
 function serverJar(folder: string): string | undefined {
-  return childrenOf(folder).find((name) => versionedJar.test(name));
+  return folderEntries(folder).find((name) => versionedJar.test(name));
 }
 
 function hasServerJar(folder: string): boolean {

@@ -11,6 +11,7 @@ import { displayTarget } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type {
+  LostListener,
   AcquireRequest,
   ProtocolContext,
   Reply,
@@ -83,8 +84,6 @@ export async function reachZooKeeper(context: Omit<ProtocolContext, 'mutation'>)
     await session.close();
   }
 }
-
-export type LostListener = (lock: string, reason: string) => void;
 
 /** The sessions of one client: one for each owner of each lock. */
 export class Leases {

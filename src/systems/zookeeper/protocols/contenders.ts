@@ -8,7 +8,7 @@ import { textToBytes } from '../../../domain/text.ts';
 import { inSequenceOrder, parseSequence } from '../conventions/sequence.ts';
 
 /** A node in the lock's queue. */
-export interface Contender {
+export interface QueueNode {
   readonly name: string;
   readonly guid: string;
   readonly sequence: number;
@@ -25,7 +25,7 @@ const contenderName =
 const kazooName = /^(?<guid>[0-9a-f]{32})__lock__(?<digits>.+)$/;
 
 /** The children that are contenders, in the order of the queue. */
-export function contendersOf(children: readonly string[]): readonly Contender[] {
+export function contendersOf(children: readonly string[]): readonly QueueNode[] {
   const contenders = children.flatMap((name) => {
     const found = contenderName.exec(name) ?? kazooName.exec(name);
     const { guid = '', digits = '' } = found?.groups ?? {};
@@ -36,7 +36,7 @@ export function contendersOf(children: readonly string[]): readonly Contender[] 
 }
 
 /** Whether the contender was made for this owner token. */
-export function isOf(contender: Contender, owner: OwnerToken): boolean {
+export function isOf(contender: QueueNode, owner: OwnerToken): boolean {
   return contender.guid === guidOf(owner);
 }
 

@@ -34,7 +34,7 @@ interface Noted {
 }
 
 /** An observed grant. */
-export interface Hold {
+export interface FollowedGrant {
   readonly owner: OwnerToken;
   /** czxid of its node. */
   readonly fence: bigint;
@@ -52,13 +52,13 @@ interface Reading {
   readonly changedAt: bigint | undefined;
 }
 
-export class LockFollower {
+export class GrantFollower {
   readonly #session: LeaseSession;
   readonly #track: SessionTrack;
   readonly #layout: ZooKeeperLayout;
   readonly #path: string;
   readonly #noted = new Map<bigint, Noted>();
-  readonly #holds: Hold[] = [];
+  readonly #holds: FollowedGrant[] = [];
   #counted: { readonly parent: bigint; readonly creations: number } | undefined;
   #missed = 0;
   /** The start of the last successful read, by the local monotonic clock. */
@@ -76,12 +76,12 @@ export class LockFollower {
   }
 
   /** In the order of grants. */
-  get holds(): readonly Hold[] {
+  get holds(): readonly FollowedGrant[] {
     return this.#holds;
   }
 
   /** The last hold, if it has not ended. */
-  get present(): Hold | undefined {
+  get present(): FollowedGrant | undefined {
     const last = this.#holds.at(-1);
     return last?.end === undefined ? last : undefined;
   }

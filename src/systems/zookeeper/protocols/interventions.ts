@@ -115,7 +115,12 @@ async function closeOnce(held: Held, context: Context): Promise<boolean> {
 }
 
 function takeUp(held: Held, context: Context): ReturnType<typeof attach> {
-  return attach({ ...context, session: identityOf(held), wishMs: sessionMs, lastZxid: 0n });
+  return attach({
+    ...context,
+    session: identityOf(held),
+    requestedTimeoutMs: sessionMs,
+    lastZxid: 0n,
+  });
 }
 
 /** Attaches to the session, with retries: a member briefly rejects a session that it is closing. */

@@ -60,7 +60,7 @@ export class LeaseSession {
     onLost: (reason: string) => void = () => undefined,
   ): Promise<LeaseSession> {
     const sentNs = process.hrtime.bigint();
-    const request = { ...context, session: undefined, wishMs: leaseMs, lastZxid: 0n };
+    const request = { ...context, session: undefined, requestedTimeoutMs: leaseMs, lastZxid: 0n };
     return new LeaseSession(context, await attach(request), sentNs, onLost);
   }
 
@@ -236,7 +236,7 @@ export class LeaseSession {
     const { lastZxid } = this.#connection;
     const sentNs = process.hrtime.bigint();
     try {
-      const request = { ...this.#context, session, wishMs: this.timeoutMs, lastZxid };
+      const request = { ...this.#context, session, requestedTimeoutMs: this.timeoutMs, lastZxid };
       this.#connection = await attach(request);
     } catch (error) {
       if (isSessionExpired(error)) this.#expire();

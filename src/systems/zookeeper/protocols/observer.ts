@@ -16,7 +16,7 @@ import type {
   Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
 import { isNotEmpty, isNoNode, lockPath, reachZooKeeper } from './client.ts';
-import { LockFollower, type ZooKeeperLayout } from './follow.ts';
+import { GrantFollower, type ZooKeeperLayout } from './follow.ts';
 import { LeaseSession } from './lease.ts';
 import { SessionTrack } from './sessions.ts';
 
@@ -41,7 +41,7 @@ class ZooKeeperObserver implements LockObserver {
   readonly #layout: ZooKeeperLayout;
   readonly #target: Target;
   readonly #stopPinging: () => void;
-  readonly #followers = new Map<string, LockFollower>();
+  readonly #followers = new Map<string, GrantFollower>();
 
   constructor(session: LeaseSession, track: SessionTrack, layout: ZooKeeperLayout, target: Target) {
     this.#target = target;
@@ -119,9 +119,10 @@ class ZooKeeperObserver implements LockObserver {
     return this.#layout === 'queue' ? czxid : undefined;
   }
 
-  async #read(lock: string): Promise<LockFollower> {
+  async #read(lock: string): Promise<GrantFollower> {
     const follower =
-      this.#followers.get(lock) ?? new LockFollower(this.#session, this.#track, this.#layout, lock);
+      this.#followers.get(lock) ??
+      new GrantFollower(this.#session, this.#track, this.#layout, lock);
     this.#followers.set(lock, follower);
     await follower.read();
     return follower;

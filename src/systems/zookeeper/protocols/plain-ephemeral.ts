@@ -27,7 +27,8 @@ import {
 import { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
-import { busy, isOwnedBy, ZooKeeperLockClient, type GrantReply } from './skeleton.ts';
+import { busy, isOwnedBy, ZooKeeperLockClient } from './skeleton.ts';
+import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export const zooKeeperPlainEphemeral: LockProtocol = {

@@ -25,11 +25,12 @@ import {
   zooKeeperDefiniteCodes,
   zooKeeperWire,
 } from './client.ts';
-import { contendersOf, isOf, namePrefix, type Contender } from './contenders.ts';
+import { contendersOf, isOf, namePrefix, type QueueNode } from './contenders.ts';
 import type { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
-import { busy, ZooKeeperLockClient, type GrantReply } from './skeleton.ts';
+import { busy, ZooKeeperLockClient } from './skeleton.ts';
+import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 const ownNode = 'a worker deletes only its own uniquely named node';
@@ -129,7 +130,7 @@ class SequentialClient extends ZooKeeperLockClient {
   }
 
   /** Returns the ordered contenders. Creates the lock's node if it is missing. */
-  async #queue(lock: string, session: LeaseSession): Promise<readonly Contender[]> {
+  async #queue(lock: string, session: LeaseSession): Promise<readonly QueueNode[]> {
     const path = lockPath(lock);
     try {
       const { children } = await session.use((connection) => connection.getChildren(path));

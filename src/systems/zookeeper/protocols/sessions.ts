@@ -17,7 +17,7 @@ export interface SessionEnd {
 }
 
 /** A session's observed activity. Times are in ms by the local monotonic clock. */
-export interface Track {
+export interface SessionActivity {
   readonly timeoutMs: number | undefined;
   /** The member's activity counters, which change with each request. Undefined if disconnected. */
   readonly sign: string | undefined;
@@ -32,7 +32,7 @@ export interface Track {
 }
 
 /** A poll reflects the state at some time in this interval. */
-export interface Poll {
+export interface PollInterval {
   readonly begunMs: number;
   readonly endedMs: number;
 }
@@ -55,7 +55,7 @@ const closeDelayMs = 100;
 export class SessionTrack {
   readonly #target: Target;
   readonly #timeoutMs: number;
-  readonly #followed = new Map<bigint, Track | FollowedSession>();
+  readonly #followed = new Map<bigint, SessionActivity | FollowedSession>();
   /** When each session's node was found missing. Later polls cannot show how the session ended. */
   readonly #goneMs = new Map<bigint, number>();
   /** The connection on which each session was first seen. */
@@ -150,7 +150,7 @@ export class SessionTrack {
     return valueOf(await this.connections())?.get(session);
   }
 
-  #note(connections: Connections, complete: boolean, poll: Poll): void {
+  #note(connections: Connections, complete: boolean, poll: PollInterval): void {
     for (const [session, before] of this.#followed) {
       const connection = connections.get(session);
       // It may be connected to a member that did not report.
@@ -179,8 +179,8 @@ export function firstTrack(
   followed: FollowedSession,
   connections: ReadonlyMap<bigint, SeenConnection>,
   connection: SeenConnection,
-  { begunMs, endedMs }: Poll,
-): Track {
+  { begunMs, endedMs }: PollInterval,
+): SessionActivity {
   const { timeoutMs, member, lastResponseMs } = connection;
   const bounds = [begunMs - (timeoutMs ?? Infinity), followed.heardAfterMs ?? -Infinity];
   const other = connections.get(followed.answered.session);
@@ -200,10 +200,10 @@ export function firstTrack(
 
 /** @param connection undefined if the session is disconnected, which does not count as activity */
 export function nextTrack(
-  before: Track,
+  before: SessionActivity,
   connection: SeenConnection | undefined,
-  { begunMs: lastPollMs, endedMs: signSinceMs }: Poll,
-): Track {
+  { begunMs: lastPollMs, endedMs: signSinceMs }: PollInterval,
+): SessionActivity {
   const sign = connection === undefined ? undefined : signOf(connection);
   if (sign === before.sign) {
     const silentMs = Math.max(before.silentMs, lastPollMs - before.signSinceMs);
@@ -223,7 +223,7 @@ function signOf({ packetsReceived, lastResponseMs }: SeenConnection): string {
  * Expiry requires a whole timeout of silence, and a live client is active at least every half
  * timeout. The result is unknown if the polls were too far apart to distinguish these cases.
  */
-export function fateOf(track: Track | undefined, goneMs: number): SessionEnd {
+export function fateOf(track: SessionActivity | undefined, goneMs: number): SessionEnd {
   if (track?.timeoutMs === undefined) {
     return { fate: 'unknown', seen: 'its session ended before the first poll' };
   }

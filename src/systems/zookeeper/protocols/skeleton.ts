@@ -1,6 +1,7 @@
 /** The parts that both ZooKeeper protocols share: one session per grant, confirmation and renewal. */
 import { notOwner } from '../../../chaos/protocol/failure.ts';
 import type {
+  GrantReply,
   AcquireRequest,
   Grant,
   LockClient,
@@ -9,11 +10,10 @@ import type {
 } from '../../../chaos/protocol/protocol.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
-import { failure, isOver, Leases, lockPath, type LostListener } from './client.ts';
+import { failure, isOver, Leases, lockPath } from './client.ts';
+import type { LostListener } from '../../../chaos/protocol/protocol.ts';
 import type { LeaseSession } from './lease.ts';
 import type { NodeStat } from '../client/node-stat.ts';
-
-export type GrantReply = Reply<{ grant: Grant }>;
 
 export const busy = { outcome: 'fail', code: 'busy' } as const;
 const noSession = 'this client has no session in which that owner acquired the lock';

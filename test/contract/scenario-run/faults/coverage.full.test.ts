@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { whyUnavailable } from '../../../../src/scenario-run/plan/require-faults.ts';
+import { whyUnavailable } from '../../../../src/chaos/server-faults/fault.ts';
 import type { TargetKind } from '../../../../src/domain/target.ts';
 import { openProtocol } from '../../../../src/systems/registry.ts';
 import { catalog } from '../../../helpers/chaos.ts';

@@ -6,12 +6,9 @@ import { join } from 'node:path';
 import { Actor } from '../../../../src/scenario-run/workers/actor.ts';
 import type { DeploymentServers } from '../../../../src/chaos/drivers/driver.ts';
 import { FaultLog } from '../../../../src/scenario-run/engine/fault-log.ts';
-import type {
-  ActiveFault,
-  Fault,
-  FaultContext,
-} from '../../../../src/scenario-run/faults/fault.ts';
-import { Recorder } from '../../../../src/history/recorder.ts';
+import type { Fault, FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
+import type { ActiveFault } from '../../../../src/chaos/server-faults/fault.ts';
+import { HistoryRecorder } from '../../../../src/history/recorder.ts';
 import { UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
 import { createWorkerPool } from '../../../../src/scenario-run/workers/worker-pool.ts';
 import { startWorkerProxies } from '../../../../src/scenario-run/workers/worker-proxies.ts';
@@ -81,7 +78,10 @@ export async function openFaultStage(
     seed: 's',
     clock: 'host-monotonic',
   } as const;
-  const recorder = new Recorder({ ...head, accept: 'greater-or-equal', invariants: [] }, originNs);
+  const recorder = new HistoryRecorder(
+    { ...head, accept: 'greater-or-equal', invariants: [] },
+    originNs,
+  );
   const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
   const actor = new Actor({
     handle,

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { liveDriver } from '../../../../src/chaos/drivers/live.ts';
-import type { LiveMeans } from '../../../../src/chaos/drivers/live-means.ts';
-import { healJournal, secretsFrom } from '../../../../src/chaos/heal.ts';
+import type { LivePermissions } from '../../../../src/chaos/drivers/live-permissions.ts';
+import { healJournal } from '../../../../src/chaos/heal.ts';
+import { secretsFrom } from '../../../../src/chaos/recovery/secrets.ts';
 import {
   readJournal,
   UndoJournal,
@@ -32,7 +33,7 @@ import { catalog } from '../../../helpers/chaos.ts';
 const own = useOwnServers(ownMovingRedis);
 const { signal } = new AbortController();
 
-function meansOf(allowed: readonly string[]): LiveMeans {
+function permissionsOf(allowed: readonly string[]): LivePermissions {
   const file = writeContext(own(), 'chaos: allowed');
   const context = parseContexts(readFileSync(file, 'utf8'), file).byName.get('staging');
   return { allowed, context: 'staging', servers: context?.servers ?? [] };
@@ -56,7 +57,7 @@ function openJournal() {
 test('user commands kill a primary, move its address to another server and restart it', async () => {
   const target = parseTarget(own().target);
   const journal = openJournal();
-  const driver = liveDriver(catalog, target, meansOf(['crash-primary']));
+  const driver = liveDriver(catalog, target, permissionsOf(['crash-primary']));
   // A replica shares its primary's replication history only after it has synced.
   const { servers } = await until('they are one service', () =>
     driver.open('redis', 1, signal, journal).catch(() => undefined),
@@ -78,7 +79,7 @@ test('user commands kill a primary, move its address to another server and resta
 
 test('a killed server stays in the journal until it is restored', async () => {
   const journal = openJournal();
-  const driver = liveDriver(catalog, parseTarget(own().target), meansOf(['crash-primary']));
+  const driver = liveDriver(catalog, parseTarget(own().target), permissionsOf(['crash-primary']));
   const { servers } = await driver.open('redis', 1, signal, journal);
   await servers?.kill('redis-1');
   await until('it is down', async () => !(await upOf(own()))[0]);
@@ -94,13 +95,13 @@ test('a killed server stays in the journal until it is restored', async () => {
 
 test('waits for a server that exits after its kill command returns, even on Ctrl-C', async () => {
   const journal = openJournal();
-  const means = meansOf(['crash-primary']);
-  const late = means.servers.map((server) => {
+  const permissions = permissionsOf(['crash-primary']);
+  const late = permissions.servers.map((server) => {
     const kill = `(sleep 1; ${killing(own(), server.name)}) &`;
     return { ...server, hooks: { ...server.hooks, kill } };
   });
   const stop = new AbortController();
-  const driver = liveDriver(catalog, parseTarget(own().target), { ...means, servers: late });
+  const driver = liveDriver(catalog, parseTarget(own().target), { ...permissions, servers: late });
   const { servers } = await until('they are one service', () =>
     driver.open('redis', 1, stop.signal, journal).catch(() => undefined),
   );
@@ -122,7 +123,7 @@ test('waits for a server that exits after its kill command returns, even on Ctrl
 
 test('heal waits for a kill command that outlived its run before starting the server', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-heal-'));
-  const [server] = meansOf([]).servers;
+  const [server] = permissionsOf([]).servers;
   if (server === undefined) throw new Error('there are two');
   const { name, endpoint, hooks } = server;
   const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
@@ -145,7 +146,7 @@ test('refuses to crash a primary that would lose data, or to disrupt one that Se
     for (const { port } of data) await queryRedis(port, [['CONFIG', 'SET', 'appendonly', yes]]);
   };
   const journal = openJournal();
-  const driver = liveDriver(catalog, parseTarget(own().target), meansOf(['crash-primary']));
+  const driver = liveDriver(catalog, parseTarget(own().target), permissionsOf(['crash-primary']));
   const { servers } = await until('they are one service', () =>
     driver.open('redis', 1, signal, journal).catch(() => undefined),
   );
@@ -173,18 +174,21 @@ test('refuses to crash a primary that would lose data, or to disrupt one that Se
 });
 
 test('rejects a command for a server outside the target before acting', async () => {
-  const means = meansOf(['crash-primary']);
-  const [first] = means.servers;
+  const permissions = permissionsOf(['crash-primary']);
+  const [first] = permissions.servers;
   if (first === undefined) throw new Error('there are two');
   const stranger = { ...first, endpoint: { host: '127.0.0.1', port: 1 } };
-  const driver = liveDriver(catalog, parseTarget(own().target), { ...means, servers: [stranger] });
+  const driver = liveDriver(catalog, parseTarget(own().target), {
+    ...permissions,
+    servers: [stranger],
+  });
   const opened = driver.open('redis', 1, signal, openJournal());
   await expect(opened).rejects.toMatchObject({ code: 'unknown-server' });
 });
 
 test('pauses writes on a standalone Redis without user commands', async () => {
   const driver = liveDriver(catalog, parseTarget(own().target), {
-    ...meansOf(['pause-writes']),
+    ...permissionsOf(['pause-writes']),
     servers: [],
   });
   const { servers } = await driver.open('redis', 1, signal, openJournal());

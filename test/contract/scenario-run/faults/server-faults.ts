@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { labServers } from '../../../../src/chaos/drivers/lab.ts';
 import type { Fault, FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
-import { whyUnavailable } from '../../../../src/scenario-run/plan/require-faults.ts';
+import { whyUnavailable } from '../../../../src/chaos/server-faults/fault.ts';
 import { FaultNotApplied } from '../../../../src/domain/errors.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { ChainLink } from '../../../../src/domain/lock/holder.ts';
 import type { ListSummary } from '../../../../src/reports/locks/list.ts';
-import type { Diagnosis } from '../../../../src/reports/locks/stuck.ts';
+import type { StuckDiagnosis } from '../../../../src/reports/locks/stuck.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 
 interface Listing {
@@ -13,7 +13,7 @@ interface Listing {
     readonly name: string;
     readonly expect: string;
     readonly chain?: readonly ChainLink[];
-    readonly diagnosis?: Diagnosis;
+    readonly diagnosis?: StuckDiagnosis;
   }[];
   readonly summary: ListSummary;
 }

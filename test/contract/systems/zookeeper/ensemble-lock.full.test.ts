@@ -28,7 +28,12 @@ test('a lock and its queue survive the loss of the member that all clients use',
     const grant = await take({ client: a }, lock, first, 10_000);
     expect(await observer.state(lock)).toMatchObject({ owner: first, fence: grant.fence });
     const waiting = take({ client: b }, lock, second, 10_000, 20_000);
-    const reader = await attach({ ...context, session: undefined, wishMs: 10_000, lastZxid: 0n });
+    const reader = await attach({
+      ...context,
+      session: undefined,
+      requestedTimeoutMs: 10_000,
+      lastZxid: 0n,
+    });
     await until('the waiter stands in the queue', async () => {
       const { children } = await reader.getChildren(`/${lock}`);
       return children.length === 2;

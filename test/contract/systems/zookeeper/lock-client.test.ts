@@ -71,7 +71,12 @@ describe('the ZooKeeper queue', () => {
   };
   /** Opens a raw session for operations outside the lock protocol. */
   const stranger = async (): Promise<LeanConnection> => {
-    const one = await attach({ ...context(), session: undefined, wishMs: 4000, lastZxid: 0n });
+    const one = await attach({
+      ...context(),
+      session: undefined,
+      requestedTimeoutMs: 4000,
+      lastZxid: 0n,
+    });
     opened.push(() => {
       one.drop('the test is over');
       return Promise.resolve();

@@ -89,7 +89,7 @@ test.each([
   const read = attach({
     target: parseTarget(url()),
     session: undefined,
-    wishMs: 10_000,
+    requestedTimeoutMs: 10_000,
     lastZxid: 0n,
     requestTimeoutMs: 5_000,
   }).then((connection) =>

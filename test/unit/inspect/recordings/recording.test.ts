@@ -10,7 +10,10 @@ import {
   type Recording,
 } from '../../../../src/inspect/recordings/read-recording.ts';
 import { recordedLock } from '../../../../src/inspect/recordings/recorded-holds.ts';
-import { Recorder, type RecorderOptions } from '../../../../src/inspect/recordings/recorder.ts';
+import {
+  WatchRecorder,
+  type RecorderOptions,
+} from '../../../../src/inspect/recordings/recorder.ts';
 import { comparePolls, type Change } from '../../../../src/inspect/watch/changes.ts';
 import {
   nothingSeen,
@@ -23,7 +26,7 @@ const target = 'redis://127.0.0.1:6379';
 const facts = { tool: 'fencepost test', targets: [target] };
 let folder = '';
 let file = '';
-const open: Recorder[] = [];
+const open: WatchRecorder[] = [];
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'fencepost-recording-'));
@@ -34,8 +37,8 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-async function record(options?: RecorderOptions): Promise<Recorder> {
-  const recorder = await Recorder.open(file, facts, options);
+async function record(options?: RecorderOptions): Promise<WatchRecorder> {
+  const recorder = await WatchRecorder.open(file, facts, options);
   open.push(recorder);
   return recorder;
 }
@@ -62,7 +65,7 @@ function changesFrom(
 const everything = (): boolean => true;
 const read = (): Promise<Recording> => readRecording(file, everything);
 
-function add(recorder: Recorder, changes: readonly Change[]): void {
+function add(recorder: WatchRecorder, changes: readonly Change[]): void {
   for (const change of changes) recorder.add([change], change.at);
 }
 

@@ -5,13 +5,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Actor } from '../../../../src/scenario-run/workers/actor.ts';
 import { FaultLog } from '../../../../src/scenario-run/engine/fault-log.ts';
-import {
-  endOnce,
-  type Fault,
-  type SharedFaultContext,
-} from '../../../../src/scenario-run/faults/fault.ts';
+import type { Fault, SharedFaultContext } from '../../../../src/scenario-run/faults/fault.ts';
+import { endOnce } from '../../../../src/chaos/server-faults/fault.ts';
 import { untilTrue } from '../../../../src/platform/until-true.ts';
-import { Recorder } from '../../../../src/history/recorder.ts';
+import { HistoryRecorder } from '../../../../src/history/recorder.ts';
 import { readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
 import { FaultNotApplied } from '../../../../src/domain/errors.ts';
 
@@ -57,7 +54,7 @@ function logOf(
     seed: 's',
     clock: 'host-monotonic',
   } as const;
-  const recorder = new Recorder({ ...head, accept: 'any', invariants: [] }, 0n);
+  const recorder = new HistoryRecorder({ ...head, accept: 'any', invariants: [] }, 0n);
   const findFault = (name: string) => faults.find((fault) => fault.name === name);
   return new FaultLog({ recorder, journal, context, signal, findFault });
 }

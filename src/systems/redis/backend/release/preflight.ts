@@ -6,7 +6,7 @@ import { isRefusal, isUnknownCommand, tolerated } from '../../client/errors.ts';
 import { readIdentity } from './identity.ts';
 import { readLeftovers } from './leftovers.ts';
 import { cleanNeeds, releaseNeeds, type Needed, type Needs } from '../needed-commands.ts';
-import { planFor, type ReleasePlan } from './preview.ts';
+import { planFor, type RecordRelease } from './preview.ts';
 import { keyBytes } from './release-command.ts';
 import type { ReleaseContext } from './release.ts';
 import { asArray } from '../../client/replies.ts';
@@ -60,7 +60,7 @@ async function checkWithoutScript(
 }
 
 /** A fence counter that is behind the holder's token is set before it is raised. */
-function counterRepair({ stored, release: { fenceKey }, floor }: ReleasePlan): Needed[] {
+function counterRepair({ stored, release: { fenceKey }, floor }: RecordRelease): Needed[] {
   if (fenceKey === undefined) return [];
   const counter = stored.record.siblings.get(fenceKey)?.value ?? '0';
   return counter === String(floor) ? [] : [['SET', fenceKey, 'v']];

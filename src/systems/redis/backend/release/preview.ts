@@ -16,7 +16,7 @@ import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisRecord, RedisRelease } from '../../conventions/types.ts';
 
 /** A convention's release plan for a record. */
-export interface ReleasePlan {
+export interface RecordRelease {
   readonly stored: StoredRecord;
   readonly grant: RedisGrant | undefined;
   readonly release: RedisRelease;
@@ -24,7 +24,7 @@ export interface ReleasePlan {
   readonly floor: bigint | undefined;
 }
 
-export function planFor(stored: StoredRecord, record: RedisRecord): ReleasePlan {
+export function planFor(stored: StoredRecord, record: RedisRecord): RecordRelease {
   const { convention } = stored;
   const decoded = convention.decode(record);
   const release = convention.release(record, decoded, stored.holder);
@@ -80,7 +80,7 @@ export function impossible(
 }
 
 /** On a Cluster the script writes keys of one slot only. */
-function slotsApart({ grant, stored, release }: ReleasePlan): Refusal | undefined {
+function slotsApart({ grant, stored, release }: RecordRelease): Refusal | undefined {
   const { key } = grant ?? stored.record;
   const apart = writtenKeys(key, release).filter((other) => slotOf(other) !== slotOf(key));
   return apart.length === 0
@@ -169,7 +169,7 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
 function rivalWarnings(
   conventions: RedisConventions,
   { recognition }: LockSnapshot,
-  { stored: { record }, release: { publishInCase = [] } }: ReleasePlan,
+  { stored: { record }, release: { publishInCase = [] } }: RecordRelease,
 ): readonly string[] {
   return recognition.candidates.flatMap((id) => {
     const rival = conventions.byId(id);
@@ -196,7 +196,7 @@ const nothing = {
 };
 
 /** The key, or one holder's part of it, followed by its auxiliary keys. */
-function deletesOf({ grant, stored, release }: ReleasePlan): ReleasePreview['deletes'] {
+function deletesOf({ grant, stored, release }: RecordRelease): ReleasePreview['deletes'] {
   if (grant === undefined) return [];
   const { key, part } = grant;
   const whose = stored.holder ?? part?.remove.join(' ');
@@ -224,7 +224,7 @@ function conditionOf({ type, want, exact, part }: RedisGrant): string {
 }
 
 /** Everything that is sent besides the deletion, in order. */
-function wakesOf({ release }: ReleasePlan, seen: LockSnapshot): readonly string[] {
+function wakesOf({ release }: RecordRelease, seen: LockSnapshot): readonly string[] {
   const { tidy = [], publish, push, queue } = release;
   const sharded = ', and by SPUBLISH';
   return [

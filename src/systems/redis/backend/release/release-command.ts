@@ -3,7 +3,7 @@ import { InternalError } from '../../../../domain/errors.ts';
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
 import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
 import type { Argument, Command } from '../../client/connection.ts';
-import type { ReleasePlan } from './preview.ts';
+import type { RecordRelease } from './preview.ts';
 import { releaseScript } from '../scripts/release.ts';
 import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisMessage, RedisRelease, WordPair } from '../../conventions/types.ts';
@@ -12,7 +12,10 @@ import type { RedisGrant, RedisMessage, RedisRelease, WordPair } from '../../con
  * The single command that compares, deletes or replaces, and notifies waiters.
  * @throws {InternalError} if the plan has no grant, which the caller must check first
  */
-export function releaseCommand(plan: ReleasePlan, how: Pick<ReleaseOptions, 'hold'>): Command {
+export function atomicReleaseCommand(
+  plan: RecordRelease,
+  how: Pick<ReleaseOptions, 'hold'>,
+): Command {
   const { grant, release } = plan;
   if (grant === undefined)
     throw new InternalError('a release without a grant', { code: 'internal' });

@@ -13,11 +13,11 @@ import type { Command, RedisConnection, RequestOptions, Sender } from '../../cli
 import { redirection, unreadable } from '../../client/errors.ts';
 import { grantBytes } from './grant.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
-import { impossible, noFloor, planFor, type ReleasePlan } from './preview.ts';
+import { impossible, noFloor, planFor, type RecordRelease } from './preview.ts';
 import { RecordReader } from '../reader.ts';
 import type { RedisConventions } from '../recognise.ts';
 import { asArray, asBuffer, asNumber } from '../../client/replies.ts';
-import { keyBytes, releaseCommand } from './release-command.ts';
+import { keyBytes, atomicReleaseCommand } from './release-command.ts';
 import { readServerFacts } from '../server-view.ts';
 import { withSiblings } from '../siblings.ts';
 import { requireGrantRead } from '../unread.ts';
@@ -85,7 +85,7 @@ export async function releaseLock(
 async function write(
   context: ReleaseContext,
   session: Sender,
-  plan: ReleasePlan,
+  plan: RecordRelease,
   how: ReleaseOptions,
 ): Promise<ReleaseResult> {
   const conclude = async (reply: unknown, by: Sender): Promise<ReleaseResult> => {
@@ -96,7 +96,7 @@ async function write(
     return replicas === undefined ? result : { ...result, replicas };
   };
   const request = { signal: unabortable(), doing: 'write', timeoutMs: how.timeoutMs } as const;
-  const sent = await sendOnce(context, session, releaseCommand(plan, how), request);
+  const sent = await sendOnce(context, session, atomicReleaseCommand(plan, how), request);
   if ('outcome' in sent) return sent;
   const { reply, by } = sent;
   if (!isCommandUnavailable(reply)) return conclude(reply, by);

@@ -4,7 +4,12 @@ import type { Command, RequestOptions, Sender } from '../../client/connection.ts
 import { asArray, asText } from '../../client/replies.ts';
 import type { StoredLeftovers } from '../release/leftovers.ts';
 import { keyBytes } from '../release/release-command.ts';
-import { publishCommands, Transaction, type Prepared, type ScriptReply } from './transaction.ts';
+import {
+  publishCommands,
+  Transaction,
+  type Prepared,
+  type ScriptlessReply,
+} from './transaction.ts';
 
 type Entries = StoredLeftovers['entries'];
 
@@ -13,7 +18,7 @@ export function cleanWithoutScript(
   sender: Sender,
   stored: StoredLeftovers,
   how: RequestOptions,
-): Promise<ScriptReply> {
+): Promise<ScriptlessReply> {
   const { lock, entries, counter, wake } = stored;
   const keys = [
     counter,
@@ -33,7 +38,7 @@ export function cleanWithoutScript(
 async function compareDeadlines(
   transaction: Transaction,
   entries: Entries,
-): Promise<ScriptReply | undefined> {
+): Promise<ScriptlessReply | undefined> {
   const nowMs = await transaction.serverTimeMs();
   if (nowMs === undefined) return ['refused', 'TIME was refused', 0];
   const scores = await transaction.read(
@@ -48,7 +53,7 @@ async function compareDeadlines(
 async function compareQueues(
   transaction: Transaction,
   entries: Entries,
-): Promise<ScriptReply | undefined> {
+): Promise<ScriptlessReply | undefined> {
   for (const list of new Set(entries.flatMap(({ queue }) => queue?.list ?? []))) {
     const [reply] = await transaction.read([['LRANGE', keyBytes(list), 0, -1]]);
     const members = asArray(reply, 'LRANGE').map((one) => asText(one, 'LRANGE'));
@@ -71,7 +76,7 @@ function membersAt(entries: Entries, list: Text, place: 'head' | 'absent'): Text
 async function prepare(
   transaction: Transaction,
   stored: StoredLeftovers,
-): Promise<Prepared | ScriptReply> {
+): Promise<Prepared | ScriptlessReply> {
   const { lock, entries, counter } = stored;
   const isHeld = async (): Promise<boolean> =>
     (await transaction.read([['EXISTS', keyBytes(lock)]]))[0] === 1;

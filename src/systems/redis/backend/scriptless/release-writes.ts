@@ -14,7 +14,7 @@ import { keyBytes } from '../release/release-command.ts';
 import {
   publishCommands,
   type Prepared,
-  type ScriptReply,
+  type ScriptlessReply,
   type Transaction,
 } from './transaction.ts';
 
@@ -48,7 +48,7 @@ export class ReleaseWrites {
     this.#hold = hold;
   }
 
-  async prepare(floor = 0n): Promise<Prepared | ScriptReply> {
+  async prepare(floor = 0n): Promise<Prepared | ScriptlessReply> {
     const { alsoDelete, tidy = [] } = this.#release;
     if (!(await this.#raiseFence(floor)))
       return ['refused', 'ERR the fence counter holds no number', ''];
@@ -69,7 +69,7 @@ export class ReleaseWrites {
     };
   }
 
-  async #notify(messages: readonly Command[]): Promise<ScriptReply> {
+  async #notify(messages: readonly Command[]): Promise<ScriptlessReply> {
     const reply = await this.#transaction.notify(messages);
     const { publishInCase = [] } = this.#release;
     if (this.#hold !== undefined || publishInCase.length === 0) return reply;

@@ -3,20 +3,20 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
 import type { Command, RequestOptions, Sender } from '../../client/connection.ts';
 import type { RedisGrant } from '../../conventions/types.ts';
-import type { ReleasePlan } from '../release/preview.ts';
+import type { RecordRelease } from '../release/preview.ts';
 import { keyBytes } from '../release/release-command.ts';
 import { writtenKeys } from '../release/written-keys.ts';
 import { deleteIfEqual, isPlainDelete } from './conditional-delete.ts';
 import { ReleaseWrites } from './release-writes.ts';
-import { Transaction, type ScriptReply } from './transaction.ts';
+import { Transaction, type ScriptlessReply } from './transaction.ts';
 
 /** @param sender a connection that nothing else uses */
 export async function releaseWithoutScript(
   sender: Sender,
-  plan: ReleasePlan,
+  plan: RecordRelease,
   hold: ReleaseOptions['hold'],
   how: RequestOptions,
-): Promise<ScriptReply> {
+): Promise<ScriptlessReply> {
   const { grant, release } = plan;
   if (grant === undefined) return ['gone'];
   const transaction = new Transaction(sender, how);

@@ -9,13 +9,13 @@ import { parseTime } from '../page.ts';
 import { keyBytes } from '../release/release-command.ts';
 
 /** A result in the format of the equivalent script in ../scripts. */
-export type ScriptReply = (string | number | Buffer)[];
+export type ScriptlessReply = (string | number | Buffer)[];
 
 /** A transaction whose conditions hold. */
 export interface Prepared {
   readonly writes: readonly Command[];
   /** Runs after the commit. */
-  finish(): Promise<ScriptReply>;
+  finish(): Promise<ScriptlessReply>;
 }
 
 const maxAttempts = 10;
@@ -60,8 +60,8 @@ export class Transaction {
    */
   async run(
     keys: readonly [Text, ...Text[]],
-    prepare: () => Promise<Prepared | ScriptReply>,
-  ): Promise<ScriptReply> {
+    prepare: () => Promise<Prepared | ScriptlessReply>,
+  ): Promise<ScriptlessReply> {
     for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
       await this.read([['WATCH', ...[...new Set(keys)].map(keyBytes)]]);
       const prepared = await prepare();
@@ -102,7 +102,7 @@ export class Transaction {
    * Sends PUBLISH and SPUBLISH commands. Inside MULTI, a refused one would abort the transaction.
    * Returns the number of receivers, or -1 and the reason if no PUBLISH succeeded.
    */
-  async notify(messages: readonly Command[]): Promise<ScriptReply> {
+  async notify(messages: readonly Command[]): Promise<ScriptlessReply> {
     const replies = await this.attempt(messages).catch(tolerated);
     if (replies instanceof Error) return [-1, replies.message];
     const plain = replies.filter((_, at) => messages[at]?.[0] === 'PUBLISH');

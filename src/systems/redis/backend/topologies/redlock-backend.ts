@@ -30,7 +30,7 @@ import type { RedisConventions } from '../recognise.ts';
 import {
   firstGrant,
   grantOn,
-  joinOutcomes,
+  joinReleaseOutcomes,
   previewRedlock,
   unreached,
   type NodeOutcome,
@@ -56,7 +56,13 @@ import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from '../sample.ts';
 import type { SnapshotContext } from '../snapshot.ts';
 import { majorityOf } from './redlock-votes.ts';
-import { readCopies, type Source, contextOf, hasOwner, type Member } from './redlock-read.ts';
+import {
+  readCopies,
+  type Source,
+  contextOf,
+  hasOwner,
+  type RedlockMember,
+} from './redlock-read.ts';
 import type { Text } from '../../../../domain/text.ts';
 import { preflightRelease } from '../release/preflight.ts';
 import { noteOtherDatabases } from '../databases.ts';
@@ -87,7 +93,7 @@ class RedlockBackend implements Backend {
   readonly display: string;
   readonly #target: Target;
   readonly #options: BackendOptions;
-  readonly #members: readonly Member[];
+  readonly #members: readonly RedlockMember[];
   readonly #conventions: RedisConventions;
 
   constructor(target: Target, options: BackendOptions) {
@@ -167,7 +173,7 @@ class RedlockBackend implements Backend {
   }
 
   #walk(
-    member: Member,
+    member: RedlockMember,
     query: LockQuery,
     tally: ListTally,
     signal: AbortSignal,
@@ -302,7 +308,7 @@ class RedlockBackend implements Backend {
   }
 
   #sampleOn(
-    { connection, reader }: Member,
+    { connection, reader }: RedlockMember,
     seen: LockSnapshot,
     [forMs, signal, onProgress]: readonly [
       number | 'auto',
@@ -347,7 +353,7 @@ class RedlockBackend implements Backend {
         }
       }),
     );
-    return joinOutcomes({ nodes, grants }, outcomes);
+    return joinReleaseOutcomes({ nodes, grants }, outcomes);
   }
 
   async preflight(...[seen, how, signal]: Parameters<Backend['preflight']>): Promise<Preflight> {
@@ -371,12 +377,12 @@ class RedlockBackend implements Backend {
     return Promise.resolve();
   }
 
-  #memberAt(endpoint: string): Member | undefined {
+  #memberAt(endpoint: string): RedlockMember | undefined {
     return this.#members.find((member) => member.endpoint === endpoint);
   }
 
   #each<T>(
-    request: (member: Member, index: number) => Promise<T>,
+    request: (member: RedlockMember, index: number) => Promise<T>,
   ): Promise<(T | FencepostError)[]> {
     return Promise.all(
       this.#members.map((member, index) => request(member, index).catch(tolerated)),

@@ -13,7 +13,7 @@ import { firstGrant } from './redlock-release.ts';
 import { readIdentity } from '../release/identity.ts';
 import { readServerFacts, toServerView } from '../server-view.ts';
 
-export interface Member {
+export interface RedlockMember {
   readonly endpoint: string;
   readonly connection: RedisConnection;
   readonly reader: RecordReader;
@@ -25,7 +25,7 @@ export interface Source {
   readonly context: InspectContext | FencepostError;
 }
 
-export interface Reading {
+export interface MemberReading {
   readonly view: NodeView;
   readonly copy?: { readonly context: InspectContext; readonly found: Found };
   readonly error?: FencepostError;
@@ -35,7 +35,7 @@ export interface Reading {
 export async function readCopies(
   sources: readonly Source[],
   ref: LockRef,
-): Promise<readonly Reading[]> {
+): Promise<readonly MemberReading[]> {
   const readings = await Promise.all(sources.map((source) => readCopy(source, ref)));
   const keys = new Set(readings.flatMap(({ copy }) => copy?.found.record.key ?? []));
   const [first] = keys;
@@ -49,7 +49,7 @@ export async function readCopies(
     : readCopies(sources, { ...ref, key: keys.has(ref.name) ? ref.name : first });
 }
 
-async function readCopy({ endpoint, context }: Source, ref: LockRef): Promise<Reading> {
+async function readCopy({ endpoint, context }: Source, ref: LockRef): Promise<MemberReading> {
   try {
     if (context instanceof FencepostError) throw context;
     const found = await findLock(context, ref);
@@ -74,7 +74,7 @@ function mayBeData({ listing }: InspectContext, { record, recognised }: Found): 
 
 /** Whether the selected owner has a copy on this server now. */
 export async function hasOwner(
-  member: Member,
+  member: RedlockMember,
   conventions: RedisConventions,
   seen: LockSnapshot,
   signal: AbortSignal,
@@ -94,7 +94,7 @@ export async function hasOwner(
 }
 
 export async function contextOf(
-  { connection }: Member,
+  { connection }: RedlockMember,
   signal: AbortSignal,
 ): Promise<SnapshotContext> {
   const facts = await readServerFacts(connection, { signal });

@@ -80,7 +80,7 @@ const noHold = {
 } as const;
 
 /** Combines the per-server outcomes. Pure. */
-export function joinOutcomes(
+export function joinReleaseOutcomes(
   { nodes, grants }: RedlockIdentity,
   outcomes: readonly NodeOutcome[],
 ): ReleaseResult {

@@ -1,6 +1,6 @@
 /** MySQL or MariaDB in an application test. */
 import {
-  type ServerConnection,
+  type DirectConnection,
   type SqlAccess,
   type SqlLogin,
   type SqlRow,
@@ -31,7 +31,7 @@ const waitsIntervalMs = 150;
 
 const tlsOption = /ssl|tls|^(?:ca|cert|key|verifyServerCertificate)$/i;
 
-export async function openMysqlService(address: string): Promise<ServerConnection & LoginCache> {
+export async function openMysqlService(address: string): Promise<DirectConnection & LoginCache> {
   const target = parseTargetUrl(address, [mysqlScheme]);
   const { withSession, proxyTls } = await openSessions(target);
   const [endpoint] = target.endpoints;

@@ -1,8 +1,8 @@
 /** Runs an SQL script on MySQL or MariaDB, including the output of mysqldump. */
-import { errorAt, Script, type Statement, type Syntax } from '../../app/script.ts';
+import { errorAt, SqlScript, type Statement, type ScriptSyntax } from '../../app/script.ts';
 
 const lineComment = String.raw`#.*|--(?!\S).*`;
-const syntax: Syntax = {
+const syntax: ScriptSyntax = {
   // `/*!` contains a statement. `/*M!999999` is a command for the client.
   blank: new RegExp(String.raw`[\s;]+|${lineComment}|\/\*(?!!|M!(?!999999))[^]*?\*\/`, 'y'),
   opaque: String.raw`${lineComment}|\/\*(?!M?!)[^]*?\*\/|'[^'\\]*(?:\\[^][^'\\]*)*'|"[^"\\]*(?:\\[^][^"\\]*)*"|\x60[^\x60]*\x60`,
@@ -16,7 +16,7 @@ const definer = /\bDEFINER\s*=\s*(?:`[^`]*`|'[^']*')@(?:`[^`]*`|'[^']*')/;
 const replication = /^SET @@(?:GLOBAL\.GTID_PURGED|SESSION\.SQL_LOG_BIN)\b/i;
 
 export function* statementsOf(text: string): Iterable<Statement> {
-  const script = new Script(text, syntax);
+  const script = new SqlScript(text, syntax);
   let delimiter = ';';
   for (let line = script.next(); line !== undefined; line = script.next()) {
     const chosen = script.take(/delimiter[ \t]+(\S+)/iy)?.[1];

@@ -1,7 +1,7 @@
 /** What sessions are doing, from the process list. Other users' sessions require PROCESS. */
 import { formatDuration } from '../../../../domain/duration.ts';
 import { known, partial, type Known } from '../../../../domain/known.ts';
-import type { Activity, Reader, Session } from '../../backend/dialect.ts';
+import type { Activity, Reader, DatabaseSession } from '../../backend/dialect.ts';
 import { normalizeStatement } from '../../statement.ts';
 import { readPrivileges } from './grants.ts';
 import { isMariaDb } from './version.ts';
@@ -12,7 +12,7 @@ export const activityRemedy = 'grant PROCESS';
 export async function readProcessList(
   { connection, database, signal }: Reader,
   condition: string,
-): Promise<readonly Session[]> {
+): Promise<readonly DatabaseSession[]> {
   const rows = await connection.read(
     `SELECT ID, HOST, USER, COMMAND, LEFT(INFO, 1024), TIME * 1000 FROM information_schema.PROCESSLIST
       WHERE ${condition} ORDER BY ${isMariaDb(database) ? 'TIME_MS' : 'TIME'} DESC, ID`,

@@ -1,7 +1,7 @@
 /** Ends a session: with KILL, or on Amazon RDS with the procedure that replaces it. */
 import { valueOf } from '../../../../domain/known.ts';
 import type { Preflight } from '../../../../domain/lock/release.ts';
-import type { Reader, Session } from '../../backend/dialect.ts';
+import type { Reader, DatabaseSession } from '../../backend/dialect.ts';
 import { orUnknown, Rejected } from '../../client/connection.ts';
 import { readPrivileges, type HasPrivilege } from './grants.ts';
 import { syntax } from './syntax.ts';
@@ -13,7 +13,7 @@ type Method = 'kill-own' | 'kill' | 'rds' | 'none';
 
 async function methodFor(
   { connection, signal }: Reader,
-  { details }: Session,
+  { details }: DatabaseSession,
   has: HasPrivilege,
 ): Promise<Method> {
   const [user, rdsProcedures] = await connection.readRow(
@@ -26,7 +26,7 @@ async function methodFor(
   return rdsProcedures !== '0' && has('anywhere', 'EXECUTE') ? 'rds' : 'none';
 }
 
-export async function mayEndSession(reader: Reader, session: Session): Promise<Preflight> {
+export async function mayEndSession(reader: Reader, session: DatabaseSession): Promise<Preflight> {
   const has = await readPrivileges(reader);
   const method = await methodFor(reader, session, has);
   const { version } = reader.database;
@@ -47,7 +47,7 @@ export async function mayEndSession(reader: Reader, session: Session): Promise<P
 /** Only an account with SYSTEM_USER can end the session of another. */
 async function checkSystemUser(
   { connection, signal }: Reader,
-  { id, details }: Session,
+  { id, details }: DatabaseSession,
 ): Promise<Preflight> {
   // A session does not show which of the accounts with its user name it belongs to.
   const [accounts = '0', system] =
@@ -77,7 +77,7 @@ async function checkSystemUser(
 
 export async function endSession(
   reader: Reader,
-  session: Session,
+  session: DatabaseSession,
   condition: string,
   generation: number,
 ): Promise<boolean> {

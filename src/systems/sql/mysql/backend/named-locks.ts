@@ -1,7 +1,14 @@
 /** GET_LOCK locks. Their names are server-wide, and only instrumentation can list them. */
 import { valueOf } from '../../../../domain/known.ts';
 import { stringToText, type Text } from '../../../../domain/text.ts';
-import type { Claim, Database, Gap, Reader, Session, SessionLocks } from '../../backend/dialect.ts';
+import type {
+  SessionClaim,
+  DatabaseInfo,
+  Gap,
+  Reader,
+  DatabaseSession,
+  SessionLocks,
+} from '../../backend/dialect.ts';
 import { golangMigrateKey, javaHashCode, railsKey } from '../../backend/known-keys.ts';
 import { maxMigrationRows, rawText } from '../../backend/rows.ts';
 import { orUnknown, Rejected, type Row } from '../../client/connection.ts';
@@ -14,7 +21,7 @@ import { isMariaDb } from './version.ts';
 const rowLockedErrors = ['1205', '3572'];
 
 /** MySQL stores names in lower case. MariaDB keeps their case. */
-const storedName = (name: string, database: Database): string =>
+const storedName = (name: string, database: DatabaseInfo): string =>
   isMariaDb(database) ? name : name.toLowerCase();
 
 /** MariaDB's metadata_lock_info plugin shows holders only. Undefined if it is not installed. */
@@ -52,7 +59,7 @@ async function readByName(
 async function readSessions(
   reader: Reader,
   ids: ReadonlySet<number>,
-): Promise<ReadonlyMap<string, Session>> {
+): Promise<ReadonlyMap<string, DatabaseSession>> {
   if (ids.size === 0) return new Map();
   const sessions = await readProcessList(reader, `ID IN (${[...ids].join(', ')})`);
   return new Map(sessions.map((session) => [session.id, session]));
@@ -78,7 +85,7 @@ async function hasLockedRow(
   }
 }
 
-function knownKeys(database: Database): ReadonlyMap<string, string> {
+function knownKeys(database: DatabaseInfo): ReadonlyMap<string, string> {
   const { name } = database;
   return new Map([
     ['prisma_migrate', 'Prisma'],
@@ -94,7 +101,7 @@ function knownKeys(database: Database): ReadonlyMap<string, string> {
   ]);
 }
 
-function listingGap(instrumentGap: Gap, database: Database): Gap {
+function listingGap(instrumentGap: Gap, database: DatabaseInfo): Gap {
   const plugin = isMariaDb(database) ? "run INSTALL SONAME 'metadata_lock_info', or " : '';
   return {
     reason: `GET_LOCK locks cannot be listed: ${instrumentGap.reason}`,
@@ -124,7 +131,7 @@ export const namedLocks: SessionLocks = {
     const rank = ([, id]: Row): number => order.get(String(id)) ?? order.size;
     const claims = rows
       .sort((a, b) => rank(a) - rank(b))
-      .map(([lock, id, status]): Claim => ({
+      .map(([lock, id, status]): SessionClaim => ({
         name: stringToText(lock ?? ''),
         granted: status === 'GRANTED',
         shared: false,

@@ -1,7 +1,7 @@
-import type { Column, Syntax } from '../../backend/dialect.ts';
+import type { SqlColumn, Syntax } from '../../backend/dialect.ts';
 import { plusInterval } from '../../backend/row-statements.ts';
 
-const kinds: readonly (readonly [RegExp, Column['kind']])[] = [
+const kinds: readonly (readonly [RegExp, SqlColumn['kind']])[] = [
   [/^timestamp$/, 'instant'],
   [/^datetime$/, 'local-time'],
   [/^(?:(?:tiny|small|medium|big)?int|decimal|double|bit)$/, 'number'],

@@ -1,6 +1,6 @@
 /** Tells MariaDB from MySQL. */
-import type { Database } from '../../backend/dialect.ts';
+import type { DatabaseInfo } from '../../backend/dialect.ts';
 
-export function isMariaDb({ version }: Database): boolean {
+export function isMariaDb({ version }: DatabaseInfo): boolean {
   return version.startsWith('MariaDB');
 }

@@ -1,6 +1,6 @@
 import mysql, { type QueryResult } from 'mysql2';
 import { systemCode } from '../../../../domain/errors.ts';
-import type { Driver, Result } from '../../client/connection.ts';
+import type { SqlDriver, Result } from '../../client/connection.ts';
 import { loginHint, openLogin } from './login.ts';
 
 const deniedErrors = [1044, 1095, 1142, 1143, 1227, 1290, 1792];
@@ -9,7 +9,7 @@ const invalidValueErrors = [1059, 1267, 1525, 3057, 4163];
 /** The server is shutting down, or has closed the connection. */
 const fatalErrors = [1053, 1927, 4031];
 
-export const driver: Driver = {
+export const driver: SqlDriver = {
   create(target, options, tls, onLost) {
     const login = openLogin(target, tls);
     const connection = mysql.createConnection({

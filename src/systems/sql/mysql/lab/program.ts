@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../../../../lab/folders.ts';
+import type { Environment } from '../../../../domain/env.ts';
 import {
   configuredProgram,
   findOnPath,
@@ -8,7 +8,7 @@ import {
   libraryPath,
   queryVersion,
   treeFolder,
-  type Program,
+  type LabProgram,
 } from '../../../../lab/programs.ts';
 import type { ServerProgram } from '../../../../lab/recipe.ts';
 
@@ -33,7 +33,7 @@ export const mariaDbProgram: ServerProgram = {
   linkedFiles: (root) => ({ files: [join(root, serverFile)] }),
 };
 
-export function findMariaDb(env: Environment): Program | undefined {
+export function findMariaDb(env: Environment): LabProgram | undefined {
   const configured = configuredProgram(env, 'mysql');
   if (configured !== undefined) return { ...configured, file: realpathSync(configured.file) };
   const onPath = findOnPath(env, 'mariadbd');

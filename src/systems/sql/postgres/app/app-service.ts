@@ -5,7 +5,7 @@ import {
   endpointOf,
   serviceTimeoutMs,
   type SqlRow,
-  type ServerConnection,
+  type DirectConnection,
 } from '../../../../app-test/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
@@ -27,7 +27,7 @@ END $$`;
 
 const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($1::int[]) AS pid';
 
-export async function openPostgresService(address: string): Promise<ServerConnection> {
+export async function openPostgresService(address: string): Promise<DirectConnection> {
   const url = new URL(address);
   const endpoint = endpointOf(url, 5432);
   const { pool, tls } = await connect(url, endpoint);

@@ -4,7 +4,7 @@ import { injectedMessage } from '../../../../proxy/injected-error.ts';
 import type { ServerFrame, WireReply, WireRequest } from '../../../../proxy/wire.ts';
 import { errorResponse, headerBytes, stringsOf, typeOf } from './messages.ts';
 
-export interface Pending {
+export interface PendingReply {
   readonly request: WireRequest;
   /** Results still expected after a Flush. Infinity if ReadyForQuery ends the request. */
   resultsLeft: number;
@@ -22,7 +22,7 @@ const nothing = Buffer.alloc(0);
 
 export class Replies {
   backendId: number | undefined;
-  readonly #pending: Pending[] = [];
+  readonly #pending: PendingReply[] = [];
   /** After an error, the server skips every message up to the next Sync. */
   #skipping = false;
   /** The tag of the latest CommandComplete. */
@@ -30,8 +30,8 @@ export class Replies {
   /** An earlier request has written in the current transaction. */
   #hasWritten = false;
 
-  expect(request: WireRequest, resultsLeft: number): Pending {
-    const pending: Pending = {
+  expect(request: WireRequest, resultsLeft: number): PendingReply {
+    const pending: PendingReply = {
       request,
       resultsLeft,
       reply: { text: 'ok', status: 'accepted' },
@@ -74,7 +74,7 @@ export class Replies {
     return this.#complete(1, this.#tag === 'ROLLBACK' ? toSavepoint : this.#tag !== 'COMMIT');
   }
 
-  #ready(message: Buffer, last: Pending | undefined): ServerFrame['completed'] {
+  #ready(message: Buffer, last: PendingReply | undefined): ServerFrame['completed'] {
     const count = last === undefined ? 0 : this.#pending.indexOf(last) + 1;
     for (const pending of this.#skipping ? this.#pending.slice(0, count) : []) {
       if (pending.reply.status === 'accepted')
@@ -102,7 +102,7 @@ export class Replies {
 }
 
 /** @param tag such as `UPDATE 1` */
-function addResult(pending: Pending, tag: string): void {
+function addResult(pending: PendingReply, tag: string): void {
   if (tag === 'ROLLBACK') pending.reply = { text: 'rolled back', status: 'rejected' };
   const [count] = /\d+$/.exec(tag) ?? [];
   if (count === undefined) return;

@@ -1,7 +1,13 @@
 /** Runs an SQL script on PostgreSQL, including the plain output of pg_dump. */
 import pg from 'pg';
 import { systemCode } from '../../../../domain/errors.ts';
-import { errorAt, lineBreaksIn, Script, type Statement, type Syntax } from '../../app/script.ts';
+import {
+  errorAt,
+  lineBreaksIn,
+  SqlScript,
+  type Statement,
+  type ScriptSyntax,
+} from '../../app/script.ts';
 
 interface CopyStatement extends Statement {
   /** The rows after `COPY … FROM stdin`. */
@@ -15,7 +21,7 @@ interface CopyConnection {
 }
 
 const blockComment = String.raw`\/\*(?:\/\*[^]*?\*\/|[^])*?\*\/`;
-const syntax: Syntax = {
+const syntax: ScriptSyntax = {
   blank: new RegExp(String.raw`[\s;]+|--.*|${blockComment}`, 'y'),
   opaque: [
     String.raw`--.*|${blockComment}|(?<!\w)[Ee]'[^'\\]*(?:(?:\\[^]|'')[^'\\]*)*'|'[^']*'|"[^"]*"`,
@@ -34,7 +40,7 @@ const aboutAnotherServer =
 const unknownObject = ['42704', '22023'];
 
 export function* statementsOf(text: string): Iterable<CopyStatement> {
-  const script = new Script(text, syntax);
+  const script = new SqlScript(text, syntax);
   for (let line = script.next(); line !== undefined; line = script.next()) {
     const command = script.take(/\\(.*)/y)?.[1];
     if (command !== undefined) {

@@ -1,7 +1,7 @@
 /** What sessions are doing, from pg_stat_activity under the alias `a`. */
 import { formatDuration } from '../../../../domain/duration.ts';
 import { known, partial, type Known } from '../../../../domain/known.ts';
-import type { Activity, Database, Reader, Session } from '../../backend/dialect.ts';
+import type { Activity, DatabaseInfo, Reader, DatabaseSession } from '../../backend/dialect.ts';
 import type { Row } from '../../client/connection.ts';
 import { normalizeStatement } from '../../statement.ts';
 
@@ -16,7 +16,7 @@ export function msSince(time: string): string {
 }
 
 /** When the request `l` of pg_locks began to wait. */
-export function waitStart({ version }: Database): string {
+export function waitStart({ version }: DatabaseInfo): string {
   return Number(/\d+/.exec(version)?.[0]) >= 14 ? 'l.waitstart' : 'a.query_start';
 }
 
@@ -25,7 +25,7 @@ export const sessionColumns = `${sessionStart}, host(a.client_addr), a.usename,
   a.state, CASE WHEN a.state IS NOT NULL THEN a.query END, ${msSince('a.state_change')}, ${msSince('a.xact_start')}`;
 
 /** @param columns the values of `sessionColumns` */
-export function toSession(id: string, columns: Row): Session {
+export function toSession(id: string, columns: Row): DatabaseSession {
   const [
     incarnation = null,
     host = null,

@@ -2,7 +2,7 @@
 import { stringToText, type Text } from '../../../../domain/text.ts';
 import {
   preparedTransaction,
-  type Claim,
+  type SessionClaim,
   type Reader,
   type SessionLocks,
 } from '../../backend/dialect.ts';
@@ -15,7 +15,7 @@ import { sessionColumns, sessionStart, toSession, waitStart } from './activity.t
 const flywayBase = 0x46_6c_79_77_61_79;
 
 /** One bigint, or two integers. The two forms are separate key spaces. */
-export const lockKey = `CASE l.objsubid WHEN 1 THEN (l.classid::int8 << 32 | l.objid::int8)::text ELSE l.classid::int4 || ',' || l.objid::int4 END`;
+export const advisoryLockKey = `CASE l.objsubid WHEN 1 THEN (l.classid::int8 << 32 | l.objid::int8)::text ELSE l.classid::int4 || ',' || l.objid::int4 END`;
 const thisDatabase =
   'l.database = (SELECT oid FROM pg_database WHERE datname = current_database())';
 const isAdvisory = `l.locktype = 'advisory' AND ${thisDatabase}`;
@@ -33,7 +33,7 @@ function selectClaims(
   );
 }
 
-function toClaim(row: Row, name: Text, condition: string): Claim {
+function toClaim(row: Row, name: Text, condition: string): SessionClaim {
   const [, granted, shared, id = null, ...columns] = row;
   return {
     name,
@@ -58,12 +58,12 @@ export const advisoryLocks: SessionLocks = {
   isFlywayKey: (name) => Math.abs(Number(name) - flywayBase) <= 2 ** 31,
   normalize: (name) => stringToText(name.replaceAll(/[ ()]/g, '')),
   async read(reader, name) {
-    const rows = await selectClaims(reader, lockKey, isAdvisory);
+    const rows = await selectClaims(reader, advisoryLockKey, isAdvisory);
     const claims = rows.map((row) =>
       toClaim(
         row,
         stringToText(row[0] ?? ''),
-        `${isAdvisory} AND ${lockKey} = ${escapeLiteral(row[0] ?? '')}`,
+        `${isAdvisory} AND ${advisoryLockKey} = ${escapeLiteral(row[0] ?? '')}`,
       ),
     );
     if (claims.length > 0 || name !== undefined) return { claims };

@@ -1,5 +1,5 @@
 import type { OpenBackend } from '../../../../locks/backend.ts';
-import type { Column, Dialect, Syntax } from '../../backend/dialect.ts';
+import type { SqlColumn, Dialect, Syntax } from '../../backend/dialect.ts';
 import { plusInterval } from '../../backend/row-statements.ts';
 import { SqlBackend } from '../../backend/sql-backend.ts';
 import { orUnknown } from '../../client/connection.ts';
@@ -8,7 +8,7 @@ import { activityRemedy, msSince, readActivity } from './activity.ts';
 import { advisoryLocks } from './advisory-locks.ts';
 import { readWaits } from './waits.ts';
 
-const kinds = new Map<string, Column['kind']>([
+const kinds = new Map<string, SqlColumn['kind']>([
   ['timestamptz', 'instant'],
   ['timestamp', 'local-time'],
   ['interval', 'interval'],

@@ -9,7 +9,7 @@ import {
 import { longIdleMs } from '../../backend/wait-graph.ts';
 import { escapeLiteral } from '../client/driver.ts';
 import { msSince, sessionColumns, toSession, waitStart } from './activity.ts';
-import { lockKey } from './advisory-locks.ts';
+import { advisoryLockKey } from './advisory-locks.ts';
 
 /** Each waiter is also blocked by those ahead of it, so a long queue has very many edges. */
 const maxBlockers = 100;
@@ -21,7 +21,7 @@ export async function readWaits(
   // A session that waits for the transaction of a row holds the lock of its tuple, which names the table.
   const rows = await connection.read(
     `WITH locks AS (SELECT * FROM pg_locks),
-      waits AS (SELECT l.pid, l.locktype, l.relation, CASE l.locktype WHEN 'advisory' THEN ${lockKey} END AS key,
+      waits AS (SELECT l.pid, l.locktype, l.relation, CASE l.locktype WHEN 'advisory' THEN ${advisoryLockKey} END AS key,
           ${msSince(waitStart(database))} AS ms, (pg_blocking_pids(l.pid))[1:${maxBlockers}] AS blockers
         FROM locks l JOIN pg_stat_activity a USING (pid) WHERE NOT l.granted AND a.datname = current_database()),
       held AS (SELECT pid, min(relation) FILTER (WHERE locktype = 'tuple') AS relation,

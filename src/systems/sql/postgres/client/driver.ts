@@ -1,5 +1,5 @@
 import pg from 'pg';
-import type { Driver, RejectionKind } from '../../client/connection.ts';
+import type { SqlDriver, RejectionKind } from '../../client/connection.ts';
 
 const rejectionKinds: Readonly<Record<string, RejectionKind>> = {
   '42501': 'denied',
@@ -10,7 +10,7 @@ const rejectionKinds: Readonly<Record<string, RejectionKind>> = {
 
 const asText = (value: string): string => value;
 
-export const driver: Driver = {
+export const driver: SqlDriver = {
   create({ endpoints: [{ host, port }], username, password, path }, options, tls, onLost) {
     const client = new pg.Client({
       host,

@@ -1,6 +1,6 @@
 /** One PostgreSQL server: its initialization, settings and readiness check. */
 import { basename, dirname, join } from 'node:path';
-import type { Environment } from '../../../../lab/folders.ts';
+import type { Environment } from '../../../../domain/env.ts';
 import type { LabPlan, LabDeployment } from '../../../../lab/plan.ts';
 import { requireProgram } from '../../../../lab/programs.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';

@@ -1,15 +1,15 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../../../../lab/folders.ts';
+import type { Environment } from '../../../../domain/env.ts';
 import {
-  childrenOf,
+  folderEntries,
   configuredProgram,
   findOnPath,
   isExecutable,
   libraryPath,
   queryVersion,
   treeFolder,
-  type Program,
+  type LabProgram,
 } from '../../../../lab/programs.ts';
 import type { ServerProgram } from '../../../../lab/recipe.ts';
 
@@ -30,7 +30,7 @@ export const postgresProgram: ServerProgram = {
 };
 
 /** PostgreSQL from PATH, unpacked, or from a Debian package, which does not put it on PATH. */
-export function findPostgres(env: Environment): Program | undefined {
+export function findPostgres(env: Environment): LabProgram | undefined {
   const configured = configuredProgram(env, 'postgres');
   if (configured !== undefined) return { ...configured, file: realpathSync(configured.file) };
   const onPath = findOnPath(env, 'postgres');
@@ -46,7 +46,7 @@ export function findPostgres(env: Environment): Program | undefined {
 /** The `postgres` executables under `root`, newest version first. */
 function debianPostgresFiles(root: string): readonly string[] {
   const folder = join(root, 'usr/lib/postgresql');
-  return [...childrenOf(folder)]
+  return [...folderEntries(folder)]
     .sort((a, b) => Number(b) - Number(a))
     .map((version) => join(folder, version, 'bin/postgres'))
     .filter(isExecutable);

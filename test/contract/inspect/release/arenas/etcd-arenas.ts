@@ -3,7 +3,7 @@
  * etcd3 npm package. These libraries write empty values, so owners are identified by create
  * revision. The next owner usually reuses the inspected key.
  */
-import { Member, type EtcdApi } from '../../../../../src/systems/etcd/client/member.ts';
+import { EtcdMember, type EtcdApi } from '../../../../../src/systems/etcd/client/member.ts';
 import { valueOf } from '../../../../../src/domain/known.ts';
 import type { LockDetail } from '../../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
@@ -117,7 +117,7 @@ export async function openEtcdArena(url: string, layout: EtcdLayout): Promise<Re
   const backend = await openTarget(url);
   const [endpoint] = parseTarget(url).endpoints;
   // Each actor has its own connection, without retries.
-  const open = (): EtcdApi => new Member(endpoint, undefined).api();
+  const open = (): EtcdApi => new EtcdMember(endpoint, undefined).api();
   const [owners, takers, judge, operator] = [open(), open(), open(), open()];
   const contests = new Map<string, Contest>();
   const owner = new Map<string, string>();

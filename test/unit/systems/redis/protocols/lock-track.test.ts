@@ -1,22 +1,22 @@
 import { describe, expect, test } from 'vitest';
 import { stringToText } from '../../../../../src/domain/text.ts';
-import { LockTrack, type Poll } from '../../../../../src/systems/redis/protocols/observer.ts';
+import { LockTrack, type RecordPoll } from '../../../../../src/systems/redis/protocols/observer.ts';
 
 const a = stringToText('a');
 const b = stringToText('b');
 
-function track(...looks: readonly Poll[]): LockTrack {
+function track(...looks: readonly RecordPoll[]): LockTrack {
   const lock = new LockTrack();
   for (const look of looks) lock.add(look);
   return lock;
 }
-const held = (atMs: number, ttlMs: number | undefined, owner = a): Poll => ({
+const held = (atMs: number, ttlMs: number | undefined, owner = a): RecordPoll => ({
   atMs,
   owner,
   ttlMs,
   leaseMs: undefined,
 });
-const absent = (atMs: number): Poll => ({
+const absent = (atMs: number): RecordPoll => ({
   atMs,
   owner: undefined,
   ttlMs: undefined,

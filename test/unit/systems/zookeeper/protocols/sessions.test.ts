@@ -3,7 +3,7 @@ import {
   fateOf,
   firstTrack,
   nextTrack,
-  type Track,
+  type SessionActivity,
 } from '../../../../../src/systems/zookeeper/protocols/sessions.ts';
 
 const timeoutMs = 1000;
@@ -33,7 +33,7 @@ function looks(
   heardAfterMs: number | undefined,
   [atMs, packets]: readonly [number, number],
   ...later: readonly (readonly [number, number | undefined])[]
-): Track {
+): SessionActivity {
   const followed = { session, heardAfterMs, answered: { session: own, afterMs: atMs } };
   let track = firstTrack(followed, new Map(), seenAs(packets), at(atMs));
   for (const [nextMs, sent] of later) {
@@ -41,7 +41,7 @@ function looks(
   }
   return track;
 }
-const fate = (track: Track | undefined, goneMs: number) => fateOf(track, goneMs).fate;
+const fate = (track: SessionActivity | undefined, goneMs: number) => fateOf(track, goneMs).fate;
 
 describe('fateOf', () => {
   test('reports ran-out if silent for most of the timeout and gone after it', () => {

@@ -4,7 +4,7 @@
  */
 import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
 
-export interface LiveMeans {
+export interface LivePermissions {
   /** Faults named by `--allow`. Listings use `all` to assume every permission. */
   readonly allowed: readonly string[] | 'all';
   /** The context marked `chaos: allowed`, if any. */
@@ -13,16 +13,16 @@ export interface LiveMeans {
 }
 
 /** Allows faults on workers only. */
-export const workersOnly: LiveMeans = { allowed: [], context: undefined, servers: [] };
+export const workersOnly: LivePermissions = { allowed: [], context: undefined, servers: [] };
 
 /** Grants every permission. */
-export const whateverAllowed: LiveMeans = { allowed: 'all', context: 'any', servers: [] };
+export const allPermissions: LivePermissions = { allowed: 'all', context: 'any', servers: [] };
 
 /** Describes the permission or command that a fault lacks, if any. */
 export function missingPermission(
   fault: string,
   needed: readonly HookName[],
-  { allowed, context, servers }: LiveMeans,
+  { allowed, context, servers }: LivePermissions,
 ): string | undefined {
   if (allowed === 'all') return undefined;
   if (context === undefined) {

@@ -1,0 +1,115 @@
+/**
+ * A fault is an injected failure, such as a pause or a change of leader. Its `begin` records the
+ * undo action with `willDo`, injects the failure, and returns evidence of the effect. Evidence must
+ * come from an independent source, such as the server or the operating system.
+ */
+import type { z } from 'zod';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { HookName } from '../../domain/run/server-command.ts';
+import type { Target, TargetKind } from '../../domain/target.ts';
+import type { DeploymentServers } from '../drivers/driver.ts';
+import { missingPermission, type LivePermissions } from '../drivers/live-permissions.ts';
+import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
+import type { SystemTraits } from '../protocol/system-traits.ts';
+import type { Undo } from '../recovery/undo-journal.ts';
+
+type FaultOptions = Readonly<Record<string, string | number | boolean>>;
+
+/** The context that does not depend on a worker or a lock protocol. */
+export interface ServerFaultContext {
+  readonly support: SystemTraits;
+  /** The direct address of the lock service, without proxies. */
+  readonly target: Target;
+  readonly lock: string;
+  readonly observer: Pick<LockObserver, 'state'>;
+  /** Undefined if faults may not act on the servers. */
+  readonly servers: DeploymentServers | undefined;
+  /** Suspends polling of the lock during `work`, when the servers may be unavailable. */
+  readonly withoutPolling: <T>(work: () => Promise<T>) => Promise<T>;
+  /** The options of the step, validated by `Fault.options`. */
+  readonly options: FaultOptions;
+  /** Monotonic ns since the run began. */
+  readonly nowNs: () => bigint;
+  /** Writes an undo action to the journal. Call it before injecting the fault. */
+  readonly willDo: (what: string, undo: Undo) => Promise<void>;
+  /** Cancels `begin` on Ctrl-C or a timeout. It is never aborted after `begin` returns. */
+  readonly signal: AbortSignal;
+}
+
+/** What is known about the target when a run is planned. */
+export interface FaultPlace {
+  readonly support: SystemTraits;
+  readonly protocol: LockProtocol;
+  readonly kind: TargetKind;
+  /** What the user permits on a live target. Undefined in the lab. */
+  readonly live: LivePermissions | undefined;
+}
+
+/** A fault that has been injected. */
+export interface ActiveFault {
+  /** The ID of the affected worker, or the name of the affected server. */
+  readonly target: string;
+  /** Evidence that the fault began. A failed check is included, with `holds: false`. */
+  readonly evidence: readonly Evidence[];
+  /** Undoes the fault and returns evidence that it lasted. Idempotent, and retried on failure. */
+  end(): Promise<readonly Evidence[]>;
+}
+
+/** Makes `end` idempotent: it runs again only after a failure. */
+export function endOnce(end: () => Promise<readonly Evidence[]>): ActiveFault['end'] {
+  let ending: Promise<readonly Evidence[]> | undefined;
+  return () => {
+    ending ??= end().catch((error: unknown) => {
+      ending = undefined;
+      throw error;
+    });
+    return ending;
+  };
+}
+
+export interface FaultOn<Context> {
+  readonly name: string;
+  /** One line for plans and help. */
+  readonly title: string;
+  /** The keys that a step may set in addition to `worker` and `lifetime`. */
+  readonly options: z.ZodObject;
+  /** A `lasting` fault stays active until a step or the runner ends it. */
+  readonly kind: 'lasting' | 'instant';
+  /** The worker cannot respond, so no step may address it until the fault ends. */
+  readonly silences: boolean;
+  /** Its effect or its evidence depends on the worker using its proxies to the lock service. */
+  readonly needsProxies?: boolean;
+  /** Describes the undo action in plans. */
+  readonly undo: string;
+  /** The minimum number of servers. If set, each execution in the lab gets new servers. */
+  readonly needsServers?: number;
+  /** The lab must start its servers so that `advanceClock` works. */
+  readonly needsMovableClocks?: boolean;
+  /** The capability that the worker must declare in its `ready` message. */
+  readonly capability?: string;
+  /**
+   * Present if the fault acts on servers. Returns the user's server commands that it requires on
+   * a live target (possibly none), or the reason why it never runs there.
+   */
+  live?(place: FaultPlace): string | readonly HookName[];
+  /** The reason why the fault cannot run on this target, if any. Called during planning. */
+  unavailable?(place: FaultPlace, options: FaultOptions): string | undefined;
+  /** Injects the fault. @throws {FaultNotApplied} if it failed and left nothing to undo */
+  readonly begin: (context: Context) => Promise<ActiveFault>;
+}
+
+/** A fault that acts only on servers, so both `run` and `test` can inject it. */
+export type ServerFault = FaultOn<ServerFaultContext>;
+
+/** Returns the reason why a fault cannot run on this target, if any. */
+export function whyUnavailable(
+  fault: FaultOn<never>,
+  place: FaultPlace,
+  options: FaultOptions,
+): string | undefined {
+  const why = fault.unavailable?.(place, options);
+  if (why !== undefined || place.live === undefined) return why;
+  const needed = fault.live?.(place);
+  if (needed === undefined || typeof needed === 'string') return needed;
+  return missingPermission(fault.name, needed, place.live);
+}
