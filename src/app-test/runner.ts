@@ -7,22 +7,19 @@ import {
   type TestOrigin,
 } from '../domain/run/app-report.ts';
 import { exitCodes, PermissionError, TargetError } from '../domain/errors.ts';
-import { signalTagged } from '../platform/processes/tagged-processes.ts';
 import { EarlyEnd } from '../chaos/early-end.ts';
-import { UndoJournal } from '../chaos/recovery/undo-journal.ts';
-import { Undoing } from '../chaos/recovery/undoing.ts';
-import { startWatchdog } from '../chaos/recovery/watchdog.ts';
 import { findBaseline, type Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
-import { openEnvironment, type EnvironmentRequest } from './environment.ts';
+import type { EnvironmentRequest } from './environment.ts';
 import type { FaultSelection } from './fault-selection.ts';
 import { invariantsOf } from './file/schema.ts';
 import { findingsOf } from './explain/findings.ts';
 import { Inconclusive } from './inconclusive.ts';
-import { createRedactor } from './redactor.ts';
 import { openSandboxes, sharingOf } from './sandbox.ts';
+import { serialProblem } from './serial/invariant.ts';
 import { planTrials } from './strategies/registry.ts';
 import { Sweep, type SweepOptions } from './sweep.ts';
+import { openSession } from './test-session.ts';
 import type { Shard } from '../domain/run/shard.ts';
 import {
   invariantVerdicts,
@@ -62,47 +59,37 @@ interface TestState {
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {
   const state: TestState = { startedAt: new Date(), problems: [] };
-  const journal = await UndoJournal.open(request.env, request.runId, request.folder);
-  const watchdog = startWatchdog(journal.file, { password: undefined, resourceUrl: undefined });
   // A timer can fire a moment early.
   const endsAtMs = performance.now() + (request.deadlineMs ?? Infinity) - 5;
   const end = new EarlyEnd(request.signal, request.deadlineMs);
-  const undoing = new Undoing(journal);
-  let undoFailures: readonly string[];
+  const session = await openSession(request, end.signal).catch((error: unknown) => {
+    end.close();
+    throw error;
+  });
+  let undoFailures: readonly AppProblem[];
   try {
-    const open = async (): Promise<TestContext> => {
-      const environment = await openEnvironment(request, undoing, end.signal);
-      const redact = createRedactor(request.file, environment.variables);
-      return { ...request, environment, journal, signal: end.signal, redact };
-    };
-    const context = await open();
-    const tag = `${request.runId}/`;
-    undoing.announce('processes of the program', { type: 'kill-tagged', tag }, () => {
-      signalTagged(tag, 'SIGKILL');
-      return Promise.resolve();
-    });
+    const context = await session.openContext();
     const baseline = (state.baseline = await findBaseline(context, request));
     if (!request.listOnly) {
       const { jobs, hints } = sharingOf(context, baseline, request.jobs ?? 1);
-      const contexts = [Promise.resolve(context), ...Array.from({ length: jobs - 1 }, open)];
+      const contexts = [
+        Promise.resolve(context),
+        ...Array.from({ length: jobs - 1 }, session.openContext),
+      ];
       state.speedHints = hints;
       state.sweep = new Sweep(context, baseline, { ...request, endsAtMs });
-      await state.sweep.run(openSandboxes(contexts, baseline, undoing));
+      await state.sweep.run(openSandboxes(contexts, baseline, session.undoing));
+      // A later serial run may have shown that all the compared data varies.
+      const blind = serialProblem(context, baseline.serialRuns, baseline.faults);
+      if (blind !== undefined && baseline.problems.length === 0) state.problems.push(blind);
     }
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
   } finally {
     end.close();
-    undoFailures = await undoing.run();
-    if (journal.close()) watchdog.stop();
+    undoFailures = await session.close();
   }
-  state.problems.push(
-    ...undoFailures.map((failure): AppProblem => ({
-      code: 'not-finished',
-      message: `cleanup failed: ${failure}`,
-      hint: 'Run: fencepost heal',
-    })),
-  );
+  state.problems.push(...undoFailures);
   const report = withShard(reportOf(request, state), request, state);
   return undoFailures.length > 0 ? { ...report, exitCode: exitCodes.undo } : report;
 }

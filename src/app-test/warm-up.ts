@@ -67,10 +67,10 @@ export async function warmUp(
     const instance = await startWatched(execution, name, direct);
     const { exchanges } = instance.gate.trace;
     const loops = file.app.mode === 'service' && file.app.trigger === undefined;
-    const requireJob = watchForService(context, instance);
+    const service = watchForService(context, instance);
     const finished = await execution
       .waitFor(async () => {
-        await requireJob();
+        await service.poll();
         return (
           execution.completion.isFinished(instance) || (loops && exchanges.length > maxRequests)
         );
@@ -81,8 +81,10 @@ export async function warmUp(
     const { scope, grants, otherNames } = discovery.identify(execution.tracker.grants);
     const work = exchanges.filter(({ ordinal }) => ordinal > 0);
     const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, context, otherNames);
-    if (noLock !== undefined && (work.length === 0 || hasCrashed(instance))) throw noLock;
-    if (!finished && !loops && instance.triggered === undefined) throw execution.timedOut(instance);
+    if (noLock !== undefined && (work.length === 0 || hasCrashed(instance)))
+      throw service.explain(noLock);
+    if (!finished && !loops && instance.triggered === undefined)
+      throw service.explain(execution.timedOut(instance));
     const isLocked = ({ arrivedMs }: Exchange): boolean =>
       grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs);
     return {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { expectExit, fixture, racer } from '../e2e/app/harness.ts';
+import { expectExit, fixture, mailer, pidLog, racer } from '../e2e/app/harness.ts';
 import { wallet } from '../e2e/app/wallet.ts';
 
 const invariants = [{ serial: { name: 'same-as-serial' } }];
@@ -63,6 +63,16 @@ it('is inconclusive if it ignores everything that the program changes', async ()
     '--fault',
     'overlap',
   );
+  expect(codes).toEqual(['invariant-unchecked']);
+});
+
+it('is inconclusive if a later serial run shows that all the compared data varies', async () => {
+  const spec = (env: object) => mailer('', { invariants, env });
+  const listed = pidLog();
+  await expectExit(0, spec({ PID_FILE: listed.file }), '--fault', 'overlap', '--list');
+  const STEADY_STARTS = readFileSync(listed.file, 'utf8').trim().split('\n').length;
+  const drifting = spec({ PID_FILE: pidLog().file, STEADY_STARTS });
+  const { codes } = await expectExit(3, drifting, '--fault', 'overlap');
   expect(codes).toEqual(['invariant-unchecked']);
 });
 

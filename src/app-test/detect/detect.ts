@@ -8,11 +8,13 @@ import { findBaseline, type Baseline } from '../baseline.ts';
 import { selectFaults } from '../fault-selection.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { Inconclusive } from '../inconclusive.ts';
+import { isIdempotencyHeader } from '../serial/data-state.ts';
 import { lacksTable } from '../setup-steps.ts';
 import { databases, lockServers } from './addresses.ts';
 import { channelsOf, type AppFileDraft } from './draft.ts';
 import { probe, type ProbeResult } from './probe.ts';
-import { withSession, type SessionRequest } from './session.ts';
+import { withSession } from './session.ts';
+import type { SessionRequest } from '../test-session.ts';
 
 export type RequestFor = (draft: AppFileDraft) => SessionRequest;
 
@@ -166,7 +168,7 @@ function singleWrites({ faultFree }: Baseline): readonly AtMostOnce[] {
         one.request.http?.method === http.method &&
         matches(stringToText(one.request.http.path)),
     );
-    const idempotencyHeader = Object.keys(http.headers).find((name) => /idempoten/i.test(name));
+    const idempotencyHeader = Object.keys(http.headers).find(isIdempotencyHeader);
     const name = ['one', channel, http.method, ...(path.match(/[a-z]\w*/gi) ?? []).slice(-2)]
       .join('-')
       .toLowerCase();

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { systemCode } from '../../domain/errors.ts';
 import { interpolate, readEnvFiles, textOf } from '../../platform/files/env-files.ts';
-import { entriesOf } from '../../platform/files/shapes.ts';
+import { entriesOf, memberOf } from '../../platform/files/shapes.ts';
 import type { Variables } from '../file/templates.ts';
 
 /** An environment variable, with its value or default if the source has one. */
@@ -111,10 +111,6 @@ function parseAll(text: string): readonly unknown[] {
   } catch {
     return [];
   }
-}
-
-function memberOf(map: unknown, key: string): unknown {
-  return new Map(entriesOf(map)).get(key);
 }
 
 /** The scalars of nested maps, by their dotted keys. */

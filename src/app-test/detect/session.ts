@@ -1,53 +1,35 @@
 /** Runs a draft on temporary servers, and ends it at once if it connects to any other database. */
-import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
-import { Undoing } from '../../chaos/recovery/undoing.ts';
-import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
+import type { AppProblem } from '../../domain/run/app-report.ts';
 import { displayEndpoint, isLoopback } from '../../domain/target.ts';
 import { childrenOf, watchConnections } from '../../platform/processes/connections.ts';
-import { signalTagged } from '../../platform/processes/tagged-processes.ts';
 import type { TestContext } from '../context.ts';
-import { openEnvironment, type EnvironmentRequest } from '../environment.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { unproxiedDatabase } from '../instance/bypass.ts';
-import { createRedactor } from '../redactor.ts';
-
-export type SessionRequest = EnvironmentRequest & Pick<TestContext, 'runId' | 'folder' | 'signal'>;
+import { openSession, type SessionRequest } from '../test-session.ts';
 
 /** @throws {Inconclusive} */
 export async function withSession<T>(
   request: SessionRequest,
   work: (context: TestContext) => Promise<T>,
 ): Promise<T> {
-  const journal = await UndoJournal.open(request.env, request.runId, request.folder);
-  const watchdog = startWatchdog(journal.file, { password: undefined, resourceUrl: undefined });
-  const undoing = new Undoing(journal);
   const stray = new AbortController();
-  const signal = AbortSignal.any([request.signal, stray.signal]);
-  const tag = `${request.runId}/`;
+  const session = await openSession(request, AbortSignal.any([request.signal, stray.signal]));
   try {
-    const environment = await openEnvironment(request, undoing, signal);
-    undoing.announce('processes of the program', { type: 'kill-tagged', tag }, () => {
-      signalTagged(tag, 'SIGKILL');
-      return Promise.resolve();
-    });
-    const redact = createRedactor(request.file, environment.variables);
-    const context = { ...request, environment, journal, signal, redact };
+    const context = await session.openContext();
     const endWatch = watchStrays(context, (error) => {
-      signalTagged(tag, 'SIGKILL');
+      session.killProgram();
       stray.abort(error);
     });
     return await work(context).finally(endWatch);
   } finally {
-    const failures = await undoing.run();
-    if (journal.close()) watchdog.stop();
+    const failures = await session.close();
     stray.signal.throwIfAborted();
     requireCleanedUp(failures);
   }
 }
 
-function requireCleanedUp([failure]: readonly string[]): void {
-  if (failure === undefined) return;
-  throw new Inconclusive('not-finished', `cleanup failed: ${failure}`, 'Run: fencepost heal');
+function requireCleanedUp([failure]: readonly AppProblem[]): void {
+  if (failure !== undefined) throw new Inconclusive(failure.code, failure.message, failure.hint);
 }
 
 /** Watches the setup steps too. */

@@ -1,5 +1,5 @@
 /** Rewrites the other spellings of an application file into those of the schema. */
-import { entriesOf } from '../../platform/files/shapes.ts';
+import { entriesOf, memberOf } from '../../platform/files/shapes.ts';
 import type { Path } from '../../platform/files/yaml-source.ts';
 import type { Variables } from './templates.ts';
 
@@ -81,11 +81,10 @@ function stepOf(step: unknown, on: string | undefined): unknown {
 }
 
 function onlyDatabase(file: unknown): string | undefined {
-  const get = (map: unknown, key: string): unknown => new Map(entriesOf(map)).get(key);
   const types = [
-    ['lock', get(get(file, 'lock'), 'system')] as const,
-    ...(entriesOf(get(file, 'dependencies')) ?? []).map(
-      ([name, dependency]) => [name, get(dependency, 'type')] as const,
+    ['lock', memberOf(memberOf(file, 'lock'), 'system')] as const,
+    ...(entriesOf(memberOf(file, 'dependencies')) ?? []).map(
+      ([name, dependency]) => [name, memberOf(dependency, 'type')] as const,
     ),
   ].filter(([, type]) => /^(?:postgres|mysql)$/i.test(String(systemOf(type) ?? type)));
   return types.length === 1 ? types[0]?.[0] : undefined;

@@ -61,6 +61,7 @@ export function behavesAsNew(
 /** Whether A left the path of the baseline before its first hold, or a process worked before its trigger. */
 export function hasKeptState({ execution, events, baseline }: Scene): boolean {
   const reused = execution.instances.filter(({ isReused }) => isReused);
+  if (reused.length === 0) return false;
   const writes = new Set(
     baseline.work.flatMap(({ signature, request }) =>
       request.effect === 'write' && !request.transactional ? signature : [],

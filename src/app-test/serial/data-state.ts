@@ -108,6 +108,10 @@ function lockMatcher(
   }
 }
 
+export function isIdempotencyHeader(name: string): boolean {
+  return /idempoten/i.test(name);
+}
+
 export function idempotencyKeyOf(
   { file }: TestContext,
   http: HttpRequestFacts | undefined,
@@ -116,7 +120,7 @@ export function idempotencyKeyOf(
     one['at-most-once']?.idempotencyHeader?.toLowerCase(),
   );
   return Object.entries(http?.headers ?? {}).find(
-    ([name]) => name.includes('idempoten') || declared.includes(name),
+    ([name]) => isIdempotencyHeader(name) || declared.includes(name),
   )?.[1];
 }
 

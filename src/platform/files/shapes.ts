@@ -71,3 +71,7 @@ export function unknownWord(
 ): Omit<FileProblem, 'path'> {
   return { message: `${what} "${word}"`, hint: suggest(word, known) };
 }
+
+export function memberOf(map: unknown, key: string): unknown {
+  return new Map(entriesOf(map)).get(key);
+}

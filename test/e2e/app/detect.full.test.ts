@@ -68,14 +68,3 @@ it('stops a setup step that connects to a server whose address it got elsewhere'
   for (const name of ['seeded', 'fencepost.app.yaml'])
     expect(existsSync(join(job.folder, name))).toBe(false);
 });
-
-it('says early that a job which only listens is a service', async () => {
-  const service = project({
-    'server.cjs': "require('http').createServer().listen(0, '127.0.0.1')",
-  });
-  const { code, stdout } = await service.run(
-    'fencepost test init -- node server.cjs && fencepost test --lab',
-  );
-  expect(code).toBe(3);
-  expect(stdout).toMatch(/is a service, not a job.*"mode: service"/s);
-});

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
-import { expectExit, mailer, trialBefore } from './harness.ts';
+import { expectExit, mailer, pointId, trialBefore } from './harness.ts';
 
 /** For tests that never wait for the lease: a busy machine cannot make this one expire. */
 const longLease = { env: { LEASE_MS: 60_000 } };
@@ -28,18 +28,17 @@ describe('lock bugs', () => {
 });
 
 describe('pause points', () => {
-  it('drops timed reads, keeps timed writes, and lets a renewed lease expire', async () => {
-    // The extra requests receive most of the slowdown, so the slow baseline has many more polls.
-    const listed = await expectExit(0, mailer('timers flag deadline', longLease), '--list');
+  it('drops reads whose number varies, and keeps such writes', async () => {
+    const env = { ...longLease.env, INSTANCE: '${instance}' };
+    const listed = await expectExit(0, mailer('uneven', { env }), '--list');
     expect(listed.background).toEqual(['lock GET feature:flags']);
     expect(listed.points.map(({ request }) => request)).toContain('SET heartbeat');
-    const report = await expectExit(
-      0,
-      mailer('timers'),
-      '--natural-expiry',
-      '--only',
-      trialBefore(listed, 'POST'),
-    );
+  });
+
+  it('lets a renewed lease expire', async () => {
+    const spec = mailer('timers', { env: { LEASE_MS: 4000 } });
+    const trial = `pause:${pointId('POST /send', 'mail')}`;
+    const report = await expectExit(0, spec, '--natural-expiry', '--only', trial);
     expect(report.trials).toMatchObject([{ expiry: 'natural', takeover: true }]);
   });
 

@@ -1,6 +1,7 @@
 /** Looks for other clients' locks on a live lock service before `setup` can delete them. */
 import { resolve } from 'node:path';
 import type { AppFile } from '../../../app-test/file/read.ts';
+import { allSteps } from '../../../app-test/file/schema.ts';
 import { scriptText } from '../../../chaos/store/fingerprint.ts';
 import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { isOtherRecord } from '../../../domain/lock/lock.ts';
@@ -78,11 +79,9 @@ async function conventionsOf({ lock }: AppFile, { kind }: Target): Promise<Custo
 }
 
 /** The commands, scripts and SQL of the setup steps that can reach the lock service. */
-export function stepsOnLockService(
-  { prepare, setup, dependencies, folder }: AppFile,
-  target: Target,
-): string[] {
-  return [...prepare, ...setup].flatMap(({ command, sql }) => {
+export function stepsOnLockService(file: AppFile, target: Target): string[] {
+  const { dependencies, folder } = file;
+  return allSteps(file).flatMap(({ command, sql }) => {
     if (sql === undefined) {
       const words = [command ?? []].flat();
       const paths = words.flatMap((word) => [word, ...word.split(/\s+/)]);
