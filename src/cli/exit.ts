@@ -7,6 +7,7 @@ import {
   systemCode,
   systemReason,
   type ExitCode,
+  errorMessage,
 } from '../domain/errors.ts';
 import { redactSecrets } from '../domain/redact.ts';
 import { printable } from '../platform/terminal/escape.ts';
@@ -104,7 +105,7 @@ function reportAbort(io: Io): ExitCode {
 }
 
 function reportBug(error: unknown, io: Io): ExitCode {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   writeError(
     `internal error: ${message}`,
     'this is a bug in fencepost; set FENCEPOST_DEBUG=1 for a stack trace',

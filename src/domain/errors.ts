@@ -151,12 +151,16 @@ const givenWords: ReadonlyMap<string, string> = new Map([
   ['EADDRNOTAVAIL', 'this machine has no such address'],
 ]);
 
+export function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** Returns text like `ENOSPC, no space left on device`, or the message for other codes. */
 export function systemReason(error: unknown): string {
   const code = systemCode(error, '');
   const words = systemWords.get(code) ?? givenWords.get(code);
   if (words !== undefined) return `${code}, ${words}`;
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** Returns the path of a file system error, or undefined for any other error. */
@@ -164,4 +168,10 @@ export function failedPath(error: unknown): string | undefined {
   if (!(error instanceof Error) || !systemWords.has(systemCode(error, ''))) return undefined;
   if (!('syscall' in error)) return undefined;
   return 'path' in error && typeof error.path === 'string' ? error.path : '';
+}
+
+/** The error of a fault that changed nothing. */
+export function notApplied(message: string, hint?: string): FaultNotApplied {
+  const details = { code: 'fault-not-applied', definite: true };
+  return new FaultNotApplied(message, hint === undefined ? details : { ...details, hint });
 }

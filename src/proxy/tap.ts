@@ -1,5 +1,6 @@
 /** Passes the traffic of one proxied connection through a codec and a gate. */
 import type { Socket } from 'node:net';
+import { errorMessage } from '../domain/errors.ts';
 import { injectedReply } from './injected-error.ts';
 import { maxMessageBytes } from './size-limits.ts';
 import type {
@@ -134,7 +135,7 @@ export class Tap {
       }
     } catch (error) {
       this.#dropping = true;
-      this.#gate.undecodable(error instanceof Error ? error.message : String(error));
+      this.#gate.undecodable(errorMessage(error));
     }
   }
 }

@@ -3,7 +3,7 @@
  * user's commands.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { FaultNotApplied, UndoFailed, UsageError } from '../../domain/errors.ts';
+import { UndoFailed, UsageError, errorMessage, notApplied } from '../../domain/errors.ts';
 import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../domain/target.ts';
 import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
@@ -179,7 +179,7 @@ class LiveServers implements DeploymentServers {
       try {
         await this.start(name, { empty: false });
       } catch (error) {
-        failed.push(error instanceof Error ? error.message : String(error));
+        failed.push(errorMessage(error));
       }
     }
     if (failed.length > 0) throw new UndoFailed(failed.join('; '), { code: 'server-not-back' });
@@ -196,8 +196,4 @@ class LiveServers implements DeploymentServers {
     if (command !== undefined) return command;
     throw notApplied(`context ${this.#context} has no "${hook}" command for server ${name}`);
   }
-}
-
-function notApplied(message: string): FaultNotApplied {
-  return new FaultNotApplied(message, { code: 'fault-not-applied', definite: true });
 }

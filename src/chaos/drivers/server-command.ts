@@ -7,6 +7,7 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { killChildGroup } from '../../platform/processes/process-evidence.ts';
 import { FaultNotApplied, UndoFailed } from '../../domain/errors.ts';
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -113,7 +114,7 @@ async function run(
         else resolve(code === null ? `it was terminated by ${by ?? '?'}` : `exit code ${code}`);
       });
       timer = setTimeout(() => {
-        if (killLate) killGroup(child.pid);
+        if (killLate) killChildGroup(child.pid);
         child.unref();
         resolve(`it took longer than ${commandWithinMs / 1000} s`);
       }, commandWithinMs);
@@ -125,15 +126,6 @@ async function run(
     clearTimeout(timer);
     closeSync(said);
     rmSync(folder, { recursive: true });
-  }
-}
-
-function killGroup(leader: number | undefined): void {
-  if (leader === undefined) return;
-  try {
-    process.kill(-leader, 'SIGKILL');
-  } catch {
-    // The group has already exited.
   }
 }
 

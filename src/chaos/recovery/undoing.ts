@@ -1,4 +1,5 @@
 /** Undoes the setup of an execution in reverse order. Failures are reported, not thrown. */
+import { errorMessage } from '../../domain/errors.ts';
 import type { Undo, UndoJournal } from './undo-journal.ts';
 
 export class Undoing {
@@ -47,7 +48,7 @@ export class Undoing {
       try {
         await entry.undo();
       } catch (error) {
-        failures.push(`${entry.what}: ${error instanceof Error ? error.message : String(error)}`);
+        failures.push(`${entry.what}: ${errorMessage(error)}`);
       }
     }
     return failures;

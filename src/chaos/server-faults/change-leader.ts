@@ -4,12 +4,12 @@
  * outlasts its lease.
  */
 import { z } from 'zod';
+import { notApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { ActiveFault, ServerFault, ServerFaultContext } from './fault.ts';
 import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from '../../platform/until-true.ts';
-import { notApplied } from './not-applied.ts';
 
 /** Removes and restores the leader. Tests replace it to verify the evidence. */
 export interface LeaderEnder {

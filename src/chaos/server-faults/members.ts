@@ -1,9 +1,9 @@
 /** Gives faults direct access to each member of an etcd or ZooKeeper ensemble. */
+import { notApplied } from '../../domain/errors.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { ServerFaultContext, FaultPlace } from './fault.ts';
-import { notApplied } from './not-applied.ts';
 import type { MemberAccess, MemberRole } from '../protocol/system-traits.ts';
 
 export interface EnsembleMember {

@@ -2,6 +2,7 @@
  * No renewal extends or re-creates another owner's record. The evidence is a renewal accepted
  * during another's hold, a rise in another's TTL, or a record that reappears.
  */
+import { groupBy } from '../../domain/group-by.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { HistoryGrant, HistoryIndex, IndexedLock, Operation } from '../model/history.ts';
@@ -105,14 +106,9 @@ function prolonged(history: HistoryIndex, lock: IndexedLock): Violation | undefi
 
 /** Groups by owner the operations that may extend its record: acquires, confirms and renewals. */
 function ownSigns(lock: IndexedLock): ReadonlyMap<string, IntervalList<Operation>> {
-  const byOwner = new Map<string, Operation[]>();
-  for (const operation of lock.operations) {
-    const owner = operation.invoke.owner ?? operation.grant?.owner;
-    if (owner === undefined || operation.invoke.action === 'release') continue;
-    const list = byOwner.get(owner);
-    if (list === undefined) byOwner.set(owner, [operation]);
-    else list.push(operation);
-  }
+  const byOwner = groupBy(lock.operations, ({ invoke, grant }) =>
+    invoke.action === 'release' ? undefined : (invoke.owner ?? grant?.owner),
+  );
   return new Map(
     [...byOwner].map(([owner, list]) => [
       owner,

@@ -2,6 +2,7 @@
  * Checks a history: first the assumptions, then each invariant separately. Locks are independent
  * and are checked one at a time.
  */
+import { errorMessage } from '../../domain/errors.ts';
 import type { History } from '../../domain/run/event.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
@@ -79,7 +80,7 @@ class InvariantJudge {
     try {
       this.#results.push(...checker.check({ ...this.#facts, locks }, this.#spec));
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#failure = `the checker failed: ${reason}`;
     }
   }

@@ -3,6 +3,7 @@
  * work. A slow reply looks like a wait. An acquire is a possible wait only if it met another
  * holder, and a definite wait only if it outlasted the request timeout.
  */
+import { groupBy } from '../../domain/group-by.ts';
 import { count, formatNs, type Findings } from './conclude.ts';
 import { isBusy } from './false-busy.ts';
 import type {
@@ -289,15 +290,9 @@ function firstRequested({ acquires }: IndexedLock): ReadonlyMap<Operation, numbe
 
 /** Groups the business steps that were sent by grant. */
 function attemptsByGrant({ attempts }: IndexedLock): ReadonlyMap<HistoryGrant, readonly Attempt[]> {
-  const found = new Map<HistoryGrant, Attempt[]>();
-  for (const attempt of attempts) {
-    const { grant, complete } = attempt.operation;
-    if (grant === undefined || complete?.code === 'self-check') continue;
-    const list = found.get(grant);
-    if (list === undefined) found.set(grant, [attempt]);
-    else list.push(attempt);
-  }
-  return found;
+  return groupBy(attempts, ({ operation: { grant, complete } }) =>
+    complete?.code === 'self-check' ? undefined : grant,
+  );
 }
 
 export function judgeWork({ grants }: IndexedLock, boundNs: number): Findings {

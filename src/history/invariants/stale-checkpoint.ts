@@ -1,4 +1,5 @@
 /** A checkpoint of an older attempt at a task is refused once a newer attempt's has been accepted. */
+import { groupBy } from '../../domain/group-by.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { Attempt, IndexedLock } from '../model/history.ts';
@@ -11,13 +12,9 @@ export const staleCheckpointRefused: Checker = {
 };
 
 function judge(lock: IndexedLock): Findings {
-  const tasks = new Map<number, Attempt[]>();
-  for (const attempt of lock.attempts) {
-    if (attempt.operation.invoke.action !== 'checkpoint') continue;
-    const list = tasks.get(attempt.row);
-    if (list === undefined) tasks.set(attempt.row, [attempt]);
-    else list.push(attempt);
-  }
+  const tasks = groupBy(lock.attempts, ({ operation, row }) =>
+    operation.invoke.action === 'checkpoint' ? row : undefined,
+  );
   let exercised = 0;
   let violation: Findings['violation'];
   let doubt: string | undefined;

@@ -1,7 +1,7 @@
 /** Serves metrics in the Prometheus text format. */
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { systemReason, UsageError } from '../../domain/errors.ts';
+import { systemReason, UsageError, errorMessage } from '../../domain/errors.ts';
 
 export interface MetricsServer {
   readonly port: number;
@@ -58,7 +58,7 @@ async function answer(response: ServerResponse, metrics: () => Promise<string>):
   try {
     end(response, 200, await metrics(), textFormat);
   } catch (error) {
-    end(response, 500, `${error instanceof Error ? error.message : String(error)}\n`);
+    end(response, 500, `${errorMessage(error)}\n`);
   }
 }
 

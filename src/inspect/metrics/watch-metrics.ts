@@ -3,10 +3,10 @@
  * that was not measured has no series instead of being 0.
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
+import { groupBy } from '../../domain/group-by.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
-import type { Change, ChangeKind } from '../watch/changes.ts';
-import { waiterCount } from '../watch/changes.ts';
+import { type Change, type ChangeKind, waiterCount } from '../watch/changes.ts';
 import { tokenOf } from '../watch/fence-track.ts';
 import type { Memory, Track } from '../watch/observation.ts';
 import type { LockGroups } from './lock-groups.ts';
@@ -105,13 +105,9 @@ export class WatchMetrics {
   }
 
   #describe(target: string, memory: Memory, nowMs: number): void {
-    const groups = new Map<string, Track[]>();
-    for (const track of memory.tracks.values()) {
-      const group = this.#options.groups.of(track.snapshot.ref.name);
-      const tracks = groups.get(group);
-      if (tracks === undefined) groups.set(group, [track]);
-      else tracks.push(track);
-    }
+    const groups = groupBy(memory.tracks.values(), ({ snapshot }) =>
+      this.#options.groups.of(snapshot.ref.name),
+    );
     for (const [group, tracks] of groups) this.#describeGroup({ target, group }, tracks, nowMs);
     this.#describeHottest(target, [...memory.tracks.values()]);
   }

@@ -8,6 +8,7 @@ import {
   GuardRefused,
   Interrupted,
   type ExitCode,
+  errorMessage,
 } from '../../domain/errors.ts';
 import { isSameCluster } from '../../domain/lock/cluster-id.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
@@ -58,7 +59,7 @@ export async function recordIntent(
       await recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome: 'refused' });
     }
     return refusal(
-      `the release log cannot be written: ${reasonOf(error)}`,
+      `the release log cannot be written: ${errorMessage(error)}`,
       'choose another file with --audit-log FILE, or fix the --audit-copy command',
     );
   }
@@ -69,7 +70,7 @@ export async function recordOutcome(log: AuditLog, entry: AuditEntry): Promise<L
   try {
     return { kind: 'line', place: await log.append(entry) };
   } catch (error) {
-    return { kind: 'failed', reason: reasonOf(error) };
+    return { kind: 'failed', reason: errorMessage(error) };
   }
 }
 
@@ -111,7 +112,7 @@ export async function queryOnce(step: () => Promise<ReleaseResult>): Promise<Rel
     return await step();
   } catch (error) {
     if (error instanceof Interrupted) throw error;
-    const reason = reasonOf(error);
+    const reason = errorMessage(error);
     const definite = error instanceof FencepostError && error.definite;
     return { ...nothingSent, reply: reason, reason, outcome: definite ? 'refused' : 'unknown' };
   }
@@ -151,8 +152,4 @@ function serverDifference(planned: ServerInfo, now: ServerInfo): string | undefi
   );
   if (roles[0] !== roles[1]) return `the server role changed: ${roles.join(' → ')}`;
   return now.writable.can ? undefined : now.writable.reason;
-}
-
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -3,7 +3,7 @@
  * recheck, log the intent, remove atomically, verify, log the outcome.
  */
 import type { Backend } from '../../locks/backend.ts';
-import { GuardRefused, LockChanged, type ExitCode } from '../../domain/errors.ts';
+import { GuardRefused, LockChanged, type ExitCode, errorMessage } from '../../domain/errors.ts';
 import { known, unknown } from '../../domain/known.ts';
 import { judgeLiveness } from '../../domain/lock/liveness.ts';
 import type { Leftovers, LockDetail } from '../../domain/lock/lock.ts';
@@ -15,7 +15,6 @@ import {
   changedServer,
   exitOfResult,
   nothingSent,
-  reasonOf,
   recordIntent,
   recordOutcome,
   refusal,
@@ -280,7 +279,7 @@ async function afterwards(
     return { seen: `read again: ${gone}; the lock is ${stateAfter(now)}${more}`, remaining };
   } catch (error) {
     // A failed verification must not discard the outcome.
-    return { seen: `the lock could not be read again: ${reasonOf(error)}`, remaining: 0 };
+    return { seen: `the lock could not be read again: ${errorMessage(error)}`, remaining: 0 };
   }
 }
 

@@ -4,7 +4,7 @@
  * After the write, the outcome is still logged.
  */
 import type { Backend } from '../../locks/backend.ts';
-import { exitCodes, FencepostError, type ExitCode } from '../../domain/errors.ts';
+import { exitCodes, FencepostError, type ExitCode, errorMessage } from '../../domain/errors.ts';
 import { judgeLiveness } from '../../domain/lock/liveness.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { ReleaseOutcome, ReleaseResult } from '../../domain/lock/release.ts';
@@ -14,7 +14,6 @@ import {
   changedServer,
   exitOfResult,
   nothingSent,
-  reasonOf,
   recordIntent,
   recordOutcome,
   refusal,
@@ -226,7 +225,7 @@ async function verify(
     return await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
   } catch (error) {
     // A failed verification must not discard the release's outcome.
-    return { outcome: 'unknown', note: `the lock could not be read again: ${reasonOf(error)}` };
+    return { outcome: 'unknown', note: `the lock could not be read again: ${errorMessage(error)}` };
   }
 }
 

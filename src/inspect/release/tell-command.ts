@@ -1,6 +1,7 @@
 /** Runs an operator's command with one line on stdin. Only exit code 0 means success. */
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
+import { killChildGroup } from '../../platform/processes/process-evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { bytesToText, type Text } from '../../domain/text.ts';
 import { timeoutSignal } from '../../domain/waiting.ts';
@@ -30,7 +31,7 @@ export async function tellCommand(
   const deadline = timeoutSignal(timeoutMs);
   const stop = AbortSignal.any([signal, deadline]);
   const kill = (): void => {
-    killGroup(child);
+    killChildGroup(child.pid);
     // A daemon that left the group could keep the pipes open forever.
     child.stdout.destroy();
     child.stderr.destroy();
@@ -76,13 +77,4 @@ function lastWords({ stdout, stderr }: Child): () => Text {
     const last = lines.findLast((line) => line.trim() !== '') ?? '';
     return bytesToText(Buffer.from(last.trim().slice(0, 200), 'latin1'));
   };
-}
-
-function killGroup({ pid }: Child): void {
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch {
-    // The group has already exited.
-  }
 }

@@ -166,3 +166,13 @@ export async function signalGroup(
     throw error;
   }
 }
+
+/** Kills the process group of a detached child. */
+export function killChildGroup(pid: number | undefined): void {
+  if (pid === undefined) return;
+  try {
+    process.kill(-pid, 'SIGKILL');
+  } catch {
+    // The group has already exited.
+  }
+}

@@ -1,7 +1,7 @@
 /**
  * Tracks an execution's faults with their journal entries and evidence. Ends them in reverse order.
  */
-import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
+import { FaultNotApplied, FencepostError, errorMessage } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts';
 import type { Step } from '../../domain/run/scenario.ts';
@@ -162,7 +162,7 @@ export class FaultLog {
   }
 
   #fail(id: string, error: unknown): string {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     const failure = `fault ${id} could not be ended: ${why}`;
     if (!this.#failures.includes(failure)) this.#failures.push(failure);
     return failure;

@@ -1,11 +1,11 @@
 /** Crashes a worker by sending SIGKILL to its process group. There is nothing to undo. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
+import { notApplied } from '../../domain/errors.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 import type { Participant } from './participant.ts';
-import { notApplied } from '../../chaos/server-faults/not-applied.ts';
 
 /**
  * Kills a worker. Tests replace it to verify the evidence.

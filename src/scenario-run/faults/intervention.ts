@@ -3,11 +3,11 @@
  * session. They are instant and leave nothing to undo.
  */
 import { z } from 'zod';
+import { notApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Intervention, InterventionName, ObservedEnd } from '../../chaos/protocol/protocol.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
-import { notApplied } from '../../chaos/server-faults/not-applied.ts';
 
 /** Describes an intervention and the end causes that the observer may report for it. */
 export interface InterventionKind {

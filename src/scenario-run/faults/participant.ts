@@ -1,7 +1,7 @@
 /** The program that a fault acts on: a process group behind proxies. */
+import { notApplied } from '../../domain/errors.ts';
 import type { WorkerProxies } from '../workers/worker-proxies.ts';
 import type { WorkerHandle } from '../workers/worker.ts';
-import { notApplied } from '../../chaos/server-faults/not-applied.ts';
 
 export interface Participant extends Pick<WorkerHandle, 'id' | 'group' | 'signal' | 'exit'> {
   readonly proxies: WorkerProxies;

@@ -3,6 +3,7 @@
  * the gap in its heartbeats.
  */
 import { z } from 'zod';
+import { notApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import {
   idleEvidence,
@@ -16,7 +17,6 @@ import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 import type { Participant } from './participant.ts';
-import { notApplied } from '../../chaos/server-faults/not-applied.ts';
 
 export const pause: Fault = createPause((worker, name) => worker.signal(name));
 

@@ -1,7 +1,7 @@
 /** The injectors of `lose-primary` in an application test. */
+import { notApplied } from '../../../domain/errors.ts';
 import type { PrimaryLoss } from '../../../app-test/services.ts';
 import type { ServerFaultContext } from '../../../chaos/server-faults/fault.ts';
-import { notApplied } from '../../../chaos/server-faults/not-applied.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { Endpoint } from '../../../domain/target.ts';
 import { fieldsOf } from '../client/replies.ts';
