@@ -208,7 +208,7 @@ async function apply(
       );
     case 'drop-schema': {
       // Imported lazily: most journals do not need the PostgreSQL client.
-      const { dropPostgresRun } = await import('../scenario-run/resource/postgres-database.ts');
+      const { dropPostgresRun } = await import('../systems/sql/postgres/resource/database.ts');
       return dropPostgresRun(fullUrl(undo.url, secrets.resourceUrl), undo.run);
     }
     case 'start-server': {

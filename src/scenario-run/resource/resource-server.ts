@@ -21,7 +21,7 @@ import {
   type ResourceSettings,
 } from './resource.ts';
 
-const serverMain = fileURLToPath(builtModule('scenario-run/resource/resource-server-main.js'));
+const serverMain = fileURLToPath(builtModule('cli/entry/resource-main.js'));
 
 const startTimeoutMs = 10_000;
 const requestTimeoutMs = 10_000;

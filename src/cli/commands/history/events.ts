@@ -65,7 +65,7 @@ async function addAttempts(
   options: HistoryOptions & { readonly resource: string; readonly names: readonly string[] },
   io: Io,
 ): Promise<void> {
-  const { readAttemptLog } = await import('../../../scenario-run/resource/attempt-log.ts');
+  const { readAttemptLog } = await import('../../../systems/sql/postgres/resource/attempt-log.ts');
   const how = { connectTimeoutMs: options.connectTimeout, signal: io.signal };
   const attempts = await readAttemptLog(options.resource, options.names, how);
   const rows = attempts.map(({ action, operationId, code, ...attempt }) => ({

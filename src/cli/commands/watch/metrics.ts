@@ -74,7 +74,8 @@ async function resourceMetrics(
   signal: AbortSignal,
 ): Promise<ResourceMetrics | undefined> {
   if (resource === undefined) return undefined;
-  const { countStaleRefusals } = await import('../../../scenario-run/resource/attempt-log.ts');
+  const { countStaleRefusals } =
+    await import('../../../systems/sql/postgres/resource/attempt-log.ts');
   const count = countStaleRefusals(resource, { connectTimeoutMs: connectTimeout, signal });
   await count();
   return new ResourceMetrics(registry, groups, count);

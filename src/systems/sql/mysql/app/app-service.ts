@@ -13,7 +13,7 @@ import { mysqlScheme } from '../target.ts';
 import type { LoginCache } from './proxy.ts';
 import { mysqlData } from './server-data.ts';
 import { runScript } from './run-script.ts';
-import { openSessions } from './sessions.ts';
+import { openSessions } from '../client/sessions.ts';
 
 const userDatabases = `SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA
   WHERE SCHEMA_NAME NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;

@@ -1,7 +1,7 @@
 /** Reads, saves and restores the data of a temporary MySQL or MariaDB server. */
 import type { DataRow, RestoreData, ServerData } from '../../../../app-test/server-data.ts';
 import { readTables, type SendSql } from '../../app/read-tables.ts';
-import type { Sessions } from './sessions.ts';
+import type { Sessions } from '../client/sessions.ts';
 
 const isOwn = (schema: string): string =>
   `${schema} NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;

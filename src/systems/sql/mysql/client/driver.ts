@@ -1,7 +1,7 @@
 import mysql, { type QueryResult } from 'mysql2';
 import { systemCode } from '../../../../domain/errors.ts';
 import type { SqlDriver, Result } from '../../client/connection.ts';
-import { loginHint, openLogin } from './login.ts';
+import { loginHint, openLogin } from './connection.ts';
 
 const deniedErrors = [1044, 1095, 1142, 1143, 1227, 1290, 1792];
 const timeoutErrors = [1205, 1969, 3024];

@@ -10,7 +10,7 @@ import {
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
 import { stringToText } from '../../../../domain/text.ts';
-import { createPool, withClient } from '../../../../scenario-run/resource/postgres-pool.ts';
+import { createPool, withClient } from '../client/connection.ts';
 import { postgresData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { loginOf, requiresTls, sslModeOf, tlsOptionsOf, withEndpoint, withoutTls } from './url.ts';

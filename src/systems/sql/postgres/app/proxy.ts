@@ -3,7 +3,7 @@ import { startRelay } from '../../../../proxy/relay.ts';
 import { tcpWireProxy } from '../../../../proxy/tcp-proxy.ts';
 import type { OpenWireProxy } from '../../../../proxy/wire.ts';
 import { PostgresCodec } from '../wire.ts';
-import { acceptClient, connectServer } from './handshake.ts';
+import { acceptClient, connectServer } from '../client/handshake.ts';
 
 const openDecoder = tcpWireProxy(() => new PostgresCodec());
 

@@ -3,9 +3,9 @@
  * `lock_attempts`. Never writes.
  */
 import pg from 'pg';
-import { Interrupted, TargetError, UsageError } from '../../domain/errors.ts';
-import { redactUrl } from '../../domain/redact.ts';
-import { checkResourceUrl } from '../../chaos/recovery/resource-url.ts';
+import { Interrupted, TargetError, UsageError } from '../../../../domain/errors.ts';
+import { redactUrl } from '../../../../domain/redact.ts';
+import { checkResourceUrl } from '../../../../chaos/recovery/resource-url.ts';
 
 /** One attempt, accepted or refused. */
 export interface LoggedAttempt {

@@ -7,8 +7,8 @@
 import { createServer, type Socket } from 'node:net';
 import { z } from 'zod';
 import { LineSplitter } from '../../domain/line-splitter.ts';
-import type { ResourceDatabase } from './database.ts';
-import { queryLease } from './lease-table.ts';
+import type { ResourceDatabase } from '../../scenario-run/resource/database.ts';
+import { queryLease } from '../../scenario-run/resource/lease-table.ts';
 import {
   ledgerPage,
   resourceRequest,
@@ -17,9 +17,9 @@ import {
   type ResourceAction,
   type ResourceRequest,
   type ResourceSettings,
-} from './resource.ts';
-import { createTables, guards } from './shop-schema.ts';
-import { drawFence, readSubject, write } from './shop.ts';
+} from '../../scenario-run/resource/resource.ts';
+import { createTables, guards } from '../../scenario-run/resource/shop-schema.ts';
+import { drawFence, readSubject, write } from '../../scenario-run/resource/shop.ts';
 
 /** Both are the same database unless `stockApart` is set. */
 interface Databases {
@@ -39,8 +39,10 @@ async function openDatabases(settings: ResourceSettings): Promise<Databases> {
 
 async function openDatabase(settings: ResourceSettings): Promise<ResourceDatabase> {
   if (settings.url === null)
-    return (await import('./libsql-database.ts')).openLibsql(settings.file);
-  const { openPostgres } = await import('./postgres-database.ts');
+    return (await import('../../scenario-run/resource/libsql-database.ts')).openLibsql(
+      settings.file,
+    );
+  const { openPostgres } = await import('../../systems/sql/postgres/resource/database.ts');
   return openPostgres(settings.url, settings.run);
 }
 

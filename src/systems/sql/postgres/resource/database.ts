@@ -10,8 +10,8 @@ import {
   type DatabaseRow,
   type SqlSession,
   type SqlValue,
-} from './database.ts';
-import { createPool, withClient } from './postgres-pool.ts';
+} from '../../../../scenario-run/resource/database.ts';
+import { createPool, withClient } from '../client/connection.ts';
 
 const connections = 4;
 const bigintType = 20;

@@ -6,7 +6,7 @@ import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import { displayEndpoint, type Target } from '../../../../domain/target.ts';
 import { stringToText } from '../../../../domain/text.ts';
 import { tlsPolicy } from '../../client/tls.ts';
-import { loginHint, openLogin } from '../client/login.ts';
+import { loginHint, openLogin } from './connection.ts';
 
 type Tls = ConnectionOptions | undefined;
 type Work<T> = (send: (sql: string) => Promise<SqlRow[]>) => Promise<T>;
