@@ -67,7 +67,7 @@ module.exports = {
       'lock-clients-load-in-client',
       { pathNot: '^src/systems/.+/client/' },
       {
-        path: 'node_modules/(ioredis|etcd3|node-zookeeper-client)/',
+        path: 'node_modules/(ioredis|etcd3|node-zookeeper-client|pg|mysql2)/',
         dependencyTypesNot: ['type-only'],
       },
     ),

@@ -207,9 +207,9 @@ async function apply(
         stringToText(undo.owner),
       );
     case 'drop-schema': {
-      // Imported lazily: most journals do not need the PostgreSQL client.
-      const { dropPostgresRun } = await import('../systems/sql/postgres/resource/database.ts');
-      return dropPostgresRun(fullUrl(undo.url, secrets.resourceUrl), undo.run);
+      const { dropRunSchema } = systems.supportOf('sql');
+      if (dropRunSchema === undefined) throw unknownUndo();
+      return dropRunSchema(fullUrl(undo.url, secrets.resourceUrl), undo.run);
     }
     case 'start-server': {
       const { command, folder, name, host, port } = undo;

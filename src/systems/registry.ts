@@ -18,6 +18,8 @@ import type { ChaosSystems } from '../chaos/protocol/systems.ts';
 import type { ChaosCatalog, ScenarioSupport } from '../scenario-run/faults/catalog.ts';
 import type { AppSystem, AppSystems } from '../app-test/services.ts';
 
+export { resourceDatabase } from './sql/postgres/system.ts';
+
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, mysql, runDatabase];
 
 export const systems: readonly LockSystem[] = registered;

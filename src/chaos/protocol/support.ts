@@ -8,6 +8,8 @@ export interface ChaosSupport extends SystemTraits {
   readonly protocols: readonly ProtocolEntry[];
   /** Reverts a change to one server. The key is the `handler` of an undo journal entry. */
   readonly undoHandlers?: Readonly<Record<string, ServerRequest<void>>>;
+  /** The business database of scenarios has this: it drops the schema of a run. Idempotent. */
+  readonly dropRunSchema?: (url: string, run: string) => Promise<void>;
   /** The shell command with which an operator sets the permission key. */
   permissionCommand?(key: string, value: string): string;
   /** A release leaves records under `LOCK.`, which the run marker must delete. */

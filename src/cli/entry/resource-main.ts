@@ -42,8 +42,8 @@ async function openDatabase(settings: ResourceSettings): Promise<ResourceDatabas
     return (await import('../../scenario-run/resource/libsql-database.ts')).openLibsql(
       settings.file,
     );
-  const { openPostgres } = await import('../../systems/sql/postgres/resource/database.ts');
-  return openPostgres(settings.url, settings.run);
+  const { resourceDatabase } = await import('../../systems/registry.ts');
+  return resourceDatabase.open(settings.url, settings.run);
 }
 
 async function answer(

@@ -41,3 +41,9 @@ export class CommitUnknown extends Error {
 export function asSubquery(sql: string): string {
   return `SELECT * FROM (\n${sql.trim().replace(/;+$/, '')}\n) AS q`;
 }
+
+export function rowAsText(row: DatabaseRow): Readonly<Record<string, string | null>> {
+  return Object.fromEntries(
+    Object.entries(row).map(([name, value]) => [name, value === null ? null : String(value)]),
+  );
+}

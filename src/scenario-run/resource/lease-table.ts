@@ -5,6 +5,7 @@
  */
 import {
   CommitUnknown,
+  rowAsText,
   type ResourceDatabase,
   type SqlSession,
   type SqlValue,
@@ -37,15 +38,7 @@ export async function queryLease(
       if (found.length > 0) await remember(session, request, found[0]?.['lease_until'] ?? null);
       return found;
     });
-    const texts = rows.map((row) =>
-      Object.fromEntries(
-        Object.entries(row).map(([column, value]) => [
-          column,
-          value === null ? null : String(value),
-        ]),
-      ),
-    );
-    return { requestId, rows: texts };
+    return { requestId, rows: rows.map(rowAsText) };
   } catch (error) {
     const code = error instanceof CommitUnknown ? 'commit-unknown' : 'sql-error';
     return { requestId, code, error: `${step}: ${error instanceof Error ? error.message : ''}` };

@@ -5,6 +5,7 @@
 import LibsqlDatabase from 'libsql';
 import {
   asSubquery,
+  rowAsText,
   type ResourceDatabase,
   type DatabaseRow,
   type SqlSession,
@@ -40,7 +41,7 @@ export function openLibsql(file: string): ResourceDatabase {
     },
     select(sql) {
       const rows = reader.prepare(asSubquery(sql)).all().map(toRow);
-      return Promise.resolve(rows.map(toTexts));
+      return Promise.resolve(rows.map(rowAsText));
     },
     drop: () => Promise.resolve(),
     close() {
@@ -84,10 +85,4 @@ function toValue(value: unknown): SqlValue {
   if (value === null || typeof value === 'string' || typeof value === 'bigint') return value;
   if (typeof value === 'number') return String(value);
   throw new TypeError('a column is neither number nor text');
-}
-
-function toTexts(row: DatabaseRow): Record<string, string | null> {
-  return Object.fromEntries(
-    Object.entries(row).map(([name, value]) => [name, value === null ? null : String(value)]),
-  );
 }

@@ -16,4 +16,6 @@ export const chaos: ChaosSupport = {
       load: async () => (await import('./protocols/lease.ts')).noLockAtAll,
     },
   ],
+  dropRunSchema: async (url, run) =>
+    (await import('./postgres/resource/database.ts')).dropPostgresRun(url, run),
 };

@@ -18,6 +18,7 @@ import {
   type WorkOverlap,
 } from '../../../history/timeline/lock-timeline.ts';
 import { addResourceRows, wallClockOf } from '../../../history/timeline/wall-clock.ts';
+import { resourceDatabase } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
 import { namedLock } from '../../lock-name.ts';
 import { lineWriter, paintFor } from '../../output.ts';
@@ -65,7 +66,7 @@ async function addAttempts(
   options: HistoryOptions & { readonly resource: string; readonly names: readonly string[] },
   io: Io,
 ): Promise<void> {
-  const { readAttemptLog } = await import('../../../systems/sql/postgres/resource/attempt-log.ts');
+  const { readAttemptLog } = await resourceDatabase.loadAttemptLog();
   const how = { connectTimeoutMs: options.connectTimeout, signal: io.signal };
   const attempts = await readAttemptLog(options.resource, options.names, how);
   const rows = attempts.map(({ action, operationId, code, ...attempt }) => ({

@@ -9,6 +9,7 @@ import { WatchMetrics, type ForcedRelease } from '../../../inspect/metrics/watch
 import { auditLogFile, readChain } from '../../../inspect/release/audit-log.ts';
 import { auditRecords } from '../../../inspect/release/audit-records.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
+import { resourceDatabase } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
 import { followEvents } from './events.ts';
 import type { WatchOptions } from './options.ts';
@@ -74,8 +75,7 @@ async function resourceMetrics(
   signal: AbortSignal,
 ): Promise<ResourceMetrics | undefined> {
   if (resource === undefined) return undefined;
-  const { countStaleRefusals } =
-    await import('../../../systems/sql/postgres/resource/attempt-log.ts');
+  const { countStaleRefusals } = await resourceDatabase.loadAttemptLog();
   const count = countStaleRefusals(resource, { connectTimeoutMs: connectTimeout, signal });
   await count();
   return new ResourceMetrics(registry, groups, count);

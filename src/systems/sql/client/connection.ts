@@ -220,7 +220,7 @@ export class SqlConnection {
   }
 }
 
-function messageOf(error: unknown): string {
+export function messageOf(error: unknown): string {
   if (error instanceof AggregateError) return messageOf(error.errors[0]);
   return stringToText(error instanceof Error ? error.message : String(error));
 }

@@ -19,3 +19,10 @@ export const postgres: LockSystem<SqlBackend> = {
   wire: { load: async () => (await import('./app/proxy.ts')).openProxy },
   app: { load: async () => (await import('./chaos.ts')).app },
 };
+
+/** The PostgreSQL database that `--resource` names. */
+export const resourceDatabase = {
+  open: async (url: string, run: string) =>
+    (await import('./resource/database.ts')).openPostgres(url, run),
+  loadAttemptLog: () => import('./resource/attempt-log.ts'),
+};

@@ -1,20 +1,30 @@
-/** The connection and login settings of every MySQL connection that fencepost opens. */
+/** Every MySQL connection that fencepost opens. */
 import { Socket } from 'node:net';
 import type { ConnectionOptions as TlsOptions } from 'node:tls';
-import type { ConnectionOptions, SslOptions } from 'mysql2';
+import mysql, { type Connection, type ConnectionOptions, type SslOptions } from 'mysql2';
 import { isLoopback, type Target } from '../../../../domain/target.ts';
 
-/** Starts the TCP connection. The caller passes the result to mysql2. */
-export function openLogin(
+export interface MysqlConnection {
+  readonly client: ReturnType<Connection['promise']>;
+  /** Does not wait for the server. */
+  readonly close: () => void;
+}
+
+/** Starts to connect. `client.connect()` waits for the login. */
+export function openConnection(
   { endpoints: [endpoint], username = '', password, path, options }: Target,
   tls: TlsOptions | undefined,
-): Omit<ConnectionOptions, 'stream'> & { readonly stream: Socket } {
+  settings: ConnectionOptions,
+  // The statement in flight reports the same error.
+  onLost = (): void => undefined,
+): MysqlConnection {
   const { host, port } = endpoint;
   const stream = new Socket().setNoDelay().connect(port, host);
   // mysql2 passes no name for an IP address, and Node would then verify the certificate for localhost.
   Object.assign(stream, { _host: host });
   const keyRetrieval = options['allowPublicKeyRetrieval'];
-  return {
+  const connection = mysql.createConnection({
+    ...settings,
     host,
     stream,
     user: username,
@@ -29,7 +39,13 @@ export function openLogin(
     enableCleartextPlugin: tls?.rejectUnauthorized === true,
     flags: ['-LOCAL_FILES'],
     typeCast: (field) => field.string('utf8'),
+  });
+  connection.on('error', onLost);
+  const close = (): void => {
+    connection.end(() => undefined);
+    stream.destroy();
   };
+  return { client: connection.promise(), close };
 }
 
 /** Explains a login that mysql2 refused to protect the password. It replaces the codes of these errors. */

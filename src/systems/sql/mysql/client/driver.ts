@@ -1,7 +1,7 @@
-import mysql, { type QueryResult } from 'mysql2';
+import type { QueryResult } from 'mysql2';
 import { systemCode } from '../../../../domain/errors.ts';
 import type { SqlDriver, Result } from '../../client/connection.ts';
-import { loginHint, openLogin } from './connection.ts';
+import { loginHint, openConnection } from './connection.ts';
 
 const deniedErrors = [1044, 1095, 1142, 1143, 1227, 1290, 1792];
 const timeoutErrors = [1205, 1969, 3024];
@@ -11,27 +11,21 @@ const fatalErrors = [1053, 1927, 4031];
 
 export const driver: SqlDriver = {
   create(target, options, tls, onLost) {
-    const login = openLogin(target, tls);
-    const connection = mysql.createConnection({
-      ...login,
+    const settings = {
       connectAttributes: { program_name: options.clientName },
       connectTimeout: 0,
       rowsAsArray: true,
-    });
-    connection.on('error', onLost);
-    const client = connection.promise();
+    };
+    const { client, close } = openConnection(target, tls, settings, onLost);
     return {
       async connect() {
         await client.connect();
         const [[version] = []] = toResult(await client.query('SELECT VERSION()')).rows;
         await client.query(sessionSettings(version ?? '', options.requestTimeoutMs));
-        return String(connection.threadId);
+        return String(client.threadId);
       },
       query: async (statement) => toResult(await client.query(statement)),
-      close() {
-        connection.end(() => undefined);
-        login.stream.destroy();
-      },
+      close,
     };
   },
   rejection(error) {

@@ -1,12 +1,12 @@
 /** fencepost's own connections to MySQL in an application test. */
 import type { ConnectionOptions } from 'node:tls';
-import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
+import type { RowDataPacket } from 'mysql2';
 import { serviceTimeoutMs, type SqlRow } from '../../../../app-test/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
-import { displayEndpoint, type Target } from '../../../../domain/target.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import type { Target } from '../../../../domain/target.ts';
+import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { tlsPolicy } from '../../client/tls.ts';
-import { loginHint, openLogin } from './connection.ts';
+import { loginHint, openConnection } from './connection.ts';
 
 type Tls = ConnectionOptions | undefined;
 type Work<T> = (send: (sql: string) => Promise<SqlRow[]>) => Promise<T>;
@@ -24,11 +24,10 @@ const tlsFailures = ['HANDSHAKE_NO_SSL_SUPPORT', 'HANDSHAKE_SSL_ERROR'];
 export async function openSessions(target: Target): Promise<Sessions> {
   const using = (tls: Tls, proxyTls: Tls): Sessions => ({
     proxyTls,
-    withSession: async (multipleStatements, work) =>
-      run(await connect(target, tls, multipleStatements), work),
+    withSession: (multipleStatements, work) => withSession(target, tls, multipleStatements, work),
   });
-  const logIn = async (tls: Tls): Promise<void> =>
-    run(await connect(target, tls, false), () => Promise.resolve());
+  const logIn = (tls: Tls): Promise<void> =>
+    withSession(target, tls, false, () => Promise.resolve());
   const { tls, required } = tlsPolicy(target);
   if (required) return using(tls, tls);
   try {
@@ -44,43 +43,27 @@ export async function openSessions(target: Target): Promise<Sessions> {
   );
 }
 
-async function connect(target: Target, tls: Tls, multipleStatements: boolean): Promise<Connection> {
-  const login = openLogin(target, tls);
-  try {
-    return await mysql.createConnection({
-      ...login,
-      multipleStatements,
-      connectTimeout: serviceTimeoutMs,
-    });
-  } catch (cause) {
-    login.stream.destroy();
-    const { reason, hint } = loginHint(cause) ?? {
-      reason: reasonOf(cause),
-      hint: 'check the URL and the password, and that the server is running',
-    };
-    const message = `cannot connect to MySQL at ${displayEndpoint(target.endpoints[0])}: ${reason}`;
-    throw new TargetError(message, { code: 'target-unreachable', hint, cause });
-  }
-}
-
-async function run<T>(connection: Connection, work: Work<T>): Promise<T> {
-  // The statement in flight reports the same error.
-  connection.on('error', () => undefined);
+async function withSession<T>(
+  target: Target,
+  tls: Tls,
+  multipleStatements: boolean,
+  work: Work<T>,
+): Promise<T> {
+  const settings = { multipleStatements, connectTimeout: serviceTimeoutMs };
+  const { client, close } = openConnection(target, tls, settings);
+  await client.connect().catch((cause: unknown) => {
+    close();
+    throw cannotConnect('MySQL', target.endpoints[0], cause, loginHint(cause));
+  });
   try {
     const timeout = 3 * serviceTimeoutMs;
     const result = await work(
-      async (sql) => (await connection.query<RowDataPacket[]>({ sql, timeout }))[0],
+      async (sql) => (await client.query<RowDataPacket[]>({ sql, timeout }))[0],
     );
-    await connection.end();
+    await client.end();
     return result;
   } catch (cause) {
-    connection.destroy();
-    throw new TargetError(reasonOf(cause), { code: 'sql-failed', cause });
+    close();
+    throw statementFailed(cause);
   }
-}
-
-function reasonOf(cause: unknown): string {
-  return stringToText(
-    (cause instanceof Error && cause.message) || systemCode(cause, 'unknown error'),
-  );
 }

@@ -1,6 +1,5 @@
 /** PostgreSQL as a dependency in an application test. */
 import type { ConnectionOptions } from 'node:tls';
-import type pg from 'pg';
 import {
   endpointOf,
   serviceTimeoutMs,
@@ -8,9 +7,9 @@ import {
   type DirectConnection,
 } from '../../../../app-test/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
-import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
-import { stringToText } from '../../../../domain/text.ts';
-import { createPool, withClient } from '../client/connection.ts';
+import type { Endpoint } from '../../../../domain/target.ts';
+import { cannotConnect, statementFailed } from '../../client/failures.ts';
+import { PostgresPool, type PostgresWork } from '../client/connection.ts';
 import { postgresData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { loginOf, requiresTls, sslModeOf, tlsOptionsOf, withEndpoint, withoutTls } from './url.ts';
@@ -31,14 +30,7 @@ export async function openPostgresService(address: string): Promise<DirectConnec
   const url = new URL(address);
   const endpoint = endpointOf(url, 5432);
   const { pool, tls } = await connect(url, endpoint);
-  const use = <T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> =>
-    withTargetErrors(pool, work, displayEndpoint(endpoint));
-  const execute = (script: string): Promise<void> =>
-    use(async (client) => {
-      await client.query(script);
-      // A script may leave a transaction open, or change settings as pg_dump does.
-      await client.query('COMMIT; RESET ALL');
-    });
+  const use = <T>(work: PostgresWork<T>): Promise<T> => withTargetErrors(pool, endpoint, work);
   const urlOf = (proxy?: Endpoint): URL =>
     withEndpoint(
       proxy !== undefined && tls !== undefined ? withoutTls(url) : url,
@@ -48,7 +40,7 @@ export async function openPostgresService(address: string): Promise<DirectConnec
     endpoint,
     tls,
     url: (proxy) => urlOf(proxy).href,
-    erase: () => execute(dropSchemas),
+    erase: () => use(async (client) => void (await client.query(dropSchemas))),
     data: postgresData(use),
     close: () => pool.end(),
     sql: {
@@ -57,9 +49,7 @@ export async function openPostgresService(address: string): Promise<DirectConnec
       query: (text) =>
         use(async (client) => {
           await client.query('BEGIN READ ONLY');
-          // The extended protocol accepts one statement, which cannot leave the transaction and write.
-          const statement = { text, queryMode: 'extended' };
-          const { rows, fields } = await client.query<SqlRow>(statement);
+          const { rows, fields } = await client.queryOne(text);
           if (fields.length === 0) throw new Error('the statement is not a query');
           await client.query('ROLLBACK');
           return rows;
@@ -76,10 +66,10 @@ export async function openPostgresService(address: string): Promise<DirectConnec
 async function connect(
   url: URL,
   endpoint: Endpoint,
-): Promise<{ pool: pg.Pool; tls: ConnectionOptions | undefined }> {
+): Promise<{ pool: PostgresPool; tls: ConnectionOptions | undefined }> {
   const attempt = async (tls?: ConnectionOptions): ReturnType<typeof connect> => {
     const pool = openPool(url, tls);
-    await withTargetErrors(pool, (client) => client.query('SELECT 1'), displayEndpoint(endpoint));
+    await withTargetErrors(pool, endpoint, (client) => client.query('SELECT 1'));
     return { pool, tls };
   };
   if (requiresTls(url)) return attempt(tlsOptionsOf(url, endpoint));
@@ -96,8 +86,8 @@ async function connect(
   }
 }
 
-function openPool(url: URL, tls: ConnectionOptions | undefined): pg.Pool {
-  return createPool({
+function openPool(url: URL, tls: ConnectionOptions | undefined): PostgresPool {
+  return new PostgresPool({
     connectionString: withoutTls(url).href,
     // A copy, because pg makes the key non-enumerable.
     ssl: tls === undefined ? false : { ...tls },
@@ -106,31 +96,21 @@ function openPool(url: URL, tls: ConnectionOptions | undefined): pg.Pool {
     application_name: 'fencepost test',
     connectionTimeoutMillis: serviceTimeoutMs,
     query_timeout: 3 * serviceTimeoutMs,
-    types: { getTypeParser: () => (text: string) => text },
   });
 }
 
 async function withTargetErrors<T>(
-  pool: pg.Pool,
-  work: (client: pg.PoolClient) => Promise<T>,
-  server: string,
+  pool: PostgresPool,
+  server: Endpoint,
+  work: PostgresWork<T>,
 ): Promise<T> {
   const state = { connected: false };
   try {
-    return await withClient(pool, (client) => {
+    return await pool.use((client) => {
       state.connected = true;
       return work(client);
     });
   } catch (cause) {
-    const reason = stringToText(
-      (cause instanceof Error && cause.message) || systemCode(cause, 'unknown error'),
-    );
-    throw !state.connected
-      ? new TargetError(`cannot connect to PostgreSQL at ${server}: ${reason}`, {
-          code: 'target-unreachable',
-          hint: 'check the URL and the password, and that the server is running',
-          cause,
-        })
-      : new TargetError(reason, { code: 'sql-failed', cause });
+    throw state.connected ? statementFailed(cause) : cannotConnect('PostgreSQL', server, cause);
   }
 }

@@ -1,5 +1,4 @@
 /** Runs an SQL script on PostgreSQL, including the plain output of pg_dump. */
-import pg from 'pg';
 import { systemCode } from '../../../../domain/errors.ts';
 import {
   errorAt,
@@ -8,16 +7,11 @@ import {
   type Statement,
   type ScriptSyntax,
 } from '../../app/script.ts';
+import { DatabaseError, type PostgresConnection } from '../client/connection.ts';
 
 interface CopyStatement extends Statement {
   /** The rows after `COPY … FROM stdin`. */
   readonly data: string | undefined;
-}
-
-/** The methods that pg's own type declarations omit. */
-interface CopyConnection {
-  sendCopyFromChunk(chunk: Buffer): void;
-  endCopyFrom(): void;
 }
 
 const blockComment = String.raw`\/\*(?:\/\*[^]*?\*\/|[^])*?\*\/`;
@@ -63,23 +57,24 @@ export function* statementsOf(text: string): Iterable<CopyStatement> {
 }
 
 /** One transaction, unless the script has its own or a statement that forbids one. */
-export async function runScript(client: pg.PoolClient, text: string): Promise<void> {
-  const statements = [...statementsOf(text)];
+export async function runScript(client: PostgresConnection, script: string): Promise<void> {
+  const statements = [...statementsOf(script)];
   if (!statements.some((one) => outsideTransaction.test(one.text))) await client.query('BEGIN');
-  for (const statement of statements) {
+  for (const { text, data, line } of statements) {
     try {
-      if (aboutAnotherServer.test(statement.text)) await runIfKnown(client, statement.text);
-      else await run(client, statement);
+      if (aboutAnotherServer.test(text)) await runIfKnown(client, text);
+      else if (data === undefined) await client.query(text);
+      else await client.copyIn(text, data);
     } catch (error) {
-      const position = error instanceof pg.DatabaseError ? Number(error.position ?? 0) : 0;
-      throw errorAt(statement.line + lineBreaksIn(statement.text.slice(0, position)), error);
+      const position = error instanceof DatabaseError ? Number(error.position ?? 0) : 0;
+      throw errorAt(line + lineBreaksIn(text.slice(0, position)), error);
     }
   }
   // A script may leave a transaction open, or change the user and the search path as pg_dump does.
   await client.query('COMMIT; RESET SESSION AUTHORIZATION; RESET ALL');
 }
 
-async function runIfKnown(client: pg.PoolClient, text: string): Promise<void> {
+async function runIfKnown(client: PostgresConnection, text: string): Promise<void> {
   const inTransaction = await client.query('SAVEPOINT fencepost').then(
     () => true,
     () => false,
@@ -91,19 +86,4 @@ async function runIfKnown(client: pg.PoolClient, text: string): Promise<void> {
     if (inTransaction) await client.query('ROLLBACK TO fencepost');
   }
   if (inTransaction) await client.query('RELEASE fencepost');
-}
-
-function run(client: pg.PoolClient, { text, data }: CopyStatement): Promise<unknown> {
-  if (data === undefined) return client.query(text);
-  return new Promise((resolve, reject) => {
-    const query = new pg.Query(text, (error) => {
-      if (error) reject(error);
-      else resolve(undefined);
-    });
-    const handleCopyInResponse = (connection: CopyConnection): void => {
-      connection.sendCopyFromChunk(Buffer.from(data));
-      connection.endCopyFrom();
-    };
-    client.query(Object.assign(query, { handleCopyInResponse }));
-  });
 }

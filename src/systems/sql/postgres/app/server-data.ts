@@ -1,9 +1,9 @@
 /** Reads, saves and restores the data of a temporary PostgreSQL server. */
-import type pg from 'pg';
 import type { DataRow, RestoreData, ServerData } from '../../../../app-test/server-data.ts';
 import { readTables } from '../../app/read-tables.ts';
+import type { PostgresConnection, PostgresPool } from '../client/connection.ts';
 
-type Use = <T>(work: (client: pg.PoolClient) => Promise<T>) => Promise<T>;
+type Use = PostgresPool['use'];
 
 /** A snapshot is kept in memory. */
 const maxSnapshotBytes = 128 * 1024 ** 2;
@@ -65,11 +65,11 @@ export function postgresData(use: Use): ServerData {
   };
 }
 
-async function rowsOf(client: pg.PoolClient, text: string): Promise<readonly DataRow[]> {
+async function rowsOf(client: PostgresConnection, text: string): Promise<readonly DataRow[]> {
   return (await client.query<DataRow>(text)).rows;
 }
 
-async function snapshot(client: pg.PoolClient, use: Use): Promise<RestoreData | undefined> {
+async function snapshot(client: PostgresConnection, use: Use): Promise<RestoreData | undefined> {
   const first = async (text: string): Promise<DataRow> => (await rowsOf(client, text))[0] ?? {};
   const schema = await first(schemaVersion);
   const all = await rowsOf(client, contents);
@@ -103,7 +103,7 @@ async function snapshot(client: pg.PoolClient, use: Use): Promise<RestoreData | 
     });
 }
 
-async function restoreTable(client: pg.PoolClient, table: SavedTable): Promise<void> {
+async function restoreTable(client: PostgresConnection, table: SavedTable): Promise<void> {
   const { source, columns, rows } = table;
   const readVersion = async (): Promise<SavedTable['version']> =>
     (await rowsOf(client, versionOf(source)))[0]?.['version'];

@@ -8,7 +8,7 @@ import {
 } from '../../backend/dialect.ts';
 import { golangMigrateKey, railsKey } from '../../backend/known-keys.ts';
 import type { Row } from '../../client/connection.ts';
-import { escapeLiteral } from '../client/driver.ts';
+import { escapeLiteral } from '../client/connection.ts';
 import { sessionColumns, sessionStart, toSession, waitStart } from './activity.ts';
 
 /** The bytes of "Flyway", to which Flyway adds a 32-bit hash. */

@@ -7,7 +7,7 @@ import {
   type Waits,
 } from '../../backend/dialect.ts';
 import { longIdleMs } from '../../backend/wait-graph.ts';
-import { escapeLiteral } from '../client/driver.ts';
+import { escapeLiteral } from '../client/connection.ts';
 import { msSince, sessionColumns, toSession, waitStart } from './activity.ts';
 import { advisoryLockKey } from './advisory-locks.ts';
 

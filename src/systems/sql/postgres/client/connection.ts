@@ -1,26 +1,64 @@
-/** PostgreSQL connection pools, for the business resource and for application dependencies. */
+/** Every PostgreSQL connection that fencepost opens, alone or in a pool. */
 import pg from 'pg';
+import type { SqlRow } from '../../../../app-test/services.ts';
 
-export function createPool(config: pg.PoolConfig): pg.Pool {
-  // The pool discards a broken connection, and the query that uses it reports the error.
-  const ignore = (): void => undefined;
-  return new pg.Pool(config)
-    .on('connect', (client) => client.on('error', ignore))
-    .on('error', ignore);
+export const { DatabaseError, escapeIdentifier, escapeLiteral } = pg;
+
+/** The methods that pg's own type declarations omit. */
+interface CopyConnection {
+  sendCopyFromChunk(chunk: Buffer): void;
+  endCopyFrom(): void;
 }
 
-export async function withClient<T>(
-  pool: pg.Pool,
-  work: (client: pg.PoolClient) => Promise<T>,
-): Promise<T> {
-  const client = await pool.connect();
-  try {
-    const result = await work(client);
-    client.release();
-    return result;
-  } catch (error) {
-    // Closing the connection rolls back any open transaction, even if it is out of sync.
-    client.release(true);
-    throw error;
+/** By default, values arrive as the server's own text. */
+export class PostgresConnection extends pg.Client {
+  constructor(config?: pg.ClientConfig) {
+    super({ types: { getTypeParser: () => String }, ...config });
+    // The active query reports a broken connection. An unhandled event would crash the process.
+    this.on('error', () => undefined);
+  }
+
+  /** The extended protocol accepts one statement, which cannot leave a read-only transaction. */
+  queryOne(text: string): Promise<pg.QueryResult<SqlRow>> {
+    const statement = { text, queryMode: 'extended' };
+    return this.query<SqlRow>(statement);
+  }
+
+  /** Runs `COPY … FROM stdin`. */
+  copyIn(text: string, data: string): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const query = new pg.Query(text, (error) => {
+        if (error) reject(error);
+        else resolve();
+      });
+      const handleCopyInResponse = (connection: CopyConnection): void => {
+        connection.sendCopyFromChunk(Buffer.from(data));
+        connection.endCopyFrom();
+      };
+      this.query(Object.assign(query, { handleCopyInResponse }));
+    });
+  }
+}
+
+export type PostgresWork<T> = (connection: PostgresConnection) => Promise<T>;
+
+export class PostgresPool extends pg.Pool {
+  constructor(config: pg.PoolConfig) {
+    super({ ...config, Client: PostgresConnection });
+    // The pool discards a broken connection.
+    this.on('error', () => undefined);
+  }
+
+  async use<T>(work: PostgresWork<T>): Promise<T> {
+    const connection = (await this.connect()) as PostgresConnection & pg.PoolClient;
+    try {
+      const result = await work(connection);
+      connection.release();
+      return result;
+    } catch (error) {
+      // Closing the connection rolls back any open transaction, even if it is out of sync.
+      connection.release(true);
+      throw error;
+    }
   }
 }

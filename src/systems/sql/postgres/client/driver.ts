@@ -1,5 +1,5 @@
-import pg from 'pg';
 import type { SqlDriver, RejectionKind } from '../../client/connection.ts';
+import { DatabaseError, PostgresConnection } from './connection.ts';
 
 const rejectionKinds: Readonly<Record<string, RejectionKind>> = {
   '42501': 'denied',
@@ -8,11 +8,9 @@ const rejectionKinds: Readonly<Record<string, RejectionKind>> = {
   '55P03': 'timeout',
 };
 
-const asText = (value: string): string => value;
-
 export const driver: SqlDriver = {
   create({ endpoints: [{ host, port }], username, password, path }, options, tls, onLost) {
-    const client = new pg.Client({
+    const client = new PostgresConnection({
       host,
       port,
       user: username,
@@ -21,7 +19,6 @@ export const driver: SqlDriver = {
       password: () => password?.reveal() ?? '',
       ssl: tls === undefined ? false : { ...tls, host },
       application_name: options.clientName,
-      types: { getTypeParser: () => asText },
     });
     client.on('error', onLost);
     const timeoutMs = Math.ceil(options.requestTimeoutMs);
@@ -52,7 +49,7 @@ export const driver: SqlDriver = {
     };
   },
   rejection(error) {
-    if (!(error instanceof pg.DatabaseError)) return undefined;
+    if (!(error instanceof DatabaseError)) return undefined;
     const { code = '' } = error;
     if (/^(?:08|57P)/.test(code)) return undefined;
     return {
@@ -61,11 +58,9 @@ export const driver: SqlDriver = {
     };
   },
   connectFailure(error) {
-    const code = error instanceof pg.DatabaseError ? (error.code ?? '') : '';
+    const code = error instanceof DatabaseError ? (error.code ?? '') : '';
     if (code === '3D000') return 'database';
     if (/^(?:28|42501)/.test(code) || /SASL|authentication/.test(String(error))) return 'login';
     return String(error).includes('does not support SSL') ? 'no-tls' : undefined;
   },
 };
-
-export const { escapeIdentifier, escapeLiteral } = pg;

@@ -2,10 +2,10 @@
  * Reads the write attempts that the user's resource logs in the PostgreSQL table or view
  * `lock_attempts`. Never writes.
  */
-import pg from 'pg';
 import { Interrupted, TargetError, UsageError } from '../../../../domain/errors.ts';
 import { redactUrl } from '../../../../domain/redact.ts';
 import { checkResourceUrl } from '../../../../chaos/recovery/resource-url.ts';
+import { DatabaseError, PostgresConnection, type PostgresWork } from '../client/connection.ts';
 
 /** One attempt, accepted or refused. */
 export interface LoggedAttempt {
@@ -97,19 +97,15 @@ type Row = Readonly<Record<string, unknown>>;
 async function reading<T>(
   url: string,
   { connectTimeoutMs, signal }: ReadOptions,
-  use: (client: pg.Client) => Promise<T>,
+  use: PostgresWork<T>,
 ): Promise<T> {
   checkResourceUrl(url);
-  const client = new pg.Client({
+  const client = new PostgresConnection({
     connectionString: url,
     application_name: 'fencepost reader',
     connectionTimeoutMillis: connectTimeoutMs,
     statement_timeout: 30_000,
-    // Values arrive as the server's own text.
-    types: { getTypeParser: () => asText },
   });
-  // The active query reports a broken connection. An unhandled event would crash the process.
-  client.on('error', () => undefined);
   const stop = (): void => void client.end();
   signal.addEventListener('abort', stop);
   try {
@@ -123,10 +119,6 @@ async function reading<T>(
     signal.removeEventListener('abort', stop);
     await client.end().catch(() => undefined);
   }
-}
-
-function asText(value: string): string {
-  return value;
 }
 
 function attemptOf(row: Row): LoggedAttempt {
@@ -156,7 +148,7 @@ const missing: ReadonlySet<string | undefined> = new Set(['42P01', '42703', '428
 function failure(url: string, error: unknown): Error {
   if (error instanceof UsageError) return error;
   const reason = error instanceof Error ? error.message : String(error);
-  if (error instanceof pg.DatabaseError && missing.has(error.code)) return badLog(reason, error);
+  if (error instanceof DatabaseError && missing.has(error.code)) return badLog(reason, error);
   return new TargetError(`the resource ${redactUrl(url)} cannot be read: ${reason}`, {
     code: 'resource-unreachable',
     hint: 'use a PostgreSQL URL; the password can be in PGPASSWORD or ~/.pgpass',

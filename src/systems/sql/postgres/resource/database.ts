@@ -2,16 +2,16 @@
  * PostgreSQL through `pg`, with one schema per run. Requests use a small pool, so that row locks
  * (SELECT … FOR UPDATE) serialize them as in production.
  */
-import pg from 'pg';
 import {
   asSubquery,
+  rowAsText,
   CommitUnknown,
   type ResourceDatabase,
   type DatabaseRow,
   type SqlSession,
   type SqlValue,
 } from '../../../../scenario-run/resource/database.ts';
-import { createPool, withClient } from '../client/connection.ts';
+import { DatabaseError, PostgresPool, type PostgresConnection } from '../client/connection.ts';
 
 const connections = 4;
 const bigintType = 20;
@@ -27,32 +27,20 @@ export async function openPostgres(url: string, run: string): Promise<ResourceDa
     countedKey: 'BIGSERIAL PRIMARY KEY',
     nowMs: '(EXTRACT(EPOCH FROM clock_timestamp()) * 1000)::BIGINT',
     transaction: (work) =>
-      withClient(pool, async (client) => {
+      pool.use(async (client) => {
         await client.query(begin('ISOLATION LEVEL READ COMMITTED'));
         const result = await work(sessionOf(client));
         await commit(client);
         return result;
       }),
     select: (sql) =>
-      withClient(pool, async (client) => {
+      pool.use(async (client) => {
         await client.query(begin('READ ONLY'));
-        // The extended protocol allows one statement, so the SQL cannot escape the read-only
-        // transaction.
-        const statement = { text: asSubquery(sql), queryMode: 'extended' };
-        const { rows } = await client.query<Record<string, SqlValue>>(statement);
+        const { rows } = await client.queryOne(asSubquery(sql));
         await client.query('COMMIT');
-        return rows.map((row) =>
-          Object.fromEntries(
-            Object.entries(row).map(([name, value]) => [
-              name,
-              value === null ? null : String(value),
-            ]),
-          ),
-        );
+        return rows.map(rowAsText);
       }),
-    async drop() {
-      await pool.query(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
-    },
+    drop: () => dropSchema(pool, run),
     close: () => pool.end(),
   };
 }
@@ -61,26 +49,26 @@ export async function openPostgres(url: string, run: string): Promise<ResourceDa
 export async function dropPostgresRun(url: string, run: string): Promise<void> {
   const pool = openPool(url);
   try {
-    await pool.query(`DROP SCHEMA IF EXISTS ${runSchema(run)} CASCADE`);
+    await dropSchema(pool, run);
   } finally {
     await pool.end();
   }
 }
 
-function openPool(url: string): pg.Pool {
-  return createPool({
+async function dropSchema(pool: PostgresPool, run: string): Promise<void> {
+  await pool.query(`DROP SCHEMA IF EXISTS ${runSchema(run)} CASCADE`);
+}
+
+function openPool(url: string): PostgresPool {
+  return new PostgresPool({
     connectionString: url,
     max: connections,
     application_name: 'fencepost resource',
     connectionTimeoutMillis: 2000,
     statement_timeout: 5000,
     // Values arrive as the server's own text; only 64-bit integers become numbers.
-    types: { getTypeParser: (type: number) => (type === bigintType ? BigInt : asText) },
+    types: { getTypeParser: (type: number) => (type === bigintType ? BigInt : String) },
   });
-}
-
-function asText(value: string): string {
-  return value;
 }
 
 /** `run` is checked, because a schema name cannot be a parameter. */
@@ -89,17 +77,17 @@ function runSchema(run: string): string {
   return `fencepost_${run}`;
 }
 
-async function commit(client: pg.PoolClient): Promise<void> {
+async function commit(client: PostgresConnection): Promise<void> {
   try {
     await client.query('COMMIT');
   } catch (cause) {
     // Integrity and serialization failures roll back. After other errors, the outcome is unknown.
-    if (cause instanceof pg.DatabaseError && /^(23|40)/.test(cause.code ?? '')) throw cause;
+    if (cause instanceof DatabaseError && /^(23|40)/.test(cause.code ?? '')) throw cause;
     throw new CommitUnknown('the connection ended during COMMIT', { cause });
   }
 }
 
-function sessionOf(client: pg.PoolClient): SqlSession {
+function sessionOf(client: PostgresConnection): SqlSession {
   return {
     async all(sql, params) {
       let index = 0;
