@@ -21,6 +21,8 @@ export interface ServerPlan {
   readonly files: Readonly<Record<string, string>>;
   /** The user that runs the server and owns its files. Defaults to the current user. */
   readonly account?: SystemUser | undefined;
+  /** Each child process has its own process group. A kill then ends all processes of the lab. */
+  readonly detachesChildren?: true;
   /** Whether the server is ready. A rejection means not yet. */
   readonly isReady: () => Promise<boolean>;
   /**

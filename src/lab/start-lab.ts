@@ -182,12 +182,12 @@ class RunningLab implements Lab {
   }
 
   async kill(name: string): Promise<void> {
-    const running = this.#running.get(this.#planOf(name).name);
+    const server = this.#planOf(name);
+    const running = this.#running.get(server.name);
     if (running === undefined) return;
     if (running.identity !== undefined) await killGroup(running.identity);
     await waitForEnd(running.child);
-    // Each child of PostgreSQL has its own process group.
-    if (this.spec.system === 'postgres') await killLabProcesses([], this.folder);
+    if (server.detachesChildren === true) await killLabProcesses([], this.folder);
     this.#running.delete(name);
   }
 

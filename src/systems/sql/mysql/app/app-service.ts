@@ -8,15 +8,14 @@ import {
 import { TargetError } from '../../../../domain/errors.ts';
 import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';
-import { syntax } from '../backend/syntax.ts';
+import { syntax, systemSchemas } from '../backend/syntax.ts';
 import { mysqlScheme } from '../target.ts';
 import type { LoginCache } from './proxy.ts';
 import { mysqlData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { openSessions } from '../client/sessions.ts';
 
-const userDatabases = `SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA
-  WHERE SCHEMA_NAME NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
+const userDatabases = `SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA WHERE SCHEMA_NAME NOT IN ${systemSchemas}`;
 
 const mariaDbWaits = `SELECT r.trx_mysql_thread_id AS waiter, b.trx_mysql_thread_id AS blocker
   FROM information_schema.INNODB_LOCK_WAITS w
@@ -43,11 +42,6 @@ export async function openMysqlService(address: string): Promise<DirectConnectio
       if (!Array.isArray(rows)) throw new Error('the statement is not a query');
       return rows;
     });
-  const execute = (script: string): Promise<void> =>
-    withSession(true, async (send) => {
-      if (script.trim() !== '') await send(script);
-      await send('COMMIT');
-    });
   const [server] = await query('SELECT VERSION() AS version');
   const waits = server?.['version']?.includes('MariaDB') === true ? mariaDbWaits : mysqlWaits;
   return {
@@ -66,10 +60,11 @@ export async function openMysqlService(address: string): Promise<DirectConnectio
       await withSession(false, () => Promise.resolve()).catch(() => undefined);
     },
     async erase() {
-      const drops = (await query(userDatabases)).map(
-        ({ name }) => `DROP DATABASE ${syntax.quote(name ?? '')};`,
-      );
-      await execute(`${drops.join('')} CREATE DATABASE ${syntax.quote(target.path)}`);
+      const names = (await query(userDatabases)).map(({ name }) => syntax.quote(name ?? ''));
+      await withSession(false, async (send) => {
+        for (const name of names) await send(`DROP DATABASE ${name}`);
+        await send(`CREATE DATABASE ${syntax.quote(target.path)}`);
+      });
     },
     data: mysqlData({ withSession }),
     close: () => Promise.resolve(),

@@ -1,10 +1,10 @@
 /** Reads, saves and restores the data of a temporary MySQL or MariaDB server. */
 import type { DataRow, RestoreData, ServerData } from '../../../../app-test/server-data.ts';
 import { readTables, type SendSql } from '../../app/read-tables.ts';
+import { systemSchemas } from '../backend/syntax.ts';
 import type { Sessions } from '../client/sessions.ts';
 
-const isOwn = (schema: string): string =>
-  `${schema} NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
+const isOwn = (schema: string): string => `${schema} NOT IN ${systemSchemas}`;
 const quoted = (name: string): string => `CONCAT('\`', REPLACE(${name}, '\`', '\`\`'), '\`')`;
 const source = `CONCAT(${quoted('TABLE_SCHEMA')}, '.', ${quoted('TABLE_NAME')})`;
 const nameOf = (prefix = ''): string =>

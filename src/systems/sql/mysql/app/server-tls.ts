@@ -19,8 +19,8 @@ const fastAuthSuccess = Buffer.of(0x01, 0x03);
 export async function logInOverTls(
   client: Socket,
   socket: Socket,
-  host: string,
   tls: ConnectionOptions,
+  host: string,
 ): Promise<Socket> {
   const greeting = await readPayload(socket);
   client.write(packetOf(0, greeting));

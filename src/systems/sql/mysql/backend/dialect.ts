@@ -7,7 +7,7 @@ import { driver } from '../client/driver.ts';
 import { activityRemedy, readActivity } from './activity.ts';
 import { readPrivileges } from './grants.ts';
 import { namedLocks } from './named-locks.ts';
-import { syntax } from './syntax.ts';
+import { syntax, systemSchemas } from './syntax.ts';
 import { readWaits } from './waits.ts';
 
 export const dialect: Dialect = {
@@ -45,10 +45,7 @@ export const dialect: Dialect = {
   },
   async readColumns(reader, names, pattern) {
     const { connection, database, signal } = reader;
-    const schemas =
-      database.name === ''
-        ? "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')"
-        : '= DATABASE()';
+    const schemas = database.name === '' ? `NOT IN ${systemSchemas}` : '= DATABASE()';
     const columns = await orUnknown(
       connection.read(
         `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, IS_NULLABLE FROM information_schema.COLUMNS

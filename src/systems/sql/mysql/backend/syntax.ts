@@ -1,6 +1,9 @@
 import type { SqlColumn, Syntax } from '../../backend/dialect.ts';
 import { plusInterval } from '../../backend/row-statements.ts';
 
+/** For `NOT IN`. */
+export const systemSchemas = "('mysql', 'sys', 'information_schema', 'performance_schema')";
+
 const kinds: readonly (readonly [RegExp, SqlColumn['kind']])[] = [
   [/^timestamp$/, 'instant'],
   [/^datetime$/, 'local-time'],

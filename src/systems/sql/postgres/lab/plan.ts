@@ -69,6 +69,7 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
         },
         files: password === undefined ? {} : { [join(home, 'password')]: password },
         account,
+        detachesChildren: true,
         isReady: () => acceptsConnections(port),
       },
     ],
