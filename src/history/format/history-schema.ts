@@ -5,11 +5,14 @@
  */
 import { z } from 'zod';
 
+export const wholeNumber = /^-?\d{1,20}$/;
+export const maxTextLength = 100_000;
+
 /** A signed or unsigned 64-bit integer: revisions, zxids, tokens, nanoseconds. */
 const bigDecimal = z
-  .union([z.string().regex(/^-?\d{1,20}$/, 'must be a whole number as a decimal string'), z.int()])
+  .union([z.string().regex(wholeNumber, 'must be a whole number as a decimal string'), z.int()])
   .transform((value) => BigInt(value));
-const text = z.string().max(100_000);
+const text = z.string().max(maxTextLength);
 const name = text.min(1);
 const milliseconds = z.number().nonnegative();
 const count = z.int().positive();

@@ -11,7 +11,7 @@ import { EventTable } from '../model/event-table.ts';
 import { failAt, type HistoryLine } from './history-line.ts';
 import { orderSharedLog } from './shared-log.ts';
 import { LineParser } from './parse-line.ts';
-import { LineReader } from './read-lines.ts';
+import { addPlainEvent } from './read-lines.ts';
 
 export interface ParsedHistory {
   readonly header: HistoryHeader;
@@ -42,7 +42,6 @@ const longestLineMib = 16;
 export class HistoryParser {
   readonly #file: string;
   readonly #table = new EventTable();
-  readonly #reader = new LineReader(this.#table);
   readonly #parser = new LineParser();
   /** The rows that follow a repeated header. */
   readonly #partStarts = new Set<number>();
@@ -120,15 +119,15 @@ export class HistoryParser {
 
   /** Parses the line at `from` and returns the start of the next one. */
   #line(bytes: Buffer, from: number): number {
-    const row = this.#table.length;
-    const next = this.#header === undefined ? -1 : this.#reader.read(bytes, from);
-    if (next >= 0) {
-      this.#lines += 1;
-      this.#noteNumber(row);
-      return next;
-    }
     const end = bytes.indexOf(newline, from);
-    this.#parseWithSchema(bytes.subarray(from, end), false);
+    const text = bytes.toString('utf8', from, end);
+    const line = { text, file: this.#file, number: this.#lines + 1, unfinished: false };
+    // Invalid UTF-8 decodes to the replacement character.
+    const mayBePlain = this.#header !== undefined && !text.includes('\uFFFD');
+    if (mayBePlain && addPlainEvent(this.#table, line)) {
+      this.#lines += 1;
+      this.#noteNumber(this.#table.length - 1);
+    } else this.#parseWithSchema(bytes.subarray(from, end), false);
     return end + 1;
   }
 

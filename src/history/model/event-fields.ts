@@ -1,5 +1,5 @@
 /**
- * Field numbers and bit masks for reading high-volume events (invoke, complete, observation) into
+ * Field numbers and types for reading high-volume events (invoke, complete, observation) into
  * columns. history-schema.ts defines the valid values, and a test keeps the two in sync.
  */
 
@@ -107,47 +107,27 @@ export const words = {
   fact: ['lock-state', 'grant', 'expiry', 'removal', 'effect-row', 'read-to-end'],
 } as const;
 
-export type TableKind = (typeof words.kind)[number];
+/** By field number. */
+export const wordsByField: readonly (readonly unknown[] | undefined)[] = fieldNames.map(
+  (name) => (words as Partial<Record<FieldName, readonly string[]>>)[name],
+);
 
-/** A bit set of the fields in a line. The bits do not fit in one number. */
-export interface FieldBits {
-  readonly low: number;
-  readonly high: number;
+interface EventShape {
+  /** The numbers of the allowed fields, by name. */
+  readonly fields: ReadonlyMap<string, number>;
+  readonly required: readonly FieldName[];
 }
 
-export function bitsOf(names: readonly FieldName[]): FieldBits {
-  let [low, high] = [0, 0];
-  for (const name of names) {
-    low |= lowBit(fields[name]);
-    high |= highBit(fields[name]);
-  }
-  return { low, high };
-}
+/** By event kind. */
+export const shapes: ReadonlyMap<unknown, EventShape> = new Map([
+  ['invoke', shape(invoke, ['op', 'action', 'worker', 'attempt', 'lock'])],
+  ['complete', shape(complete, ['op', 'outcome'])],
+  ['observation', shape(observation, ['fact', 'lock', 'witness'])],
+]);
 
-/** The first 31 fields have a bit in one number, the others in another. */
-export function lowBit(field: number): number {
-  return field < 31 ? 1 << field : 0;
-}
-
-export function highBit(field: number): number {
-  return field < 31 ? 0 : 1 << (field - 31);
-}
-
-const always = ['atNs', 'process', 'kind'] as const;
-
-/** Required and allowed fields of each event kind. */
-export const shapes: Readonly<Record<TableKind, { required: FieldBits; allowed: FieldBits }>> = {
-  invoke: shape(invoke, ['op', 'action', 'worker', 'attempt', 'lock']),
-  complete: shape(complete, ['op', 'outcome']),
-  observation: shape(observation, ['fact', 'lock', 'witness']),
-};
-
-function shape(
-  own: Partial<Record<FieldName, FieldType>>,
-  required: readonly FieldName[],
-): { required: FieldBits; allowed: FieldBits } {
+function shape(own: object, required: readonly FieldName[]): EventShape {
   return {
-    required: bitsOf([...always, ...required]),
-    allowed: bitsOf(fieldNames.filter((name) => name in base || name in own)),
+    fields: new Map(Object.entries(fields).filter(([name]) => name in base || name in own)),
+    required: ['atNs', 'process', ...required],
   };
 }

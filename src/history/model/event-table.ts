@@ -3,17 +3,9 @@
  * MB. Faults and notices are rare, so they are also stored as objects.
  */
 import type { FaultEvent, HistoryEvent, NoticeEvent } from '../../domain/run/event.ts';
-import {
-  fieldNames,
-  fields,
-  fieldTypes,
-  highBit,
-  lowBit,
-  words,
-  type FieldName,
-} from './event-fields.ts';
+import { fieldNames, fields, fieldTypes, words, type FieldName } from './event-fields.ts';
 import type { RawEvent } from '../format/history-schema.ts';
-import { formWidth, RowForms } from './row-forms.ts';
+import { FieldSet, formWidth, RowForms } from './row-forms.ts';
 import { idOfNumber, TextIds } from './text-ids.ts';
 
 /** A fault or notice as it was read; `seq` and `source` may be missing. */
@@ -39,7 +31,7 @@ const nanosecondBits = 2 ** 30 - 1;
 const oddInstant = -1;
 
 /**
- * To append a row, set its fields and call `commit`. Rows are in insertion order until row-order.ts
+ * To append a row, call `beginRow`, `set` and `commitRow`. Rows are in insertion order until row-order.ts
  * sorts them by `seq`.
  */
 export class EventTable {
@@ -62,48 +54,50 @@ export class EventTable {
   end = 0;
   /** Two numbers for each field of the next row. */
   readonly #draft = new Int32Array(2 * formWidth);
+  #drafted = new FieldSet();
 
-  setId(field: number, id: number): void {
-    this.#draft[2 * field] = id;
+  beginRow(): void {
+    this.#drafted = new FieldSet();
   }
 
-  setNumber(field: number, value: number): void {
+  /** @param value valid for the field. An instant or a decimal may be given as its digits. */
+  set(field: number, value: string | number | bigint | boolean): void {
+    this.#drafted.add(field);
+    const type = fieldTypes[field];
+    if (type === 'instant') this.#setInstant(field, BigInt(value));
+    else if (type === 'decimal') this.#setDecimal(field, BigInt(value));
+    else if (typeof value === 'string') this.#draft[2 * field] = this.#idOf(field, value);
+    else this.#setNumber(field, Number(value));
+  }
+
+  #setNumber(field: number, value: number): void {
     // Also false for -0.
     const fits = Object.is(value | 0, value) && value !== elsewhere;
     this.#draft[2 * field] = fits ? value : elsewhere;
     if (!fits) this.odd.set(oddKey(this.end, field), value);
   }
 
-  /** `nanoseconds` is the offset within the second. */
-  setInstant(field: number, seconds: number, nanoseconds: number): void {
+  #setInstant(field: number, value: bigint): void {
+    const { seconds, nanoseconds } = partsOf(value);
     const high = Math.floor(seconds / halfRange);
     this.#draft[2 * field] = seconds | 0;
     if (high >= -2 && high <= 1) this.#draft[2 * field + 1] = nanoseconds | (high << 30);
     else {
       this.#draft[2 * field + 1] = oddInstant;
-      this.odd.set(oddKey(this.end, field), BigInt(seconds) * billion + BigInt(nanoseconds));
+      this.odd.set(oddKey(this.end, field), value);
     }
   }
 
-  /** @param value an integer; a bigint if it is outside the safe range */
-  setDecimal(field: number, value: ExactNumber): void {
-    const high = typeof value === 'bigint' ? Number(value >> 32n) : Math.floor(value / halfRange);
+  #setDecimal(field: number, value: bigint): void {
+    const high = Number(value >> 32n);
     const fits = high > elsewhere && high < -elsewhere;
     this.#draft[2 * field] = fits ? high : elsewhere;
-    this.#draft[2 * field + 1] =
-      typeof value === 'bigint' ? Number(BigInt.asIntN(32, value)) : value | 0;
+    this.#draft[2 * field + 1] = Number(BigInt.asIntN(32, value));
     if (!fits) this.odd.set(oddKey(this.end, field), value);
   }
 
-  /** Appends the drafted row with the fields in this bit set. Returns its form. */
-  commitFields(low: number, high: number): number {
-    const form = this.forms.draftedAs(low, high, this.#draft);
-    this.commit(form);
-    return form;
-  }
-
-  /** Appends the drafted row with the given form. */
-  commit(form: number): void {
+  commitRow(): void {
+    const form = this.forms.draftedAs(this.#drafted, this.#draft);
     const sources = this.forms.sources[form];
     if (sources === undefined) throw new Error(`no form ${form}`);
     const begin = this.end;
@@ -121,29 +115,16 @@ export class EventTable {
 
   /** Adds one event as a row. */
   add(event: RawEvent | HistoryEvent): void {
-    let [low, high] = [0, 0];
+    this.beginRow();
     const isKept = event.kind === 'fault' || event.kind === 'notice';
     if (isKept) this.kept.set(this.length, event);
     for (const name of fieldNames) {
-      const value = (event as Partial<Record<FieldName, unknown>>)[name];
+      const value = (event as Partial<Record<FieldName, string | number | bigint | boolean>>)[name];
       // The kinds `fault` and `notice` are not in `words`.
       if (value === undefined || (isKept && name === 'kind')) continue;
-      const field = fields[name];
-      this.#set(field, value);
-      low |= lowBit(field);
-      high |= highBit(field);
+      this.set(fields[name], value);
     }
-    this.commitFields(low, high);
-  }
-
-  #set(field: number, value: unknown): void {
-    if (typeof value === 'string') this.setId(field, this.#idOf(field, value));
-    else if (typeof value !== 'bigint') this.setNumber(field, Number(value));
-    else if (fieldTypes[field] !== 'instant') this.setDecimal(field, value);
-    else {
-      const nanoseconds = ((value % billion) + billion) % billion;
-      this.setInstant(field, Number((value - nanoseconds) / billion), Number(nanoseconds));
-    }
+    this.commitRow();
   }
 
   #idOf(field: number, text: string): number {
@@ -243,14 +224,22 @@ export class EventTable {
     return rest === oddInstant ? this.#oddParts(begin, field).nanoseconds : rest & nanosecondBits;
   }
 
-  #oddParts(begin: number, field: number): { seconds: number; nanoseconds: number } {
-    const value = BigInt(this.odd.get(oddKey(begin, field)) ?? 0);
-    const nanoseconds = ((value % billion) + billion) % billion;
-    return {
-      seconds: Number((value - nanoseconds) / billion),
-      nanoseconds: Number(nanoseconds),
-    };
+  #oddParts(begin: number, field: number): InstantParts {
+    return partsOf(BigInt(this.odd.get(oddKey(begin, field)) ?? 0));
   }
+}
+
+interface InstantParts {
+  readonly seconds: number;
+  /** The offset within the second. */
+  readonly nanoseconds: number;
+}
+
+function partsOf(instant: bigint): InstantParts {
+  const [seconds, rest] = [Number(instant / billion), Number(instant % billion)];
+  return rest < 0
+    ? { seconds: seconds - 1, nanoseconds: rest + 1e9 }
+    : { seconds, nanoseconds: rest };
 }
 
 /** Returns the key in `odd` for a field of the row at offset `begin`. */
@@ -258,7 +247,7 @@ function oddKey(begin: number, field: number): number {
   return begin * formWidth + field;
 }
 
-/** Operation IDs that the line parser treats as numbers. */
+/** Operation IDs that are stored as numbers. */
 const countedOperation = /^(0|[1-9]\d{0,8})$/;
 
 /** Returns the initial string table. */

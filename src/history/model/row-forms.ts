@@ -2,19 +2,28 @@
  * Rows with the same fields and enum values (kind, action, outcome …) share a form. The form stores
  * the enum values and field offsets, so a row contains only a form number and its other values.
  */
-import { fieldNames, fieldTypes, highBit, lowBit, type FieldType } from './event-fields.ts';
+import { fieldNames, fieldTypes, words, type FieldType } from './event-fields.ts';
 
 /** Field slots per form: a power of two greater than the number of fields. */
 export const formWidth = 64;
 
-/** The data that identifies a form. */
-interface FormFields {
-  /** A bit set of the fields present. */
-  readonly low: number;
-  readonly high: number;
-  /** The enum value's ID for each of `wordFields`, or 0 if absent. */
-  readonly words: readonly number[];
+/** The fields of a row, as a bit set. The bits do not fit in one number. */
+export class FieldSet {
+  low = 0;
+  high = 0;
+
+  add(field: number): void {
+    if (field < 30) this.low |= 1 << field;
+    else this.high |= 1 << (field - 30);
+  }
+
+  has(field: number): boolean {
+    return ((field < 30 ? this.low >> field : this.high >> (field - 30)) & 1) === 1;
+  }
 }
+
+/** Greater than the ID of every enum value. */
+const wordRange = Object.values(words).flat().length + 1;
 
 /** Types that occupy two cells. */
 const long: ReadonlySet<FieldType | undefined> = new Set(['instant', 'decimal'] as const);
@@ -28,27 +37,24 @@ export class RowForms {
   places: Int32Array = new Int32Array(16 * formWidth);
   /** By form: the draft index from which each cell is copied. */
   readonly sources: Int32Array[] = [];
-  readonly #numbers = new Map<string, number>();
+  /** Form numbers, by the low bits of the fields, and then by the high bits and the enum values. */
+  readonly #numbers = new Map<number, Map<number, number>>();
 
   /** Returns the form of a drafted row. `draft` has two numbers per field. */
-  draftedAs(low: number, high: number, draft: Int32Array): number {
-    const words = wordFields.map((field) =>
-      has({ low, high }, field) ? (draft[2 * field] ?? 0) : 0,
-    );
-    return this.#numberOf({ low, high, words });
-  }
-
-  #numberOf(form: FormFields): number {
-    const key = `${form.low} ${form.high} ${form.words.join(' ')}`;
-    const known = this.#numbers.get(key);
+  draftedAs(present: FieldSet, draft: Int32Array): number {
+    let key = present.high;
+    for (const field of wordFields)
+      key = key * wordRange + (present.has(field) ? (draft[2 * field] ?? 0) : 0);
+    const numbers = this.#numbers.get(present.low) ?? new Map<number, number>();
+    const known = numbers.get(key);
     if (known !== undefined) return known;
-    const number = this.#numbers.size;
-    this.#numbers.set(key, number);
-    this.#place(form, number * formWidth);
+    const number = this.sources.length;
+    this.#numbers.set(present.low, numbers.set(key, number));
+    this.#place(present, draft, number * formWidth);
     return number;
   }
 
-  #place(form: FormFields, begin: number): void {
+  #place(present: FieldSet, draft: Int32Array, begin: number): void {
     if (begin + formWidth > this.places.length) {
       const places = new Int32Array(2 * this.places.length);
       places.set(this.places);
@@ -56,11 +62,10 @@ export class RowForms {
     }
     const sources: number[] = [];
     fieldTypes.forEach((type, field) => {
-      if (!has(form, field)) return;
+      if (!present.has(field)) return;
       // A row's first cell is its form number.
       const place = sources.length + 1;
-      if (type === 'word')
-        this.places[begin + field] = -(form.words[wordFields.indexOf(field)] ?? 0);
+      if (type === 'word') this.places[begin + field] = -(draft[2 * field] ?? 0);
       else {
         this.places[begin + field] = place;
         sources.push(2 * field);
@@ -69,8 +74,4 @@ export class RowForms {
     });
     this.sources.push(Int32Array.from(sources));
   }
-}
-
-function has({ low, high }: Pick<FormFields, 'low' | 'high'>, field: number): boolean {
-  return ((low & lowBit(field)) | (high & highBit(field))) !== 0;
 }

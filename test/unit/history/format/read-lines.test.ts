@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { fieldNames, fields, fieldTypes } from '../../../../src/history/model/event-fields.ts';
 import { lineSchemas } from '../../../../src/history/format/history-schema.ts';
 import { EventTable } from '../../../../src/history/model/event-table.ts';
-import { LineReader } from '../../../../src/history/format/read-lines.ts';
-import { parseHistory } from '../../../../src/history/format/parse-history.ts';
+import { addPlainEvent } from '../../../../src/history/format/read-lines.ts';
+import { HistoryParser, parseHistory } from '../../../../src/history/format/parse-history.ts';
 import { putInOrder } from '../../../../src/history/model/row-order.ts';
 import { writeHistory } from '../../../../src/history/format/write-history.ts';
 import { plainHistory } from '../../../helpers/plain-history.ts';
@@ -108,15 +108,16 @@ function json(value: unknown): string {
   return Object.is(value, -0) ? '-0' : JSON.stringify(value);
 }
 
-/** Returns the event that LineReader parses, or undefined if it defers to the schema. */
+function addLine(table: EventTable, text: string): boolean {
+  return addPlainEvent(table, { text, file: 'h', number: 1, unfinished: false });
+}
+
+/** Returns the event that addPlainEvent parses, or undefined if it defers to the schema. */
 function readLine(line: string): object | undefined {
   const table = new EventTable();
-  const reader = new LineReader(table);
-  const bytes = Buffer.from(`${line}\n`);
-  const next = reader.read(bytes, 0);
-  expect(table.length).toBe(next < 0 ? 0 : 1);
-  if (next < 0) return undefined;
-  expect(next).toBe(bytes.length);
+  const added = addLine(table, line);
+  expect(table.length).toBe(added ? 1 : 0);
+  if (!added) return undefined;
   const [unnumbered, sourceless] = [!table.has(fields.seq, 0), !table.has(fields.source, 0)];
   putInOrder(table);
   const [event] = plainHistory({ header, table }).events;
@@ -146,7 +147,7 @@ function schemaOf(value: unknown): (typeof lineSchemas)[(typeof kinds)[number]] 
   return kind === undefined ? undefined : lineSchemas[kind];
 }
 
-describe('LineReader', () => {
+describe('addPlainEvent', () => {
   test('accepts the same lines as the schema and returns the same values', () => {
     let accepted = 0;
     fc.assert(
@@ -166,13 +167,11 @@ describe('LineReader', () => {
     fc.assert(
       fc.property(fc.array(alike, { maxLength: 30 }), (texts) => {
         const table = new EventTable();
-        const practised = new LineReader(table);
         for (const text of texts) {
-          const bytes = Buffer.from(`${text}\n`);
           const alone = new EventTable();
-          const next = new LineReader(alone).read(bytes, 0);
-          expect(practised.read(bytes, 0)).toBe(next);
-          if (next >= 0) expect(valuesOf(table, table.length - 1)).toEqual(valuesOf(alone, 0));
+          const added = addLine(alone, text);
+          expect(addLine(table, text)).toBe(added);
+          if (added) expect(valuesOf(table, table.length - 1)).toEqual(valuesOf(alone, 0));
         }
       }),
       { numRuns: 300 },
@@ -225,12 +224,9 @@ describe('LineReader', () => {
     ['beyond ASCII', plain.replace('"A"', '"工人é😀"')],
     ['with half a surrogate pair', plain.replace('"A"', '"\\ud800"')],
     ['with an escaped key', plain.replace('"op"', '"\\u006fp"')],
-    ['with a key twice', plain.replace('"op":"1"', '"op":"2","op":"1"')],
-  ])('parses a line %s correctly or defers it', (_, text) => {
-    const read = readLine(text);
-    if (read !== undefined) {
-      expect(read).toStrictEqual(lineSchemas.complete.parse(JSON.parse(text)));
-    }
+    ['with a comma in a string', plain.replace('"A"', '"A,B"')],
+  ])('parses a line %s', (_, text) => {
+    expect(readLine(text)).toStrictEqual(lineSchemas.complete.parse(JSON.parse(text)));
   });
 
   test.each([
@@ -248,9 +244,25 @@ describe('LineReader', () => {
     expect(() => lineSchemas.complete.parse(JSON.parse(text))).toThrow();
   });
 
-  test('defers invalid UTF-8', () => {
-    const table = new EventTable();
-    const bytes = Buffer.from(`${plain.replace('"A"', '"\u00e9"')}\n`, 'latin1');
-    expect(new LineReader(table).read(bytes, 0)).toBe(-1);
+  const historyWith = (line: string): string => `${JSON.stringify(header)}\n${plain}\n${line}\n`;
+
+  test.each([
+    ['invalid UTF-8', plain.replace('"A"', '"\u00e9"')],
+    ['a key twice', plain.replace('"op":"1"', '"op":"2","op":"1"')],
+    ['a key twice, once escaped', plain.replace('"op":"1"', '"op" : "2","\\u006fp":"\\u002c"')],
+  ])('rejects %s at its line', (_, line) => {
+    const parse = (): void => {
+      new HistoryParser('h').add(Buffer.from(historyWith(line), 'latin1'));
+    };
+    const position = expect.objectContaining({ line: 3 }) as unknown;
+    expect(parse).toThrow(expect.objectContaining({ code: 'bad-history-line', position }));
+  });
+
+  test.each(['9007199254740993', '"9007199254740993"'])('keeps every digit of %s', (digits) => {
+    const line = plain.replace('"atNs":"1"', `"atNs":${digits},"fence":${digits}`);
+    expect(plainHistory(parseHistory(historyWith(line), 'h')).events[1]).toMatchObject({
+      atNs: 9007199254740993n,
+      fence: 9007199254740993n,
+    });
   });
 });
