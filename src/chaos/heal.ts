@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { TargetError, UndoFailed } from '../domain/errors.ts';
+import { errorMessage, TargetError, UndoFailed } from '../domain/errors.ts';
 import type { Secret, Target } from '../domain/target.ts';
 import type { Environment } from '../domain/env.ts';
 import { stringToText } from '../domain/text.ts';
@@ -108,7 +108,7 @@ export async function healJournal(
       markDone(journal.file, id);
       undone.push(what);
     } catch (error) {
-      left.push(`${what}: ${error instanceof Error ? error.message : String(error)}`);
+      left.push(`${what}: ${errorMessage(error)}`);
     }
     // A restarted server needs time to become ready, for example to elect a leader.
     if (undo.type === 'start-server') deadline = performance.now() + readyWithinMs;

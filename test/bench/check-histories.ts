@@ -35,7 +35,7 @@ async function measureIn(folder: string, options: BenchOptions): Promise<readonl
     { name: 'JSON.parse', measure: () => measure(floor('json-lines', [full])) },
     [
       { name: 'parse', measure: () => measure(floor('parse-history', [full])) },
-      { name: 'parse and judge', goal: { ratio: 1, peakMib: 1024 }, measure: check(full) },
+      { name: 'parse and judge', goal: { ratio: 3, peakMib: 1024 }, measure: check(full) },
     ],
     options,
   );

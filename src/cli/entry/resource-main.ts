@@ -6,6 +6,7 @@
  */
 import { createServer, type Socket } from 'node:net';
 import { z } from 'zod';
+import { errorMessage } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
 import type { ResourceDatabase } from '../../scenario-run/resource/database.ts';
 import { queryLease } from '../../scenario-run/resource/lease-table.ts';
@@ -77,7 +78,7 @@ async function rows(database: ResourceDatabase, requestId: string, sql: string):
   try {
     return { requestId, rows: await database.select(sql) };
   } catch (error) {
-    return { requestId, error: error instanceof Error ? error.message : String(error) };
+    return { requestId, error: errorMessage(error) };
   }
 }
 
@@ -175,7 +176,7 @@ process.stdin.setEncoding('utf8');
 process.stdin.on('data', (chunk: string) => {
   for (const line of settingsLines.push(chunk)) {
     main(serverSettings.parse(JSON.parse(line))).catch((error: unknown) => {
-      process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+      process.stderr.write(`${errorMessage(error)}\n`);
       process.exit(1);
     });
   }

@@ -1,5 +1,5 @@
 /** Parses a JSON line, and keeps what JSON.parse discards: repeated keys and the digits of numbers. */
-import { InputFileError } from '../../domain/errors.ts';
+import { errorMessage, InputFileError } from '../../domain/errors.ts';
 import type { HistoryLine } from './history-line.ts';
 
 /**
@@ -56,7 +56,7 @@ export function parseJson(line: HistoryLine): unknown {
   try {
     return JSON.parse(line.text);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     const cut = line.unfinished;
     const hint = layoutHint(line.text);
     throw new InputFileError(

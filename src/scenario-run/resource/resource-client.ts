@@ -4,6 +4,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { z } from 'zod';
+import { errorMessage } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
 import type { Endpoint } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -148,5 +149,5 @@ class Lost extends Error {
 }
 
 function messageOf(error: unknown): string {
-  return stringToText(error instanceof Error ? error.message : String(error));
+  return stringToText(errorMessage(error));
 }

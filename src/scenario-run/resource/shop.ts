@@ -2,6 +2,7 @@
  * Handles each shop request in one transaction: locks the subject's row, checks the token
  * (admission.ts), applies the business step and records the attempt in the ledger.
  */
+import { errorMessage } from '../../domain/errors.ts';
 import type { AcceptRule } from '../../domain/run/scenario.ts';
 import { admit } from './admission.ts';
 import {
@@ -43,7 +44,7 @@ export async function write(
     return await database.transaction((session) => attempt(session, database, rule, request));
   } catch (error) {
     const code = error instanceof CommitUnknown ? 'commit-unknown' : 'sql-error';
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = errorMessage(error);
     return { requestId, accepted: false, code, detail, version: null, replayed: false };
   }
 }
@@ -207,7 +208,7 @@ export async function drawFence(
     );
     return { requestId, fence: String(bigintOf(row?.['last'])) };
   } catch (error) {
-    return { requestId, error: error instanceof Error ? error.message : String(error) };
+    return { requestId, error: errorMessage(error) };
   }
 }
 

@@ -1,5 +1,5 @@
 /** Splits an SQL script into statements, as psql and the mysql client do, and locates their errors. */
-import { TargetError } from '../../../domain/errors.ts';
+import { errorMessage, TargetError } from '../../../domain/errors.ts';
 
 export interface Statement {
   /** Without leading comments and the delimiter. */
@@ -80,6 +80,6 @@ export function lineBreaksIn(text: string): number {
 
 /** The message of such an error begins with `line N: `. */
 export function errorAt(line: number, cause: unknown): TargetError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = errorMessage(cause);
   return new TargetError(`line ${line}: ${reason}`, { code: 'sql-failed', cause });
 }

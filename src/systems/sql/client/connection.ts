@@ -3,6 +3,7 @@ import type { ConnectionOptions } from 'node:tls';
 import pLimit from 'p-limit';
 import { formatDuration } from '../../../domain/duration.ts';
 import {
+  errorMessage,
   type FencepostError,
   Interrupted,
   PermissionError,
@@ -222,7 +223,7 @@ export class SqlConnection {
 
 export function messageOf(error: unknown): string {
   if (error instanceof AggregateError) return messageOf(error.errors[0]);
-  return stringToText(error instanceof Error ? error.message : String(error));
+  return stringToText(errorMessage(error));
 }
 
 async function withDeadline<T>(work: Promise<T>, timeoutMs: number): Promise<T> {

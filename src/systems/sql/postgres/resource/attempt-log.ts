@@ -2,7 +2,7 @@
  * Reads the write attempts that the user's resource logs in the PostgreSQL table or view
  * `lock_attempts`. Never writes.
  */
-import { Interrupted, TargetError, UsageError } from '../../../../domain/errors.ts';
+import { errorMessage, Interrupted, TargetError, UsageError } from '../../../../domain/errors.ts';
 import { redactUrl } from '../../../../domain/redact.ts';
 import { checkResourceUrl } from '../../../../chaos/recovery/resource-url.ts';
 import { DatabaseError, PostgresConnection, type PostgresWork } from '../client/connection.ts';
@@ -147,7 +147,7 @@ const missing: ReadonlySet<string | undefined> = new Set(['42P01', '42703', '428
 
 function failure(url: string, error: unknown): Error {
   if (error instanceof UsageError) return error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = errorMessage(error);
   if (error instanceof DatabaseError && missing.has(error.code)) return badLog(reason, error);
   return new TargetError(`the resource ${redactUrl(url)} cannot be read: ${reason}`, {
     code: 'resource-unreachable',
