@@ -206,11 +206,8 @@ async function apply(
         fullTarget(systems, undo.target, secrets.password),
         stringToText(undo.owner),
       );
-    case 'drop-schema': {
-      const { dropRunSchema } = systems.supportOf('sql');
-      if (dropRunSchema === undefined) throw unknownUndo();
-      return dropRunSchema(fullUrl(undo.url, secrets.resourceUrl), undo.run);
-    }
+    case 'drop-schema':
+      return dropSchema(systems, fullUrl(undo.url, secrets.resourceUrl), undo.run);
     case 'start-server': {
       const { command, folder, name, host, port } = undo;
       return startServer(command, { name, endpoint: { host, port } }, folder);
@@ -220,6 +217,12 @@ async function apply(
     case 'not-known':
       throw unknownUndo();
   }
+}
+
+function dropSchema(systems: ChaosSystems, url: string, run: string): Promise<void> {
+  const { dropRunSchema } = systems.supportOf('sql');
+  if (dropRunSchema === undefined) throw unknownUndo();
+  return dropRunSchema(url, run);
 }
 
 async function stopContainer(stop: ContainerCommand): Promise<void> {

@@ -3,7 +3,7 @@
  * line is accepted only if the schema would accept it with the same values. Other lines go to the
  * schema, which reports precise errors.
  */
-import { fieldTypes, shapes, wordsByField } from '../model/event-fields.ts';
+import { fieldTypes, shapes, wordsByField, type FieldType } from '../model/event-fields.ts';
 import type { EventTable } from '../model/event-table.ts';
 import type { HistoryLine } from './history-line.ts';
 import { maxTextLength, wholeNumber } from './history-schema.ts';
@@ -45,35 +45,31 @@ function parseObject(text: string): Fields | undefined {
   }
 }
 
-function isValid(field: number, value: unknown): value is string | number | boolean {
-  const type = fieldTypes[field];
-  switch (type) {
-    case 'word':
-      return wordsByField[field]?.includes(value) === true;
-    case 'name':
-    case 'operation':
-      return isText(value) && value !== '';
-    case 'text':
-      return isText(value);
-    case 'instant':
-    case 'decimal':
-      // JSON.parse has rounded a larger number. The slow path reads its digits.
-      return typeof value === 'string' ? wholeNumber.test(value) : Number.isSafeInteger(value);
-    case 'count':
-      return Number.isSafeInteger(value) && Number(value) >= 0;
-    case 'positive':
-      return Number.isSafeInteger(value) && Number(value) > 0;
-    case 'milliseconds':
-      return Number.isFinite(value) && Number(value) >= 0;
-    case 'boolean':
-      return typeof value === 'boolean';
-    case undefined:
-      return false;
-  }
-}
+type Validator = (value: unknown, field: number) => boolean;
 
-function isText(value: unknown): boolean {
-  return typeof value === 'string' && value.length <= maxTextLength;
+const isText = (value: unknown): boolean =>
+  typeof value === 'string' && value.length <= maxTextLength;
+const isName = (value: unknown): boolean => isText(value) && value !== '';
+/** JSON.parse has rounded a larger number. The slow path reads its digits. */
+const isWhole = (value: unknown): boolean =>
+  typeof value === 'string' ? wholeNumber.test(value) : Number.isSafeInteger(value);
+
+const validators: Readonly<Record<FieldType, Validator>> = {
+  word: (value, field) => wordsByField[field]?.includes(value) === true,
+  name: isName,
+  operation: isName,
+  text: isText,
+  instant: isWhole,
+  decimal: isWhole,
+  count: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+  positive: (value) => Number.isSafeInteger(value) && Number(value) > 0,
+  milliseconds: (value) => Number.isFinite(value) && Number(value) >= 0,
+  boolean: (value) => typeof value === 'boolean',
+};
+const validatorsByField = fieldTypes.map((type) => validators[type]);
+
+function isValid(field: number, value: unknown): value is string | number | boolean {
+  return validatorsByField[field]?.(value, field) === true;
 }
 
 function commasIn(text: string): number {

@@ -1,5 +1,7 @@
+import type { ResourceDatabase } from '../../../scenario-run/resource/database.ts';
 import type { LockSystem } from '../../system.ts';
 import type { SqlBackend } from '../backend/sql-backend.ts';
+import type * as AttemptLog from './resource/attempt-log.ts';
 import { postgresScheme } from './target.ts';
 
 export const postgres: LockSystem<SqlBackend> = {
@@ -22,7 +24,7 @@ export const postgres: LockSystem<SqlBackend> = {
 
 /** The PostgreSQL database that `--resource` names. */
 export const resourceDatabase = {
-  open: async (url: string, run: string) =>
+  open: async (url: string, run: string): Promise<ResourceDatabase> =>
     (await import('./resource/database.ts')).openPostgres(url, run),
-  loadAttemptLog: () => import('./resource/attempt-log.ts'),
+  loadAttemptLog: (): Promise<typeof AttemptLog> => import('./resource/attempt-log.ts'),
 };

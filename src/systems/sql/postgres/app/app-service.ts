@@ -40,7 +40,9 @@ export async function openPostgresService(address: string): Promise<DirectConnec
     endpoint,
     tls,
     url: (proxy) => urlOf(proxy).href,
-    erase: () => use(async (client) => void (await client.query(dropSchemas))),
+    async erase() {
+      await use((client) => client.query(dropSchemas));
+    },
     data: postgresData(use),
     close: () => pool.end(),
     sql: {

@@ -50,7 +50,9 @@ export class PostgresPool extends pg.Pool {
   }
 
   async use<T>(work: PostgresWork<T>): Promise<T> {
-    const connection = (await this.connect()) as PostgresConnection & pg.PoolClient;
+    const connection = await this.connect();
+    if (!(connection instanceof PostgresConnection))
+      throw new TypeError('pg ignored the Client option');
     try {
       const result = await work(connection);
       connection.release();
