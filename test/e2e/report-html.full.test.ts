@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { buildIndex, tableOf } from '../../src/history/model/build-index.ts';
 import { drawPicture } from '../../src/history/timeline/picture.ts';
 import type { RunReport } from '../../src/domain/run/run-report.ts';
-import { renderHtml } from '../../src/reports/run/html.ts';
+import { renderHtml } from '../../src/reports/run/document.ts';
 import { openBrowser, openPage } from '../helpers/browser.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { HistoryBuilder } from '../helpers/history-builder.ts';

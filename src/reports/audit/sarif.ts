@@ -9,7 +9,7 @@ import {
   type ResultState,
   type Severity,
 } from '../../domain/audit/audit-report.ts';
-import { findingText } from './terminal.ts';
+import { findingText } from './formats.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
 

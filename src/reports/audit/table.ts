@@ -13,7 +13,7 @@ import {
   remedyLines,
   sorted,
   stateWords,
-} from './terminal.ts';
+} from './formats.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
 

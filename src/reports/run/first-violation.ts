@@ -5,7 +5,7 @@ import type {
   InvariantReport,
   RunReport,
 } from '../../domain/run/run-report.ts';
-import { element } from '../html-page.ts';
+import { element } from '../writers/html.ts';
 import { cellName, invariantTone } from './words.ts';
 
 interface Violation {

@@ -11,7 +11,7 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import type { AuditProfile } from '../../../domain/audit/profile.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { auditJson, auditJunit, auditMarkdown } from '../../../reports/audit/terminal.ts';
+import { auditJson, auditJunit, auditMarkdown } from '../../../reports/audit/formats.ts';
 import { explainCheck, renderCheckList } from '../../../reports/audit/checks.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { hang } from '../../../platform/terminal/width.ts';

@@ -27,8 +27,8 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
   addOutputOption(command, runFormats).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {
     const { readMergedRun, reportOf } = await import('../../saved-shards.ts');
-    const { printRun } = await import('../run/output.ts');
-    const { runExitWith: exitOf } = await import('../run/places.ts');
+    const { printRun } = await import('./output.ts');
+    const { runExitWith: exitOf } = await import('./files.ts');
     const { printAppReport } = await import('../test/output.ts');
     const found = readMergedRun(runs, options.out);
     await ('folder' in found

@@ -22,7 +22,7 @@ import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
 import type { RunOptions } from './options.ts';
 import { permissionsOf } from './permission.ts';
-import { requirePlaces } from './places.ts';
+import { requirePlaces } from '../report/files.ts';
 import { readScenarios, toScenario } from './scenario-files.ts';
 import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
 import { loadFeature } from '../../../domain/feature.ts';

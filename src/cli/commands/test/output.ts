@@ -2,14 +2,14 @@
 import { join } from 'node:path';
 import { sealAppReport } from '../../../chaos/store/stored-app-report.ts';
 import type { AppReport } from '../../../domain/run/app-report.ts';
-import { renderAppHtml } from '../../../reports/app/html.ts';
+import { renderAppHtml } from '../../../reports/app/document.ts';
 import { renderAppJunit } from '../../../reports/app/junit.ts';
 import { renderAppMarkdown } from '../../../reports/app/markdown.ts';
 import { renderAppTerminal } from '../../../reports/app/terminal.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
 import { paintFor, type RunFormat } from '../../output.ts';
-import { writeReportFile } from '../run/places.ts';
+import { writeReportFile } from '../report/files.ts';
 import type { TestOptions } from './options.ts';
 
 const renderers = {

@@ -18,7 +18,7 @@ import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
 import { targetFlag } from '../../target-options.ts';
 import { version } from '../../version.ts';
-import { runExitWith, requirePlaces, printFiles } from '../run/places.ts';
+import { runExitWith, requirePlaces, printFiles } from '../report/files.ts';
 import {
   overridesOf,
   requirePermission,

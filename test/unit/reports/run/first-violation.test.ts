@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { InvariantReport, RunReport } from '../../../../src/domain/run/run-report.ts';
 import { firstViolation } from '../../../../src/reports/run/first-violation.ts';
-import { renderHtml } from '../../../../src/reports/run/html.ts';
+import { renderHtml } from '../../../../src/reports/run/document.ts';
 import { hostileReport } from '../../../helpers/hostile-report.ts';
 
 const violation = (

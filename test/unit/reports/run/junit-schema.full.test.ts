@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { auditJunit } from '../../../../src/reports/audit/terminal.ts';
+import { auditJunit } from '../../../../src/reports/audit/formats.ts';
 import { checkJunit } from '../../../../src/reports/check-results.ts';
 import { renderJunit } from '../../../../src/reports/run/junit.ts';
 import { hostileReport, hostileText } from '../../../helpers/hostile-report.ts';

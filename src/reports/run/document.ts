@@ -9,7 +9,7 @@ import type {
 } from '../../domain/run/run-report.ts';
 import type { RunPicture } from '../../domain/run/run-picture.ts';
 import { escapeXml } from '../../platform/terminal/escape.ts';
-import { element, htmlPage, table, timelineHtml } from '../html-page.ts';
+import { element, htmlPage, table, timelineHtml } from '../writers/html.ts';
 import { firstViolation, violationHtml } from './first-violation.ts';
 import {
   byScenario,

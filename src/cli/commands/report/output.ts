@@ -5,7 +5,7 @@ import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { renderJunit } from '../../../reports/run/junit.ts';
-import { renderHtml } from '../../../reports/run/html.ts';
+import { renderHtml } from '../../../reports/run/document.ts';
 import { renderMarkdown } from '../../../reports/run/markdown.ts';
 import { renderRun } from '../../../reports/run/terminal.ts';
 import type { Io } from '../../io.ts';

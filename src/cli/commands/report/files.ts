@@ -11,7 +11,7 @@ import type { RunReport } from '../../../domain/run/run-report.ts';
 import { renderJunit } from '../../../reports/run/junit.ts';
 import { renderMarkdown } from '../../../reports/run/markdown.ts';
 import type { Io } from '../../io.ts';
-import type { RunOptions } from './options.ts';
+import type { RunOptions } from '../run/options.ts';
 import { runHtml, runJson } from './output.ts';
 
 /** @throws {UsageError} `bad-out` if a report path is not writable */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { auditJson, auditJunit, auditMarkdown } from '../../../../src/reports/audit/terminal.ts';
+import { auditJson, auditJunit, auditMarkdown } from '../../../../src/reports/audit/formats.ts';
 import { renderAudit } from '../../../../src/reports/audit/table.ts';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { evidence, report } from './audit-report.ts';

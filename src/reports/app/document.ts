@@ -8,7 +8,7 @@ import type {
 } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import { escapeXml } from '../../platform/terminal/escape.ts';
-import { element, htmlPage, table, timelineHtml } from '../html-page.ts';
+import { element, htmlPage, table, timelineHtml } from '../writers/html.ts';
 import {
   adviceLines,
   conflictLegend,

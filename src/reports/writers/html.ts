@@ -3,11 +3,11 @@
  * its timelines work without script, in print, and in dark mode.
  */
 import { readFileSync } from 'node:fs';
-import type { RunPicture } from '../domain/run/run-picture.ts';
-import { escapeXml } from '../platform/terminal/escape.ts';
-import { placeLabels } from './place-labels.ts';
-import { pictureDefinitions, renderPicture } from './picture-svg.ts';
-import { axisTicks } from './time-axis.ts';
+import type { RunPicture } from '../../domain/run/run-picture.ts';
+import { escapeXml } from '../../platform/terminal/escape.ts';
+import { placeLabels } from '../place-labels.ts';
+import { pictureDefinitions, renderPicture } from '../picture-svg.ts';
+import { axisTicks } from '../time-axis.ts';
 
 export function htmlPage(title: string, sections: readonly string[]): string {
   const policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
@@ -32,7 +32,7 @@ ${asset('page.js')}</script>
 }
 
 function asset(name: string): string {
-  return readFileSync(new URL(`./page/${name}`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../page/${name}`, import.meta.url), 'utf8');
 }
 
 export function element(tag: string, text: string, className?: string): string {
