@@ -1,16 +1,12 @@
-/** Renders history verdicts as a table with minimal witnesses, as JSON and as JUnit XML. */
+/** Renders history verdicts as a table with minimal witnesses, as JSON and as test cases. */
 import type { JudgedHistory, JudgedResult } from '../domain/run/check-report.ts';
 import type { Verdict } from '../domain/run/verdict.ts';
-import { escapeXml, printable } from '../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../platform/terminal/json.ts';
 import type { Paint } from '../platform/terminal/paint.ts';
 import { verdictWords } from './run/words.ts';
 import { ColumnLayout, type Column } from '../platform/terminal/table.ts';
-
-/** Histories contain untrusted text, so escape it and join its lines. */
-function clean(text: string): string {
-  return printable(text).replaceAll('\n', ' ');
-}
+import type { CaseResult, TestResults, Tone } from './model.ts';
+import { oneLine } from './writers/terminal.ts';
 
 /** Whether the invariant was skipped because the history has only client events. */
 export function isNotChecked(result: JudgedResult): boolean {
@@ -32,7 +28,7 @@ export function renderCheck(
   fitTo: number | undefined,
 ): readonly string[] {
   return histories.flatMap((history) => [
-    ...(histories.length > 1 ? [paint.heading(clean(history.file))] : []),
+    ...(histories.length > 1 ? [paint.heading(oneLine(history.file))] : []),
     ...table(history, paint, fitTo),
     ...witnesses(history, paint),
     ...(histories.length > 1 ? [''] : []),
@@ -48,7 +44,7 @@ function table(history: JudgedHistory, paint: Paint, fitTo: number | undefined):
       title: 'VERDICT',
       cell: ({ verdict, notChecked }) =>
         notChecked === true ? 'not checked' : verdictWords[verdict],
-      paint: (padded, { verdict }) => paintVerdict(padded, verdict, paint),
+      paint: (padded, { verdict }) => paint[verdictTones[verdict]](padded),
     },
     { title: 'NOTE', cell: ({ note }) => note },
   ];
@@ -66,7 +62,7 @@ function rowsOf({ results, locks }: JudgedHistory): readonly Row[] {
     if (verdict === 'not-exercised' && !notChecked && locks > 1) {
       idle.set(invariant, (idle.get(invariant) ?? 0) + 1);
     } else {
-      rows.push({ invariant, lock: clean(lock ?? ''), verdict, notChecked, note: clean(note) });
+      rows.push({ invariant, lock: oneLine(lock ?? ''), verdict, notChecked, note: oneLine(note) });
     }
   }
   for (const [invariant, amount] of idle) {
@@ -76,19 +72,24 @@ function rowsOf({ results, locks }: JudgedHistory): readonly Row[] {
   return rows;
 }
 
-function paintVerdict(text: string, verdict: Verdict, paint: Paint): string {
-  if (verdict === 'held') return paint.good(text);
-  if (verdict === 'violated') return paint.bad(text);
-  return verdict === 'inconclusive' ? paint.warn(text) : paint.faint(text);
+const verdictTones: Readonly<Record<Verdict, Tone>> = {
+  held: 'good',
+  violated: 'bad',
+  inconclusive: 'warn',
+  'not-exercised': 'faint',
+};
+
+function nameOf({ invariant, lock }: JudgedResult): string {
+  return lock === undefined ? invariant : `${invariant} of ${lock}`;
 }
 
 function witnesses({ results }: JudgedHistory, paint: Paint): readonly string[] {
   return results
     .filter(({ verdict }) => verdict === 'violated')
-    .flatMap(({ invariant, lock, witnessLines }) => [
+    .flatMap((result) => [
       '',
-      paint.heading(clean(lock === undefined ? invariant : `${invariant} of ${lock}`)),
-      ...witnessLines.map((line) => `  ${clean(line)}`),
+      paint.heading(oneLine(nameOf(result))),
+      ...result.witnessLines.map((line) => `  ${oneLine(line)}`),
     ]);
 }
 
@@ -100,40 +101,17 @@ export function checkJson(histories: readonly JudgedHistory[]): string {
  * One suite per history, one case per result. An unexercised invariant is skipped unless it was
  * requested.
  */
-export function checkJunit(histories: readonly JudgedHistory[]): string {
-  const all = histories.flatMap(({ results }) => results);
-  const suites = histories.map(
-    ({ file, results }) =>
-      `  <testsuite name="${escapeXml(file)}" ${counts(results)} skipped="${countOf(results, 'skipped')}">\n${results.map((result) => caseXml(file, result)).join('')}  </testsuite>\n`,
-  );
-  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="fencepost check" ${counts(all)}>\n${suites.join('')}</testsuites>\n`;
+export function checkTestResults(histories: readonly JudgedHistory[]): TestResults {
+  const suites = histories.map(({ file, results }) => ({
+    name: file,
+    cases: results.map((result) => ({ name: nameOf(result), result: caseResult(result) })),
+  }));
+  return { name: 'fencepost check', suites, alwaysCountSkipped: true };
 }
 
-function caseXml(file: string, result: JudgedResult): string {
-  const { invariant, lock, note, witnessLines } = result;
-  const name = lock === undefined ? invariant : `${invariant} of ${lock}`;
-  const kind = problemOf(result);
-  const head = `    <testcase classname="${escapeXml(file)}" name="${escapeXml(name)}"`;
-  if (kind === undefined) return `${head}/>\n`;
-  if (kind === 'skipped') return `${head}><skipped message="${escapeXml(note)}"/></testcase>\n`;
-  const text = escapeXml([note, ...witnessLines].join('\n'));
-  return `${head}><${kind} message="${verdictWords[result.verdict]}">${text}</${kind}></testcase>\n`;
-}
-
-function problemOf({ verdict, named }: JudgedResult): 'failure' | 'error' | 'skipped' | undefined {
+function caseResult({ verdict, named, note, witnessLines }: JudgedResult): CaseResult | undefined {
   if (verdict === 'held') return undefined;
-  if (verdict === 'violated') return 'failure';
-  return verdict === 'not-exercised' && !named ? 'skipped' : 'error';
-}
-
-/** Omits `skipped`, which the JUnit schema does not allow on <testsuites>. */
-function counts(results: readonly JudgedResult[]): string {
-  return `tests="${results.length}" failures="${countOf(results, 'failure')}" errors="${countOf(results, 'error')}"`;
-}
-
-function countOf(
-  results: readonly JudgedResult[],
-  wanted: 'failure' | 'error' | 'skipped',
-): number {
-  return results.filter((result) => problemOf(result) === wanted).length;
+  if (verdict === 'not-exercised' && !named) return { kind: 'skipped', message: note };
+  const kind = verdict === 'violated' ? 'failure' : 'error';
+  return { kind, message: verdictWords[verdict], details: [note, ...witnessLines] };
 }

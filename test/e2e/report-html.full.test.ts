@@ -8,7 +8,8 @@ import { z } from 'zod';
 import { buildIndex, tableOf } from '../../src/history/model/build-index.ts';
 import { drawPicture } from '../../src/history/timeline/picture.ts';
 import type { RunReport } from '../../src/domain/run/run-report.ts';
-import { renderHtml } from '../../src/reports/run/document.ts';
+import { runDocument } from '../../src/reports/run/document.ts';
+import { writeHtml } from '../../src/reports/writers/html.ts';
 import { openBrowser, openPage } from '../helpers/browser.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { HistoryBuilder } from '../helpers/history-builder.ts';
@@ -200,10 +201,7 @@ describe('the HTML report of a synthetic history', () => {
       .write(hostileText, [10, 15], 1n, 'refused', { invoke: { subject: hostileText } })
       .build();
     const picture = drawPicture(buildIndex(tableOf(history)), []);
-    const url = write(
-      'hostile.html',
-      renderHtml(hostileReport, () => picture),
-    );
+    const url = write('hostile.html', writeHtml(runDocument(hostileReport, () => picture)));
     const { page, unwanted } = await openPage(browser, url);
     expect(await page.locator('body').innerText()).toContain('<script>alert(1)</script>');
     expect(await page.locator('script').count()).toBe(1);
@@ -219,7 +217,7 @@ describe('the HTML report of a synthetic history', () => {
       .build();
     expect(history.events).toHaveLength(3);
     const picture = drawPicture(buildIndex(tableOf(history)), []);
-    const html = renderHtml(hostileReport, () => picture);
+    const html = writeHtml(runDocument(hostileReport, () => picture));
     const { page, unwanted } = await openPage(browser, write('short.html', html));
     const timeline = page.locator('.timeline').first();
     const held = await timeline.locator('.bar.held rect').first().boundingBox();
@@ -246,10 +244,7 @@ describe('the HTML report of a synthetic history', () => {
     const report: RunReport = hostileReport;
     const { page, unwanted } = await openPage(
       browser,
-      write(
-        'long.html',
-        renderHtml(report, () => picture),
-      ),
+      write('long.html', writeHtml(runDocument(report, () => picture))),
     );
     expect(await page.locator('body').innerText()).toContain('1500 of 3000 operations are marked');
     await page.locator('button[data-do="in"]').first().click();

@@ -5,11 +5,12 @@ import {
   unrepeatedTexts,
   type AppReport,
   type Finding,
+  type InvariantVerdict,
   type ScheduleStep,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
 import { isFailure, needOf } from '../../domain/run/app-verdicts.ts';
-import type { Tone } from './text.ts';
+import { table, type Span, type Table, type TonedText } from '../model.ts';
 
 const needTitles: Readonly<Record<FaultNeed, string>> = {
   'no-fault': 'With no fault',
@@ -28,10 +29,8 @@ export interface Exhibit {
   readonly replay: string;
 }
 
-export interface NeedGroup {
+interface NeedGroup extends TonedText {
   readonly title: string;
-  readonly result: string;
-  readonly tone: Tone;
   readonly exhibits: readonly Exhibit[];
 }
 
@@ -45,21 +44,18 @@ export function needGroups({ findings, trials }: AppReport): readonly NeedGroup[
   });
 }
 
-function groupResult(
-  findings: readonly Finding[],
-  trials: readonly TrialReport[],
-): Pick<NeedGroup, 'result' | 'tone'> {
+function groupResult(findings: readonly Finding[], trials: readonly TrialReport[]): TonedText {
   const names = (some: readonly Finding[]): string =>
     [...new Set(some.map(({ invariant }) => invariant))].join(', ');
   const failures = findings.filter(isFailure);
-  if (failures.length > 0) return { result: `VIOLATED ${names(failures)}`, tone: 'bad' };
+  if (failures.length > 0) return { text: `VIOLATED ${names(failures)}`, tone: 'bad' };
   const open = findings.filter(({ tolerated }) => tolerated === undefined);
-  if (open.length > 0) return { result: `unconfirmed ${names(open)}`, tone: 'warn' };
-  if (findings.length > 0) return { result: `tolerated ${names(findings)}`, tone: 'warn' };
+  if (open.length > 0) return { text: `unconfirmed ${names(open)}`, tone: 'warn' };
+  if (findings.length > 0) return { text: `tolerated ${names(findings)}`, tone: 'warn' };
   const passed = trials.filter(({ outcome }) => outcome === 'passed').length;
   if (passed === 0 || trials.some(({ outcome }) => outcome === 'inconclusive'))
-    return { result: 'inconclusive', tone: 'warn' };
-  return { result: `no violation in ${amount(passed, 'trial')}`, tone: 'good' };
+    return { text: 'inconclusive', tone: 'warn' };
+  return { text: `no violation in ${amount(passed, 'trial')}`, tone: 'good' };
 }
 
 function exhibitsOf(findings: readonly Finding[]): readonly Exhibit[] {
@@ -74,7 +70,7 @@ function exhibitsOf(findings: readonly Finding[]): readonly Exhibit[] {
     }));
 }
 
-export function stepText({ text, folded }: ScheduleStep): string {
+export function scheduleText({ text, folded }: ScheduleStep): string {
   return folded === undefined ? text : `… ${text}`;
 }
 
@@ -103,26 +99,28 @@ function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string
   return expiry === 'natural' ? ['Confirmed: the lease had run its full time.'] : [];
 }
 
-export interface VerdictRow {
-  readonly invariant: string;
-  readonly result: string;
-  readonly tone: Tone;
+export function verdictTable({
+  verdicts = [],
+  findings,
+  trials,
+}: AppReport): Table<Span> | undefined {
+  const rows = (trials.length === 0 ? [] : verdicts).map((one) => [
+    { text: one.invariant },
+    verdictOf(one, findings),
+  ]);
+  return table(['', 'verdict'], rows);
 }
 
-export function verdictRows({ verdicts = [], findings, trials }: AppReport): readonly VerdictRow[] {
-  return (trials.length === 0 ? [] : verdicts).map(({ invariant, verdict, trials: count }) => {
-    if (verdict === 'held')
-      return { invariant, result: `held in ${amount(count, 'trial')}`, tone: 'good' };
-    const own = findings.filter((finding) => finding.invariant === invariant);
-    if (own.length === 0) return { invariant, result: 'not exercised', tone: 'faint' };
-    const [first] = own.filter(isFailure);
-    if (first !== undefined)
-      return {
-        invariant,
-        result: `VIOLATED ${needTitles[needOf(first)].toLowerCase()}`,
-        tone: 'bad',
-      };
-    const result = verdict === 'violated' ? 'violated, an accepted risk' : 'unconfirmed violation';
-    return { invariant, result, tone: 'warn' };
-  });
+function verdictOf(
+  { invariant, verdict, trials }: InvariantVerdict,
+  findings: readonly Finding[],
+): TonedText {
+  if (verdict === 'held') return { text: `held in ${amount(trials, 'trial')}`, tone: 'good' };
+  const own = findings.filter((finding) => finding.invariant === invariant);
+  if (own.length === 0) return { text: 'not exercised', tone: 'faint' };
+  const [first] = own.filter(isFailure);
+  if (first !== undefined)
+    return { text: `VIOLATED ${needTitles[needOf(first)].toLowerCase()}`, tone: 'bad' };
+  const text = verdict === 'violated' ? 'violated, an accepted risk' : 'unconfirmed violation';
+  return { text, tone: 'warn' };
 }

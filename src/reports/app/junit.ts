@@ -1,58 +1,46 @@
-/** An application report as JUnit XML: one case per trial, and one for the evidence as a whole. */
+/** The test cases of an application report: one per trial, and one for the evidence as a whole. */
 import type { AppReport, TrialReport } from '../../domain/run/app-report.ts';
-import { junitDocument, type Case } from '../run/junit.ts';
+import type { CaseResult, TestCase, TestResults } from '../model.ts';
+import { problemText } from '../problem-text.ts';
 import { adviceLines } from './findings.ts';
-import { problemText, resultOf, rowLines, trialTitle, violationTitle } from './text.ts';
+import { resultOf, trialTitle, violationLines } from './text.ts';
 
-export function renderAppJunit(report: AppReport): string {
-  const { name, problems, tookMs, outcome } = report;
-  const text = problems.map(problemText).join('\n');
-  const evidence: Case = {
-    name: 'evidence',
-    problem:
-      problems[0] === undefined ? undefined : { kind: 'error', message: problems[0].message, text },
-    skipped: outcome === 'listed' || outcome === 'empty' ? 'nothing was tested' : undefined,
-  };
+export function appTestResults(report: AppReport): TestResults {
+  const { name, tookMs } = report;
+  const casesOf = (trials: readonly TrialReport[], suffix: string): readonly TestCase[] =>
+    trials.map((trial) => ({
+      name: `${trial.id}${suffix}: ${trialTitle(trial)}`,
+      result: trialResult(trial, report),
+    }));
   const cases = [
-    ...report.trials.map((trial) => caseOf(trial, '', report)),
-    ...report.confirmations.map((trial) => caseOf(trial, ' (natural expiry)', report)),
-    evidence,
+    ...casesOf(report.trials, ''),
+    ...casesOf(report.confirmations, ' (natural expiry)'),
+    { name: 'evidence', result: evidenceResult(report) },
   ];
-  return junitDocument([{ name, cases, tookMs }], tookMs);
+  return { name: 'fencepost', suites: [{ name, cases, tookMs }], tookMs };
 }
 
-function caseOf(trial: TrialReport, suffix: string, report: AppReport): Case {
-  const name = `${trial.id}${suffix}: ${trialTitle(trial)}`;
-  if (trial.problem !== undefined) {
-    return {
-      name,
-      problem: { kind: 'error', message: trial.problem.message, text: problemText(trial.problem) },
-    };
+function evidenceResult({ problems, outcome }: AppReport): CaseResult | undefined {
+  if (problems[0] !== undefined)
+    return { kind: 'error', message: problems[0].message, details: problems.map(problemText) };
+  const isUntested = outcome === 'listed' || outcome === 'empty';
+  return isUntested ? { kind: 'skipped', message: 'nothing was tested' } : undefined;
+}
+
+function trialResult(trial: TrialReport, report: AppReport): CaseResult | undefined {
+  const { problem, outcome, note, violations } = trial;
+  if (problem !== undefined)
+    return { kind: 'error', message: problem.message, details: [problemText(problem)] };
+  if (outcome !== 'violated')
+    return note === undefined ? undefined : { kind: 'skipped', message: note };
+  if (violations.every(({ tolerated }) => tolerated !== undefined)) {
+    const risks = violations.map(({ invariant, tolerated = '' }) => `${invariant}: ${tolerated}`);
+    return { kind: 'skipped', message: `accepted risk, ${risks.join('; ')}` };
   }
-  if (trial.outcome !== 'violated') return { name, problem: undefined, skipped: trial.note };
-  if (trial.violations.every(({ tolerated }) => tolerated !== undefined)) {
-    const risks = trial.violations.map(
-      ({ invariant, tolerated = '' }) => `${invariant}: ${tolerated}`,
-    );
-    return { name, problem: undefined, skipped: `accepted risk, ${risks.join('; ')}` };
-  }
-  const { result, tone } = resultOf([trial], report);
-  const lines = [
-    ...trial.violations.flatMap((violation) => [violationTitle(violation), ...rowLines(violation)]),
-    ...report.findings
-      .filter((finding) => finding.trial === trial.id)
-      .flatMap((finding) => [
-        ...finding.interleaving,
-        ...adviceLines(finding),
-        `Replay: ${finding.replay}`,
-      ]),
-  ];
-  return {
-    name,
-    problem: {
-      kind: tone === 'bad' ? 'failure' : 'error',
-      message: result,
-      text: lines.join('\n'),
-    },
-  };
+  const { text, tone } = resultOf([trial], report);
+  const advice = report.findings
+    .filter((finding) => finding.trial === trial.id)
+    .flatMap((one) => [...one.interleaving, ...adviceLines(one), `Replay: ${one.replay}`]);
+  const details = [...violationLines(trial), ...advice];
+  return { kind: tone === 'bad' ? 'failure' : 'error', message: text, details };
 }

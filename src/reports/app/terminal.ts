@@ -3,19 +3,20 @@ import type { AppReport, ScheduleStep } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
+import { problemText } from '../problem-text.ts';
+import { tableLines } from '../writers/terminal.ts';
 import {
   adviceLines,
   conflictLegend,
   needGroups,
-  stepText,
-  verdictRows,
+  scheduleText,
+  verdictTable,
   type Exhibit,
 } from './findings.ts';
 import {
   coverageLines,
   faultTables,
   headline,
-  problemText,
   rowLines,
   summary,
   tones,
@@ -47,18 +48,19 @@ export function renderAppTerminal(
     ...[...new Set(findings.flatMap(adviceLines))].map((line) => wrap(`  ${line}`, 4)),
     `  Replay: ${printable(replay)}`,
   ];
-  const groups = needGroups(report).flatMap(({ title, result, tone, exhibits }) => {
+  const groups = needGroups(report).flatMap(({ title, text, tone, exhibits }) => {
     const [first = [], ...others] = exhibits.map(exhibitLines);
-    return [[paint[tone](wrap(`${title}: ${result}`)), ...first], ...others];
+    return [[paint[tone](wrap(`${title}: ${text}`)), ...first], ...others];
   });
   const coverage = coverageLines(report).map((line) => wrap(`  - ${line}`, 4));
+  const [, ...verdicts] = tableLines(verdictTable(report), paint);
   const blocks = [
     [paint.heading(wrap(headline(report)))],
     ...faultTables(report).map((table) =>
       pointTable(table, report, paint, columns ?? defaultColumns),
     ),
     ...groups,
-    verdictLines(report, paint),
+    verdicts.length === 0 ? [] : ['Invariants:', ...verdicts],
     report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
     coverage.length === 0 ? [] : ['Not covered:', ...coverage],
     (report.speedHints ?? []).map((hint) => wrap(hint)),
@@ -82,7 +84,7 @@ function scheduleLines(
   const offset = Math.min(maxColumnOffset, Math.floor(width * 0.4));
   const lines = steps.map((step, index) => {
     const indent = step.instance === 'A' ? 0 : offset;
-    const text = fitCells(printable(stepText(step)), width - offset);
+    const text = fitCells(printable(scheduleText(step)), width - offset);
     const mark = step.conflict === true ? '!' : ' ';
     const line = `  ${mark}${String(index + 1).padStart(3)}  ${' '.repeat(indent)}${text}`;
     if (step.conflict === true) return paint.bad(line);
@@ -96,37 +98,25 @@ function scheduleLines(
   ];
 }
 
-function verdictLines(report: AppReport, paint: Paint): readonly string[] {
-  const rows = verdictRows(report);
-  const cells = Math.max(0, ...rows.map(({ invariant }) => displayWidth(printable(invariant))));
-  const lines = rows.map(
-    ({ invariant, result, tone }) =>
-      `  ${padCells(printable(invariant), cells)}  ${paint[tone](result)}`,
-  );
-  return lines.length === 0 ? [] : ['Invariants:', ...lines];
-}
-
 function pointTable(
   { fault, heading, rows }: FaultTable,
   report: AppReport,
   paint: Paint,
   columns: number,
 ): readonly string[] {
-  const widest = (field: 'channel' | 'request' | 'result'): number =>
-    Math.max(...rows.map((row) => displayWidth(row[field])));
-  const channelCells = widest('channel') + 2;
-  const cells = Math.max(
-    minRequestCells,
-    Math.min(channelCells + widest('request'), columns - widest('result') - 4),
-  );
+  const widest = (texts: readonly string[]): number => Math.max(...texts.map(displayWidth));
+  const channelCells = widest(rows.map(({ channel }) => channel)) + 2;
+  const requestCells = channelCells + widest(rows.map(({ request }) => request));
+  const freeCells = columns - widest(rows.map(({ result }) => result.text)) - 4;
+  const cells = Math.max(minRequestCells, Math.min(requestCells, freeCells));
   const left = (text: string): string => `  ${padCells(fitCells(printable(text), cells), cells)}  `;
   return [
     paint.faint(
       left(heading.includes(fault) ? heading : `${fault}: ${heading}`) +
         (report.outcome === 'listed' ? 'trial' : 'result'),
     ),
-    ...rows.flatMap(({ channel, request, result, tone }) =>
-      hang(result, 2, Math.max(20, columns - cells - 4)).map(
+    ...rows.flatMap(({ channel, request, result: { text, tone } }) =>
+      hang(text, 2, Math.max(20, columns - cells - 4)).map(
         (line, index) =>
           left(index === 0 ? padCells(channel, channelCells) + request : '') + paint[tone](line),
       ),

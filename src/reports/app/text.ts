@@ -6,7 +6,6 @@ import {
   pointText,
   trialId,
   variantTexts,
-  type AppProblem,
   type AppReport,
   type TrialReport,
   type Violation,
@@ -16,8 +15,7 @@ import { isFailure } from '../../domain/run/app-verdicts.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
-
-export type Tone = 'good' | 'warn' | 'bad' | 'faint';
+import type { Tone, TonedText } from '../model.ts';
 
 export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'], Tone>> = {
   passed: 'good',
@@ -75,11 +73,10 @@ export function summary(report: AppReport): string {
   ].join(' · ');
 }
 
-export interface PointRow {
+interface PointRow {
   readonly channel: string;
   readonly request: string;
-  readonly result: string;
-  readonly tone: Tone;
+  readonly result: TonedText;
 }
 
 export interface FaultTable {
@@ -97,18 +94,15 @@ export function faultTables(report: AppReport): readonly FaultTable[] {
       .map((spec): PointRow => {
         const id = trialId(spec);
         const row = { channel: spec.point.channel, request: placeText(spec) };
-        if (report.outcome === 'listed') return { ...row, result: id, tone: 'faint' };
+        if (report.outcome === 'listed') return { ...row, result: { text: id, tone: 'faint' } };
         const trials = report.trials.filter((trial) => plannedId(trial.id) === id);
-        return { ...row, ...resultOf(trials, report) };
+        return { ...row, result: resultOf(trials, report) };
       });
     return rows.length === 0 ? [] : { fault, heading: faultHeadings[fault], rows };
   });
 }
 
-export function resultOf(
-  trials: readonly TrialReport[],
-  { findings }: AppReport,
-): Pick<PointRow, 'result' | 'tone'> {
+export function resultOf(trials: readonly TrialReport[], { findings }: AppReport): TonedText {
   const violations = trials.flatMap((trial) => trial.violations);
   const open = violations.filter(({ tolerated }) => tolerated === undefined);
   const names = [...new Set((open.length > 0 ? open : violations).map((one) => one.invariant))];
@@ -118,14 +112,14 @@ export function resultOf(
     return findings.some(
       (one) => isFailure(one) && one.fault === trials[0]?.fault && names.includes(one.invariant),
     )
-      ? { result: `VIOLATED ${names.join(', ')}${later}`, tone: 'bad' }
-      : { result: `unconfirmed ${names.join(', ')}`, tone: 'warn' };
+      ? { text: `VIOLATED ${names.join(', ')}${later}`, tone: 'bad' }
+      : { text: `unconfirmed ${names.join(', ')}`, tone: 'warn' };
   }
-  if (names.length > 0) return { result: `tolerated ${names.join(', ')}`, tone: 'warn' };
+  if (names.length > 0) return { text: `tolerated ${names.join(', ')}`, tone: 'warn' };
   const trial = trials.find(({ outcome }) => outcome === 'inconclusive') ?? trials[0];
-  if (trial === undefined) return { result: 'not run', tone: 'faint' };
+  if (trial === undefined) return { text: 'not run', tone: 'faint' };
   return {
-    result: `${trial.outcome.replace('-', ' ')}${trial.blocked === undefined ? '' : ' (B blocked)'}`,
+    text: `${trial.outcome.replace('-', ' ')}${trial.blocked === undefined ? '' : ' (B blocked)'}`,
     tone: tones[trial.outcome],
   };
 }
@@ -155,13 +149,8 @@ export function rowLines({ rows = [], differences = [] }: Violation): readonly s
   ];
 }
 
-/** A problem in an older report may have no hint. */
-export function problemText({
-  code,
-  message,
-  hint = '',
-}: Omit<AppProblem, 'hint'> & { readonly hint?: string }): string {
-  return `Inconclusive (${code}): ${message}. ${hint}`.trim();
+export function violationLines({ violations }: TrialReport): readonly string[] {
+  return violations.flatMap((violation) => [violationTitle(violation), ...rowLines(violation)]);
 }
 
 export function coverageLines({

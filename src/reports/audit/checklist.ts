@@ -1,4 +1,4 @@
-/** Renders the checklist and its evidence as text, Markdown, HTML, JUnit XML and JSON. */
+/** The checklist and its evidence for a terminal, as JSON, as a document and as test cases. */
 import type {
   ChecklistReport,
   DecisionSeed,
@@ -6,10 +6,24 @@ import type {
   SourceResult,
   SourceState,
 } from '../../domain/audit/checklist.ts';
-import { escapeMarkdown, escapeXml, printable } from '../../platform/terminal/escape.ts';
+import { printable } from '../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../platform/terminal/json.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang } from '../../platform/terminal/width.ts';
+import {
+  blocksOf,
+  codeBlock,
+  list,
+  paragraph,
+  resultSection,
+  table,
+  type Block,
+  type ReportDocument,
+  type TestCase,
+  type TestResults,
+  type Tone,
+} from '../model.ts';
+import { oneLine } from '../writers/terminal.ts';
 
 const pointWords: Readonly<Record<PointResult['state'], string>> = {
   answered: 'yes ',
@@ -28,12 +42,9 @@ const sourceWords: Readonly<Record<SourceState, string>> = {
   idle: 'does not apply',
 };
 
-const decisionHeads = [
-  'Use case',
-  'Cost of a duplicate',
-  'Safer mechanism',
-  'Role of the lock',
-] as const;
+const decisionHeads = ['Use case', 'Cost of a duplicate', 'Safer mechanism', 'Role of the lock'];
+
+const nextTitle = 'To collect the missing evidence, run:';
 
 /** The width when the output is not a terminal. */
 const defaultColumns = 100;
@@ -53,14 +64,14 @@ export function renderChecklist(
     ...(id === 'alternatives' ? report.decisions.flatMap(decisionLines) : []),
   ];
   return [
-    paint.heading(`Checklist of ${clean(report.service)} at ${report.at}`),
+    paint.heading(`Checklist of ${oneLine(report.service)} at ${report.at}`),
     ...report.points.flatMap((point) => [
       ...questionLines(point, paint, columns),
       ...(verbose ? details(point) : briefLines(point)).flatMap((text) =>
         hang(' '.repeat(10) + text, 12, columns),
       ),
     ]),
-    ...nextLines(report, '  '),
+    ...nextLines(report),
     countsText(report) + (verbose ? '' : ' · use --verbose for details'),
   ];
 }
@@ -75,20 +86,19 @@ function briefLines({ state, sources }: PointResult): readonly string[] {
     ...shown.filter((one) => !absent.includes(one)).map(resultText),
     ...(absent.length === 0
       ? []
-      : [clean(`missing: ${absent.map(({ source }) => source).join(', ')}`)]),
+      : [oneLine(`missing: ${absent.map(({ source }) => source).join(', ')}`)]),
   ];
 }
 
-function nextLines({ next }: ChecklistReport, indent: string): readonly string[] {
-  if (next === undefined) return [];
-  const lines = `${next.collect}; \\\n${next.evaluate}`.split('\n');
-  return [
-    '',
-    'To collect the missing evidence, run:',
-    '',
-    ...lines.map((line) => indent + printable(line)),
-    '',
-  ];
+function nextCommand({ next }: ChecklistReport): string | undefined {
+  return next && `${next.collect}; \\\n${next.evaluate}`;
+}
+
+function nextLines(report: ChecklistReport): readonly string[] {
+  const lines = nextCommand(report)
+    ?.split('\n')
+    .map((line) => `  ${printable(line)}`);
+  return lines === undefined ? [] : ['', nextTitle, '', ...lines, ''];
 }
 
 function questionLines(
@@ -99,7 +109,7 @@ function questionLines(
   const word = wordOf(point);
   const head = `${word} ${String(point.number).padStart(2)}  `;
   const [first = '', ...more] = hang(head + point.question, head.length, columns);
-  return [paintPoint(point, paint) + first.slice(word.length), ...more];
+  return [paint[toneOf(point)](word) + first.slice(word.length), ...more];
 }
 
 function isRisk({ state }: SourceResult): boolean {
@@ -111,10 +121,9 @@ function wordOf({ state, sources }: PointResult): string {
   return state === 'answered' && sources.some(isRisk) ? 'RISK' : pointWords[state];
 }
 
-function paintPoint(point: PointResult, paint: Paint): string {
-  const word = wordOf(point);
-  if (word === pointWords.answered) return paint.good(word);
-  return point.state === 'failed' ? paint.bad(word) : paint.warn(word);
+function toneOf(point: PointResult): Tone {
+  if (wordOf(point) === pointWords.answered) return 'good';
+  return point.state === 'failed' ? 'bad' : 'warn';
 }
 
 function decisionLines(seed: DecisionSeed): readonly string[] {
@@ -125,17 +134,13 @@ function decisionLines(seed: DecisionSeed): readonly string[] {
 }
 
 function resultText({ source, state, text }: SourceResult): string {
-  return clean(`${sourceWords[state]}: ${source}: ${text}`);
+  return oneLine(`${sourceWords[state]}: ${source}: ${text}`);
 }
 
 function sourceText(result: SourceResult): string {
   const { state, next } = result;
   const hasNext = state !== 'ok' && state !== 'idle' && next !== undefined;
-  return resultText(result) + (hasNext ? clean(`; next: ${next}`) : '');
-}
-
-function clean(text: string): string {
-  return printable(text).replaceAll('\n', ' ');
+  return resultText(result) + (hasNext ? oneLine(`; next: ${next}`) : '');
 }
 
 function countsText({ points }: ChecklistReport): string {
@@ -148,95 +153,37 @@ export function checklistJson(report: ChecklistReport): string {
   return toJsonText({ schemaVersion, ...report });
 }
 
-/** For release tickets. */
-export function checklistMarkdown(report: ChecklistReport): string {
-  const points = report.points.flatMap((point) => [
-    `## ${point.number}. ${escapeMarkdown(point.question)}`,
-    '',
-    `**${point.state}**`,
-    '',
-    ...point.sources.map((source) => `- ${escapeMarkdown(sourceText(source))}`),
-    '',
-    ...(point.id === 'alternatives' ? decisionMarkdown(report.decisions) : []),
-  ]);
-  return [
-    `# Checklist of ${escapeMarkdown(report.service)}: ${report.verdict}`,
-    '',
-    escapeMarkdown(`${countsText(report)}. Evaluated at ${report.at}.`),
-    ...(report.next === undefined ? [''] : nextLines(report, '    ')),
-    ...points,
-  ].join('\n');
-}
-
-function decisionMarkdown(decisions: readonly DecisionSeed[]): readonly string[] {
-  const row = (cells: readonly string[]): string => `| ${cells.map(escapeMarkdown).join(' | ')} |`;
-  return [row(decisionHeads), '| --- | --- | --- | --- |', ...decisions.map(cellsOf).map(row), ''];
-}
-
-function cellsOf({ problem, cost, mechanism, lock }: DecisionSeed): readonly string[] {
-  return [problem, cost, mechanism, lock];
-}
-
-/** A self-contained page without scripts. */
-export function checklistHtml(report: ChecklistReport): string {
+export function checklistDocument(report: ChecklistReport): ReportDocument {
   const title = `Checklist of ${report.service}: ${report.verdict}`;
-  const points = report.points.map((point) => pointHtml(point, report.decisions));
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escapeXml(title)}</title>
-<style>:root { color-scheme: light dark; font-family: sans-serif } body { max-width: 60rem; margin: 2rem auto; padding: 0 1rem }
-.answered { color: #1a7f37 } .failed { color: #cf222e } .unanswered { color: #9a6700 }
-table { border-collapse: collapse } td, th { border: 1px solid; padding: .3rem; text-align: left }</style>
-</head>
-<body>
-<h1>${escapeXml(title)}</h1>
-<p>${escapeXml(`${countsText(report)}. Evaluated at ${report.at}.`)}</p>
-<ol>
-${points.join('\n')}
-</ol>
-<pre>${nextLines(report, '  ').map(escapeXml).join('\n')}</pre>
-</body>
-</html>
-`;
+  const blocks = blocksOf([
+    paragraph(`${countsText(report)}. Evaluated at ${report.at}.`),
+    paragraph(report.next && nextTitle),
+    codeBlock(nextCommand(report)),
+    ...report.points.map((point) => pointSection(point, report.decisions)),
+  ]);
+  return { title, verdict: title, blocks };
 }
 
-function pointHtml(point: PointResult, decisions: readonly DecisionSeed[]): string {
-  const sources = point.sources.map((source) => `<li>${escapeXml(sourceText(source))}</li>`);
-  const table = point.id === 'alternatives' ? decisionHtml(decisions) : '';
-  return `<li><strong class="${point.state}">${point.state}</strong> ${escapeXml(point.question)}<ul>${sources.join('')}</ul>${table}</li>`;
-}
-
-function decisionHtml(decisions: readonly DecisionSeed[]): string {
-  const row = (tag: string, cells: readonly string[]): string =>
-    `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`;
-  return `<table>${row('th', decisionHeads)}${decisions.map((seed) => row('td', cellsOf(seed))).join('')}</table>`;
+function pointSection(point: PointResult, decisions: readonly DecisionSeed[]): Block {
+  const rows = decisions.map((one) => [one.problem, one.cost, one.mechanism, one.lock]);
+  return resultSection(`${point.number}. ${point.question}`, [
+    paragraph({ text: point.state, tone: toneOf(point), style: 'strong' }),
+    list(point.sources.map(sourceText)),
+    point.id === 'alternatives' ? table(decisionHeads, rows) : undefined,
+  ]);
 }
 
 /** One test case per point. An unanswered point is an error, so that CI does not pass it. */
-export function checklistJunit({ points, service }: ChecklistReport): string {
-  const count = (state: PointResult['state']): number =>
-    points.filter((point) => point.state === state).length;
-  const counts = `tests="${points.length}" failures="${count('failed')}" errors="${count('unanswered')}"`;
-  return [
-    '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites name="fencepost checklist" ${counts}>`,
-    `  <testsuite name="${escapeXml(service)}" ${counts}>`,
-    ...points.map(caseXml),
-    '  </testsuite>',
-    '</testsuites>',
-    '',
-  ].join('\n');
+export function checklistTestResults({ points, service }: ChecklistReport): TestResults {
+  return { name: 'fencepost checklist', suites: [{ name: service, cases: points.map(caseOf) }] };
 }
 
-function caseXml({ number, id, question, state, sources }: PointResult): string {
-  const name = escapeXml(`${number} ${id}: ${question}`);
-  const head = `    <testcase classname="checklist" name="${name}"`;
-  if (state === 'answered') return `${head}/>`;
-  const tag = state === 'failed' ? 'failure' : 'error';
-  const text = escapeXml(sources.map(sourceText).join('\n'));
-  return `${head}><${tag} message="${state}">${text}</${tag}></testcase>`;
+function caseOf({ number, id, question, state, sources }: PointResult): TestCase {
+  const kind = state === 'failed' ? 'failure' : 'error';
+  const details = sources.map(sourceText);
+  return {
+    name: `${number} ${id}: ${question}`,
+    className: 'checklist',
+    result: state === 'answered' ? undefined : { kind, message: state, details },
+  };
 }

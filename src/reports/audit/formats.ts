@@ -1,4 +1,4 @@
-/** Renders complete audits as JSON, Markdown and JUnit XML. */
+/** The wording of audit results, and an audit as JSON, as a document and as test cases. */
 import {
   countsFrom,
   severities,
@@ -8,8 +8,18 @@ import {
   type Judgement,
   type ResultState,
 } from '../../domain/audit/audit-report.ts';
-import { escapeMarkdown, escapeXml, printable } from '../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../platform/terminal/json.ts';
+import {
+  blocksOf,
+  list,
+  paragraph,
+  section,
+  table,
+  type CaseResult,
+  type ReportDocument,
+  type TestResults,
+} from '../model.ts';
+import { oneLine } from '../writers/terminal.ts';
 
 export const stateWords: Readonly<Record<ResultState, string>> = {
   fail: 'FAIL',
@@ -24,7 +34,7 @@ const stateOrder: readonly ResultState[] = ['fail', 'unknown', 'waived', 'pass',
 export function fixLines({ fix, expiredWaiver }: AuditResult): readonly string[] {
   return [
     `fix: ${fix}`,
-    ...(expiredWaiver === undefined ? [] : [`waiver: ${clean(expiredWaiver)}`]),
+    ...(expiredWaiver === undefined ? [] : [`waiver: ${oneLine(expiredWaiver)}`]),
   ];
 }
 
@@ -36,7 +46,7 @@ export function remedyLines(result: AuditResult): readonly string[] {
     `seen: ${evidenceText(judgement)}`,
     ...(basis === undefined
       ? []
-      : [`severity ${severity}, because the lock purpose is ${clean(basis)}`]),
+      : [`severity ${severity}, because the lock purpose is ${oneLine(basis)}`]),
   ];
 }
 
@@ -52,31 +62,26 @@ export function findingText(result: AuditResult): string {
   const { waiver } = result;
   if (waiver === undefined) return foundText(result);
   const { owner, expires, reason } = waiver;
-  return `${clean(`waived until ${expires} by ${owner}: "${reason}"`)}; ${foundText(result)}`;
+  return `${oneLine(`waived until ${expires} by ${owner}: "${reason}"`)}; ${foundText(result)}`;
 }
 
 function foundText({ judgement, unknownAllowed }: AuditResult): string {
   switch (judgement.state) {
     case 'pass':
-      return clean(judgement.found);
+      return oneLine(judgement.found);
     case 'fail':
-      return clean(`${judgement.found}; expected ${judgement.wanted}`);
+      return oneLine(`${judgement.found}; expected ${judgement.wanted}`);
     case 'unknown': {
       const allowed = unknownAllowed ? ' (allowed)' : '';
-      return clean(`${judgement.reason}; ${judgement.remedy}${allowed}`);
+      return oneLine(`${judgement.reason}; ${judgement.remedy}${allowed}`);
     }
     case 'not-applicable':
-      return clean(judgement.reason);
+      return oneLine(judgement.reason);
   }
 }
 
 export function evidenceText({ evidence }: Judgement): string {
-  return clean(evidence.map(({ command, value }) => `${command}: ${value}`).join(' · '));
-}
-
-/** Escapes control characters and joins lines. */
-export function clean(text: string): string {
-  return printable(text).replaceAll('\n', ' ');
+  return oneLine(evidence.map(({ command, value }) => `${command}: ${value}`).join(' · '));
 }
 
 export function countsText({ results }: AuditReport): string {
@@ -108,85 +113,48 @@ function auditObject({ results, ...head }: AuditReport): object {
   return { ...head, checks };
 }
 
-/** For pull requests and tickets. */
-export function auditMarkdown(report: AuditReport): string {
+export function auditDocument(report: AuditReport): ReportDocument {
   const results = sorted(report.results);
-  const rows = results.map((result) =>
-    [stateWords[stateOf(result)], result.severity, result.id, result.title].concat(
-      findingText(result),
-    ),
-  );
-  const fixes = results.flatMap((result) =>
-    stateOf(result) === 'fail'
-      ? [`- ${result.id}: ${escapeMarkdown(remedyLines(result).join(' · '))}`]
-      : [],
-  );
-  return [
-    `# Audit of ${escapeMarkdown(report.target)}: ${report.verdict}`,
-    '',
-    escapeMarkdown(`${countsText(report)}. Queried ${report.server} at ${report.at}.`),
-    '',
-    '| | severity | check | | found |',
-    '| --- | --- | --- | --- | --- |',
-    ...rows.map((row) => `| ${row.map(escapeMarkdown).join(' | ')} |`),
-    ...(fixes.length === 0 ? [] : ['', '## What to do', '', ...fixes]),
-    '',
-  ].join('\n');
+  const rows = results.map((one) => [
+    stateWords[stateOf(one)],
+    one.severity,
+    one.id,
+    one.title,
+    findingText(one),
+  ]);
+  const fixes = results
+    .filter((result) => stateOf(result) === 'fail')
+    .map((result) => `${result.id}: ${remedyLines(result).join(' · ')}`);
+  const title = `Audit of ${report.target}: ${report.verdict}`;
+  const blocks = blocksOf([
+    paragraph(`${countsText(report)}. Queried ${report.server} at ${report.at}.`),
+    table(['', 'severity', 'check', '', 'found'], rows),
+    section('What to do', [list(fixes)]),
+  ]);
+  return { title, verdict: title, blocks };
 }
 
 /**
  * One suite per target, one case per check. Findings that do not affect the exit code are skipped
  * cases.
  */
-export function auditJunit(reports: readonly AuditReport[]): string {
-  const suites = reports.map(suiteOf);
-  const all = suites.flatMap(({ kinds }) => kinds);
-  return [
-    '<?xml version="1.0" encoding="UTF-8"?>',
-    // The JUnit schema allows `skipped` on <testsuite>, but not on <testsuites>.
-    `<testsuites name="fencepost audit" ${countsOf(all)}>`,
-    ...suites.flatMap(({ lines }) => lines),
-    '</testsuites>',
-    '',
-  ].join('\n');
+export function auditTestResults(reports: readonly AuditReport[]): TestResults {
+  const suites = reports.map((report) => ({
+    name: report.target,
+    cases: report.results.map((result) => ({
+      name: `${result.id} ${result.title}`,
+      className: `audit.${result.severity}`,
+      result: caseResult(result, report),
+    })),
+  }));
+  return { name: 'fencepost audit', suites, alwaysCountSkipped: true };
 }
 
-function suiteOf(report: AuditReport): {
-  readonly kinds: readonly (Problem | undefined)[];
-  readonly lines: readonly string[];
-} {
-  const kinds = report.results.map((result) => problemOf(result, report));
-  const skipped = kinds.filter((kind) => kind === 'skipped').length;
-  const name = escapeXml(report.target);
-  const lines = [
-    `  <testsuite name="${name}" ${countsOf(kinds)} skipped="${skipped}">`,
-    ...report.results.map((result, at) => caseXml(result, kinds[at])),
-    '  </testsuite>',
-  ];
-  return { kinds, lines };
-}
-
-function countsOf(kinds: readonly (Problem | undefined)[]): string {
-  const count = (wanted: Problem): number => kinds.filter((kind) => kind === wanted).length;
-  return `tests="${kinds.length}" failures="${count('failure')}" errors="${count('error')}"`;
-}
-
-type Problem = 'failure' | 'error' | 'skipped';
-
-function problemOf(result: AuditResult, { failOn }: AuditReport): Problem | undefined {
+function caseResult(result: AuditResult, { failOn }: AuditReport): CaseResult | undefined {
   const state = stateOf(result);
   if (state === 'pass') return undefined;
-  if (!countsFrom(failOn, result) || state === 'not-applicable') return 'skipped';
-  if (state === 'fail') return 'failure';
-  return state === 'waived' || result.unknownAllowed ? 'skipped' : 'error';
-}
-
-function caseXml(result: AuditResult, kind: Problem | undefined): string {
-  const { id, title, severity } = result;
-  const head = `    <testcase classname="audit.${severity}" name="${escapeXml(`${id} ${title}`)}"`;
-  if (kind === undefined) return `${head}/>`;
-  const message = `${stateWords[stateOf(result)]}: ${findingText(result)}`;
-  if (kind === 'skipped') return `${head}><skipped message="${escapeXml(message)}"/></testcase>`;
-  const text = escapeXml(remedyLines(result).join('\n'));
-  return `${head}><${kind} message="${escapeXml(message)}">${text}</${kind}></testcase>`;
+  const message = `${stateWords[state]}: ${findingText(result)}`;
+  const isBlocking = state === 'fail' || (state === 'unknown' && !result.unknownAllowed);
+  if (!isBlocking || !countsFrom(failOn, result)) return { kind: 'skipped', message };
+  return { kind: state === 'fail' ? 'failure' : 'error', message, details: remedyLines(result) };
 }

@@ -16,6 +16,7 @@ import {
 } from './formats.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
+import type { Tone } from '../model.ts';
 
 export interface AuditTableOptions {
   readonly paint: Paint;
@@ -24,6 +25,14 @@ export interface AuditTableOptions {
   /** Also show the evidence and rationale of every check, including passed ones. */
   readonly verbose?: boolean;
 }
+
+const stateTones: Readonly<Record<ResultState, Tone>> = {
+  pass: 'good',
+  fail: 'bad',
+  unknown: 'warn',
+  waived: 'warn',
+  'not-applicable': 'faint',
+};
 
 /** The minimum width of a finding next to the title column. */
 const minFindingWidth = 48;
@@ -88,7 +97,7 @@ function resultLines(
     titles === undefined
       ? hang(`${head}${result.title}: ${finding}`, indent, columns)
       : hang(`${head}${padCells(result.title, titles)}  ${finding}`, indent + titles + 2, columns);
-  return [paintState(word, state, paint) + first.slice(word.length), ...more];
+  return [paint[stateTones[state]](word) + first.slice(word.length), ...more];
 }
 
 /** Prints a long remedy only once. Later unknown results refer to it, as in `see R11`. */
@@ -122,10 +131,4 @@ function detailLines(
     `why: ${result.why}`,
     ...(failed ? remedyLines(result) : seen === '' ? [] : [`seen: ${seen}`]),
   ];
-}
-
-function paintState(text: string, state: ResultState, paint: Paint): string {
-  if (state === 'pass') return paint.good(text);
-  if (state === 'fail') return paint.bad(text);
-  return state === 'unknown' || state === 'waived' ? paint.warn(text) : paint.faint(text);
 }

@@ -1,6 +1,6 @@
 /*
  * Zoom and pan of the timelines; the page is complete without it. Each element carries its axis
- * positions in data-a and data-b. html-page.ts puts `placeLabels` and `axisTicks` before this script.
+ * positions in data-a and data-b. writers/html.ts puts `placeLabels` and `axisTicks` before this script.
  */
 (() => {
   const [left, right] = [170, 1190];

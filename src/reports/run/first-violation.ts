@@ -1,12 +1,13 @@
-/** Selects the violation that an HTML report opens with, and states what led to it. */
+/** Selects the violation that a report opens with, and states what led to it. */
 import type {
   CellReport,
   ExecutionReport,
   InvariantReport,
   RunReport,
 } from '../../domain/run/run-report.ts';
-import { element } from '../writers/html.ts';
-import { cellName, invariantTone } from './words.ts';
+import { list, paragraph, section, type Block } from '../model.ts';
+import { verdictSpan } from './tables.ts';
+import { cellName, seconds } from './words.ts';
 
 interface Violation {
   readonly cell: CellReport;
@@ -32,28 +33,25 @@ function completedAt({ witness }: InvariantReport): number {
   return witness.length === 0 ? Number.MAX_SAFE_INTEGER : Math.max(...witness);
 }
 
-export function violationHtml(
+export function violationCallout(
   { cell, execution, invariant }: Violation,
   report: RunReport,
-): string {
+): Block | undefined {
   const { expected, note, because, witnessLines } = invariant;
-  const tone = invariantTone(invariant);
+  const { tone } = verdictSpan(invariant);
   const kind = expected === 'violated' ? 'Expected violation' : 'First violation';
   const faults = execution.faults.map(
     ({ fault, target, beganAtMs, proven }) =>
-      `${fault} of ${target} at ${(beganAtMs / 1000).toFixed(2)} s${proven ? '' : ' (not proven)'}`,
+      `${fault} of ${target} at ${seconds(beganAtMs)} s${proven ? '' : ' (not proven)'}`,
   );
   // A custom invariant has no witness events, so the steps stand in for them.
   const steps = execution.timeline.map(({ text }) => text).join(' → ');
-  return [
-    `<div class="first${tone === 'bad' ? '' : ' expected'}">`,
-    element('strong', `${kind}: ${invariant.invariant} in ${cellName(cell, report)}`, tone),
-    element('p', `Cause: ${note}`),
-    witnessLines.length === 0
-      ? element('p', `Steps: ${steps}`)
-      : `<ol>${witnessLines.map((line) => element('li', line)).join('')}</ol>`,
-    faults.length === 0 ? '' : element('p', `Injected faults: ${faults.join('; ')}`),
-    because === undefined ? '' : element('p', `Expected ${expected}: ${because}`),
-    '</div>',
-  ].join('\n');
+  const content = [
+    paragraph(`Cause: ${note}`),
+    list(witnessLines, { ordered: true }) ?? paragraph(`Steps: ${steps}`),
+    faults.length === 0 ? undefined : paragraph(`Injected faults: ${faults.join('; ')}`),
+    paragraph(because && `Expected ${expected}: ${because}`),
+  ];
+  const text = `${kind}: ${invariant.invariant} in ${cellName(cell, report)}`;
+  return section({ text, tone }, content, 'callout');
 }

@@ -7,6 +7,8 @@ import type {
 } from '../../domain/run/run-report.ts';
 import type { Verdict } from '../../domain/run/verdict.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
+import type { TonedText } from '../model.ts';
+import { problemText } from '../problem-text.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
   held: 'held',
@@ -35,15 +37,12 @@ export function controlText({ result }: ControlReport): string {
   return controlWords[result];
 }
 
-export type Tone = 'good' | 'warn' | 'bad';
-
-export function invariantTone({ verdict, expected, reportOnly }: InvariantReport): Tone {
-  if (reportOnly || verdict === expected) return verdict === 'held' ? 'good' : 'warn';
-  return verdict === 'violated' || verdict === 'held' ? 'bad' : 'warn';
+export function isControlPassed({ result }: ControlReport): boolean {
+  return result === 'went-red' || result === 'prevented';
 }
 
-export function controlTone({ result }: ControlReport): Tone {
-  return result === 'went-red' || result === 'prevented' ? 'good' : 'bad';
+export function seconds(ms: number): string {
+  return (ms / 1000).toFixed(2);
 }
 
 /**
@@ -56,75 +55,24 @@ export function cellName(cell: CellReport, report: RunReport): string {
   return `${cell.scenario} on ${cell.column}${rounds ? `, round ${cell.round}` : ''}${seed}`;
 }
 
-/** `survives` or `breaks, as expected` for a passed cell. Otherwise, the outcome. */
-export function survivalText(cell: CellReport): string {
-  if (cell.outcome !== 'passed') return cell.outcome;
-  return hasViolation(cell) ? 'violated, as expected' : 'survives';
-}
-
-function hasViolation({ main }: CellReport): boolean {
-  return (main?.invariants ?? []).some(
-    ({ reportOnly, verdict }) => !reportOnly && verdict === 'violated',
-  );
-}
-
-export function survivalTone(cell: CellReport): Tone {
-  if (cell.outcome === 'passed' && !hasViolation(cell)) return 'good';
-  return cell.outcome === 'failed' ? 'bad' : 'warn';
-}
-
 export const notApplicableWord = 'n/a';
-
-export interface SurvivalRow {
-  readonly scenario: string;
-  /** One per column. With several rounds, it shows the worst result. */
-  readonly cells: readonly { readonly text: string; readonly tone: Tone }[];
-}
-
-/** The results by scenario and column. Undefined if there is only one scenario. */
-export function survivalTable(
-  report: RunReport,
-): { readonly columns: readonly string[]; readonly rows: readonly SurvivalRow[] } | undefined {
-  const all = [...report.cells, ...report.notApplicable];
-  const columns = [...new Set(all.map(({ column }) => column))];
-  const scenarios = [...new Set(all.map(({ scenario }) => scenario))];
-  if (scenarios.length < 2) return undefined;
-  const rows = scenarios.map((scenario) => ({
-    scenario,
-    cells: columns.map((column) => survivalCell(report, scenario, column)),
-  }));
-  return { columns, rows };
-}
-
-function survivalCell(
-  { cells }: RunReport,
-  scenario: string,
-  column: string,
-): SurvivalRow['cells'][number] {
-  const rounds = cells.filter((cell) => cell.scenario === scenario && cell.column === column);
-  const worst =
-    rounds.find(({ outcome }) => outcome === 'failed') ??
-    rounds.find(({ outcome }) => outcome !== 'passed') ??
-    rounds[0];
-  if (worst === undefined) return { text: notApplicableWord, tone: 'warn' };
-  return { text: survivalText(worst), tone: survivalTone(worst) };
-}
 
 /** One line per inapplicable cell, such as `primary-lost on etcd: REASON`. */
 export function notApplicableLines({ notApplicable }: RunReport): readonly string[] {
   return notApplicable.map(({ scenario, column, reason }) => `${scenario} on ${column}: ${reason}`);
 }
 
-/** The last line of every report. */
-export function summaryText(report: RunReport): string {
+/** The verdict of every report. */
+export function summarySpan(report: RunReport): TonedText {
   const runs = `${report.cells.length} ${report.cells.length === 1 ? 'run' : 'runs'}`;
   const left = report.notApplicable.length;
   const without = left === 0 ? '' : ` · ${left} not applicable`;
   const undo = report.undoFailed ? ' · a fault was not undone: run fencepost heal' : '';
-  const seconds = (report.tookMs / 1000).toFixed(1);
-  return [outcomeText(report), ...shardSummary(report), runs + without, `${seconds} s${undo}`].join(
-    ' · ',
-  );
+  const took = `${(report.tookMs / 1000).toFixed(1)} s${undo}`;
+  return {
+    text: [outcomeText(report), ...shardSummary(report), runs + without, took].join(' · '),
+    tone: report.outcome === 'passed' || report.outcome === 'empty' ? 'good' : 'bad',
+  };
 }
 
 function outcomeText(report: RunReport): string {
@@ -142,10 +90,6 @@ function outcomeText(report: RunReport): string {
     case 'interrupted':
       return report.undoFailed ? 'interrupted' : 'interrupted; everything was undone';
   }
-}
-
-export function notPassed(report: RunReport): readonly CellReport[] {
-  return report.cells.filter(({ outcome }) => outcome !== 'passed');
 }
 
 /** The invariants of a cell that have an unexpected verdict. */
@@ -179,8 +123,12 @@ export function shortfallText({ main, controls }: CellReport): string | undefine
   return total === 0 ? 'none' : `${total} operations`;
 }
 
-/** One line for each execution that was retried. */
-export function retryLines(report: RunReport): readonly string[] {
+/** One line for each execution that was retried, and for each problem of merged shards. */
+export function warningLines(report: RunReport): readonly string[] {
+  return [...retryLines(report), ...(report.merged?.problems ?? []).map(problemText)];
+}
+
+function retryLines(report: RunReport): readonly string[] {
   return report.cells.flatMap((cell) =>
     [cell.main, ...cell.controls.map(({ arm: execution }) => execution)].flatMap((execution) =>
       execution?.firstAttempt === undefined
@@ -195,10 +143,4 @@ export function retryLines(report: RunReport): readonly string[] {
 /** The problems of a cell, followed by its reason codes. */
 export function problemTexts({ problems, reasons = [] }: CellReport): readonly string[] {
   return reasons.length === 0 ? problems : [...problems, `reason codes: ${reasons.join(', ')}`];
-}
-
-export function shardProblemLines({ merged }: RunReport): readonly string[] {
-  return (merged?.problems ?? []).map(
-    ({ code, message, hint }) => `Inconclusive (${code}): ${message}. ${hint}`,
-  );
 }

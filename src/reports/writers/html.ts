@@ -1,16 +1,30 @@
 /**
- * The parts of a self-contained HTML report. Its policy forbids the browser to fetch anything, and
- * its timelines work without script, in print, and in dark mode.
+ * Writes a report as one self-contained HTML page. Its policy forbids the browser to fetch anything,
+ * and its timelines work without script, in print, and in dark mode.
  */
 import { readFileSync } from 'node:fs';
-import type { RunPicture } from '../../domain/run/run-picture.ts';
 import { escapeXml } from '../../platform/terminal/escape.ts';
+import {
+  linesOf,
+  spansOf,
+  type Block,
+  type Phrase,
+  type Picture,
+  type ReportDocument,
+  type Section,
+  type Table,
+  type TableCell,
+} from '../model.ts';
 import { placeLabels } from '../place-labels.ts';
 import { pictureDefinitions, renderPicture } from '../picture-svg.ts';
 import { axisTicks } from '../time-axis.ts';
 
-export function htmlPage(title: string, sections: readonly string[]): string {
-  const policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
+export function writeHtml({ title, verdict, blocks }: ReportDocument): string {
+  const content = sectionHtml({ kind: 'section', title: verdict, blocks }, 1);
+  // The script zooms timelines and unfolds sections for printing. Other pages allow no script.
+  const isScripted = /<svg|<details/.test(content);
+  const policy = `default-src 'none'; style-src 'unsafe-inline'${isScripted ? "; script-src 'unsafe-inline'" : ''}`;
+  const script = [placeLabels.toString(), axisTicks.toString(), asset('page.js')].join('\n');
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -21,11 +35,7 @@ export function htmlPage(title: string, sections: readonly string[]): string {
 <style>${asset('page.css')}</style>
 </head>
 <body>
-${pictureDefinitions}
-${sections.join('\n')}
-<script>${placeLabels.toString()}
-${axisTicks.toString()}
-${asset('page.js')}</script>
+${isScripted ? `${pictureDefinitions}\n${content}\n<script>${script}</script>` : content}
 </body>
 </html>
 `;
@@ -35,35 +45,79 @@ function asset(name: string): string {
   return readFileSync(new URL(`../page/${name}`, import.meta.url), 'utf8');
 }
 
-export function element(tag: string, text: string, className?: string): string {
-  const attribute = className === undefined ? '' : ` class="${className}"`;
-  return `<${tag}${attribute}>${escapeXml(text)}</${tag}>`;
+function blockHtml(block: Block, level: number): string {
+  switch (block.kind) {
+    case 'section':
+      return sectionHtml(block, level);
+    case 'paragraph':
+      return element('p', block.text);
+    case 'list': {
+      const tag = block.ordered ? 'ol' : 'ul';
+      return `<${tag}>${elements('li', block.items)}</${tag}>`;
+    }
+    case 'table':
+      return tableHtml(block);
+    case 'code':
+      return element('pre', block.text.replaceAll('\r\n', '\n').replaceAll('\t', '    '));
+    case 'picture':
+      return pictureHtml(block);
+  }
 }
 
-export function timelineHtml(
-  picture: RunPicture,
-  label: string,
-  legend: readonly string[],
-): string {
-  const buttons = [
-    ['in', '+', 'zoom in'],
-    ['out', '−', 'zoom out'],
-    ['left', '←', 'earlier'],
-    ['right', '→', 'later'],
-    ['all', 'all', 'whole run'],
-  ].map(
-    ([act, text, label]) =>
-      `<button type="button" data-do="${act}" aria-label="${label}">${text}</button>`,
-  );
+function sectionHtml({ title, blocks, style }: Section, level: number): string {
+  const body = (inner: number): string => blocks.map((one) => blockHtml(one, inner)).join('\n');
+  if (style === 'folded') return `<details>${element('summary', title)}${body(level)}</details>`;
+  const html = `${element(`h${level}`, title)}\n${body(level + 1)}`;
+  return style === 'callout' ? `<div class="callout">${html}</div>` : html;
+}
+
+/** A phrase of one span gives its tone to the whole element. */
+function element(tag: string, phrase: Phrase): string {
+  const spans = spansOf(phrase);
+  const whole = spans.length === 1 ? spans[0]?.tone : undefined;
+  const parts = spans.map(({ text, tone, style }) => {
+    const html = style === undefined ? escapeXml(text) : `<${style}>${escapeXml(text)}</${style}>`;
+    return tone === whole ? html : `<span${classOf(tone)}>${html}</span>`;
+  });
+  return `<${tag}${classOf(whole)}>${parts.join('')}</${tag}>`;
+}
+
+function elements(tag: string, phrases: readonly Phrase[]): string {
+  return phrases.map((phrase) => element(tag, phrase)).join('');
+}
+
+function classOf(name: string | undefined): string {
+  return name === undefined ? '' : ` class="${name}"`;
+}
+
+function tableHtml({ heads, rows, style }: Table): string {
+  const lines = [elements('th', heads), ...rows.map((row) => row.map(cellHtml).join(''))];
+  const body = lines.map((line) => `<tr>${line}</tr>`).join('\n');
+  return `<div class="scroll"><table${classOf(style)}>${body}</table></div>`;
+}
+
+function cellHtml(cell: TableCell): string {
+  const lines = linesOf(cell);
+  return lines.length > 1 ? `<td>${elements('div', lines)}</td>` : element('td', lines[0] ?? '');
+}
+
+const buttons = [
+  ['in', '+', 'zoom in'],
+  ['out', '−', 'zoom out'],
+  ['left', '←', 'earlier'],
+  ['right', '→', 'later'],
+  ['all', 'all', 'whole run'],
+].map(
+  ([act, text, label]) =>
+    `<button type="button" data-do="${act}" aria-label="${label}">${text}</button>`,
+);
+
+function pictureHtml({ label, legend, draw }: Picture): string {
+  const picture = draw();
+  const warning = (text: string): string => element('p', { text, tone: 'warn' });
+  if (typeof picture === 'string') return warning(picture);
   return `<div class="timeline"><div class="tools">${buttons.join('')}</div>
 <div class="scroll">${renderPicture(picture, label)}</div>
-<p class="legend">${legend.map((text) => element('span', text)).join('')}</p>
-${picture.leftOut.map((text) => element('p', text, 'warn')).join('')}</div>`;
-}
-
-export function table(title: string, heads: readonly string[], rows: readonly string[]): string {
-  if (rows.length === 0) return '';
-  const head = heads.map((text) => element('th', text)).join('');
-  const heading = title === '' ? '' : element('h3', title);
-  return `${heading}<div class="scroll"><table><tr>${head}</tr>\n${rows.join('\n')}\n</table></div>`;
+<p class="legend">${elements('span', legend)}</p>
+${picture.leftOut.map(warning).join('')}</div>`;
 }

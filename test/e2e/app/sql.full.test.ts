@@ -39,7 +39,7 @@ it('finds a stale write to a MySQL dependency', async () => {
   expect(report.trials).toMatchObject([{ blocked: databaseLock }]);
   const page = readFileSync(join(report.out, 'latest/report.html'), 'utf8');
   expect(page).toContain('<pre>SELECT paid FROM bill</pre>');
-  expect(page).toContain('<code>COMMIT</code></span></summary>');
+  expect(page).toContain('<code>COMMIT</code></summary>');
   // A hidden label has a style instead of a position.
   expect(page).toMatch(/<text x="[^>]*>! B: SELECT bill</);
 });

@@ -11,7 +11,9 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import type { AuditProfile } from '../../../domain/audit/profile.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { auditJson, auditJunit, auditMarkdown } from '../../../reports/audit/formats.ts';
+import { auditDocument, auditJson, auditTestResults } from '../../../reports/audit/formats.ts';
+import { writeJunit } from '../../../reports/writers/junit.ts';
+import { writeMarkdown } from '../../../reports/writers/markdown.ts';
 import { explainCheck, renderCheckList } from '../../../reports/audit/checks.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { hang } from '../../../platform/terminal/width.ts';
@@ -158,9 +160,9 @@ async function rendered(
     case 'json':
       return auditJson(reports, several);
     case 'md':
-      return reports.map(auditMarkdown).join('\n').trimEnd();
+      return reports.map(auditDocument).map(writeMarkdown).join('\n').trimEnd();
     case 'junit':
-      return auditJunit(reports).trimEnd();
+      return writeJunit(auditTestResults(reports)).trimEnd();
     case 'sarif':
       return auditSarif(reports, version());
     default: {

@@ -23,10 +23,11 @@ import {
 } from '../../../history/format/related-histories.ts';
 import {
   checkJson,
-  checkJunit,
+  checkTestResults,
   isNotChecked,
   renderCheck,
 } from '../../../reports/check-results.ts';
+import { writeJunit } from '../../../reports/writers/junit.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
@@ -239,7 +240,7 @@ function verdictOf(
 async function print(judged: readonly JudgedHistory[], output: string, io: Io): Promise<void> {
   const writer = lineWriter(io);
   if (output === 'json') await writer.line(checkJson(judged));
-  else if (output === 'junit') await writer.text(checkJunit(judged));
+  else if (output === 'junit') await writer.text(writeJunit(checkTestResults(judged)));
   else {
     const paint = await paintFor(io);
     for (const line of renderCheck(judged, paint, io.columns)) await writer.line(line);

@@ -7,12 +7,14 @@ import { readSavedAudits } from '../../config/saved-audit.ts';
 import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import {
-  checklistHtml,
+  checklistDocument,
   checklistJson,
-  checklistJunit,
-  checklistMarkdown,
+  checklistTestResults,
   renderChecklist,
 } from '../../../reports/audit/checklist.ts';
+import { writeHtml } from '../../../reports/writers/html.ts';
+import { writeJunit } from '../../../reports/writers/junit.ts';
+import { writeMarkdown } from '../../../reports/writers/markdown.ts';
 import type { Io } from '../../io.ts';
 import { paintFor } from '../../output.ts';
 import { readText, writtenByHand } from '../../../platform/files/bounded-text.ts';
@@ -85,11 +87,11 @@ async function rendered(
     case 'json':
       return checklistJson(report);
     case 'md':
-      return checklistMarkdown(report);
+      return writeMarkdown(checklistDocument(report));
     case 'html':
-      return checklistHtml(report);
+      return writeHtml(checklistDocument(report));
     case 'junit':
-      return checklistJunit(report);
+      return writeJunit(checklistTestResults(report));
     default:
       return renderChecklist(report, await paintFor(io), { columns: io.columns, verbose }).join(
         '\n',

@@ -27,14 +27,11 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
   addOutputOption(command, runFormats).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {
     const { readMergedRun, reportOf } = await import('../../saved-shards.ts');
-    const { printRun } = await import('./output.ts');
-    const { runExitWith: exitOf } = await import('./files.ts');
-    const { printAppReport } = await import('../test/output.ts');
+    const { printReport } = await import('./output.ts');
+    const { storedExitCode } = await import('./files.ts');
     const found = readMergedRun(runs, options.out);
-    await ('folder' in found
-      ? printRun(found, options.output, io)
-      : printAppReport(found, options.output, io));
+    await printReport(found, options.output, io);
     const report = reportOf(found);
-    if (report.merged !== undefined) setExit(exitOf(report, []));
+    if (report.merged !== undefined) setExit(storedExitCode(report));
   });
 };

@@ -4,15 +4,14 @@
  */
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { pointLatest, writeRunFile, type FinishedRun } from '../../../chaos/store/run-folder.ts';
+import { pointLatest, writeRunFile, type StoredRun } from '../../../chaos/store/run-folder.ts';
 import { sealRun } from '../../../chaos/store/run-seal.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import type { AppReport } from '../../../domain/run/app-report.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
-import { renderJunit } from '../../../reports/run/junit.ts';
-import { renderMarkdown } from '../../../reports/run/markdown.ts';
 import type { Io } from '../../io.ts';
 import type { RunOptions } from '../run/options.ts';
-import { runHtml, runJson } from './output.ts';
+import { printReport, reportText, type FileFormat } from './output.ts';
 
 /** @throws {UsageError} `bad-out` if a report path is not writable */
 export function requirePlaces({ junit, summary }: Pick<RunOptions, 'junit' | 'summary'>): void {
@@ -38,38 +37,53 @@ function whyNotWritable(file: string): string | undefined {
   }
 }
 
-/** Writes `run.json`. Returns the saved report and any write error. */
-export function saveReport(
+/**
+ * Saves a finished run or test in its folder, writes the other formats, prints the report, and
+ * points `latest` at the folder. A pass whose evidence could not be saved is inconclusive.
+ */
+export async function publishReport(
+  report: RunReport | AppReport,
   folder: string,
-  ran: RunReport,
-): { readonly report: RunReport; readonly lost: readonly string[] } {
-  let report = ran;
+  { junit, summary, output }: Pick<RunOptions, 'junit' | 'summary' | 'output'>,
+  io: Io,
+): Promise<ExitCode> {
+  const { run, lost } = saveReport(report, folder);
+  const write = (file: string | undefined, format: FileFormat): readonly string[] =>
+    file === undefined
+      ? []
+      : whyLost(`${file} could not be written`, () => {
+          writeFileSync(file, reportText(run, format));
+        });
+  const unwritten = [
+    ...lost,
+    ...write(join(folder, 'report.html'), 'html'),
+    ...write(join(folder, 'junit.xml'), 'junit'),
+    ...write(junit, 'junit'),
+    ...write(summary, 'md'),
+  ];
+  await printReport(run, output, io);
+  printFiles(folder, unwritten, io);
+  const code = storedExitCode(report);
+  return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;
+}
+
+/** Writes `run.json`. Returns the saved run and any write error. */
+function saveReport(
+  report: RunReport | AppReport,
+  folder: string,
+): { readonly run: StoredRun; readonly lost: readonly string[] } {
+  let run: StoredRun = 'cells' in report ? { folder, report } : report;
   const lost = whyLost(
     `the run was not saved, so \`fencepost report\` cannot show it: ${join(folder, 'run.json')}`,
     () => {
-      report = sealRun(folder, ran);
-      writeRunFile(folder, 'run.json', runJson(report));
+      if ('cells' in report) run = { folder, report: sealRun(folder, report) };
+      writeRunFile(folder, 'run.json', reportText(run, 'json'));
     },
   );
-  return { report, lost };
+  return { run, lost };
 }
 
-/** Writes the other report formats. Returns the write errors. */
-export function writeReports(
-  run: FinishedRun,
-  { junit, summary }: Pick<RunOptions, 'junit' | 'summary'>,
-): readonly string[] {
-  const { folder, report } = run;
-  return [
-    ...writeReportFile(join(folder, 'report.html'), () => runHtml(run)),
-    ...writeReportFile(join(folder, 'junit.xml'), () => renderJunit(report)),
-    ...writeReportFile(junit, () => renderJunit(report)),
-    ...writeReportFile(summary, () => renderMarkdown(report)),
-  ];
-}
-
-/** Prints the report path and any write errors, and points `latest` at the run. */
-export function printFiles(folder: string, unwritten: readonly string[], io: Io): void {
+function printFiles(folder: string, unwritten: readonly string[], io: Io): void {
   const page = join(folder, 'report.html');
   if (existsSync(page)) io.err(`fencepost: report in ${page}\n`);
   // The run is saved even if the link cannot be updated.
@@ -77,14 +91,6 @@ export function printFiles(folder: string, unwritten: readonly string[], io: Io)
     pointLatest(folder);
   });
   for (const problem of [...unwritten, ...unnamed]) io.err(`fencepost: ${problem}\n`);
-}
-
-/** @returns why the file could not be written */
-export function writeReportFile(file: string | undefined, text: () => string): readonly string[] {
-  if (file === undefined) return [];
-  return whyLost(`${file} could not be written`, () => {
-    writeFileSync(file, text());
-  });
 }
 
 function whyLost(what: string, act: () => void): readonly string[] {
@@ -97,14 +103,6 @@ function whyLost(what: string, act: () => void): readonly string[] {
   }
 }
 
-/**
- * Converts the report's stored number to an exit code. A pass whose evidence could not be saved is
- * inconclusive.
- */
-export function runExitWith(
-  { exitCode }: Pick<RunReport, 'exitCode'>,
-  unwritten: readonly string[],
-): ExitCode {
-  const code = Object.values(exitCodes).find((one) => one === exitCode) ?? exitCodes.bug;
-  return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;
+export function storedExitCode({ exitCode }: Pick<RunReport, 'exitCode'>): ExitCode {
+  return Object.values(exitCodes).find((one) => one === exitCode) ?? exitCodes.bug;
 }

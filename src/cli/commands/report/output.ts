@@ -1,39 +1,54 @@
-/** Renders a run in the requested format, for both `run` and `report`. */
+/** Renders the report of a run or a test. `run`, `test` and `report` print the same bytes. */
 import { pictureOfExecution } from '../../../chaos/store/run-pictures.ts';
-import type { FinishedRun } from '../../../chaos/store/run-folder.ts';
+import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
-import type { RunReport } from '../../../domain/run/run-report.ts';
+import { sealAppReport } from '../../../chaos/store/stored-app-report.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
-import { renderJunit } from '../../../reports/run/junit.ts';
-import { renderHtml } from '../../../reports/run/document.ts';
-import { renderMarkdown } from '../../../reports/run/markdown.ts';
+import { appDocument } from '../../../reports/app/document.ts';
+import { appTestResults } from '../../../reports/app/junit.ts';
+import { renderAppTerminal } from '../../../reports/app/terminal.ts';
+import type { ReportDocument } from '../../../reports/model.ts';
+import { runDocument } from '../../../reports/run/document.ts';
+import { runTestResults } from '../../../reports/run/junit.ts';
 import { renderRun } from '../../../reports/run/terminal.ts';
+import { writeHtml } from '../../../reports/writers/html.ts';
+import { writeJunit } from '../../../reports/writers/junit.ts';
+import { writeMarkdown } from '../../../reports/writers/markdown.ts';
 import type { Io } from '../../io.ts';
 import { paintFor, type RunFormat } from '../../output.ts';
 
-export async function printRun(run: FinishedRun, format: RunFormat, io: Io): Promise<void> {
-  const { report } = run;
+export type FileFormat = Exclude<RunFormat, 'table' | 'text'>;
+
+export async function printReport(run: StoredRun, format: RunFormat, io: Io): Promise<void> {
+  if (format !== 'table' && format !== 'text') return io.out(reportText(run, format));
+  const paint = await paintFor(io);
+  return io.out(
+    'folder' in run
+      ? `${renderRun(run.report, paint, io.columns).join('\n')}\n`
+      : renderAppTerminal(run, paint, io.columns),
+  );
+}
+
+export function reportText(run: StoredRun, format: FileFormat): string {
   switch (format) {
-    case 'table':
-    case 'text':
-      return io.out(`${renderRun(report, await paintFor(io), io.columns).join('\n')}\n`);
     case 'json':
-      return io.out(runJson(report));
+      return `${toJsonText(storedJson(run))}\n`;
     case 'junit':
-      return io.out(renderJunit(report));
+      return writeJunit('folder' in run ? runTestResults(run.report) : appTestResults(run));
     case 'md':
-      return io.out(renderMarkdown(report));
+      return writeMarkdown(documentOf(run));
     case 'html':
-      return io.out(runHtml(run));
+      return writeHtml(documentOf(run));
   }
 }
 
-/** Returns `run.json` with keys in schema order, so that a reloaded run prints the same bytes. */
-export function runJson(report: RunReport): string {
-  return `${toJsonText(runReportShape.safeParse(report).data ?? report)}\n`;
+/** The keys of a run are in schema order, so that a reloaded run prints the same bytes. */
+function storedJson(run: StoredRun): object {
+  if (!('folder' in run)) return sealAppReport(run);
+  return runReportShape.safeParse(run.report).data ?? run.report;
 }
 
-/** One page, with the timelines of the histories in the run's folder. */
-export function runHtml({ folder, report }: FinishedRun): string {
-  return renderHtml(report, (execution) => pictureOfExecution(folder, execution));
+function documentOf(run: StoredRun): ReportDocument {
+  if (!('folder' in run)) return appDocument(run);
+  return runDocument(run.report, (execution) => pictureOfExecution(run.folder, execution));
 }

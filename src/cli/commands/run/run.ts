@@ -22,9 +22,8 @@ import { renderPlan } from '../../../reports/run/plan.ts';
 import { version } from '../../version.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
-import { runExitWith, saveReport, printFiles, writeReports } from '../report/files.ts';
+import { publishReport } from '../report/files.ts';
 import { confirmLiveServers } from './live-servers.ts';
-import { printRun } from '../report/output.ts';
 import type { RunOptions } from './options.ts';
 import { queryTarget, savePermission } from './permission.ts';
 import { chooseRun, chooseDeployment } from './deployment.ts';
@@ -83,12 +82,10 @@ export async function run(
     const ran = await runScenarios(request, plan, context);
     progress.clear();
     const inputs = { sources, givenSeed: options.seed, env: io.env };
-    const { report, lost } = saveReport(folder, await recordShard(ran, request, inputs));
-    await printRun({ folder, report }, options.output, io);
-    const unwritten = [...lost, ...writeReports({ folder, report }, options)];
-    printFiles(folder, unwritten, io);
+    const report = await recordShard(ran, request, inputs);
+    const code = await publishReport(report, folder, options, io);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);
-    return runExitWith(report, unwritten);
+    return code;
   } finally {
     letExit();
   }

@@ -18,7 +18,7 @@ import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
 import { targetFlag } from '../../target-options.ts';
 import { version } from '../../version.ts';
-import { runExitWith, requirePlaces, printFiles } from '../report/files.ts';
+import { publishReport, requirePlaces } from '../report/files.ts';
 import {
   overridesOf,
   requirePermission,
@@ -28,7 +28,6 @@ import {
 import { chooseLockService, requireWriteConsent } from './consent.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
-import { printAppReport, writeAppReports } from './output.ts';
 import { testProgress } from './progress.ts';
 import { systemsFor } from '../../../app-test/services.ts';
 import { identityOf } from './identity.ts';
@@ -71,10 +70,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
       deadlineMs: options.deadline,
     });
     progress.clear();
-    const unwritten = writeAppReports(report, folder, options);
-    await printAppReport(report, options.output, io);
-    printFiles(folder, unwritten, io);
-    return runExitWith(report, unwritten);
+    return await publishReport(report, folder, options, io);
   } finally {
     progress.clear();
     letExit();

@@ -1,12 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { ChecklistReport } from '../../../../src/domain/audit/checklist.ts';
 import {
-  checklistHtml,
+  checklistDocument,
   checklistJson,
-  checklistJunit,
-  checklistMarkdown,
+  checklistTestResults,
   renderChecklist,
 } from '../../../../src/reports/audit/checklist.ts';
+import { writeHtml } from '../../../../src/reports/writers/html.ts';
+import { writeJunit } from '../../../../src/reports/writers/junit.ts';
+import { writeMarkdown } from '../../../../src/reports/writers/markdown.ts';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 
 const report: ChecklistReport = {
@@ -82,17 +84,17 @@ describe('a checklist', () => {
   });
 
   test('as JUnit reports an unanswered point as an error', () => {
-    const xml = checklistJunit(report);
+    const xml = writeJunit(checklistTestResults(report));
     expect(xml).toContain('tests="3" failures="1" errors="1"');
     expect(xml).toContain('<error message="unanswered">missing: scenario x');
   });
 
   test('as Markdown and HTML escapes untrusted markup', () => {
-    const text = checklistMarkdown(report);
+    const text = writeMarkdown(checklistDocument(report));
     expect(text).toContain(String.raw`# Checklist of \<orders\>: failed`);
     expect(text).toContain(String.raw`- ok: Ana: this \| that`);
     expect(text).toContain('| p | c | unique index | none |');
-    const page = checklistHtml(report);
+    const page = writeHtml(checklistDocument(report));
     expect(page).toContain('<h1>Checklist of &lt;orders&gt;: failed</h1>');
     expect(page).toContain('<td>unique index</td>');
     expect(page).not.toContain('\u001b');

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { auditJson, auditJunit, auditMarkdown } from '../../../../src/reports/audit/formats.ts';
+import {
+  auditDocument,
+  auditJson,
+  auditTestResults,
+} from '../../../../src/reports/audit/formats.ts';
+import { writeJunit } from '../../../../src/reports/writers/junit.ts';
+import { writeMarkdown } from '../../../../src/reports/writers/markdown.ts';
 import { renderAudit } from '../../../../src/reports/audit/table.ts';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { evidence, report } from './audit-report.ts';
@@ -74,14 +80,14 @@ describe('an audit as a table', () => {
 });
 
 test('JUnit reports failures and errors only for results that affect the exit code', () => {
-  const xml = auditJunit([report]);
+  const xml = writeJunit(auditTestResults([report]));
   expect(xml).toContain('tests="7" failures="1" errors="1" skipped="4"');
   expect(xml).toContain('<failure message="FAIL: &lt;|y; expected z">');
   expect(xml).toContain('name="A2 title of A2"><error ');
 });
 
 test('Markdown escapes server values', () => {
-  const text = auditMarkdown(report);
+  const text = writeMarkdown(auditDocument(report));
   expect(text).toContain('# Audit of redis://h:1: failed');
   expect(text).toContain('| FAIL | med | A3 | title of A3 | \\<\\|y; expected z |');
   expect(text).toContain('- A3: fix: mend A3 · seen: CONFIG GET x: \\<\\|y');
@@ -91,7 +97,7 @@ test('JSON and JUnit report each target separately', () => {
   const other = { ...report, target: 'etcd://h:2' };
   const targets = [{ target: 'redis://h:1' }, { target: 'etcd://h:2' }];
   expect(JSON.parse(auditJson([report, other], true))).toMatchObject({ audits: targets });
-  const xml = auditJunit([report, other]);
+  const xml = writeJunit(auditTestResults([report, other]));
   expect(xml).toContain('<testsuites name="fencepost audit" tests="14" failures="2" errors="2">');
   expect(xml.match(/<testsuite name="[^"]*"/g)).toEqual([
     '<testsuite name="redis://h:1"',

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { InvariantReport, RunReport } from '../../../../src/domain/run/run-report.ts';
 import { firstViolation } from '../../../../src/reports/run/first-violation.ts';
-import { renderHtml } from '../../../../src/reports/run/document.ts';
+import { runDocument } from '../../../../src/reports/run/document.ts';
+import { writeHtml } from '../../../../src/reports/writers/html.ts';
 import { hostileReport } from '../../../helpers/hostile-report.ts';
 
 const violation = (
@@ -39,7 +40,7 @@ test('the page opens with the earliest unexpected violation and its cause', () =
     violation('late', 9),
     violation('early', 5),
   );
-  const opening = /<h1.*?<\/div>/s.exec(renderHtml(report, () => undefined))?.[0];
+  const opening = /<h1.*?<\/div>/s.exec(writeHtml(runDocument(report, () => undefined)))?.[0];
   expect(opening).toMatch(/First violation: early .*note of early.*event 5.*pause of A/s);
 });
 

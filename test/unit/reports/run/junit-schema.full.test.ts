@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { auditJunit } from '../../../../src/reports/audit/formats.ts';
-import { checkJunit } from '../../../../src/reports/check-results.ts';
-import { renderJunit } from '../../../../src/reports/run/junit.ts';
+import { auditTestResults } from '../../../../src/reports/audit/formats.ts';
+import { checkTestResults } from '../../../../src/reports/check-results.ts';
+import { runTestResults } from '../../../../src/reports/run/junit.ts';
+import { writeJunit } from '../../../../src/reports/writers/junit.ts';
 import { hostileReport, hostileText } from '../../../helpers/hostile-report.ts';
 import { report as audit } from '../audit/audit-report.ts';
 
@@ -24,25 +25,27 @@ function faultsOf(xml: string): string {
 }
 
 const result = { witness: [3], exercised: 1, note: hostileText, witnessLines: [hostileText] };
-const judged = checkJunit([
-  {
-    file: hostileText,
-    events: 9,
-    locks: 1,
-    notes: [],
-    verdict: 'violated',
-    results: (['held', 'violated', 'inconclusive', 'not-exercised'] as const).flatMap((verdict) =>
-      [true, false].map((named) => ({ ...result, invariant: 'i', lock: 'l', verdict, named })),
-    ),
-  },
-]);
+const judged = writeJunit(
+  checkTestResults([
+    {
+      file: hostileText,
+      events: 9,
+      locks: 1,
+      notes: [],
+      verdict: 'violated',
+      results: (['held', 'violated', 'inconclusive', 'not-exercised'] as const).flatMap((verdict) =>
+        [true, false].map((named) => ({ ...result, invariant: 'i', lock: 'l', verdict, named })),
+      ),
+    },
+  ]),
+);
 
 describe('the JUnit schema', () => {
   test.each([
-    ['run', renderJunit(hostileReport)],
-    ['audit', auditJunit([audit])],
+    ['run', writeJunit(runTestResults(hostileReport))],
+    ['audit', writeJunit(auditTestResults([audit]))],
     ['check', judged],
-    ['check of nothing', checkJunit([])],
+    ['check of nothing', writeJunit(checkTestResults([]))],
   ])('accepts the output of %s', (_, xml) => {
     expect(faultsOf(xml)).toBe('');
   });

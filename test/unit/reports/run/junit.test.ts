@@ -1,12 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
-import { renderJunit } from '../../../../src/reports/run/junit.ts';
-import { renderMarkdown } from '../../../../src/reports/run/markdown.ts';
+import { runTestResults } from '../../../../src/reports/run/junit.ts';
+import { runDocument } from '../../../../src/reports/run/document.ts';
+import { writeJunit } from '../../../../src/reports/writers/junit.ts';
+import { writeMarkdown } from '../../../../src/reports/writers/markdown.ts';
 import { renderRun } from '../../../../src/reports/run/terminal.ts';
 import { hostileReport as report } from '../../../helpers/hostile-report.ts';
 
 describe('a run as JUnit XML', () => {
-  const xml = renderJunit(report);
+  const xml = writeJunit(runTestResults(report));
 
   test('reports a violation as a failure and an unproven result as an error', () => {
     expect(xml).toContain('tests="5" failures="1" errors="3"');
@@ -36,12 +38,15 @@ describe('a run on a terminal and as Markdown', () => {
   });
 
   test('escapes pipes in Markdown table cells', () => {
-    const rows = renderMarkdown(report)
-      .split('\n')
-      .filter((line) => line.startsWith('| '));
-    const widths = rows.map((row) => row.match(/(?<!\\)\|/g)?.length);
-    // The survival table and each cell's table have three columns, so four pipes per row.
-    expect(new Set(widths)).toEqual(new Set([4]));
+    const tables = writeMarkdown(runDocument(report, () => undefined))
+      .trimEnd()
+      .split('\n\n')
+      .filter((block) => block.startsWith('| '));
+    const widths = tables.map((table) => [
+      ...new Set(table.split('\n').map((row) => row.match(/(?<!\\)\|/g)?.length)),
+    ]);
+    // The survival table, the invariants, the faults and the controls.
+    expect(widths).toEqual([[4], [4], [5], [4]]);
   });
 });
 

@@ -4,11 +4,11 @@ import type {
   CellReport,
   RunReport,
 } from '../../../../src/domain/run/run-report.ts';
+import { survivalTable } from '../../../../src/reports/run/tables.ts';
 import {
   notApplicableLines,
   shortfallText,
-  survivalTable,
-  summaryText,
+  summarySpan,
 } from '../../../../src/reports/run/words.ts';
 
 const execution = (shortfalls: number | undefined): ExecutionReport => ({
@@ -87,14 +87,14 @@ describe('survivalTable', () => {
   };
 
   test('marks non-applicable cells and uses the worst round', () => {
-    const rows = survivalTable(report)?.rows.map(({ cells }) => cells.map(({ text }) => text));
+    const rows = survivalTable(report)?.rows.map((cells) => cells.map(({ text }) => text));
     expect(rows).toEqual([
-      ['survives', 'inconclusive'],
-      ['violated, as expected', 'n/a'],
+      ['a', 'survives', 'inconclusive'],
+      ['b', 'violated, as expected', 'n/a'],
     ]);
-    expect(survivalTable(report)?.rows[1]?.cells[1]?.tone).toBe('warn');
+    expect(survivalTable(report)?.rows[1]?.[2]?.tone).toBe('warn');
     expect(notApplicableLines(report)).toEqual(['b on etcd: no replicas']);
-    expect(summaryText(report)).toContain('4 runs · 1 not applicable');
+    expect(summarySpan(report).text).toContain('4 runs · 1 not applicable');
   });
 
   test('is omitted for a single scenario', () => {

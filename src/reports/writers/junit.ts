@@ -1,0 +1,50 @@
+/** Writes test results as JUnit XML. */
+import { escapeXml } from '../../platform/terminal/escape.ts';
+import type { CaseResult, TestCase, TestResults, TestSuite } from '../model.ts';
+
+export function writeJunit(results: TestResults): string {
+  const { name, suites, tookMs } = results;
+  const all = suites.flatMap(({ cases }) => cases);
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    // The JUnit schema allows `skipped` on <testsuite>, but not on <testsuites>.
+    `<testsuites name="${escapeXml(name)}" ${counts(all)}${time(tookMs)}>`,
+    ...suites.flatMap((suite) => suiteLines(suite, results)),
+    '</testsuites>\n',
+  ].join('\n');
+}
+
+function suiteLines(
+  { name, cases, tookMs }: TestSuite,
+  { alwaysCountSkipped = false }: TestResults,
+): readonly string[] {
+  const count = countOf(cases, 'skipped');
+  const skipped = count > 0 || alwaysCountSkipped ? ` skipped="${count}"` : '';
+  return [
+    `  <testsuite name="${escapeXml(name)}" ${counts(cases)}${skipped}${time(tookMs)}>`,
+    ...cases.map((one) => `    ${caseXml(one, name)}`),
+    '  </testsuite>',
+  ];
+}
+
+function caseXml({ name, className, result }: TestCase, suite: string): string {
+  const head = `<testcase classname="${escapeXml(className ?? suite)}" name="${escapeXml(name)}"`;
+  return result === undefined ? `${head}/>` : `${head}>${resultXml(result)}</testcase>`;
+}
+
+function resultXml({ kind, message, details = [] }: CaseResult): string {
+  const head = `<${kind} message="${escapeXml(message)}"`;
+  return kind === 'skipped' ? `${head}/>` : `${head}>${escapeXml(details.join('\n'))}</${kind}>`;
+}
+
+function counts(cases: readonly TestCase[]): string {
+  return `tests="${cases.length}" failures="${countOf(cases, 'failure')}" errors="${countOf(cases, 'error')}"`;
+}
+
+function countOf(cases: readonly TestCase[], kind: CaseResult['kind']): number {
+  return cases.filter(({ result }) => result?.kind === kind).length;
+}
+
+function time(ms: number | undefined): string {
+  return ms === undefined ? '' : ` time="${(ms / 1000).toFixed(3)}"`;
+}

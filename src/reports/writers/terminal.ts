@@ -1,0 +1,24 @@
+/** Writes the parts that reports share for a terminal. Each command arranges them itself. */
+import { printable } from '../../platform/terminal/escape.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { ColumnLayout, type Column } from '../../platform/terminal/table.ts';
+import type { Span, Table } from '../model.ts';
+
+/** Text may quote servers, workers and libraries, so escape it and join its lines. */
+export function oneLine(text: string): string {
+  return printable(text).replaceAll('\n', ' ');
+}
+
+/** The heads and then the rows, indented and aligned. */
+export function tableLines(table: Table<Span> | undefined, paint: Paint): readonly string[] {
+  if (table === undefined) return [];
+  const columns = table.heads.map((head, at): Column<readonly Span[]> => ({
+    title: oneLine(head),
+    cell: (row) => oneLine(row[at]?.text ?? ''),
+    paint: (padded, row) => (row[at]?.tone === undefined ? padded : paint[row[at].tone](padded)),
+  }));
+  const layout = new ColumnLayout(columns, table.rows);
+  return [layout.heading(), ...table.rows.map((row) => layout.line(row))].map(
+    (line) => `  ${line}`,
+  );
+}
