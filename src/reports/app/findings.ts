@@ -108,7 +108,7 @@ export function verdictTable({
     { text: one.invariant },
     verdictOf(one, findings),
   ]);
-  return table(['', 'verdict'], rows);
+  return table(['invariant', 'verdict'], rows);
 }
 
 function verdictOf(

@@ -15,7 +15,11 @@ export function tableLines(table: Table<Span> | undefined, paint: Paint): readon
   const columns = table.heads.map((head, at): Column<readonly Span[]> => ({
     title: oneLine(head),
     cell: (row) => oneLine(row[at]?.text ?? ''),
-    paint: (padded, row) => (row[at]?.tone === undefined ? padded : paint[row[at].tone](padded)),
+    paint: (padded, row) => {
+      const { tone } = row[at] ?? {};
+      // Padding inside a color would survive the trimming of the line.
+      return tone === undefined ? padded : padded.replace(/.*\S/, (text) => paint[tone](text));
+    },
   }));
   const layout = new ColumnLayout(columns, table.rows);
   return [layout.heading(), ...table.rows.map((row) => layout.line(row))].map(

@@ -52,7 +52,7 @@ it('finds a read before the acquire, shows its steps in every format, and replay
   ]);
   for (const format of ['md', 'html']) {
     const { stdout } = await fencepost(['report', '--out', report.out, '-o', format]);
-    expect(stdout.match(/\d !/g)).toHaveLength(marked.length);
+    expect(stdout.match(/\d \\?!/g)).toHaveLength(marked.length);
   }
   const replay = await expectExit(1, racer('stale-read'), '--only', finding?.trial ?? '');
   expect(replay.findings[0]?.steps).toEqual(finding?.steps);
