@@ -2,7 +2,7 @@
 import { listScenarios } from '../../../scenario-run/plan/list.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
-import { renderScenarioList } from '../../../reports/run/scenario-list.ts';
+import { renderScenarioList } from './list-text.ts';
 
 import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';

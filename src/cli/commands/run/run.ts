@@ -18,7 +18,7 @@ import type { RunReport } from '../../../domain/run/run-report.ts';
 import { Secret, type Target } from '../../../domain/target.ts';
 import { checkResourceUrl } from '../../../chaos/recovery/resource-url.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
-import { renderPlan } from '../../../reports/run/plan.ts';
+import { renderPlan } from './plan-text.ts';
 import { version } from '../../version.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';

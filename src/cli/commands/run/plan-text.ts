@@ -1,6 +1,6 @@
 /** Renders the plan that `run --dry-run` prints. */
-import { printable } from '../../platform/terminal/escape.ts';
-import { padCells } from '../../platform/terminal/width.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { padCells } from '../../../platform/terminal/width.ts';
 
 /** The displayed fields of the runner's plan. */
 export interface PlanView {

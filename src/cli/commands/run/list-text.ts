@@ -1,7 +1,7 @@
 /** Renders the list of scenarios, one block each. */
-import { formatDuration } from '../../domain/duration.ts';
-import { printable } from '../../platform/terminal/escape.ts';
-import { hang } from '../../platform/terminal/width.ts';
+import { formatDuration } from '../../../domain/duration.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { hang } from '../../../platform/terminal/width.ts';
 
 export interface ScenarioView {
   readonly name: string;
