@@ -20,6 +20,7 @@ import {
 import { rulingContext } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
+import { namesServers, refuseLiveServerOptions, usage } from './lab-options.ts';
 import type { RunOptions } from './options.ts';
 import { permissionsOf } from './permission.ts';
 import { requirePlaces } from '../report/files.ts';
@@ -101,10 +102,6 @@ function planned(
   return { ...played, played };
 }
 
-function usage(code: string, message: string, hint: string): UsageError {
-  return new UsageError(message, { code, hint, definite: true });
-}
-
 /** @throws {UsageError} the servers are missing or not allowed, or a report path is not writable */
 export async function chooseDeployment(
   catalog: ChaosCatalog,
@@ -112,19 +109,8 @@ export async function chooseDeployment(
   io: Io,
 ): Promise<ChosenDeployment> {
   requirePlaces(options);
-  const named = options.target !== undefined || options.context !== undefined;
   if (options.lab === true) {
-    if (named) {
-      throw new UsageError('--lab cannot be used with --target or --context', {
-        code: 'which-target',
-        hint: 'remove one of the options',
-        definite: true,
-      });
-    }
-    if (options.allow !== undefined || options.override !== undefined) {
-      const message = '--allow and --override apply only to live servers';
-      throw usage('allow-in-lab', message, 'remove them: --lab allows every fault');
-    }
+    refuseLiveServerOptions(options);
     return {
       driver: labDriver(catalog, labRecipe, io.env, (line) => {
         io.err(`fencepost: ${line}\n`);
@@ -134,7 +120,7 @@ export async function chooseDeployment(
       permissions: undefined,
     };
   }
-  if (!named && io.env['FENCEPOST_TARGET'] === undefined) {
+  if (!namesServers(options) && io.env['FENCEPOST_TARGET'] === undefined) {
     throw new UsageError('no servers were specified', {
       code: 'no-target',
       hint: 'add --lab for temporary servers, or --target redis://HOST:PORT',

@@ -2,26 +2,12 @@
 import { formatDuration } from '../../../domain/duration.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { hang } from '../../../platform/terminal/width.ts';
-
-export interface ScenarioView {
-  readonly name: string;
-  readonly title: string;
-  readonly protocol: string;
-  readonly faults: readonly string[];
-  readonly invariants: readonly string[];
-  readonly lab: readonly string[];
-  readonly target: readonly string[];
-  /** Faults that must be allowed on a target. */
-  readonly allow: readonly string[];
-  readonly servers: number;
-  readonly worker?: readonly string[];
-  readonly typicalMs: number;
-}
+import type { ListedScenario } from '../../../scenario-run/plan/list.ts';
 
 const valueIndent = 14;
 
 /** Ends with a line break. */
-export function renderScenarioList(scenarios: readonly ScenarioView[], columns = 100): string {
+export function renderScenarioList(scenarios: readonly ListedScenario[], columns = 100): string {
   const totalMs = scenarios.reduce((sum, { typicalMs }) => sum + typicalMs, 0);
   const lines = [
     ...scenarios.flatMap(blockOf),
@@ -31,7 +17,7 @@ export function renderScenarioList(scenarios: readonly ScenarioView[], columns =
   return `${lines.flatMap((line) => hang(printable(line), valueIndent, columns)).join('\n')}\n`;
 }
 
-function blockOf(scenario: ScenarioView): readonly string[] {
+function blockOf(scenario: ListedScenario): readonly string[] {
   const { name, title, faults, typicalMs } = scenario;
   return [
     `${name}: ${title}`,
@@ -43,7 +29,7 @@ function blockOf(scenario: ScenarioView): readonly string[] {
   ];
 }
 
-function needsOf(scenario: ScenarioView): readonly string[] {
+function needsOf(scenario: ListedScenario): readonly string[] {
   const { lab, target, allow, servers, protocol, worker } = scenario;
   const on = lab.join() === target.join() ? 'the same' : target.join(' ');
   const allowed = allow.length === 0 ? '' : ` with --allow ${allow.join(',')}`;

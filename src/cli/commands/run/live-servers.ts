@@ -7,6 +7,7 @@ import { urlsOfEnvironment } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import type { TargetOptions } from '../../target-options.ts';
+import { namesServers } from './lab-options.ts';
 import type { RunOptions } from './options.ts';
 
 export interface LiveServer {
@@ -37,7 +38,7 @@ export async function confirmLiveServers(
 
 export function liveLockService(target: Target, options: TargetOptions, io: Io): LiveServer {
   const server = { role: 'lock service', address: displayTarget(target) };
-  if (options.target !== undefined || options.context !== undefined) return server;
+  if (namesServers(options)) return server;
   const fromEnvironment = urlsOfEnvironment(io) !== undefined;
   return { ...server, impliedBy: fromEnvironment ? 'FENCEPOST_TARGET' : 'the current context' };
 }

@@ -4,9 +4,9 @@ import { serverFaultsOf } from '../../../scenario-run/plan/require-faults.ts';
 import { queryPermission, liveGuards, type LiveFinding } from '../../../chaos/live/permission.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { RunPlan } from '../../../scenario-run/plan/plan.ts';
-import { GuardRefused, UsageError } from '../../../domain/errors.ts';
-import { nearestName } from '../../../domain/nearest.ts';
+import { GuardRefused } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
+import { suggest } from '../../../platform/files/schema-errors.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
 import type { ChosenTarget } from '../../chosen-targets.ts';
@@ -16,6 +16,7 @@ import type { TargetOptions } from '../../target-options.ts';
 import type { ChaosSystems } from '../../../chaos/protocol/systems.ts';
 import { writeRunFile } from '../../../chaos/store/run-folder.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
+import { usage } from './lab-options.ts';
 import type { RunOptions } from './options.ts';
 import { openBackend, openProtocol } from '../../../systems/registry.ts';
 import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
@@ -32,23 +33,16 @@ export async function permissionsOf(
   io: Io,
 ): Promise<LivePermissions> {
   const allowed = options.allow ?? [];
-  for (const name of allowed) checkFault(name, catalog.faultNames);
+  const unknown = allowed.find((name) => !catalog.faultNames.includes(name));
+  if (unknown !== undefined) {
+    const hint = suggest(unknown, catalog.faultNames);
+    throw usage('unknown-fault', `--allow: unknown fault "${unknown}"`, hint);
+  }
   if (context?.chaosAllowed !== true) {
     return { allowed, context: undefined, servers: [] };
   }
   if (allowed.length > 0) requireCustomCommands(context, await contextsOf(options, io));
   return { allowed, context: context.name, servers: context.servers };
-}
-
-function checkFault(name: string, faultNames: readonly string[]): void {
-  if (faultNames.includes(name)) return;
-  const near = nearestName(name, faultNames);
-  const hint = near === undefined ? `known: ${faultNames.join(', ')}` : `did you mean "${near}"?`;
-  throw new UsageError(`--allow: unknown fault "${name}"`, {
-    code: 'unknown-fault',
-    hint,
-    definite: true,
-  });
 }
 
 /**
@@ -163,11 +157,8 @@ export function overridesOf(given: readonly string[]): ReadonlyMap<string, strin
       if (at > 0 && reason !== '' && liveGuards.some((known) => known === guard)) {
         return [guard, reason];
       }
-      throw new UsageError(`--override "${text}" is not in the form GUARD=REASON`, {
-        code: 'bad-override',
-        hint: `guards that can be overridden: ${liveGuards.join(', ')}`,
-        definite: true,
-      });
+      const hint = `guards that can be overridden: ${liveGuards.join(', ')}`;
+      throw usage('bad-override', `--override "${text}" is not in the form GUARD=REASON`, hint);
     }),
   );
 }

@@ -1,43 +1,10 @@
 /** Renders the plan that `run --dry-run` prints. */
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
-
-/** The displayed fields of the runner's plan. */
-export interface PlanView {
-  readonly seed: string;
-  readonly hash: string;
-  readonly repeat: number;
-  readonly cells: readonly {
-    readonly scenario: string;
-    readonly title: string;
-    readonly column: string;
-    readonly protocol: string;
-    readonly protocolTitle: string;
-    readonly accept: string;
-    readonly leaseMs: number;
-    readonly granularityMs: number;
-    readonly steps: readonly {
-      readonly id: string;
-      readonly text: string;
-      readonly span: string | undefined;
-      readonly undo: string | undefined;
-    }[];
-    readonly invariants: readonly string[];
-    readonly controls: readonly {
-      readonly mutate: string;
-      readonly how: 'resource' | 'worker' | 'protocol' | 'prevented';
-      readonly reason: string | undefined;
-    }[];
-  }[];
-  readonly notApplicable: readonly {
-    readonly scenario: string;
-    readonly column: string;
-    readonly reason: string;
-  }[];
-}
+import type { CellPlan, RunPlan } from '../../../scenario-run/plan/plan.ts';
 
 /** Ends with a line break. */
-export function renderPlan(plan: PlanView, workerStarted = false): string {
+export function renderPlan(plan: RunPlan, workerStarted = false): string {
   const effects = workerStarted
     ? 'no fault was injected; the worker command was started'
     : 'nothing was touched';
@@ -51,7 +18,7 @@ export function renderPlan(plan: PlanView, workerStarted = false): string {
   return `${lines.map(printable).join('\n')}\n`;
 }
 
-function cellLines(cell: PlanView['cells'][number]): readonly string[] {
+function cellLines(cell: CellPlan): readonly string[] {
   const width = Math.max(...cell.steps.map(({ id }) => id.length));
   const lease = `requested lease ${cell.leaseMs} ms, ends up to ${cell.granularityMs} ms late`;
   return [

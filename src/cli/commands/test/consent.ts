@@ -6,11 +6,11 @@ import { systemsFor } from '../../../app-test/services.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
 import { appFaultNames } from '../../../domain/run/app-faults.ts';
-import { UsageError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { rulingContext, urlsOfEnvironment, type ChosenTarget } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
+import { namesServers, refuseLiveServerOptions, usage } from '../run/lab-options.ts';
 import { permissionsOf } from '../run/permission.ts';
 import type { TestOptions } from './options.ts';
 import { parseTarget } from '../../../systems/registry.ts';
@@ -21,10 +21,6 @@ export interface ChosenLockService {
   readonly permissions: LivePermissions | undefined;
 }
 
-function usage(code: string, message: string, hint: string): UsageError {
-  return new UsageError(message, { code, hint, definite: true });
-}
-
 /** @throws {UsageError} */
 export async function chooseLockService(
   file: AppFile,
@@ -33,19 +29,13 @@ export async function chooseLockService(
   io: Io,
 ): Promise<ChosenLockService> {
   const { system } = file.lock;
-  const named = [options.target, options.context].some((one) => one !== undefined);
+  const named = namesServers(options);
   const choices = `Use one of: ${supported.join(', ')}.`;
   const hasTarget = named || urlsOfEnvironment(io) !== undefined;
   if (options.lab ?? (!hasTarget && options.dryRun)) {
-    if (named)
-      throw usage(
-        'which-target',
-        '--lab cannot be used with --target or --context',
-        'Remove one of them.',
-      );
-    if (system === undefined && usesLockService(file))
+    if (!named && system === undefined && usesLockService(file))
       throw usage('no-target', '--lab requires lock.system in the application file', choices);
-    refuseLiveOptions(options);
+    refuseLiveServerOptions(options);
     return { lockSystem: system, target: undefined, permissions: undefined };
   }
   if (!hasTarget) {
@@ -85,15 +75,6 @@ function usesLockService({
     Object.keys(lock).length > 0 ||
     Object.keys(dependencies).length === 0 ||
     templates.some((name) => name.startsWith(`${lockChannel}.`))
-  );
-}
-
-function refuseLiveOptions({ allow, override }: TestOptions): void {
-  if (allow === undefined && override === undefined) return;
-  throw usage(
-    'allow-in-lab',
-    '--allow and --override cannot be used with --lab',
-    'Remove them. The lab allows every fault.',
   );
 }
 

@@ -1,0 +1,26 @@
+/** The choice between the lab and the user's servers, which `run` and `test` share. */
+import { UsageError } from '../../../domain/errors.ts';
+import type { TargetOptions } from '../../target-options.ts';
+import type { RunOptions } from './options.ts';
+
+export function usage(code: string, message: string, hint: string): UsageError {
+  return new UsageError(message, { code, hint, definite: true });
+}
+
+export function namesServers({ target, context }: TargetOptions): boolean {
+  return target !== undefined || context !== undefined;
+}
+
+/** @throws {UsageError} an option that contradicts `--lab` */
+export function refuseLiveServerOptions(
+  options: TargetOptions & Pick<RunOptions, 'allow' | 'override'>,
+): void {
+  if (namesServers(options)) {
+    const message = '--lab cannot be used with --target or --context';
+    throw usage('which-target', message, 'Remove one of them.');
+  }
+  if (options.allow !== undefined || options.override !== undefined) {
+    const message = '--allow and --override cannot be used with --lab';
+    throw usage('allow-in-lab', message, 'Remove them. The lab allows every fault.');
+  }
+}
