@@ -2,15 +2,15 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { z } from 'zod';
 import { writeLine } from '../../history/format/write-history.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import type { History } from '../../domain/run/event.ts';
 import { failedPath, systemReason, UsageError } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run/run-report.ts';
-import { isAppReport, unsealAppReport } from './stored-app-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
 import { runReportShape } from './run-report-schema.ts';
-import { checkSeal } from './run-seal.ts';
+import { checkSeal, unsealAppReport, type SealedAppReport } from './run-seal.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
 
@@ -101,6 +101,17 @@ export function findRunFolder(run: string, out: string): string | undefined {
   );
 }
 
+const appReportHeader = z.object({ kind: z.literal('application'), schemaVersion: z.literal(1) });
+
+/** The seal verifies the other fields. */
+function isAppReport(json: unknown): json is SealedAppReport {
+  return appReportHeader.safeParse(json).success;
+}
+
+function noRun(message: string, hint: string): UsageError {
+  return new UsageError(message, { code: 'no-run', hint, definite: true });
+}
+
 /**
  * Reads the report of a finished run and verifies its digests.
  * @param run a run's folder or a file in it, its ID under `out`, or `latest`
@@ -117,25 +128,16 @@ export function readRun(run: string, out: string): StoredRun {
       checkSeal(folder, parsed.data);
       return { folder, report: parsed.data };
     }
-    throw new UsageError(`"${join(folder, 'run.json')}" is not a valid fencepost run report`, {
-      code: 'no-run',
-      hint: 'restore the file, or repeat the run',
-      definite: true,
-    });
+    const message = `"${join(folder, 'run.json')}" is not a valid fencepost run report`;
+    throw noRun(message, 'restore the file, or repeat the run');
   }
   const begun = [join(out, run), run].find((place) => existsSync(join(place, 'plan.json')));
   if (begun !== undefined) {
-    throw new UsageError(`the run in "${begun}" is still running, or was killed`, {
-      code: 'no-run',
-      hint: 'a killed run has no report; `fencepost heal` undoes its faults',
-      definite: true,
-    });
+    const hint = 'a killed run has no report; `fencepost heal` undoes its faults';
+    throw noRun(`the run in "${begun}" is still running, or was killed`, hint);
   }
-  throw new UsageError(`there is no finished run "${run}"`, {
-    code: 'no-run',
-    hint: `specify a run folder, a run ID in ${out}, or latest`,
-    definite: true,
-  });
+  const hint = `specify a run folder, a run ID in ${out}, or latest`;
+  throw noRun(`there is no finished run "${run}"`, hint);
 }
 
 /**

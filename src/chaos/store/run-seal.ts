@@ -1,11 +1,13 @@
 /**
- * The seal of a saved run contains digests of its plan, histories, fault logs and report. It
- * detects lost, truncated or swapped files, but not deliberate forgery.
+ * The seal of a saved run contains digests of its plan, histories, fault logs and report. That of an
+ * application test covers its report. A seal detects lost, truncated or swapped files, but not
+ * deliberate forgery.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { EvidenceLost } from '../../domain/errors.ts';
+import type { AppReport } from '../../domain/run/app-report.ts';
 import type { RunFile, RunReport } from '../../domain/run/run-report.ts';
 import { runReportShape } from './run-report-schema.ts';
 
@@ -40,9 +42,7 @@ export function sealRun(folder: string, report: RunReport): RunReport {
 export function checkSeal(folder: string, report: RunReport): void {
   const { seal } = report;
   if (seal === undefined) throw lost(`${folder} contains no checksums of the run's files`);
-  if (digestOf(report) !== seal.report) {
-    throw lost(`${join(folder, 'run.json')} was modified after the run`);
-  }
+  if (digestOf(report) !== seal.report) throw modified(join(folder, 'run.json'));
   for (const path of filesOf(report)) {
     const file = join(folder, path);
     const then = seal.files.find((one) => one.path === path);
@@ -53,15 +53,33 @@ export function checkSeal(folder: string, report: RunReport): void {
       throw lost(`${file} has ${size} bytes and had ${then.bytes} when the run ended`);
     }
     const bytes = readOrUndefined(file);
-    if (bytes === undefined || sha256(bytes) !== then.sha256)
-      throw lost(`${file} was modified after the run`);
+    if (bytes === undefined || sha256(bytes) !== then.sha256) throw modified(file);
   }
 }
 
-function lost(what: string): EvidenceLost {
+export type SealedAppReport = AppReport & { readonly seal?: { readonly report: string } };
+
+export function sealAppReport(report: AppReport): SealedAppReport {
+  return { ...report, seal: { report: sha256(JSON.stringify(report)) } };
+}
+
+/** @throws {EvidenceLost} `run-changed` */
+export function unsealAppReport({ seal, ...report }: SealedAppReport, folder: string): AppReport {
+  if (seal?.report === sha256(JSON.stringify(report))) return report;
+  throw modified(join(folder, 'run.json'), 'Restore the file, or run the test again.');
+}
+
+function modified(file: string, hint?: string): EvidenceLost {
+  return lost(`${file} was modified after the run`, hint);
+}
+
+function lost(
+  what: string,
+  hint = 'repeat the run, or restore its files; `fencepost check FILE` checks a single history',
+): EvidenceLost {
   return new EvidenceLost(`${what}: the run's results cannot be trusted`, {
     code: 'run-changed',
-    hint: 'repeat the run, or restore its files; `fencepost check FILE` checks a single history',
+    hint,
     definite: true,
   });
 }

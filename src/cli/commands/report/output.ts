@@ -2,7 +2,7 @@
 import { pictureOfExecution } from '../../../chaos/store/run-pictures.ts';
 import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
-import { sealAppReport } from '../../../chaos/store/stored-app-report.ts';
+import { sealAppReport } from '../../../chaos/store/run-seal.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { appDocument } from '../../../reports/app/document.ts';
 import { appTestResults } from '../../../reports/app/junit.ts';
