@@ -1,7 +1,7 @@
 /** Options that select a lock service, shared by every command that queries one. */
 import { Option, type Command } from 'commander';
 import type { Backend } from '../locks/backend.ts';
-import { checkPatterns } from './config/contexts-file.ts';
+import { checkPatterns } from './config/catalogue.ts';
 import { loadConventions } from './config/conventions-file.ts';
 import type { CustomConventions } from '../locks/conventions/convention-set.ts';
 import { exactDuration } from '../domain/duration.ts';

@@ -2,6 +2,10 @@
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { UsageError } from '../../domain/errors.ts';
 import { unrecognised, type ConventionId } from '../../domain/lock/lock.ts';
+import type { Environment } from '../../domain/env.ts';
+import { globMatcher } from '../../domain/glob.ts';
+import { stringToText } from '../../domain/text.ts';
+import { loadConventions } from './conventions-file.ts';
 import { nearestName } from '../../domain/nearest.ts';
 import { conventionCatalogs } from '../../systems/registry.ts';
 import type { ConventionInfo } from '../../locks/conventions/convention.ts';
@@ -22,18 +26,36 @@ export async function allConventions(
  */
 export async function checkConventionNames(
   ids: readonly ConventionId[],
+  conventionsFile: string | undefined,
+  env: Environment,
+): Promise<void> {
+  const all = await allConventions(await loadConventions(conventionsFile, env));
+  const known = [...new Set(all.map(({ id }) => id)), unrecognised];
+  const wrong = ids.find((id) => !known.includes(id));
+  if (wrong !== undefined) throw unknownConvention(`unknown convention "${wrong}"`, wrong, known);
+}
+
+/**
+ * Rejects context patterns that match no convention. A typo would silently leave locks
+ * unrecognized.
+ * @throws {UsageError} `unknown-convention`
+ */
+export async function checkPatterns(
+  patterns: readonly string[],
   custom: CustomConventions,
 ): Promise<void> {
-  const known = [...new Set((await allConventions(custom)).map(({ id }) => id)), unrecognised];
-  const wrong = ids.find((id) => !known.includes(id));
+  const ids = (await allConventions(custom)).map(({ id }) => id);
+  const wrong = patterns.find((one) => !ids.map(stringToText).some(globMatcher([one])));
   if (wrong === undefined) return;
-  const near = nearestName(wrong, known);
-  throw new UsageError(`unknown convention "${wrong}"`, {
-    code: 'unknown-convention',
-    hint:
-      near === undefined
-        ? '`fencepost conventions` lists the conventions'
-        : `did you mean "${near}"?`,
-    definite: true,
-  });
+  const message = `in the context’s list of conventions, "${wrong}" matches no known convention`;
+  throw unknownConvention(message, wrong, ids);
+}
+
+function unknownConvention(message: string, word: string, known: readonly string[]): UsageError {
+  const near = nearestName(word, known);
+  const hint =
+    near === undefined
+      ? '`fencepost conventions` lists the conventions'
+      : `did you mean "${near}"?`;
+  return new UsageError(message, { code: 'unknown-convention', hint, definite: true });
 }

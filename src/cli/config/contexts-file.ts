@@ -1,10 +1,7 @@
 /** Loads the config file and looks up contexts by name. */
 import { stat } from 'node:fs/promises';
-import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { UsageError } from '../../domain/errors.ts';
-import { globMatcher } from '../../domain/glob.ts';
 import { nearestName } from '../../domain/nearest.ts';
-import { stringToText } from '../../domain/text.ts';
 import type { Context, Contexts } from './contexts-schema.ts';
 import { userFilePath, readUserFile, usualPlace, type UserFile } from './user-file.ts';
 import type { Environment } from '../../domain/env.ts';
@@ -79,31 +76,4 @@ export function contextNamed(name: string, { byName, file }: ContextsFile): Cont
     hint: near === undefined ? all : `did you mean "${near}"?`,
     definite: true,
   });
-}
-
-/**
- * Rejects context patterns that match no convention. A typo would silently leave locks
- * unrecognized.
- * @throws {UsageError} `unknown-convention`
- */
-export async function checkPatterns(
-  patterns: readonly string[],
-  custom: CustomConventions,
-): Promise<void> {
-  const { allConventions } = await import('./catalogue.ts');
-  const ids = (await allConventions(custom)).map(({ id }) => id);
-  const wrong = patterns.find((one) => !ids.map(stringToText).some(globMatcher([one])));
-  if (wrong === undefined) return;
-  const near = nearestName(wrong, ids);
-  throw new UsageError(
-    `in the context’s list of conventions, "${wrong}" matches no known convention`,
-    {
-      code: 'unknown-convention',
-      hint:
-        near === undefined
-          ? '`fencepost conventions` lists the conventions'
-          : `did you mean "${near}"?`,
-      definite: true,
-    },
-  );
 }

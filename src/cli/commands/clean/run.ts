@@ -33,7 +33,14 @@ import {
   type ActOptions,
 } from '../../release-consent.ts';
 import { withTarget } from '../../target-options.ts';
-import { auditFlags, logWords, reasonFlags, serverWord } from '../release/output.ts';
+import {
+  auditFlags,
+  labeled,
+  logWords,
+  reasonFlags,
+  resultLines,
+  serverWord,
+} from '../release/output.ts';
 
 /**
  * Plans a cleanup, and performs it with `--execute`.
@@ -171,19 +178,9 @@ function outcomeLines(plan: CleanPlan, { result, seen, log }: CleanReport): read
   if (result.outcome === 'released') {
     const { woken } = result;
     const reported = woken.kind === 'unknown' ? woken.reason : `${woken.value} notified`;
-    lines.push(line('waiters', reported));
-  }
-  if (result.outcome === 'changed-hands') lines.push(line('now', result.now));
-  if (result.outcome === 'unknown' || result.outcome === 'refused') {
-    lines.push(line('reason', result.reason));
-  }
-  if (result.outcome === 'refused' && result.remedy !== undefined)
-    lines.push(line('next', result.remedy));
-  if (seen !== undefined) lines.push(line('verified', seen));
-  else lines.push(line('note', 'nothing was removed'));
+    lines.push(labeled('waiters', reported));
+  } else lines.push(...resultLines(result));
+  if (seen !== undefined) lines.push(labeled('verified', seen));
+  else lines.push(labeled('note', 'nothing was removed'));
   return lines;
-}
-
-function line(label: string, text: string): string {
-  return `${label.padEnd(10)} ${text}`;
 }

@@ -1,6 +1,7 @@
 /** Implements `context add`: writes one entry to the config file. */
 import { resolve } from 'node:path';
-import { checkPatterns, contextsPlace } from '../../config/contexts-file.ts';
+import { checkPatterns } from '../../config/catalogue.ts';
+import { contextsPlace } from '../../config/contexts-file.ts';
 import type { PasswordPlace } from '../../config/contexts-schema.ts';
 import { loadConventions } from '../../config/conventions-file.ts';
 import { addContext } from '../../config/edit-contexts.ts';

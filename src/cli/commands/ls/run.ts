@@ -1,5 +1,5 @@
 /** Implements `ls`: streams each target's listing in the requested format. */
-import { loadConventions } from '../../config/conventions-file.ts';
+import { checkConventionNames } from '../../config/catalogue.ts';
 import { exitCodes, UsageError, type ExitCode, FencepostError } from '../../../domain/errors.ts';
 import { defaultLockPatterns, isWholeName } from '../../../domain/glob.ts';
 import { parseText } from '../../../domain/text.ts';
@@ -32,13 +32,8 @@ export async function listLocks(
     const { explainListing } = await import('./explain.ts');
     return explainListing(options, io);
   }
-  if (options.convention !== undefined) {
-    const { checkConventionNames } = await import('../../config/catalogue.ts');
-    await checkConventionNames(
-      options.convention,
-      await loadConventions(options.conventions, io.env),
-    );
-  }
+  if (options.convention !== undefined)
+    await checkConventionNames(options.convention, options.conventions, io.env);
   if (options.force === true && options.save === undefined) {
     throw new UsageError('--force requires --save', {
       code: 'force-without-save',

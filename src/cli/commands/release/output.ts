@@ -214,16 +214,16 @@ function outcomeLines(
     ...logWords(report.log),
   ];
   const lines = [...resultLines(result), ...notifiedLines(report)];
-  if (verification !== undefined) lines.push(line('verified', verification.note));
+  if (verification !== undefined) lines.push(labeled('verified', verification.note));
   if (result.fenceRaisedTo !== undefined) {
     const floor = plan.preview.fenceFloor;
     const at = floor?.can === true ? ` at ${floor.record}` : '';
     const to = `${result.fenceRaisedTo.toString()}${at}`;
     const fences = 'this has no effect unless the resource rejects smaller tokens';
-    lines.push(line('fence', `raised to ${to}; ${fences}`));
+    lines.push(labeled('fence', `raised to ${to}; ${fences}`));
   }
-  if (result.session !== undefined) lines.push(line('session', result.session.text));
-  lines.push(line('note', noteOf(result)));
+  if (result.session !== undefined) lines.push(labeled('session', result.session.text));
+  lines.push(labeled('note', noteOf(result)));
   return [...hangFields(heading, 11, columns), ...lines.flatMap((one) => hang(one, 11, columns))];
 }
 
@@ -231,7 +231,7 @@ function notifiedLines({ notified, result }: ReleaseReport): readonly string[] {
   if (notified?.told !== true) return [];
   const floor = `the resource accepted ${notified.floor.toString()} as its minimum fencing token`;
   const kept = result.outcome === 'released' ? '' : '; no action is required';
-  return [line('notify', `${floor}${kept}`)];
+  return [labeled('notify', `${floor}${kept}`)];
 }
 
 function noteOf({ outcome, session }: ReleaseResult): string {
@@ -274,7 +274,7 @@ export function logWords(log: LogResult): readonly string[] {
   }
 }
 
-function line(label: string, text: string): string {
+export function labeled(label: string, text: string): string {
   return `${label.padEnd(10)} ${text}`;
 }
 
@@ -287,30 +287,32 @@ function replicaWords(
   return `${confirmed} of ${of} confirmed the release${rest}`;
 }
 
-function resultLines(result: ReleaseResult): readonly string[] {
+export function resultLines(result: ReleaseResult): readonly string[] {
   switch (result.outcome) {
     case 'released':
       return [
-        ...(result.woken.kind === 'unknown' ? [line('waiters', result.woken.reason)] : []),
-        ...(result.replicas === undefined ? [] : [line('replicas', replicaWords(result.replicas))]),
+        ...(result.woken.kind === 'unknown' ? [labeled('waiters', result.woken.reason)] : []),
+        ...(result.replicas === undefined
+          ? []
+          : [labeled('replicas', replicaWords(result.replicas))]),
       ];
     case 'already-gone':
       return [];
     case 'changed-hands':
-      return [line('now', result.now)];
+      return [labeled('now', result.now)];
     case 'unknown':
-      return [line('reason', result.reason)];
+      return [labeled('reason', result.reason)];
     case 'foreign-removed':
       return [
-        line(
+        labeled(
           'removed',
           `${result.removed.join(', ')}: also removed, although acquired after the last check`,
         ),
       ];
     case 'refused':
       return [
-        line('reason', result.reason),
-        ...(result.remedy === undefined ? [] : [line('next', result.remedy)]),
+        labeled('reason', result.reason),
+        ...(result.remedy === undefined ? [] : [labeled('next', result.remedy)]),
       ];
   }
 }

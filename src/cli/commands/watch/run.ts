@@ -1,7 +1,7 @@
 /** Implements `watch`: follows the locks of each target and passes every poll to the view. */
 import { setMaxListeners } from 'node:events';
 import type { Backend, LockQuery } from '../../../locks/backend.ts';
-import { loadConventions } from '../../config/conventions-file.ts';
+import { checkConventionNames } from '../../config/catalogue.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { parseText } from '../../../domain/text.ts';
 import { watchLocks, type WatchOneOptions } from '../../../inspect/watch/watch-locks.ts';
@@ -23,13 +23,8 @@ export async function runWatch(
   io: Io,
 ): Promise<ExitCode> {
   const form = formOf(options, io);
-  if (options.convention !== undefined) {
-    const { checkConventionNames } = await import('../../config/catalogue.ts');
-    await checkConventionNames(
-      options.convention,
-      await loadConventions(options.conventions, io.env),
-    );
-  }
+  if (options.convention !== undefined)
+    await checkConventionNames(options.convention, options.conventions, io.env);
   const { backends, names } = await opened(options, io);
   const end = new AbortController();
   // Every pending request adds a listener, so more than ten is not a leak.
