@@ -22,13 +22,10 @@ const documentOf = (...content: Content): ReportDocument => ({
 
 test('text stays text in every part of a document', () => {
   const text = '<img src=x>\u001b';
+  const rows: TableCell[][] = [[text], [{ lines: [text, text] }]];
   const blocks = blocksOf([
     paragraph([text, { text, tone: 'bad', style: 'strong' }, { text, style: 'code' }]),
-    section(
-      text,
-      [list([text]), table<TableCell>([text], [[text], [{ lines: [text, text] }]])],
-      'callout',
-    ),
+    section(text, [list([text]), table([text], rows)], 'callout'),
     { kind: 'picture', label: text, legend: [text], draw: () => text },
   ]);
   const document = { title: text, verdict: text, blocks };
