@@ -62,7 +62,7 @@ export class ServerFaults {
       throw new Inconclusive(
         'not-finished',
         'the permission to inject faults into these servers has expired or was revoked',
-        'Renew the permission key on the target (docs/faults.md).',
+        'Renew the permission key on the target (docs/scenarios.md).',
       );
     }
     const driver = liveDriver(chaos, target, permissions);
