@@ -20,7 +20,7 @@ export const exitCodeHelp = `Exit codes:
   2    usage or input error (a program under test may already have run)
   3    inconclusive: not proven, not exercised, or evidence is missing
   4    the target could not be reached, or denied access
-  5    a guard refused the release
+  5    a guard refused a release, or a fault on a live server
   6    the lock changed hands, or was gone: nothing was deleted
   7    something could not be undone: run \`fencepost heal\`
   70   a bug in fencepost

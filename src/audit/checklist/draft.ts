@@ -22,7 +22,7 @@ export interface ChecklistDraft {
 /** Returns a complete, valid file. Points without an answer stay unanswered. */
 export function draftChecklist(draft: ChecklistDraft): string {
   return [
-    '# Pre-release checklist for the locks of this service. Evaluate it with `fencepost checklist`.',
+    '# Pre-deployment checklist for the locks of a service. Evaluate it with `fencepost checklist`.',
     '# The evidence is audit checks, scenario runs, application tests and signed answers.',
     '# Missing, stale or unknown evidence leaves a point open. Any failure fails the point.',
     ...draft.seen.map((line) => `# Seen: ${line}`),

@@ -21,7 +21,7 @@ export interface CommandEntry {
 const groups = {
   onCall: 'On call:',
   testing: 'Testing with faults:',
-  gate: 'Before a release:',
+  gate: 'Before a deployment:',
   setup: 'Setup:',
 };
 
@@ -71,13 +71,13 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'test',
     group: groups.testing,
-    summary: 'find lock bugs in your own, unmodified program',
+    summary: 'find lock bugs in your own program (start here)',
     load: async () => (await import('./test/command.ts')).registerTest,
   },
   {
     name: 'run',
     group: groups.testing,
-    summary: 'run fault scenarios against a lock service',
+    summary: 'test a lock protocol or server, not your program',
     load: async () => (await import('./run/command.ts')).registerRun,
   },
   {
@@ -107,7 +107,7 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'checklist',
     group: groups.gate,
-    summary: 'evaluate the pre-release checklist',
+    summary: 'evaluate the pre-deployment checklist',
     load: async () => (await import('./checklist/command.ts')).registerChecklist,
   },
   {

@@ -1,4 +1,4 @@
-/** The pre-release checklist: the evidence for its twelve points, and the results. */
+/** The pre-deployment checklist: the evidence for its twelve points, and the results. */
 import type { ResultState, Severity } from './audit-report.ts';
 
 export const pointIds = [

@@ -31,7 +31,7 @@ On a terminal, you are prompted for missing values.`;
 export const registerChecklist: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('checklist')
-    .description('Evaluate the pre-release checklist against saved audit, run and test results.')
+    .description('Evaluate the pre-deployment checklist against saved audits, runs and tests.')
     .argument('[file]', 'checklist file', defaultFile)
     .option('--audit <file>', 'output of `audit -o json` (repeatable)', listValue)
     .option('--runs <folder>', 'folder of saved runs and tests', 'fencepost-runs')

@@ -41,7 +41,9 @@ function shardOption(): Option {
 export const registerRun: RegisterCommand = (program, io, setExit) => {
   const command: Command = program
     .command('run')
-    .description('Run chaos scenarios against temporary servers or a live lock service.')
+    .description(
+      'Test a lock protocol or a lock service with scripted workers and faults. To test your own program, use `fencepost test`.',
+    )
     .argument('[scenario...]', 'scenario files (YAML), folders, or names from --list');
   addRunOptions(command);
   addOutputOption(command, runFormats);

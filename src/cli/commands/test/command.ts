@@ -80,7 +80,7 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
     .description(
-      'Interleave two instances of your program, inject faults, and check your invariants.',
+      'Interleave two instances of your program, inject faults, and check your invariants. To test a lock protocol or server without a program, use `fencepost run`.',
     )
     .argument('[file]', 'application file', defaultAppFile);
   addTestOptions(command);
@@ -169,7 +169,7 @@ function addRunOptions(command: Command): void {
     )
     .option(
       '--max-pairs <n>',
-      'maximum number of extra trials per fault in which the second program instance is also paused at a request; 0 runs none',
+      'maximum number of extra trials per fault in which the second program instance is also held at a request; 0 runs none',
       limitValue,
       100,
     )
