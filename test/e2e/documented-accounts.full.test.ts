@@ -32,7 +32,7 @@ function tokenIn({ stdout }: Ran): string {
   return /"expect": "([^"]+)"/.exec(stdout)?.[1] ?? '';
 }
 
-describe('the accounts of docs/targets-and-accounts.md', () => {
+describe('the accounts of docs/redis.md', () => {
   test('are an inspector and a releaser', () => {
     expect(accounts.map(([, , name]) => name)).toEqual(['inspector', 'releaser']);
     expect(accounts[0]?.join(' ')).toContain(inspectorRights);

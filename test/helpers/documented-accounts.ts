@@ -1,7 +1,7 @@
-/** The ACL rules in docs/targets-and-accounts.md, as command arguments. */
-import { textOf } from './documents.ts';
+/** The ACL rules in docs/redis.md, as command arguments. */
+import { sectionOf } from './documents.ts';
 
-const text = textOf('docs/targets-and-accounts.md');
+const text = sectionOf('docs/redis.md', 'Accounts');
 
 /** `ACL SETUSER …` of each account, with the password `secret`. */
 export const accounts: readonly (readonly string[])[] = [

@@ -52,3 +52,25 @@ export function blocksOf(text: string): readonly Block[] {
   });
   return blocks;
 }
+
+/** The text under a heading, including its subsections. */
+export function sectionOf(page: string, heading: string): string {
+  const text = textOf(page);
+  const found = [...text.matchAll(/^(#+) (.*)$/gm)].find(([, , title]) => title === heading);
+  if (found === undefined) throw new Error(`${page} has no heading "${heading}"`);
+  const [line, marks = ''] = found;
+  const next = new RegExp(`^#{1,${marks.length}} `, 'm');
+  return text.slice(found.index + line.length).split(next)[0] ?? '';
+}
+
+/** The cells of the table rows under a heading that begin with a code span. */
+export function rowsOf(page: string, heading: string): readonly (readonly string[])[] {
+  return [...sectionOf(page, heading).matchAll(/^\| (`.*)\|$/gm)].map(([, row = '']) =>
+    row.split('|').map((cell) => cell.trim()),
+  );
+}
+
+/** The contents of the code spans in a text. */
+export function codesIn(text = ''): readonly string[] {
+  return [...text.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
+}

@@ -23,7 +23,7 @@ async function install(command: string): Promise<Sandbox> {
 }
 
 test('the tarball installs into a project', async () => {
-  const sandbox = await install(documented(`npm install --save-dev ./fencepost-${version}.tgz`));
+  const sandbox = await install(documented('npm install --save-dev ./fencepost-*.tgz'));
   await expectWorkingCommand(sandbox, documented('npx --no -- fencepost'), redis);
 });
 

@@ -11,15 +11,15 @@ import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { testTransactionsMatchScripts } from '../contract/systems/redis/restricted/scriptless.contract.ts';
 import { lockNames, useRedis } from '../contract/systems/redis/restricted/server.ts';
 import { useCondaForgeServer } from '../helpers/conda-forge.ts';
-import { textOf } from '../helpers/documents.ts';
+import { sectionOf } from '../helpers/documents.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 
 describe.each([
-  { product: 'Redis', version: '6.2.6', accountsPage: 'servers' },
-  { product: 'Redis', version: '8.8.0', accountsPage: 'targets-and-accounts', command: 'delex' },
-  { product: 'Valkey', version: '9.1.0', accountsPage: 'targets-and-accounts', command: 'delifeq' },
-])('$product $version', ({ product, version, accountsPage, command }) => {
+  { product: 'Redis', version: '6.2.6', heading: 'Accounts on Redis 6.2' },
+  { product: 'Redis', version: '8.8.0', heading: 'Accounts', command: 'delex' },
+  { product: 'Valkey', version: '9.1.0', heading: 'Accounts', command: 'delifeq' },
+])('$product $version', ({ product, version, heading, command }) => {
   const executable = `${product.toLowerCase()}-server`;
   useCondaForgeServer('redis', `${executable}=${version}`, executable);
   describeRedisBackend(product, useLab({ system: 'redis' }));
@@ -40,7 +40,7 @@ describe.each([
   });
 
   test('the documented accounts list and release', async () => {
-    const lines = textOf(`docs/${accountsPage}.md`).matchAll(/^ACL SETUSER .* &\* (.*)$/gm);
+    const lines = sectionOf('docs/redis.md', heading).matchAll(/^ACL SETUSER .* &\* (.*)$/gm);
     const [inspector = '', releaser = ''] = [...lines].map(([, rules]) => rules);
     await server.raw.hset('order', client(1), 1);
     const url = await server.account(inspector);

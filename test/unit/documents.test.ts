@@ -13,6 +13,7 @@ import { parseContexts } from '../../src/cli/config/contexts-schema.ts';
 import { parseConventions } from '../../src/cli/config/conventions-schema.ts';
 import { parseProfile } from '../../src/cli/config/profile-schema.ts';
 import { parseWaivers } from '../../src/cli/config/waivers-schema.ts';
+import { filesBelow } from '../helpers/declarations.ts';
 import { blocksOf, pages, textOf } from '../helpers/documents.ts';
 import { conventionCatalogs, appSystems } from '../../src/systems/registry.ts';
 import { catalog } from '../helpers/chaos.ts';
@@ -79,7 +80,9 @@ describe('links', () => {
         .replace(/[^\p{L}\p{N} _-]/gu, '')
         .replaceAll(' ', '-'),
     );
-  const links = pages.flatMap(({ name, text }) =>
+  const changelog = { name: 'CHANGELOG.md', text: read('CHANGELOG.md') };
+  const contributing = { name: 'CONTRIBUTING.md', text: read('CONTRIBUTING.md') };
+  const links = [...pages, changelog, contributing].flatMap(({ name, text }) =>
     [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, to = '']) => {
       const { pathname, hash } = new URL(to, `file:///${name}`);
       return { from: name, to, page: pathname.slice(1), anchor: hash.slice(1) };
@@ -95,6 +98,16 @@ describe('links', () => {
         (anchor !== '' && !anchorsOf(textOf(page)).includes(anchor)),
     );
     expect(broken).toEqual([]);
+  });
+
+  test('in the code, its messages and the shipped files name existing pages', () => {
+    const named = ['src', 'ci', 'prometheus', 'scenarios']
+      .flatMap((folder) => [...filesBelow(folder, /^(?!.*\/(?:node_modules|target)\/)/).values()])
+      .flatMap((text) => [...text.matchAll(/\b(docs\/[\w-]+\.md)(?:#([\w-]+))?/g)]);
+    expect(named.map(([, page]) => page)).toContain('docs/app-file.md');
+    // `textOf` throws if the page does not exist.
+    for (const [, page = '', anchor = ''] of named)
+      expect(['', ...anchorsOf(textOf(page))]).toContain(anchor);
   });
 
   test('in the README cover every page, and the package includes docs/', () => {
@@ -142,4 +155,14 @@ test('every path in CONTRIBUTING.md exists', () => {
   const paths = read('CONTRIBUTING.md').match(/\b(?:src|test|docs)\/[\w./-]*[\w/]/g) ?? [];
   expect(paths).toContain('src/systems/registry.ts');
   expect(paths.filter((path) => !existsSync(new URL(path, root)))).toEqual([]);
+});
+
+test('no page or CI template names the version of the tarball', () => {
+  const texts = [...pages.map(({ text }) => text), ...filesBelow('ci', /\.yaml$/).values()];
+  expect(texts.flatMap((text) => text.match(/fencepost-\d.*\.tgz/g) ?? [])).toEqual([]);
+});
+
+test('the changelog begins with the version of the package', () => {
+  const { version } = z.object({ version: z.string() }).parse(parse(read('package.json')));
+  expect(/^## (.*)$/m.exec(read('CHANGELOG.md'))?.[1]).toBe(version);
 });

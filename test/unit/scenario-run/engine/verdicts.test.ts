@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { retryReasons } from '../../../../src/scenario-run/engine/scheduling.ts';
 import {
@@ -167,10 +166,5 @@ describe('reason codes', () => {
   test('only lag and a clock step cause a retry, and never after a violation', () => {
     expect(retried('held')).toEqual(['scheduler-lag', 'clock-step']);
     expect(retried('violated')).toEqual([]);
-  });
-
-  test('are all documented', () => {
-    const page = readFileSync(new URL('../../../../docs/scenarios.md', import.meta.url), 'utf8');
-    expect(reasonCodes.filter((code) => !page.includes(`| \`${code}\``))).toEqual([]);
   });
 });

@@ -1,12 +1,14 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { textOf } from '../../../helpers/documents.ts';
+import { sectionOf } from '../../../helpers/documents.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
 const root = new URL('../../../../', import.meta.url);
-const rows = textOf('docs/faults.md').matchAll(/^\| `([\w-]+)` +\| .*\| (.*) \|$/gm);
+const rows = sectionOf('docs/writing-scenarios.md', 'Faults').matchAll(
+  /^\| `([\w-]+)` +\| .*\| (.*) \|$/gm,
+);
 
-test('docs/faults.md lists every fault and names only existing scenarios', () => {
+test('the manual lists every fault and names only existing scenarios', () => {
   const table = [...rows];
   expect(table.map(([, name]) => name).sort()).toEqual([...catalog.faultNames].sort());
   const scenarios = table.flatMap(([, , cell = '']) => [...cell.matchAll(/`([\w-]+)`/g)]);

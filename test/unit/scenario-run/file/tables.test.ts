@@ -3,13 +3,14 @@ import { expect, test } from 'vitest';
 import { workerMutations } from '../../../../src/scenario-run/workers/worker-mutations.ts';
 import { checkers } from '../../../../src/history/invariants/registry.ts';
 import { mutationRoles } from '../../../../src/chaos/protocol/protocol.ts';
-import { textOf } from '../../../helpers/documents.ts';
+import { sectionOf } from '../../../helpers/documents.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
 /** Returns the sorted, unique names in the first column of the tables under `heading`. */
 function rowsUnder(page: string, heading: string): readonly string[] {
-  const section = textOf(page).split(`# ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
-  const names = [...section.matchAll(/^\| `([\w-]+)/gm)].map(([, name = '']) => name);
+  const names = [...sectionOf(page, heading).matchAll(/^\| `([\w-]+)/gm)].map(
+    ([, name = '']) => name,
+  );
   return [...new Set(names)].sort();
 }
 
@@ -26,7 +27,7 @@ test('every control is documented', () => {
 });
 
 test('every lock protocol is documented', () => {
-  expect(rowsUnder('docs/lock-protocols.md', 'Lock protocols')).toEqual(
+  expect(rowsUnder('docs/scenarios.md', 'Lock protocols')).toEqual(
     [...catalog.protocolIds()].sort(),
   );
 });
