@@ -1,4 +1,4 @@
-# A release gate for GitHub Actions. Save it as .github/workflows/lock-safety.yaml.
+# A deployment gate for GitHub Actions. Save it as .github/workflows/lock-safety.yaml.
 # It tests the program in fencepost.app.yaml. The audit, scenarios and checklist are optional.
 name: lock-safety
 on:
@@ -14,7 +14,7 @@ jobs:
         shell: bash
     env:
       # The path or URL of the file from `npm pack`.
-      FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost-0.1.0.tgz' }}
+      FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost.tgz' }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -66,4 +66,4 @@ jobs:
     if: github.event_name == 'push' && github.ref == 'refs/heads/main'
     runs-on: ubuntu-latest
     steps:
-      - run: echo "put the release here"
+      - run: echo "put the deployment here"

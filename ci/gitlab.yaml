@@ -1,4 +1,4 @@
-# A release gate for GitLab. Include it in .gitlab-ci.yml.
+# A deployment gate for GitLab. Include it in .gitlab-ci.yml.
 # It tests the program in fencepost.app.yaml. The audit, scenarios and checklist are optional.
 # For the audit, set the project variables LOCK_TARGET and LOCK_PASSWORD (masked).
 # If your pipeline declares `stages`, they must include `test` and `deploy`.
@@ -7,7 +7,7 @@ locks:
   image: node:22
   variables:
     # The path or URL of the file from `npm pack`. A project variable overrides it.
-    FENCEPOST_TARBALL: ./vendor/fencepost-0.1.0.tgz
+    FENCEPOST_TARBALL: ./vendor/fencepost.tgz
   script:
     - npm install --global "$FENCEPOST_TARBALL"
     - fencepost lab install
@@ -41,4 +41,4 @@ release:
   rules:
     - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   script:
-    - echo "put the release here"
+    - echo "put the deployment here"
