@@ -2,7 +2,7 @@ import { Etcd3 } from 'etcd3';
 import { Redis } from 'ioredis';
 import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
-import { attach } from '../../../src/systems/zookeeper/client/lean-attach.ts';
+import { attach } from '../../../src/systems/zookeeper/client/attach.ts';
 import { appSystems, parseTarget } from '../../../src/systems/registry.ts';
 import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
 import { describeSqlData } from './server-data.contract.ts';

@@ -7,7 +7,7 @@ import type { EtcdConnection } from '../client/connection.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
 import { prefixRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
-import { confidenceRank, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
+import { confidenceRank, recognise, type EtcdConventions, type Recognised } from './recognize.ts';
 import { explainRefusal } from './refusal.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from '../conventions/types.ts';

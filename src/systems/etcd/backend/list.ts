@@ -16,7 +16,7 @@ import { LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from './rate.ts';
 import { prefixRange, type KeyRange, covers, keyRange, within } from '../client/key-range.ts';
 import { readRange, type RangePage } from './range.ts';
-import { isLock, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
+import { isLock, recognise, type EtcdConventions, type Recognised } from './recognize.ts';
 import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
 import { readServerView } from './server-view.ts';
 import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';

@@ -7,7 +7,7 @@ import type { Text } from '../../../domain/text.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { previewFloor } from './fence-floor.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
-import type { EtcdConventions } from './recognise.ts';
+import type { EtcdConventions } from './recognize.ts';
 
 /** Returns the reason if a release is impossible. */
 export function impossible(

@@ -7,7 +7,7 @@ import type { KeyEvent } from '../client/watch.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import { inQueueOrder, queueOf } from '../conventions/queue.ts';
 import { toKey } from '../client/reads.ts';
-import { recognise, type EtcdConventions } from './recognise.ts';
+import { recognise, type EtcdConventions } from './recognize.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
 /** One past hold. `deleted` includes deletion with the lease. */

@@ -7,7 +7,7 @@ import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { firstInQueue, leaseHex } from '../conventions/queue.ts';
 import { toIdentity } from './identity.ts';
 import { toLease, type LeaseState } from './leases.ts';
-import { toRecognition, type Recognised } from './recognise.ts';
+import { toRecognition, type Recognised } from './recognize.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 export interface SnapshotContext {

@@ -3,7 +3,7 @@ import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
 import { countedLocks, isCounterOf } from './counters.ts';
-import type { Recognised, RedisConventions } from './recognise.ts';
+import type { Recognised, RedisConventions } from './recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 

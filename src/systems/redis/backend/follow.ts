@@ -5,7 +5,7 @@ import { bytesToText, stringToText, textToBytes, type Text } from '../../../doma
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { keysFor, rereadLocks, type ListContext } from './list.ts';
-import type { RedisConventions } from './recognise.ts';
+import type { RedisConventions } from './recognize.ts';
 
 interface FollowedServer {
   readonly context: (signal: AbortSignal) => ListContext;

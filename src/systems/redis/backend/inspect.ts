@@ -8,7 +8,7 @@ import { isCounterOf } from './counters.ts';
 import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
 import { leftoversIn } from './release/leftovers.ts';
 import type { RecordReader, PartialPage } from './reader.ts';
-import { ownerOfHelper, recognise, type Recognised, type RedisConventions } from './recognise.ts';
+import { ownerOfHelper, recognise, type Recognised, type RedisConventions } from './recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { isPartial } from './large-records.ts';

@@ -20,7 +20,7 @@ import { absentRecord, type Page } from './page.ts';
 import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 import { keyFilter } from './scan/key-filter.ts';
 import { scanPages, type Scan } from './scan/pages.ts';
-import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recognise.ts';
+import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recognize.ts';
 import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';

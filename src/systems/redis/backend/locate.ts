@@ -10,7 +10,7 @@ import { serverTarget } from '../target.ts';
 import { otherDatabases } from './databases.ts';
 import { candidateKeys } from './inspect.ts';
 import { RecordReader } from './reader.ts';
-import type { RedisConventions } from './recognise.ts';
+import type { RedisConventions } from './recognize.ts';
 
 interface Server {
   readonly target: Target;

@@ -18,7 +18,7 @@ import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
 import { sleep } from '../../../domain/waiting.ts';
 import type { RecordReader } from './reader.ts';
-import type { RedisConventions } from './recognise.ts';
+import type { RedisConventions } from './recognize.ts';
 import { readServerFacts } from './server-view.ts';
 import { withSiblings } from './siblings.ts';
 import { isPartial } from './large-records.ts';

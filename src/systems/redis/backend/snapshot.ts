@@ -11,7 +11,7 @@ import type {
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toIdentity, type GrantSource } from './release/identity.ts';
-import { toRecognition, type Recognised } from './recognise.ts';
+import { toRecognition, type Recognised } from './recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 

@@ -8,8 +8,8 @@ import {
 } from '../../../app-test/services.ts';
 import type { RestoreData } from '../../../app-test/server-data.ts';
 import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
-import { attach } from '../client/lean-attach.ts';
-import type { LeanConnection, SessionIdentity } from '../client/lean-connection.ts';
+import { attach } from '../client/attach.ts';
+import type { LeanConnection, SessionIdentity } from '../client/connection.ts';
 import { isWholeName } from '../../../domain/glob.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';

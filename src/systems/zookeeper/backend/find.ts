@@ -10,7 +10,7 @@ import {
   recognise,
   unclaimed,
   type ZooKeeperConventions,
-} from './recognise.ts';
+} from './recognize.ts';
 import { nodeName, parentOf, rawPath, readRecord, type ReadRecord } from './records.ts';
 import type { Recognized } from './snapshot.ts';
 

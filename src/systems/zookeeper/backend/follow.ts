@@ -4,11 +4,11 @@ import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { WatchEvent } from '../client/lean-connection.ts';
+import type { WatchEvent } from '../client/connection.ts';
 import { watchTree } from '../client/tree-watch.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
 import { snapshotOf, type ListContext } from './list.ts';
-import type { ZooKeeperConventions } from './recognise.ts';
+import type { ZooKeeperConventions } from './recognize.ts';
 import { parentOf, rawPath } from './records.ts';
 
 /** Each lock costs two requests or more: its children and its holders. */

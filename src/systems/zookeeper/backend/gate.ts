@@ -2,7 +2,7 @@
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { Text } from '../../../domain/text.ts';
-import { recognise, type ZooKeeperConventions } from './recognise.ts';
+import { recognise, type ZooKeeperConventions } from './recognize.ts';
 import { bareRecord, rawPath, readRecord } from './records.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 

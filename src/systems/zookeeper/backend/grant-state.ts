@@ -5,7 +5,7 @@ import { stringToText } from '../../../domain/text.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { NodeIdentity } from './identity.ts';
-import type { ZooKeeperConventions } from './recognise.ts';
+import type { ZooKeeperConventions } from './recognize.ts';
 import { parentOf, readRecord } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 

@@ -17,7 +17,7 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { isGate, withGate, withGateNames } from './gate.ts';
-import { recognise, unclaimed, type ZooKeeperConventions } from './recognise.ts';
+import { recognise, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
   bareRecord,
   childPath,

@@ -11,7 +11,7 @@ import type {
 } from '../../../domain/lock/release.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
-import type { ZooKeeperConventions } from './recognise.ts';
+import type { ZooKeeperConventions } from './recognize.ts';
 
 /** A hold must replace the record atomically, but a new node joins the end of the queue. */
 export const noHold = {

@@ -17,7 +17,7 @@ import { readIdentity, type NodeIdentity } from './identity.ts';
 import { readGrantState, namesBefore, type GrantState } from './grant-state.ts';
 import { changed, gone, lost, nothingSent, refusal, type RefusedRelease } from './outcomes.ts';
 import { impossible, noFloor } from './preview.ts';
-import type { ZooKeeperConventions } from './recognise.ts';
+import type { ZooKeeperConventions } from './recognize.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export interface ReleaseContext {

@@ -3,8 +3,8 @@
  * holds no locks.
  */
 import type { Target } from '../../../domain/target.ts';
-import { attach } from './lean-attach.ts';
-import type { LeanConnection, WatchEvent } from './lean-connection.ts';
+import { attach } from './attach.ts';
+import type { LeanConnection, WatchEvent } from './connection.ts';
 
 const sessionMs = 10_000;
 

@@ -4,7 +4,7 @@
  */
 import { definiteCodes, isSessionExpired } from '../client/answers.ts';
 import { isNodeError, zooKeeperCodes } from '../client/errors.ts';
-import { operations } from '../client/lean-connection.ts';
+import { operations } from '../client/connection.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { displayTarget } from '../../../domain/target.ts';

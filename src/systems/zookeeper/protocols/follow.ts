@@ -3,7 +3,7 @@
  * so contenders that exist only between two reads are missed. The parent's cversion gives their
  * number.
  */
-import type { WatchEvent } from '../client/lean-connection.ts';
+import type { WatchEvent } from '../client/connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';

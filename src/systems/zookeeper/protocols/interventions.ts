@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
-import { attach } from '../client/lean-attach.ts';
-import type { SessionIdentity } from '../client/lean-connection.ts';
+import { attach } from '../client/attach.ts';
+import type { SessionIdentity } from '../client/connection.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type {

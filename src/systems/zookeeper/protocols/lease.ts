@@ -7,8 +7,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isConnectionLost, isSessionExpired, sessionExpired } from '../client/answers.ts';
 import { isNodeError, NodeError, zooKeeperCodes } from '../client/errors.ts';
-import { attach } from '../client/lean-attach.ts';
-import type { LeanConnection, WatchEvent } from '../client/lean-connection.ts';
+import { attach } from '../client/attach.ts';
+import type { LeanConnection, WatchEvent } from '../client/connection.ts';
 import { FencepostError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import type { ProtocolContext } from '../../../chaos/protocol/protocol.ts';

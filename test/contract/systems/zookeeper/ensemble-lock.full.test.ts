@@ -1,6 +1,6 @@
 /** A lock in a three-member ensemble survives the loss of the member that its clients use. */
 import { expect, test } from 'vitest';
-import { attach } from '../../../../src/systems/zookeeper/client/lean-attach.ts';
+import { attach } from '../../../../src/systems/zookeeper/client/attach.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import { zooKeeperSequential } from '../../../../src/systems/zookeeper/protocols/sequential.ts';
 import { useLab } from '../../../helpers/servers.ts';

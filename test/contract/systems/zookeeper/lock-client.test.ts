@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/scenario-run/workers/open-proxy.ts';
-import { attach } from '../../../../src/systems/zookeeper/client/lean-attach.ts';
-import type { LeanConnection } from '../../../../src/systems/zookeeper/client/lean-connection.ts';
+import { attach } from '../../../../src/systems/zookeeper/client/attach.ts';
+import type { LeanConnection } from '../../../../src/systems/zookeeper/client/connection.ts';
 import { readWatches } from '../../../../src/systems/zookeeper/client/members.ts';
 import { valueOf } from '../../../../src/domain/known.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';

@@ -3,7 +3,7 @@ import zookeeper from 'node-zookeeper-client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
-import { attach } from '../../../../src/systems/zookeeper/client/lean-attach.ts';
+import { attach } from '../../../../src/systems/zookeeper/client/attach.ts';
 import { readConnections } from '../../../../src/systems/zookeeper/client/members.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';

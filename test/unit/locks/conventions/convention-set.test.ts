@@ -1,7 +1,7 @@
 /** Tests the restriction of conventions by a context. */
 import { expect, test } from 'vitest';
-import { ownerOfHelper, recognise } from '../../../../src/systems/redis/backend/recognise.ts';
-import { recognise as recogniseEtcd } from '../../../../src/systems/etcd/backend/recognise.ts';
+import { ownerOfHelper, recognise } from '../../../../src/systems/redis/backend/recognize.ts';
+import { recognise as recogniseEtcd } from '../../../../src/systems/etcd/backend/recognize.ts';
 import { ConventionSet } from '../../../../src/locks/conventions/convention-set.ts';
 import { etcdConventions } from '../../../../src/systems/etcd/conventions/built-in.ts';
 import { redisConventions } from '../../../../src/systems/redis/conventions/built-in.ts';

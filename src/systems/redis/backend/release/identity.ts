@@ -11,7 +11,7 @@ import type { IdentityRecord, LockIdentity } from '../../../../domain/lock/lock.
 import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
 import { unknown } from '../../../../domain/known.ts';
 import { grantBytes } from './grant.ts';
-import type { RedisConventions } from '../recognise.ts';
+import type { RedisConventions } from '../recognize.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
 
 const stored = lazySchema((z) => {

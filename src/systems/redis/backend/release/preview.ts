@@ -11,7 +11,7 @@ import { parseText } from '../../../../domain/text.ts';
 import { grantOf } from './grant.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
-import type { RedisConventions } from '../recognise.ts';
+import type { RedisConventions } from '../recognize.ts';
 import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisRecord, RedisRelease } from '../../conventions/types.ts';
 

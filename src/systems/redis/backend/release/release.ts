@@ -15,7 +15,7 @@ import { grantBytes } from './grant.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
 import { impossible, noFloor, planFor, type RecordRelease } from './preview.ts';
 import { RecordReader } from '../reader.ts';
-import type { RedisConventions } from '../recognise.ts';
+import type { RedisConventions } from '../recognize.ts';
 import { asArray, asBuffer, asNumber } from '../../client/replies.ts';
 import { keyBytes, atomicReleaseCommand } from './release-command.ts';
 import { readServerFacts } from '../server-view.ts';

@@ -33,7 +33,7 @@ import type { Page } from '../page.ts';
 import { previewRelease } from '../release/preview.ts';
 import { probeServer } from '../probe.ts';
 import { RecordReader, type PageRequest } from '../reader.ts';
-import type { RedisConventions } from '../recognise.ts';
+import type { RedisConventions } from '../recognize.ts';
 import { releaseLock, type ReleaseContext } from '../release/release.ts';
 import { sampleLease } from '../sample.ts';
 import { readServerFacts, toServerView } from '../server-view.ts';

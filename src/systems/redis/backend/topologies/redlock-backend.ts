@@ -26,7 +26,7 @@ import { toDetail, type InspectContext } from '../inspect.ts';
 import { listLocks } from '../list.ts';
 import { clockOffset, probeServer } from '../probe.ts';
 import { RecordReader } from '../reader.ts';
-import type { RedisConventions } from '../recognise.ts';
+import type { RedisConventions } from '../recognize.ts';
 import {
   firstGrant,
   grantOn,

@@ -8,7 +8,7 @@ import type { NodeView } from './redlock-view.ts';
 import { toSnapshot, ownersOf, type SnapshotContext } from '../snapshot.ts';
 import type { RedisConnection } from '../../client/connection.ts';
 import type { RecordReader } from '../reader.ts';
-import { isLock, type RedisConventions } from '../recognise.ts';
+import { isLock, type RedisConventions } from '../recognize.ts';
 import { firstGrant } from './redlock-release.ts';
 import { readIdentity } from '../release/identity.ts';
 import { readServerFacts, toServerView } from '../server-view.ts';

@@ -13,7 +13,7 @@ import type {
 } from '../../../../domain/lock/release.ts';
 import { parseText, stringToText } from '../../../../domain/text.ts';
 import { previewRelease } from '../release/preview.ts';
-import type { RedisConventions } from '../recognise.ts';
+import type { RedisConventions } from '../recognize.ts';
 import { readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
 import { majorityOf } from './redlock-votes.ts';
 import { refused } from '../release/release.ts';

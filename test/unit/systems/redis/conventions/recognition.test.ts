@@ -1,6 +1,6 @@
 /** Tests the convention, confidence and candidates recognized for Redis strings. */
 import { describe, expect, test } from 'vitest';
-import { recognise } from '../../../../../src/systems/redis/backend/recognise.ts';
+import { recognise } from '../../../../../src/systems/redis/backend/recognize.ts';
 import { ConventionSet } from '../../../../../src/locks/conventions/convention-set.ts';
 import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
 import { known } from '../../../../../src/domain/known.ts';

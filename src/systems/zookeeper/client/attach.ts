@@ -11,7 +11,7 @@ import {
 } from '../../../domain/target.ts';
 import { sessionExpired } from './answers.ts';
 import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
-import { LeanConnection, type SessionIdentity } from './lean-connection.ts';
+import { LeanConnection, type SessionIdentity } from './connection.ts';
 import { connectFailure, notServing, openSocket, tlsFailure, unreachable } from './socket.ts';
 
 export interface Attachment {
