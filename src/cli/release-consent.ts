@@ -2,7 +2,7 @@
 import { hostname, userInfo } from 'node:os';
 import type { Backend } from '../locks/backend.ts';
 import { GuardRefused, PermissionError, UsageError } from '../domain/errors.ts';
-import { unrecognised, type LockDetail } from '../domain/lock/lock.ts';
+import { unrecognized, type LockDetail } from '../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../domain/text.ts';
 import type { Operator } from '../inspect/release/act.ts';
 import { AuditLog, auditLogFile } from '../inspect/release/audit-log.ts';
@@ -139,7 +139,7 @@ export async function refuseTwoLocks(
       throw error;
     });
   const other = await find(own);
-  if (other === undefined || other.recognition.convention === unrecognised) return;
+  if (other === undefined || other.recognition.convention === unrecognized) return;
   // Some conventions add the same prefix as the context does.
   const meant = await find(made);
   const { convention } = other.recognition;

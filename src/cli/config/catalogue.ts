@@ -1,7 +1,7 @@
 /** All built-in and custom conventions, for lists, completion and validation. */
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { UsageError } from '../../domain/errors.ts';
-import { unrecognised, type ConventionId } from '../../domain/lock/lock.ts';
+import { unrecognized, type ConventionId } from '../../domain/lock/lock.ts';
 import type { Environment } from '../../domain/env.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -30,7 +30,7 @@ export async function checkConventionNames(
   env: Environment,
 ): Promise<void> {
   const all = await allConventions(await loadConventions(conventionsFile, env));
-  const known = [...new Set(all.map(({ id }) => id)), unrecognised];
+  const known = [...new Set(all.map(({ id }) => id)), unrecognized];
   const wrong = ids.find((id) => !known.includes(id));
   if (wrong !== undefined) throw unknownConvention(`unknown convention "${wrong}"`, wrong, known);
 }

@@ -10,7 +10,7 @@ import type { Text } from '../text.ts';
 export type ConventionId = string;
 
 /** The convention of a record that is not recognized as a lock. It has no identity to release. */
-export const unrecognised: ConventionId = 'none';
+export const unrecognized: ConventionId = 'none';
 
 export type Confidence = 'high' | 'medium' | 'low';
 
@@ -75,7 +75,7 @@ export function markMaybeData(lock: LockSnapshot): LockSnapshot {
 /** Whether a listed record is not counted as a lock. */
 export function isOtherRecord({ recognition, notes }: LockSnapshot): boolean {
   return (
-    recognition.convention === unrecognised || notes.some(({ code }) => code === maybeDataNote.code)
+    recognition.convention === unrecognized || notes.some(({ code }) => code === maybeDataNote.code)
   );
 }
 

@@ -25,7 +25,7 @@ import {
 import { placeWord, type AuditLog } from './audit-log.ts';
 import type { Guard, GuardInput } from './guard.ts';
 import { holderKept, sameLeftovers, timesPassed } from './guards/leftovers.ts';
-import { formatRecognised } from './guards/lock.ts';
+import { formatRecognized } from './guards/lock.ts';
 import { auditWritable, nameConfirmed, reasonGiven } from './guards/operator.ts';
 import {
   accountMayRelease,
@@ -35,7 +35,7 @@ import {
   writableSide,
 } from './guards/server.ts';
 import { checkOverrides, standing } from './overrides.ts';
-import { type PlanRequest, type ReleaseMemory } from './plan.ts';
+import type { PlanRequest, ReleaseMemory } from './plan.ts';
 import { withPreflight } from './preflight.ts';
 import { inspectAgain, inspectNamed } from './presence.ts';
 
@@ -98,7 +98,7 @@ export async function planClean(
     writableSide(input),
     clusterHealthy(input),
     accountMayRelease(input),
-    formatRecognised(input),
+    formatRecognized(input),
     sameLeftovers(leftovers, input),
     timesPassed(leftovers),
     holderKept(input),

@@ -6,7 +6,7 @@ import type { Holder } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
 import type { Liveness, LivenessVerdict } from '../../domain/lock/liveness.ts';
-import { unrecognised, type LockDetail, type ServerCopy } from '../../domain/lock/lock.ts';
+import { unrecognized, type LockDetail, type ServerCopy } from '../../domain/lock/lock.ts';
 import type { FilledLink } from '../../domain/lock/owner-link.ts';
 import { stringToText } from '../../domain/text.ts';
 import { chainLines } from './chain.ts';
@@ -311,7 +311,7 @@ function nextLines(
   }
   const evidence = [...remedies].map((remedy) => `for stronger evidence: ${remedy}`);
   const clean = cleanCommand === undefined ? [] : [`  ${cleanCommand}`];
-  if (lock.recognition.convention === unrecognised) return introduced([nameItsLayout], columns);
+  if (lock.recognition.convention === unrecognized) return introduced([nameItsLayout], columns);
   if (releaseCommand === undefined) {
     evidence.push(...chooseHolder(lock));
     const next =

@@ -7,7 +7,7 @@ import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts'
 import { valueOf, type Known } from '../../../domain/known.ts';
 import { lockNameTest } from '../../../locks/conventions/lock-names.ts';
 import { defaultLockPatterns } from '../../../domain/glob.ts';
-import { unrecognised, type LockSnapshot } from '../../../domain/lock/lock.ts';
+import { unrecognized, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import { parseText } from '../../../domain/text.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
 import { captureOrigin, captureSentence } from '../../../reports/locks/capture.ts';
@@ -127,7 +127,7 @@ async function* unlistedButPresent(
     if (now === undefined) continue;
     const sameConvention = { name: ref.name, convention: recognition.convention };
     const isPlain =
-      now.recognition.convention === unrecognised && recognition.convention === 'plain';
+      now.recognition.convention === unrecognized && recognition.convention === 'plain';
     yield (isPlain ? await backend.inspect(sameConvention, signal).catch(ifWrongType) : now) ?? now;
   }
 }

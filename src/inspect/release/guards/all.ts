@@ -2,7 +2,7 @@
 import type { Guard, GuardInput } from '../guard.ts';
 import {
   blastRadius,
-  formatRecognised,
+  formatRecognized,
   nextInLine,
   noDataLoss,
   ownerDistinct,
@@ -36,7 +36,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   writableSide,
   clusterHealthy,
   accountMayRelease,
-  formatRecognised,
+  formatRecognized,
   sameGrant,
   ownerDistinct,
   expiresSoon,

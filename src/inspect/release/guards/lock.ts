@@ -7,7 +7,7 @@ import { namedBefore } from './named-before.ts';
 
 const destroysData = /(?:^|; ?)(?:truncate|drop (?:table|schema|database))\b/i;
 
-export function formatRecognised({
+export function formatRecognized({
   detail,
   preview,
 }: Pick<GuardInput, 'detail' | 'preview'>): Guard {

@@ -7,15 +7,15 @@ import type { EtcdConnection } from '../client/connection.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
 import { prefixRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
-import { confidenceRank, recognise, type EtcdConventions, type Recognised } from './recognize.ts';
+import { confidenceRank, recognize, type EtcdConventions, type Recognized } from './recognize.ts';
 import { explainRefusal } from './refusal.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
-/** A record and its convention. `recognised` is undefined if no convention matches. */
+/** A record and its convention. `recognized` is undefined if no convention matches. */
 export interface Found extends ReplyHeader {
   readonly record: EtcdRecord;
-  readonly recognised: Recognised | undefined;
+  readonly recognized: Recognized | undefined;
   readonly notes: readonly LockNote[];
 }
 
@@ -58,7 +58,7 @@ interface Places {
   readonly queued: EtcdRecord | undefined;
 }
 
-type Chosen = Pick<Found, 'record' | 'recognised'>;
+type Chosen = Pick<Found, 'record' | 'recognized'>;
 
 interface Seen {
   readonly answer: ReplyHeader;
@@ -141,14 +141,14 @@ function choose({ single, queued }: Places, conventions: EtcdConventions): Chose
   const [first, second] = [queued, single].flatMap((record) =>
     record === undefined
       ? []
-      : [{ record, recognised: recognise(record, conventions.isLockName, conventions) }],
+      : [{ record, recognized: recognize(record, conventions.isLockName, conventions) }],
   );
   if (first === undefined || second === undefined) return first;
-  return rankOf(second.recognised) > rankOf(first.recognised) ? second : first;
+  return rankOf(second.recognized) > rankOf(first.recognized) ? second : first;
 }
 
-function rankOf(recognised: Recognised | undefined): number {
-  return recognised === undefined ? -1 : confidenceRank[recognised.confidence];
+function rankOf(recognized: Recognized | undefined): number {
+  return recognized === undefined ? -1 : confidenceRank[recognized.confidence];
 }
 
 function force(
@@ -162,7 +162,7 @@ function force(
     throw wrongLayout(name, convention);
   }
   const confidence = convention.matches(record) ?? 'low';
-  return { record, recognised: { convention, confidence, candidates: [], forced: true } };
+  return { record, recognized: { convention, confidence, candidates: [], forced: true } };
 }
 
 function bothNotes({ single, queued }: Places): LockNote[] {

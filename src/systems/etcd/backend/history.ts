@@ -60,7 +60,7 @@ class HistoryReader {
     if (ref.convention !== undefined)
       return [this.#context.conventions.byId(ref.convention).layout];
     const found = await findLock(this.#context, ref, this.#signal);
-    const layout = found?.recognised?.convention.layout;
+    const layout = found?.recognized?.convention.layout;
     return layout === undefined ? ['prefix', 'key'] : [layout];
   }
 

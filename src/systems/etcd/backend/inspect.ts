@@ -30,11 +30,11 @@ export async function inspectLock(
   const view = await readServerView(connection, signal);
   const found = await findLock(context, ref, signal);
   if (found === undefined) return undefined;
-  const { record, recognised, notes } = found;
+  const { record, recognized, notes } = found;
   const leases = record.keys.map(({ lease }) => lease);
   const states = await readLeases(connection, leases, { keys: true, signal });
   const blockers = await olderKeyNotes(connection, found, signal);
-  const snapshot = toSnapshot(view, record, recognised, states, [
+  const snapshot = toSnapshot(view, record, recognized, states, [
     ...notes,
     ...blockers,
     ...ownerNotes(found),
@@ -47,8 +47,8 @@ export async function inspectLock(
   };
 }
 
-function ownerNotes({ record, recognised }: Found): readonly LockNote[] {
-  return recognised?.convention.decode(record).weakOwner === true
+function ownerNotes({ record, recognized }: Found): readonly LockNote[] {
+  return recognized?.convention.decode(record).weakOwner === true
     ? [sharedOwnerNote('the key’s unique revisions')]
     : [];
 }
@@ -61,11 +61,11 @@ function withoutGetters(snapshot: LockSnapshot): LockSnapshot {
 /** Go's mutex waits for every older key under its prefix, even an unrelated one. */
 async function olderKeyNotes(
   connection: EtcdConnection,
-  { record, recognised, revision }: Found,
+  { record, recognized, revision }: Found,
   signal: AbortSignal,
 ): Promise<readonly LockNote[]> {
   const holder = holderOf(record);
-  if (holder === undefined || recognised?.convention.layout !== 'prefix') return [];
+  if (holder === undefined || recognized?.convention.layout !== 'prefix') return [];
   const { from, end } = prefixRange(textToBytes(`${record.name}/`));
   const request = {
     key: Buffer.from(from),
@@ -121,7 +121,7 @@ function factsOf(found: Found, holder: EtcdKey | undefined): Readonly<Record<str
     memberId: found.memberId,
     raftTerm: String(found.raftTerm),
     revision: String(found.revision),
-    layout: found.recognised?.convention.id ?? 'none',
+    layout: found.recognized?.convention.id ?? 'none',
     contenders: String(found.record.keys.length),
   };
   if (holder === undefined) return facts;

@@ -16,7 +16,7 @@ import { LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from './rate.ts';
 import { prefixRange, type KeyRange, covers, keyRange, within } from '../client/key-range.ts';
 import { readRange, type RangePage } from './range.ts';
-import { isLock, recognise, type EtcdConventions, type Recognised } from './recognize.ts';
+import { isLock, recognize, type EtcdConventions, type Recognized } from './recognize.ts';
 import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
 import { readServerView } from './server-view.ts';
 import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
@@ -187,7 +187,7 @@ const noStates: ReadonlyMap<bigint, LeaseState> = new Map();
 
 interface Candidate {
   readonly record: EtcdRecord;
-  readonly recognised: Recognised | undefined;
+  readonly recognized: Recognized | undefined;
   readonly maybeData?: true;
 }
 
@@ -204,9 +204,9 @@ function chooser(
     keys[0]?.key !== name && wanted(parseText(`${name}/`));
   const choose = (record: EtcdRecord): readonly Candidate[] => {
     if (!wanted(record.name) && !wantsQueue(record)) return [];
-    const recognised = recognise(record, isLockName, conventions);
-    const isClaimed = recognised !== undefined;
-    if (!isLock(record, recognised, isLockName)) {
+    const recognized = recognize(record, isLockName, conventions);
+    const isClaimed = recognized !== undefined;
+    if (!isLock(record, recognized, isLockName)) {
       if (!query.all || query.conventions !== undefined) {
         const signs = {
           isLockName: isLockName(record.name),
@@ -215,21 +215,21 @@ function chooser(
         countOther(tally, record.name, signs, record.keys.length);
         return [];
       }
-      return singly(record, recognised);
+      return singly(record, recognized);
     }
     const only = query.conventions;
-    const listed = only === undefined || only.includes(recognised.convention.id);
-    return listed ? [{ record, recognised }] : [];
+    const listed = only === undefined || only.includes(recognized.convention.id);
+    return listed ? [{ record, recognized }] : [];
   };
   return (records) => records.flatMap(choose);
 }
 
 /** Lists the keys of an unrecognized queue individually. */
-function singly(record: EtcdRecord, recognised: Recognised | undefined): readonly Candidate[] {
-  if (recognised !== undefined) return [{ record, recognised, maybeData: true }];
+function singly(record: EtcdRecord, recognized: Recognized | undefined): readonly Candidate[] {
+  if (recognized !== undefined) return [{ record, recognized, maybeData: true }];
   return record.keys.map((key) => ({
     record: { system: 'etcd', name: key.key, keys: [key] },
-    recognised: undefined,
+    recognized: undefined,
   }));
 }
 
@@ -245,8 +245,8 @@ async function* described(
       withWaiterSessions ? record.keys.map(({ lease }) => lease) : (holderOf(record)?.lease ?? []),
     );
     const states = (await leases?.read(ids)) ?? noStates;
-    yield batch.map(({ record, recognised, maybeData }) => {
-      const lock = toSnapshot(view, record, recognised, states);
+    yield batch.map(({ record, recognized, maybeData }) => {
+      const lock = toSnapshot(view, record, recognized, states);
       return maybeData === true ? markMaybeData(lock) : lock;
     });
   }

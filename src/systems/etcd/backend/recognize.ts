@@ -1,6 +1,6 @@
 /** Determines a record's convention, and whether it counts as a lock. */
 import {
-  unrecognised,
+  unrecognized,
   type Confidence,
   type ConventionId,
   type Recognition,
@@ -18,7 +18,7 @@ import type { EtcdConvention, EtcdRecord } from '../conventions/types.ts';
 
 export type EtcdConventions = ConventionSet<EtcdConvention>;
 
-export interface Recognised {
+export interface Recognized {
   readonly convention: EtcdConvention;
   readonly confidence: Confidence;
   readonly candidates: readonly ConventionId[];
@@ -28,11 +28,11 @@ export interface Recognised {
 export const confidenceRank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
 
 /** Returns the best matching convention, or undefined if none matches. */
-export function recognise(
+export function recognize(
   record: EtcdRecord,
   isLockName: LockNameTest,
   conventions: EtcdConventions,
-): Recognised | undefined {
+): Recognized | undefined {
   const own = surest(record, isLockName, conventions.custom);
   return own === undefined
     ? surest(record, isLockName, conventions.builtIn)
@@ -43,7 +43,7 @@ function surest(
   record: EtcdRecord,
   isLockName: LockNameTest,
   conventions: readonly EtcdConvention[],
-): Recognised | undefined {
+): Recognized | undefined {
   const matching: { convention: EtcdConvention; confidence: Confidence }[] = [];
   for (const convention of conventions) {
     const confidence =
@@ -114,25 +114,25 @@ function mayBeLockout({ name, keys }: EtcdRecord, isLockName: LockNameTest): boo
 /** Whether a listing shows the record without `--all`. */
 export function isLock(
   record: EtcdRecord,
-  recognised: Recognised | undefined,
+  recognized: Recognized | undefined,
   isLockName: LockNameTest,
-): recognised is Recognised {
+): recognized is Recognized {
   return (
-    recognised !== undefined && (recognised.confidence !== 'low' || isNamedLock(record, isLockName))
+    recognized !== undefined && (recognized.confidence !== 'low' || isNamedLock(record, isLockName))
   );
 }
 
 /** Converts a match to its displayed form. */
-export function toRecognition(recognised: Recognised | undefined): Recognition {
-  if (recognised === undefined) {
+export function toRecognition(recognized: Recognized | undefined): Recognition {
+  if (recognized === undefined) {
     return {
-      convention: unrecognised,
+      convention: unrecognized,
       title: 'the lock format is not recognized',
       confidence: 'low',
       candidates: [],
       forced: false,
     };
   }
-  const { convention, confidence, candidates, forced } = recognised;
+  const { convention, confidence, candidates, forced } = recognized;
   return { convention: convention.id, title: convention.title, confidence, candidates, forced };
 }

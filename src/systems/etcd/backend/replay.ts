@@ -7,7 +7,7 @@ import type { KeyEvent } from '../client/watch.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import { inQueueOrder, queueOf } from '../conventions/queue.ts';
 import { toKey } from '../client/reads.ts';
-import { recognise, type EtcdConventions } from './recognize.ts';
+import { recognize, type EtcdConventions } from './recognize.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
 /** One past hold. `deleted` includes deletion with the lease. */
@@ -95,7 +95,7 @@ export class Replay {
 
   #toHold(key: EtcdKey, ended: PastHold['ended']): PastHold {
     const record = { system: 'etcd', name: this.#name, keys: [key] } as const;
-    const convention = recognise(record, () => false, this.#conventions)?.convention ?? plainEtcd;
+    const convention = recognize(record, () => false, this.#conventions)?.convention ?? plainEtcd;
     const owner = valueOf(convention.decode(record).holders)?.[0]?.owner ?? stringToText('');
     const { createRevision, lease } = key;
     return { key: key.key, owner, createRevision, lease, ended };

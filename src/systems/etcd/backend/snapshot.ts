@@ -7,7 +7,7 @@ import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { firstInQueue, leaseHex } from '../conventions/queue.ts';
 import { toIdentity } from './identity.ts';
 import { toLease, type LeaseState } from './leases.ts';
-import { toRecognition, type Recognised } from './recognize.ts';
+import { toRecognition, type Recognized } from './recognize.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 export interface SnapshotContext {
@@ -20,23 +20,23 @@ export function holderOf(record: EtcdRecord): EtcdKey | undefined {
   return firstInQueue(record.keys);
 }
 
-/** `recognised` is undefined for a record that matches no convention. */
+/** `recognized` is undefined for a record that matches no convention. */
 export function toSnapshot(
   context: SnapshotContext,
   record: EtcdRecord,
-  recognised: Recognised | undefined,
+  recognized: Recognized | undefined,
   states: ReadonlyMap<bigint, LeaseState>,
   extraNotes: readonly LockNote[] = [],
 ): LockSnapshot {
-  const decoded = recognised?.convention.decode(record) ?? undecoded();
+  const decoded = recognized?.convention.decode(record) ?? undecoded();
   const holder = holderOf(record);
   return {
     ref:
-      recognised === undefined
+      recognized === undefined
         ? { name: record.name }
-        : { name: record.name, convention: recognised.convention.id },
+        : { name: record.name, convention: recognized.convention.id },
     state: decoded.state,
-    recognition: toRecognition(recognised),
+    recognition: toRecognition(recognized),
     mode: decoded.mode,
     holders: decoded.holders,
     lease:
@@ -49,9 +49,9 @@ export function toSnapshot(
     helpers: decoded.helpers,
     notes: decoded.notes.concat(endedNotes(holder, states), extraNotes),
     identity:
-      recognised === undefined || holder === undefined
+      recognized === undefined || holder === undefined
         ? undefined
-        : toIdentity(context.clusterId, recognised.convention.id, record, holder),
+        : toIdentity(context.clusterId, recognized.convention.id, record, holder),
     server: context.server,
   };
 }

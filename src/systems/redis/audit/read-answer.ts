@@ -2,7 +2,7 @@
  * Converts replies to facts. A denied or unsupported command gives an unknown fact with a remedy.
  */
 import { known, unknown, type Known } from '../../../domain/known.ts';
-import { isRefusal, isUnknownCommand } from '../client/errors.ts';
+import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 
 /** Parses a reply. Returns unknown if the command was denied or is unsupported. */
 export function answered<T>(
@@ -12,7 +12,7 @@ export function answered<T>(
   parse: (reply: unknown, what: string) => T,
 ): Known<T> {
   if (!(reply instanceof Error)) return known(parse(reply, command));
-  if (isRefusal(reply)) {
+  if (isAclRefusal(reply)) {
     return unknown(`${command} was refused (NOPERM)`, `grant ${permission}`);
   }
   const remedy = `ask the server's administrator for the output of ${command}`;

@@ -16,7 +16,7 @@ import { answered } from './read-answer.ts';
 import type { Sampled } from './read-application.ts';
 import { infoFields, readAuditFacts } from './read-facts.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
-import { isRefusal, tolerated } from '../client/errors.ts';
+import { isAclRefusal, tolerated } from '../client/errors.ts';
 import { asArray, asBuffer } from '../client/replies.ts';
 import type { Sentinels } from '../client/sentinel.ts';
 import type { FactRequest } from '../../../audit/suite.ts';
@@ -107,7 +107,7 @@ function wordOf([primary, quorum]: readonly unknown[]): Known<SentinelStatus> {
 /** CKQUORUM reports a missing quorum as an error. A permission error gives unknown. */
 function quorumWord(reply: unknown): Known<Text> {
   const command = 'SENTINEL CKQUORUM';
-  return reply instanceof Error && !isRefusal(reply)
+  return reply instanceof Error && !isAclRefusal(reply)
     ? known(stringToText(reply.message))
     : answered(reply, command, '+sentinel|ckquorum', (word) =>
         bytesToText(asBuffer(word, command)),

@@ -3,13 +3,13 @@ import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
 import { countedLocks, isCounterOf } from './counters.ts';
-import type { Recognised, RedisConventions } from './recognize.ts';
+import type { Recognized, RedisConventions } from './recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 
 export interface Candidate {
   readonly record: RedisRecord;
-  readonly recognised: Recognised | undefined;
+  readonly recognized: Recognized | undefined;
   /** Matches a convention, but is listed only because of `all`. */
   readonly maybeData?: boolean;
 }
@@ -35,9 +35,9 @@ export async function completed(
   const locks = await withoutCounters({ reader, conventions }, chosen, how);
   const rest = await readAgain(reader, locks, how);
   const wanted: Incomplete[] = [];
-  for (const { record, recognised } of rest) {
-    if (recognised === undefined) continue;
-    const { convention } = recognised;
+  for (const { record, recognized } of rest) {
+    if (recognized === undefined) continue;
+    const { convention } = recognized;
     if (isPartial(record) || convention.siblings(record).length > 0)
       wanted.push({ record, convention });
   }
@@ -45,12 +45,12 @@ export async function completed(
   const full = await withSiblings(sender, reader, wanted, how);
   const byKey = new Map(full.map((record) => [record.key, record]));
   return rest.flatMap((candidate): Candidate[] => {
-    const { record: first, recognised } = candidate;
+    const { record: first, recognized } = candidate;
     const record = byKey.get(first.key) ?? first;
     const provisional = record.type === 'none' || isPartial(first);
-    if (!provisional || recognised?.convention.matches(record) !== undefined)
+    if (!provisional || recognized?.convention.matches(record) !== undefined)
       return [{ ...candidate, record }];
-    return how.all && record.type !== 'none' ? [{ record, recognised: undefined }] : [];
+    return how.all && record.type !== 'none' ? [{ record, recognized: undefined }] : [];
   });
 }
 
@@ -60,8 +60,8 @@ async function withoutCounters(
   chosen: readonly Candidate[],
   how: Options,
 ): Promise<readonly Candidate[]> {
-  const isListedByName = ({ recognised, maybeData }: Candidate): boolean =>
-    recognised?.confidence === 'low' && maybeData !== true;
+  const isListedByName = ({ recognized, maybeData }: Candidate): boolean =>
+    recognized?.confidence === 'low' && maybeData !== true;
   const keys = chosen
     .filter(isListedByName)
     .flatMap(({ record }) => countedLocks(record, conventions).map(({ key }) => key));

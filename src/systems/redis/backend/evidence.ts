@@ -8,7 +8,7 @@ import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/k
 import type { LockSnapshot, OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import type { Sender } from '../client/connection.ts';
-import { isRefusal, isUnknownCommand } from '../client/errors.ts';
+import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';
 import { clientsUnknown } from '../client/refusals.ts';
 
@@ -37,7 +37,7 @@ export async function idleTime(
 function toIdleTime(answer: unknown): IdleTime {
   if (typeof answer === 'number') return known(answer * 1000);
   if (answer === null) return unknown('there is no such key');
-  if (isRefusal(answer)) return unknown('OBJECT IDLETIME was refused', 'grant +object|idletime');
+  if (isAclRefusal(answer)) return unknown('OBJECT IDLETIME was refused', 'grant +object|idletime');
   if (answer instanceof Error && answer.message.includes('LFU')) {
     return unknown('the server does not track idle times under an LFU maxmemory-policy');
   }

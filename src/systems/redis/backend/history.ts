@@ -26,7 +26,7 @@ export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef
   async function* records(): AsyncGenerator<FenceRecord> {
     const open = await context();
     const found = await findLock(open, ref);
-    const fenced = found?.recognised?.convention === fencepostFenced;
+    const fenced = found?.recognized?.convention === fencepostFenced;
     if (found === undefined || !fenced) {
       complete = unknown(
         'Redis stores no history for this kind of lock: only the current holder is known',
@@ -43,7 +43,7 @@ export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef
 }
 
 function* presentHolders(context: InspectContext, found: Found): Generator<FenceRecord> {
-  const snapshot = toSnapshot(context.context, found.record, found.recognised);
+  const snapshot = toSnapshot(context.context, found.record, found.recognized);
   for (const holder of valueOf(snapshot.holders) ?? []) {
     yield {
       fence: snapshot.fence,

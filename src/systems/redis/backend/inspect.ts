@@ -3,12 +3,12 @@ import { UsageError } from '../../../domain/errors.ts';
 import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
 import type { Sender } from '../client/connection.ts';
-import { isRefusal } from '../client/errors.ts';
+import { isAclRefusal } from '../client/errors.ts';
 import { isCounterOf } from './counters.ts';
 import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
 import { leftoversIn } from './release/leftovers.ts';
 import type { RecordReader, PartialPage } from './reader.ts';
-import { ownerOfHelper, recognise, type Recognised, type RedisConventions } from './recognize.ts';
+import { ownerOfHelper, recognize, type Recognized, type RedisConventions } from './recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { isPartial } from './large-records.ts';
@@ -25,10 +25,10 @@ export interface InspectContext {
   readonly listing?: { readonly isLockName: (name: Text) => boolean };
 }
 
-/** A record and its convention. `recognised` is undefined if no convention matches. */
+/** A record and its convention. `recognized` is undefined if no convention matches. */
 export interface Found {
   readonly record: RedisRecord;
-  readonly recognised: Recognised | undefined;
+  readonly recognized: Recognized | undefined;
   readonly idle: IdleTime;
   readonly notes: readonly LockNote[];
 }
@@ -48,8 +48,8 @@ export async function toDetail(
   found: Found,
   ref: LockRef,
 ): Promise<LockDetail> {
-  const { record, recognised, idle, notes } = found;
-  const snapshot = toSnapshot(backendContext.context, record, recognised, {
+  const { record, recognized, idle, notes } = found;
+  const snapshot = toSnapshot(backendContext.context, record, recognized, {
     notes,
     holder: ref.holder,
   });
@@ -57,7 +57,7 @@ export async function toDetail(
     ...snapshot,
     key: record.key,
     evidence: await gatherEvidence(backendContext, snapshot, idle),
-    ...leftoversIn(backendContext.context, record, recognised?.convention),
+    ...leftoversIn(backendContext.context, record, recognized?.convention),
     facts: factsOf(found, backendContext.context),
   };
 }
@@ -98,41 +98,41 @@ async function findRecord(
   if (first !== undefined && (record === undefined || forced !== undefined)) throw first;
   if (record === undefined) return findAbsent(backendContext, page, forced);
   return {
-    ...(await readRecognised(backendContext, record, forced)),
+    ...(await readRecognized(backendContext, record, forced)),
     idle: idle.get(record.key) ?? { kind: 'unknown', reason: 'not queried' },
     notes: [],
   };
 }
 
-async function readRecognised(
+async function readRecognized(
   backendContext: InspectContext,
   first: RedisRecord,
   forced: RedisConvention | undefined,
-): Promise<Pick<Found, 'record' | 'recognised'>> {
-  const recognised = recognisedAs(backendContext, first, forced);
-  if (forced === undefined && (recognised?.confidence ?? 'low') === 'low') {
-    const bySiblings = await recogniseBySiblings(backendContext, first);
+): Promise<Pick<Found, 'record' | 'recognized'>> {
+  const recognized = recognizedAs(backendContext, first, forced);
+  if (forced === undefined && (recognized?.confidence ?? 'low') === 'low') {
+    const bySiblings = await recognizeBySiblings(backendContext, first);
     if (bySiblings !== undefined) return bySiblings;
   }
-  if (recognised === undefined) return { record: first, recognised };
-  const record = await complement(backendContext, first, recognised.convention);
+  if (recognized === undefined) return { record: first, recognized };
+  const record = await complement(backendContext, first, recognized.convention);
   const refuted =
-    forced === undefined && isPartial(first) && recognised.convention.matches(record) === undefined;
-  return { record, recognised: refuted ? undefined : recognised };
+    forced === undefined && isPartial(first) && recognized.convention.matches(record) === undefined;
+  return { record, recognized: refuted ? undefined : recognized };
 }
 
 /** Tries the conventions whose records look like ordinary data. A listing cannot afford this. */
-async function recogniseBySiblings(
+async function recognizeBySiblings(
   backendContext: InspectContext,
   first: RedisRecord,
-): Promise<Pick<Found, 'record' | 'recognised'> | undefined> {
+): Promise<Pick<Found, 'record' | 'recognized'> | undefined> {
   if (backendContext.listing !== undefined) return undefined;
   for (const convention of backendContext.conventions.all) {
     if (convention.isAmbiguous?.(first) !== true) continue;
     const record = await complement(backendContext, first, convention);
     const confidence = convention.matches(record);
     if (confidence !== undefined)
-      return { record, recognised: { convention, confidence, candidates: [], forced: false } };
+      return { record, recognized: { convention, confidence, candidates: [], forced: false } };
   }
   return undefined;
 }
@@ -148,19 +148,19 @@ function surestFirst(
   const byKey = new Map(present.map((record) => [record.key, record]));
   const sure = present.filter((record) => {
     if (isCounterOf(record, byKey, conventions)) return false;
-    const found = recognise(record, conventions.isLockName, conventions);
+    const found = recognize(record, conventions.isLockName, conventions);
     return found !== undefined && (found.confidence !== 'low' || conventions.isLockName(name));
   });
   return [...sure, ...present];
 }
 
-function recognisedAs(
+function recognizedAs(
   { conventions, listing }: InspectContext,
   record: RedisRecord,
   forced: RedisConvention | undefined,
-): Recognised | undefined {
+): Recognized | undefined {
   return forced === undefined
-    ? recognise(record, (listing ?? conventions).isLockName, conventions)
+    ? recognize(record, (listing ?? conventions).isLockName, conventions)
     : force(record, forced);
 }
 
@@ -209,14 +209,14 @@ async function findAbsent(
       }
       return {
         record,
-        recognised: { convention, confidence, candidates: [], forced: forced !== undefined },
+        recognized: { convention, confidence, candidates: [], forced: forced !== undefined },
         idle: { kind: 'unknown', reason: 'the lock key does not exist' },
         notes: [],
       };
     }
   }
   // Ignore ACL denials, which are common for other conventions' keys. Report other failures.
-  for (const error of page.unread.values()) if (!isRefusal(error)) throw error;
+  for (const error of page.unread.values()) if (!isAclRefusal(error)) throw error;
   for (const { record, convention } of unmatched) requireGrantRead(record, convention);
   return undefined;
 }
@@ -238,7 +238,7 @@ async function complement(
   return complete ?? record;
 }
 
-function force(record: RedisRecord, convention: RedisConvention): Recognised {
+function force(record: RedisRecord, convention: RedisConvention): Recognized {
   if (!convention.types.includes(record.type)) {
     const wanted = convention.types.filter((type) => type !== 'none').join(' or ');
     throw new UsageError(
@@ -262,13 +262,13 @@ function helperNote(requested: Text): LockNote {
   };
 }
 
-function factsOf({ record, recognised }: Found, context: SnapshotContext): Record<string, string> {
+function factsOf({ record, recognized }: Found, context: SnapshotContext): Record<string, string> {
   const facts: Record<string, string> = {
     key: record.key,
     type: record.type,
     database: String(context.database),
     pttlMs: record.ttlMs === undefined ? 'none' : String(record.ttlMs),
-    layout: recognised?.convention.id ?? 'none',
+    layout: recognized?.convention.id ?? 'none',
   };
   if (record.value !== undefined) facts['value'] = record.value;
   if (record.tooBig !== undefined) facts['tooBig'] = String(record.tooBig);

@@ -1,7 +1,7 @@
 /** Reads the rest of a large hash, set, sorted set or list in pages, once it is known to be a lock's. */
 import { textToBytes } from '../../../domain/text.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
-import { isRefusal, isUnknownCommand } from '../client/errors.ts';
+import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { absentRecord, toRecord } from './page.ts';
 import { asArray, asBuffer } from '../client/replies.ts';
 import type { RedisRecord, RedisSibling } from '../conventions/types.ts';
@@ -27,7 +27,7 @@ export async function readInFull(
     const entries = await (record.type === 'list' ? readList : scan)(sender, record, how);
     return entries.length > maxEntries ? record : withEntries(record, entries);
   } catch (error) {
-    if (isRefusal(error) || isUnknownCommand(error)) return record;
+    if (isAclRefusal(error) || isUnknownCommand(error)) return record;
     throw error;
   }
 }

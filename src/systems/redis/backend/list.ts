@@ -20,7 +20,7 @@ import { absentRecord, type Page } from './page.ts';
 import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 import { keyFilter } from './scan/key-filter.ts';
 import { scanPages, type Scan } from './scan/pages.ts';
-import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recognize.ts';
+import { isLock, ownerOfHelper, recognize, type RedisConventions } from './recognize.ts';
 import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
@@ -105,7 +105,7 @@ export async function rereadLocks(
     if (convention === undefined) return [];
     const record = absentRecord(key, page.serverTimeMs);
     return [
-      { record, recognised: { convention, confidence: 'high', candidates: [], forced: false } },
+      { record, recognized: { convention, confidence: 'high', candidates: [], forced: false } },
     ];
   });
   const locks = await completed(backendContext, [...chooser.choose(page), ...left], {
@@ -117,9 +117,9 @@ export async function rereadLocks(
 }
 
 /** A reread must agree with a listing, which finds an absent lock only by an auxiliary key. */
-function isFoundByScan({ record, recognised }: Candidate): boolean {
+function isFoundByScan({ record, recognized }: Candidate): boolean {
   if (record.type !== 'none' || record.unread !== undefined) return true;
-  return [...record.siblings.keys()].some((key) => recognised?.convention.outlives?.(key));
+  return [...record.siblings.keys()].some((key) => recognized?.convention.outlives?.(key));
 }
 
 interface ChosenPage {
@@ -213,7 +213,7 @@ class Chooser {
       if (helper.convention.outlives?.(record.key) !== true) return undefined;
       return this.#wanted({
         record: absentRecord(helper.lock, record.serverTimeMs),
-        recognised: {
+        recognized: {
           convention: helper.convention,
           confidence: 'high',
           candidates: [],
@@ -221,10 +221,10 @@ class Chooser {
         },
       });
     }
-    const recognised = recognise(record, this.#isLockName, this.#conventions);
-    const isClaimed = recognised !== undefined;
-    if (isLock(record, recognised, this.#isLockName)) return this.#wanted({ record, recognised });
-    if (this.#query.all) return this.#wanted({ record, recognised, maybeData: isClaimed });
+    const recognized = recognize(record, this.#isLockName, this.#conventions);
+    const isClaimed = recognized !== undefined;
+    if (isLock(record, recognized, this.#isLockName)) return this.#wanted({ record, recognized });
+    if (this.#query.all) return this.#wanted({ record, recognized, maybeData: isClaimed });
     countOther(this.#tally, record.key, {
       isLockName: this.#isLockName(record.key),
       isClaimed,
@@ -235,17 +235,17 @@ class Chooser {
   #wanted(candidate: Candidate): Candidate | undefined {
     const { conventions } = this.#query;
     if (conventions === undefined) return candidate;
-    const { recognised } = candidate;
+    const { recognized } = candidate;
     const ids =
-      recognised === undefined ? [] : [recognised.convention.id, ...recognised.candidates];
+      recognized === undefined ? [] : [recognized.convention.id, ...recognized.candidates];
     return ids.some((id) => conventions.includes(id)) ? candidate : undefined;
   }
 }
 
 /** The canonical key of a lock that can be found by several keys. */
-function lockKey({ record, recognised }: Candidate): Text {
-  const name = recognised?.convention.nameOf?.(record.key);
-  return name === undefined ? record.key : (recognised?.convention.keyOf?.(name) ?? record.key);
+function lockKey({ record, recognized }: Candidate): Text {
+  const name = recognized?.convention.nameOf?.(record.key);
+  return name === undefined ? record.key : (recognized?.convention.keyOf?.(name) ?? record.key);
 }
 
 function describe(
@@ -277,10 +277,10 @@ function describe(
 
 function toRow(
   context: SnapshotContext,
-  { record, recognised, maybeData }: Candidate,
+  { record, recognized, maybeData }: Candidate,
   notes: readonly LockNote[] = [],
 ): LockSnapshot {
-  const row = toSnapshot(context, record, recognised, { notes });
+  const row = toSnapshot(context, record, recognized, { notes });
   return maybeData === true ? markMaybeData(row) : row;
 }
 

@@ -106,10 +106,12 @@ function unpackStrings(heads: Buffer, bodies: Buffer, serverTimeMs: Known<number
   const records: RedisRecord[] = [];
   let at = 0;
   for (let head = 0; head + headBytes <= heads.length; head += headBytes) {
-    const valueAt = at + heads.readUInt32BE(head);
-    const end = valueAt + heads.readUInt32BE(head + 12);
+    const readOnServer = at + heads.readUInt32BE(head);
+    const end = readOnServer + heads.readUInt32BE(head + 12);
     const pttl = heads.readDoubleBE(head + 4);
-    records.push(stringRecord(slice(at, valueAt), pttl, slice(valueAt, end), serverTimeMs));
+    records.push(
+      stringRecord(slice(at, readOnServer), pttl, slice(readOnServer, end), serverTimeMs),
+    );
     at = end;
   }
   if (at !== bodies.length) throw badReply('a page script');

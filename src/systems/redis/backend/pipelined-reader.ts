@@ -5,7 +5,7 @@
 import type { Known } from '../../../domain/known.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
-import { isRefusal, isUnknownCommand } from '../client/errors.ts';
+import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime, toRecord, typeNamed, type Page } from './page.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { contentLimits, hashSample } from './scripts/read.ts';
@@ -103,7 +103,7 @@ async function readContents(
     const content = contentOf(type, first[index] ?? [], second[index] ?? []);
     if (!(content instanceof Error))
       return [toRecord(bytesToText(key), type, pttl, content, serverTimeMs)];
-    if (isRefusal(content) || isUnknownCommand(content)) denied += 1;
+    if (isAclRefusal(content) || isUnknownCommand(content)) denied += 1;
     else if (!content.message.includes('WRONGTYPE')) throw content;
     return [];
   });
@@ -189,7 +189,7 @@ function secondCommands({ key, type }: Seen, [answer, bytes]: readonly unknown[]
 }
 
 function isHiddenKey(answer: unknown): boolean {
-  return isRefusal(answer) && answer.message.includes('access one of the keys');
+  return isAclRefusal(answer) && answer.message.includes('access one of the keys');
 }
 
 function orThrow(answer: unknown): unknown {

@@ -3,7 +3,7 @@ import { known, type Known, valueOf } from '../../../domain/known.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
-import { isRefusal, isUnknownCommand } from '../client/errors.ts';
+import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime } from './page.ts';
 import { infoUnknown, readServerFacts, toServerView, type ServerFacts } from './server-view.ts';
 import { scriptlessMethods } from './scriptless/availability.ts';
@@ -77,7 +77,7 @@ export async function clockOffset(
   const before = Date.now();
   const [answer] = await connection.sendAll([['TIME']], how);
   const after = Date.now();
-  if (answer instanceof Error && !isRefusal(answer) && !isUnknownCommand(answer)) throw answer;
+  if (answer instanceof Error && !isAclRefusal(answer) && !isUnknownCommand(answer)) throw answer;
   const time = parseTime(answer);
   return time.kind === 'unknown' ? time : known(Math.round(time.value - (before + after) / 2));
 }
@@ -122,7 +122,9 @@ function allowed(answer: unknown, reason: string, permission: string): Ability {
       remedy: `enable ${command} on the server`,
     };
   }
-  return isRefusal(answer) ? { can: false, reason, remedy: `grant ${permission}` } : { can: true };
+  return isAclRefusal(answer)
+    ? { can: false, reason, remedy: `grant ${permission}` }
+    : { can: true };
 }
 
 function withoutKind(fact: { readonly reason: string; readonly remedy?: string }): {

@@ -5,7 +5,7 @@
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import {
-  isRefusal,
+  isAclRefusal,
   isSlotSplit,
   isUnknownCommand,
   tolerated,
@@ -41,7 +41,7 @@ const nextMethod: Readonly<Record<Method, Method | undefined>> = {
 
 /** Each service words its restrictions differently, so any unclassified error reply counts. */
 function isScriptRejected(error: unknown): boolean {
-  return isRefusal(error) || isUnknownCommand(error) || tolerated(error).code === 'server-error';
+  return isAclRefusal(error) || isUnknownCommand(error) || tolerated(error).code === 'server-error';
 }
 
 /** Remembers which read method this account may use. */

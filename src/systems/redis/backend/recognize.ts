@@ -1,6 +1,10 @@
 /** Determines a record's convention, and whether it counts as a lock. */
-import type { Confidence, ConventionId, Recognition } from '../../../domain/lock/lock.ts';
-import { unrecognised } from '../../../domain/lock/lock.ts';
+import {
+  type Confidence,
+  type ConventionId,
+  type Recognition,
+  unrecognized,
+} from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
@@ -24,7 +28,7 @@ import { expiresAt } from '../conventions/string-lock.ts';
 
 export type RedisConventions = ConventionSet<RedisConvention>;
 
-export interface Recognised {
+export interface Recognized {
   readonly convention: RedisConvention;
   readonly confidence: Confidence;
   readonly candidates: readonly ConventionId[];
@@ -37,11 +41,11 @@ const rank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 
  * Returns the best matching convention. A plain string matches by its name (`isLockName`) or, with
  * low confidence, by a value that looks like a random token.
  */
-export function recognise(
+export function recognize(
   record: RedisRecord,
   isLockName: LockNameTest,
   conventions: RedisConventions,
-): Recognised | undefined {
+): Recognized | undefined {
   const own = surest(claimsOf(record, isLockName, conventions.custom));
   return own === undefined
     ? surest(claimsOf(record, isLockName, conventions.builtIn))
@@ -117,7 +121,7 @@ interface Claim {
  * convention wins, all other claims are candidates. It is a candidate itself only at low
  * confidence.
  */
-function surest(claims: readonly Claim[]): Recognised | undefined {
+function surest(claims: readonly Claim[]): Recognized | undefined {
   let best: Claim | undefined;
   for (const claim of claims) {
     if (best === undefined || rank[claim.confidence] > rank[best.confidence]) best = claim;
@@ -183,11 +187,11 @@ const placeholder = /^(?:true|locked?|[\d.]+)$/i;
 /** Whether a listing shows the record without `--all`. */
 export function isLock(
   record: RedisRecord,
-  recognised: Recognised | undefined,
+  recognized: Recognized | undefined,
   isLockName: LockNameTest,
-): recognised is Recognised {
+): recognized is Recognized {
   return (
-    recognised !== undefined && (recognised.confidence !== 'low' || isNamedLock(record, isLockName))
+    recognized !== undefined && (recognized.confidence !== 'low' || isNamedLock(record, isLockName))
   );
 }
 
@@ -205,19 +209,19 @@ export function ownerOfHelper(
 
 /** Converts a match to its displayed form. */
 export function toRecognition(
-  recognised: Recognised | undefined,
+  recognized: Recognized | undefined,
   decoded: Decoded | undefined,
 ): Recognition {
-  if (recognised === undefined) {
+  if (recognized === undefined) {
     return {
-      convention: unrecognised,
+      convention: unrecognized,
       title: 'the lock format is not recognized',
       confidence: 'low',
       candidates: [],
       forced: false,
     };
   }
-  const { convention, confidence, candidates, forced } = recognised;
+  const { convention, confidence, candidates, forced } = recognized;
   return {
     convention: convention.id,
     title: decoded?.title ?? convention.title,

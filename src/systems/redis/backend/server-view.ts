@@ -6,7 +6,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { RedisConnection, RequestOptions, Sender } from '../client/connection.ts';
-import { isRefusal, isUnknownCommand } from '../client/errors.ts';
+import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';
 import { serverMode } from '../audit/facts.ts';
 
@@ -148,6 +148,6 @@ function firstWord(reply: unknown): string | undefined {
 
 /** Ignores denied and unsupported commands, and rethrows other errors. */
 function tolerated(error: Error): Map<string, string> {
-  if (isRefusal(error) || isUnknownCommand(error)) return new Map();
+  if (isAclRefusal(error) || isUnknownCommand(error)) return new Map();
   throw error;
 }

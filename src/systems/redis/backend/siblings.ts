@@ -2,7 +2,7 @@
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
-import { isRefusal, tolerated } from '../client/errors.ts';
+import { isAclRefusal, tolerated } from '../client/errors.ts';
 import type { RecordReader } from './reader.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { isPartial, readInFull } from './large-records.ts';
@@ -157,7 +157,7 @@ export async function countSubscribers(
 }
 
 function notCounted(error: Error): Known<number> {
-  return isRefusal(error)
+  return isAclRefusal(error)
     ? unknown('this account is not allowed to count subscribers', 'grant +pubsub|numsub')
     : unknown(`subscribers could not be counted: ${tolerated(error).message}`);
 }

@@ -11,7 +11,7 @@ import type {
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toIdentity, type GrantSource } from './release/identity.ts';
-import { toRecognition, type Recognised } from './recognize.ts';
+import { toRecognition, type Recognized } from './recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 
@@ -21,20 +21,20 @@ export interface SnapshotContext extends GrantSource {
   readonly slotOf?: (key: Text) => number;
 }
 
-/** `recognised` is undefined for a record that matches no convention. */
+/** `recognized` is undefined for a record that matches no convention. */
 export function toSnapshot(
   context: SnapshotContext,
   record: RedisRecord,
-  recognised: Recognised | undefined,
+  recognized: Recognized | undefined,
   { notes = [], holder: named }: { notes?: readonly LockNote[]; holder?: Text | undefined } = {},
 ): LockSnapshot {
   const decoded =
-    recognised === undefined ? undecoded(record) : decodeRead(record, recognised.convention);
+    recognized === undefined ? undecoded(record) : decodeRead(record, recognized.convention);
   const holder = named ?? onlyExpired(decoded);
   return {
-    ref: refOf(record, recognised, holder),
+    ref: refOf(record, recognized, holder),
     state: decoded.state,
-    recognition: toRecognition(recognised, decoded),
+    recognition: toRecognition(recognized, decoded),
     mode: decoded.mode,
     holders: decoded.holders,
     lease: leaseOf(record, decoded),
@@ -45,9 +45,9 @@ export function toSnapshot(
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
     // The leftovers of an ended hold are not a grant.
     identity:
-      recognised === undefined || !hasGrant(decoded, named)
+      recognized === undefined || !hasGrant(decoded, named)
         ? undefined
-        : identityOf(context, record, recognised.convention, holder ?? onlyHolder(decoded)),
+        : identityOf(context, record, recognized.convention, holder ?? onlyHolder(decoded)),
     server:
       context.slotOf === undefined
         ? context.server
@@ -81,14 +81,14 @@ function splitNotes(
 /** The lock's display name, plus the convention and holder needed to find it again. */
 function refOf(
   { key }: RedisRecord,
-  recognised: Recognised | undefined,
+  recognized: Recognized | undefined,
   holder: Text | undefined,
 ): LockRef {
-  const name = recognised?.convention.nameOf?.(key);
+  const name = recognized?.convention.nameOf?.(key);
   return {
-    ...(recognised === undefined || (name === undefined && !recognised.forced)
+    ...(recognized === undefined || (name === undefined && !recognized.forced)
       ? { name: key }
-      : { name: name ?? key, convention: recognised.convention.id }),
+      : { name: name ?? key, convention: recognized.convention.id }),
     ...(holder === undefined ? {} : { holder }),
   };
 }

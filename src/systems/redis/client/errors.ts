@@ -288,7 +288,7 @@ export function badReply(what: string): TargetError {
 }
 
 /** Whether an ACL denied the request. */
-export function isRefusal(error: unknown): error is PermissionError {
+export function isAclRefusal(error: unknown): error is PermissionError {
   return error instanceof PermissionError && error.code === 'permission-denied';
 }
 

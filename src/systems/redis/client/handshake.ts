@@ -2,7 +2,7 @@
 import { UsageError, type FencepostError } from '../../../domain/errors.ts';
 import type { Target } from '../../../domain/target.ts';
 import { databaseOf } from '../target.ts';
-import { isRefusal, isUnknownCommand, toFencepostError, type ErrorContext } from './errors.ts';
+import { isAclRefusal, isUnknownCommand, toFencepostError, type ErrorContext } from './errors.ts';
 import type { Command, RedisConnectionOptions } from './session.ts';
 
 /** AUTH and SELECT must succeed. SETNAME and NO-TOUCH (Redis 7.2) are optional. */
@@ -27,7 +27,7 @@ export function handshake(
 const temporaryStates = new Set(['target-busy', 'target-loading', 'replica-stale']);
 
 function isUnavailable(error: FencepostError): boolean {
-  return error.code === 'server-error' || isUnknownCommand(error) || isRefusal(error);
+  return error.code === 'server-error' || isUnknownCommand(error) || isAclRefusal(error);
 }
 
 export function checkHandshake(

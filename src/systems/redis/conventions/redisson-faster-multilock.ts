@@ -7,12 +7,11 @@
 import type { Holder } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
-import { parseText } from '../../../domain/text.ts';
+import { type Text, parseText } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import { subscribedWaiters } from './members.ts';
-import { holdCount, prefixed } from './redisson-names.ts';
+import { parseHoldCount, prefixed } from './redisson-names.ts';
 import { heldForUnknown } from './string-lock.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 
@@ -99,7 +98,7 @@ function toHolder(record: RedisRecord, one: LockedValue): Holder {
   return {
     owner: one.owner,
     place: unknown('the Redisson client ID is random and contains no host name'),
-    holds: holdCount(record.fields?.get(one.countField)) ?? 1,
+    holds: parseHoldCount(record.fields?.get(one.countField)) ?? 1,
     record: one.hash,
     lease:
       now === undefined || !Number.isFinite(endsAt)

@@ -37,6 +37,6 @@ export const exactOwner = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}:\d+$/;
 export const looseOwner = /^[0-9A-Za-z]+(?:-[0-9A-Za-z]+)+:\d+$/;
 
 /** A hold count, or undefined. */
-export function holdCount(text: Text | undefined): number | undefined {
+export function parseHoldCount(text: Text | undefined): number | undefined {
   return text !== undefined && /^[1-9]\d{0,8}$/.test(text) ? Number(text) : undefined;
 }

@@ -10,7 +10,7 @@ import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters } from './members.ts';
-import { holdCount, prefixed, suffixed } from './redisson-names.ts';
+import { parseHoldCount, prefixed, suffixed } from './redisson-names.ts';
 import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import type {
   RedisConvention,
@@ -80,7 +80,7 @@ interface Hold {
 function holdersOf(record: RedisSibling): Hold[] {
   const list: Hold[] = [];
   for (const [name, count] of record.fields ?? []) {
-    const holds = holdCount(count);
+    const holds = parseHoldCount(count);
     if (name === modeField || holds === undefined || !name.includes(':')) continue;
     const writes = name.endsWith(writeSuffix);
     const owner = writes ? parseText(name.slice(0, -writeSuffix.length)) : name;

@@ -13,7 +13,7 @@ import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { subscribedWaiters } from './members.ts';
 import {
   exactOwner,
-  holdCount,
+  parseHoldCount,
   looseOwner,
   nameAfterPrefix,
   namesSharingKeys,
@@ -88,7 +88,7 @@ function matches(record: RedisRecord): Confidence | undefined {
   const [first] = entries;
   if (first === undefined || entries.length > 1) return undefined;
   const [owner, count] = first;
-  if (holdCount(count) === undefined) return undefined;
+  if (parseHoldCount(count) === undefined) return undefined;
   if (exactOwner.test(owner)) return 'high';
   if (!looseOwner.test(owner)) return undefined;
   return record.ttlMs === undefined ? 'low' : 'medium';
@@ -136,7 +136,7 @@ function decode(record: RedisRecord): Decoded {
       [...(record.fields ?? [])].map(([owner, count]) => ({
         owner,
         place: unknown('the Redisson client ID is random and contains no host name'),
-        holds: holdCount(count) ?? 1,
+        holds: parseHoldCount(count) ?? 1,
       })),
     ),
     waiters,

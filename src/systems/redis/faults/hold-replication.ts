@@ -15,7 +15,7 @@ import {
   openReplicated,
   order,
   replicaOption,
-  valueAt,
+  readOnServer,
   withoutReplicas,
   type DataServer,
 } from './redis-servers.ts';
@@ -87,7 +87,7 @@ async function markerEvidence(
   { nowNs, signal }: ServerFaultContext,
 ): Promise<readonly Evidence[]> {
   const has = async (server: DataServer): Promise<boolean | undefined> => {
-    const found = await valueAt(server, marker);
+    const found = await readOnServer(server, marker);
     return found === undefined ? undefined : found.value !== undefined;
   };
   const words = (found: boolean | undefined): string =>

@@ -203,7 +203,7 @@ function historyBefore(
 }
 
 /** Reads `key`, even from a Cluster replica. Returns undefined if the read fails. */
-export async function valueAt(
+export async function readOnServer(
   { connection }: DataServer,
   key: string,
 ): Promise<{ readonly value: RedisValue } | undefined> {

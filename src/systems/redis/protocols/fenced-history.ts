@@ -16,7 +16,7 @@ export interface HistoryEntry {
 }
 
 /** Every entry that the stream still has, oldest first. @throws {TargetError} `observation-failed` */
-export async function readHistory(
+export async function readFencedHistory(
   connection: Pick<RedisSender, 'send'>,
   lock: string,
 ): Promise<readonly HistoryEntry[]> {

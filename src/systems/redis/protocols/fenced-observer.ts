@@ -10,7 +10,7 @@ import type {
   ObservedGrant,
   ObservedState,
 } from '../../../chaos/protocol/protocol.ts';
-import { endIn, grantsIn, readHistory, toFence } from './fenced-history.ts';
+import { endIn, grantsIn, readFencedHistory, toFence } from './fenced-history.ts';
 import { observe } from './fenced-scripts.ts';
 import { LockTrack, read, unlinkByPrefix, RedisObserver } from './observer.ts';
 import { items } from '../client/replies.ts';
@@ -36,12 +36,12 @@ class FencedObserver extends RedisObserver<LockTrack> {
   }
 
   override async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    return grantsIn(await readHistory(this.connections[0], lock));
+    return grantsIn(await readFencedHistory(this.connections[0], lock));
   }
 
   override async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
     await this.state(lock);
-    return endIn(await readHistory(this.connections[0], lock), owner, this.track(lock));
+    return endIn(await readFencedHistory(this.connections[0], lock), owner, this.track(lock));
   }
 
   cleanUp(prefix: string): Promise<void> {

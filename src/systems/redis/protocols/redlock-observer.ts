@@ -13,7 +13,7 @@ import type {
   ObservedState,
   ProtocolContext,
 } from '../../../chaos/protocol/protocol.ts';
-import { endIn, grantsIn, readHistory } from './fenced-history.ts';
+import { endIn, grantsIn, readFencedHistory } from './fenced-history.ts';
 import { serverTime, unlinkByPrefix, RedisObserver } from './observer.ts';
 import { observe } from './string-scripts.ts';
 import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
@@ -106,7 +106,7 @@ class FencedRedlockObserver extends RedlockObserver {
   }
 
   override async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    const grants = grantsIn(await readHistory(this.connections[0], lock));
+    const grants = grantsIn(await readFencedHistory(this.connections[0], lock));
     for (const { owner, fence } of grants) {
       if (fence !== undefined) this.#fences.set(owner, fence);
     }
@@ -115,7 +115,7 @@ class FencedRedlockObserver extends RedlockObserver {
 
   override async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
     await this.state(lock);
-    return endIn(await readHistory(this.connections[0], lock), owner, this.track(lock));
+    return endIn(await readFencedHistory(this.connections[0], lock), owner, this.track(lock));
   }
 }
 

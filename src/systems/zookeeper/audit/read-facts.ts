@@ -2,7 +2,12 @@
 import { noUser } from '../../../audit/common.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { readConnections } from '../client/members.ts';
-import { readMonitor, readProperties, readSettings, type MemberQuery } from '../client/reports.ts';
+import {
+  readMonitor,
+  readProperties,
+  readMemberSettings,
+  type MemberQuery,
+} from '../client/reports.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
@@ -84,7 +89,7 @@ async function readMember(
       monitor.kind !== 'unknown' || admin.kind !== 'unknown'
         ? monitor
         : unknown(`${admin.reason}; ${monitor.reason}`, openEither),
-    settings: await readSettings(query),
+    settings: await readMemberSettings(query),
     properties: await readProperties(query),
     outstanding: await outstandingOf(query, monitor, signal),
     adminSkipped: adminPort(query.target, query.index) === undefined,

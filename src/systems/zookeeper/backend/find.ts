@@ -7,11 +7,11 @@ import { namesAt, withGate } from './gate.ts';
 import {
   forced,
   isNoLayout,
-  recognise,
+  recognize,
   unclaimed,
   type ZooKeeperConventions,
 } from './recognize.ts';
-import { nodeName, parentOf, rawPath, readRecord, type ReadRecord } from './records.ts';
+import { nodeName, parentOf, rawPath, readLockRecord, type ReadRecord } from './records.ts';
 import type { Recognized } from './snapshot.ts';
 
 export interface FindContext {
@@ -34,7 +34,7 @@ export async function findLock(context: FindContext, ref: LockRef): Promise<Foun
   const path = checkedPath(ref.name);
   const permits = await byOtherName(context, ref);
   if (permits !== undefined) return complete(context, permits);
-  const own = await readRecord(context.session, path);
+  const own = await readLockRecord(context.session, path);
   if (own === undefined) return undefined;
   const contender =
     own.record.children.length === 0 ? await asContender(context, path, ref) : undefined;
@@ -73,9 +73,9 @@ async function byOtherName(context: FindContext, ref: LockRef): Promise<Found | 
     const path = rawPath(other);
     const names = await namesAt(context.session, path);
     if (names === undefined || names === 'refused') continue;
-    const recognized = requested ?? recognise(names, context.conventions, [convention.id]);
+    const recognized = requested ?? recognize(names, context.conventions, [convention.id]);
     if (recognized === undefined) continue;
-    const read = await readRecord(context.session, path);
+    const read = await readLockRecord(context.session, path);
     if (read !== undefined) return { read, recognized, focus: undefined };
   }
   return undefined;
@@ -91,11 +91,11 @@ async function asContender(
   if (parent === undefined) return undefined;
   const names = await namesAt(context.session, parent);
   if (names === undefined || names === 'refused') return undefined;
-  const recognized = named(context, ref) ?? recognise(names, context.conventions, undefined);
+  const recognized = named(context, ref) ?? recognize(names, context.conventions, undefined);
   const focus = stringToText(nodeName(path));
   if (recognized === undefined || recognized.recognition.confidence === 'low') return undefined;
   if (recognized.convention.contender(focus) === undefined) return undefined;
-  const read = await readRecord(context.session, parent);
+  const read = await readLockRecord(context.session, parent);
   return read === undefined ? undefined : { read, recognized, focus };
 }
 
@@ -103,7 +103,7 @@ async function asContender(
 function asLock(context: FindContext, read: ReadRecord, ref: LockRef): Found {
   const recognized =
     named(context, ref) ??
-    recognise(read.record, context.conventions, undefined) ??
+    recognize(read.record, context.conventions, undefined) ??
     unclaimed(read.record);
   return { read, recognized, focus: undefined };
 }

@@ -2,8 +2,8 @@
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { Text } from '../../../domain/text.ts';
-import { recognise, type ZooKeeperConventions } from './recognize.ts';
-import { bareRecord, rawPath, readRecord } from './records.ts';
+import { recognize, type ZooKeeperConventions } from './recognize.ts';
+import { bareRecord, rawPath, readLockRecord } from './records.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
 /** Adds the gate's contenders to the record, if there is a readable gate. */
@@ -15,7 +15,7 @@ export async function withGate(
   if (gate === undefined) return record;
   const path = gate.pathFor(record.path);
   try {
-    const read = await readRecord(session, rawPath(path));
+    const read = await readLockRecord(session, rawPath(path));
     return { ...record, gate: { path, children: read?.record.children ?? [] } };
   } catch (error) {
     if (isRefused(error)) return record;
@@ -47,7 +47,7 @@ export async function isGate(
     if (at === undefined) continue;
     const names = await namesAt(session, rawPath(at));
     if (names === 'refused' || names === undefined) continue;
-    if (recognise(names, conventions, [id]) !== undefined) return true;
+    if (recognize(names, conventions, [id]) !== undefined) return true;
   }
   return false;
 }

@@ -6,7 +6,7 @@ import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
-import { parentOf, readRecord } from './records.ts';
+import { parentOf, readLockRecord } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export type GrantState =
@@ -89,7 +89,7 @@ async function afterGone(
 ): Promise<GrantState> {
   if (grant.parentCzxid === undefined || seen.mode !== 'exclusive') return { kind: 'gone' };
   try {
-    const read = await readRecord(session, parentOf(grant.path) ?? '/');
+    const read = await readLockRecord(session, parentOf(grant.path) ?? '/');
     if (read === undefined) return { kind: 'gone' };
     const decoded = conventions.byId(grant.convention).decode(read.record);
     const [next] = valueOf(decoded.holders) ?? [];

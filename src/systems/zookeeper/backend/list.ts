@@ -9,7 +9,7 @@ import { globMatcher } from '../../../domain/glob.ts';
 import { valueOf, unknown } from '../../../domain/known.ts';
 import {
   markMaybeData,
-  unrecognised,
+  unrecognized,
   type LockSnapshot,
   type ServerView,
 } from '../../../domain/lock/lock.ts';
@@ -17,14 +17,14 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { isGate, withGate, withGateNames } from './gate.ts';
-import { recognise, unclaimed, type ZooKeeperConventions } from './recognize.ts';
+import { recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
   bareRecord,
   childPath,
   nodeName,
   rawPath,
   readChildren,
-  readRecord,
+  readLockRecord,
   toChild,
   type ReadChild,
 } from './records.ts';
@@ -165,7 +165,7 @@ export async function snapshotOf(
       node.stat.dataLength > 0 && conventions.lockNames(query.lockPatterns)(seen.record.path);
     countOther(tally, seen.record.path, {
       isLockName: named,
-      isClaimed: recognise(seen.record, conventions, undefined) !== undefined,
+      isClaimed: recognize(seen.record, conventions, undefined) !== undefined,
     });
     return query.all ? plainNode(context, seen.record) : undefined;
   }
@@ -236,7 +236,7 @@ async function readAsNeeded(
   const names: Seen = { record: bare, hidden: 0, complete: false };
   if (!conventions.all.some((convention) => convention.needsData?.(bare) === true)) return names;
   try {
-    const read = await readRecord(session, node.path);
+    const read = await readLockRecord(session, node.path);
     return read === undefined ? undefined : { ...read, complete: true };
   } catch (error) {
     // The node's data may be unreadable even though its children were listed.
@@ -264,12 +264,12 @@ function claim(
 ): Recognized | undefined {
   // Every claim below rests on the node's structure, which supports an ambiguous name.
   const named = conventions.lockNames(query.lockPatterns)(record.path, true);
-  const found = recognise(record, conventions, query.conventions);
+  const found = recognize(record, conventions, query.conventions);
   if (found !== undefined) {
     return found.recognition.confidence !== 'low' || named || query.all ? found : undefined;
   }
   const free = unclaimed(record);
-  const lock = free.recognition.convention !== unrecognised && query.conventions === undefined;
+  const lock = free.recognition.convention !== unrecognized && query.conventions === undefined;
   return lock && (named || query.all) ? free : undefined;
 }
 

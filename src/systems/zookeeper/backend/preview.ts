@@ -1,7 +1,7 @@
 /** Previews a release from the snapshot, without any requests. */
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import { unrecognised, type LockSnapshot } from '../../../domain/lock/lock.ts';
+import { unrecognized, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Ability } from '../../../domain/lock/server-info.ts';
 import type {
   FloorPreview,
@@ -55,7 +55,7 @@ export function impossible(
 }
 
 function nothingToRelease(seen: LockSnapshot): { reason: string; remedy?: string } {
-  if (seen.recognition.convention === unrecognised) {
+  if (seen.recognition.convention === unrecognized) {
     return {
       reason: 'the lock format is not recognized',
       remedy: 'if this is a lock, specify its format with --convention',

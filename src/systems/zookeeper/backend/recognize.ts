@@ -1,7 +1,7 @@
 /** Selects the convention with the highest confidence. Ties become candidates. */
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
-import { unrecognised, type Confidence, type ConventionId } from '../../../domain/lock/lock.ts';
+import { unrecognized, type Confidence, type ConventionId } from '../../../domain/lock/lock.ts';
 import type { Recognized } from './snapshot.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
@@ -10,7 +10,7 @@ export type ZooKeeperConventions = ConventionSet<ZooKeeperConvention>;
 const rank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
 
 /** Returns undefined if no convention matches. */
-export function recognise(
+export function recognize(
   record: ZooKeeperRecord,
   conventions: ZooKeeperConventions,
   allowed: readonly ConventionId[] | undefined,
@@ -63,7 +63,7 @@ const emptyParent: ConventionId = 'empty-parent';
 
 /** Whether the ID is a placeholder for a record that matches no convention. */
 export function isNoLayout(id: ConventionId): boolean {
-  return id === unrecognised || id === emptyParent;
+  return id === unrecognized || id === emptyParent;
 }
 
 /** Classifies an unmatched record as a previously used empty parent, or as unrecognized. */
@@ -73,7 +73,7 @@ export function unclaimed(record: ZooKeeperRecord): Recognized {
   return {
     convention: sequentialNodes,
     recognition: {
-      convention: used ? emptyParent : unrecognised,
+      convention: used ? emptyParent : unrecognized,
       title: used ? 'empty parent (library unknown)' : 'the lock format is not recognized',
       confidence: 'low',
       candidates: [],

@@ -51,7 +51,7 @@ export interface ReadRecord {
  * @returns undefined if the parent does not exist
  * @throws {PermissionError} if listing the children or reading a child's metadata is denied
  */
-export async function readRecord(
+export async function readLockRecord(
   session: ZooKeeperSession,
   path: string,
 ): Promise<ReadRecord | undefined> {

@@ -6,7 +6,7 @@ import type { Holder, Waiter } from '../../../domain/lock/holder.ts';
 import { mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import {
-  unrecognised,
+  unrecognized,
   type LockNote,
   type LockSnapshot,
   type Recognition,
@@ -108,7 +108,7 @@ function leaseOf(meant: Text | undefined, decoded: Decoded, input: SnapshotInput
 
 function decode({ record, recognized }: SnapshotInput): Decoded {
   const decoded = recognized.convention.decode(record);
-  if (recognized.recognition.convention !== unrecognised) return decoded;
+  if (recognized.recognition.convention !== unrecognized) return decoded;
   const gap = { kind: 'unknown', reason: 'the lock format is not recognized' } as const;
   return { ...decoded, state: 'unknown', holders: gap, waiters: gap, fence: gap };
 }

@@ -38,7 +38,7 @@ export async function readMonitor(
 }
 
 /** Reads `conf`, falling back to the AdminServer's shorter `configuration`. Uses `conf` names. */
-export async function readSettings({
+export async function readMemberSettings({
   target,
   index,
   timeoutMs,

@@ -8,7 +8,7 @@ import { sequenceSuffix } from './sequence.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
 import { capacityNote, fenceOf } from './permits.ts';
-import { orderContenders, queueNotes, stateOf, toHolder, toWaiter } from './queue.ts';
+import { orderContenders, queueNotes, queueState, toHolder, toWaiter } from './queue.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 export const distributedLockMutex = queueConvention({
@@ -53,7 +53,7 @@ function decode(record: ZooKeeperRecord): Decoded {
   const holding = ordered.filter(({ node }) => node.data === acquired);
   const waiting = ordered.filter(({ node }) => node.data !== acquired);
   return {
-    state: holding.length === 0 && waiting.length > 0 ? 'orphan-waiters' : stateOf(holding),
+    state: holding.length === 0 && waiting.length > 0 ? 'orphan-waiters' : queueState(holding),
     mode: 'semaphore',
     holders: {
       kind: 'known',

@@ -11,7 +11,7 @@ import {
   isWeakOwner,
   orderContenders,
   queueNotes,
-  stateOf,
+  queueState,
   toHolder,
   toWaiter,
   type Contender,
@@ -35,7 +35,7 @@ export function decodePermits(record: ZooKeeperRecord, layout: PermitsLayout): D
   const waiters = waitersAt(record, layout, early);
   const waiting = waiters.kind === 'exact' ? waiters.list.length : 0;
   return {
-    state: permits.length === 0 && waiting > 0 ? 'orphan-waiters' : stateOf(permits),
+    state: permits.length === 0 && waiting > 0 ? 'orphan-waiters' : queueState(permits),
     mode: 'semaphore',
     holders: known(permits.map(toHolder)),
     waiters,

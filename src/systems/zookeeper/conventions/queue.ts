@@ -80,7 +80,7 @@ export function decodeQueue(
   const [first] = holding;
   const shared = first?.kind === 'read';
   return {
-    state: stateOf(holding),
+    state: queueState(holding),
     mode: shared ? 'shared' : ('exclusive' satisfies LockMode),
     holders: known(holding.map(toHolder)),
     waiters: { kind: 'exact', list: waiting.map((one, index) => toWaiter(one, index + 1)) },
@@ -99,7 +99,7 @@ export function decodeQueue(
 }
 
 /** A persistent contender outlives its session and must be deleted explicitly. */
-export function stateOf(holding: readonly Contender[]): 'free' | 'held' | 'no-ttl' {
+export function queueState(holding: readonly Contender[]): 'free' | 'held' | 'no-ttl' {
   if (holding.length === 0) return 'free';
   return holding.some((one) => one.node.ephemeralOwner === 0n) ? 'no-ttl' : 'held';
 }
@@ -107,7 +107,7 @@ export function stateOf(holding: readonly Contender[]): 'free' | 'held' | 'no-tt
 export function toHolder(one: Contender): Holder {
   return {
     owner: ownerOf(one.node),
-    place: placeOf(one.node),
+    place: placeInData(one.node),
     holds: 1,
     record: one.node.name,
     ...(one.kind === 'exclusive' ? {} : { mode: one.kind }),
@@ -126,7 +126,7 @@ export function toWaiter(one: Contender, position: number): Waiter {
 const address = /^(?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)$/;
 
 /** The client address in the node's data, if any. The server does not verify it. */
-export function placeOf(node: ZooKeeperChild): Holder['place'] {
+export function placeInData(node: ZooKeeperChild): Holder['place'] {
   return address.test(node.data)
     ? known({ host: node.data, source: 'node data' })
     : unknown('the znode data contains no address', 'look up the client address of the session');

@@ -7,7 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { defaultLockPatterns } from '../../../../src/domain/glob.ts';
 import { isOtherRecord } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
-import { formatRecognised } from '../../../../src/inspect/release/guards/lock.ts';
+import { formatRecognized } from '../../../../src/inspect/release/guards/lock.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../../../helpers/redis.ts';
 import { useLab, usePatientLab } from '../../../helpers/servers.ts';
@@ -47,7 +47,7 @@ async function expectOnlyLocks(
   expect(all.filter((row) => !isOtherRecord(row))).toHaveLength(locks.length);
   for (const name of others) {
     const detail = await backend.inspect({ name: parseText(name) }, forever);
-    const guard = detail && formatRecognised({ detail, preview: backend.preview(detail, {}) });
+    const guard = detail && formatRecognized({ detail, preview: backend.preview(detail, {}) });
     expect(guard?.state, name).toBe('refused');
   }
 }

@@ -2,7 +2,7 @@
 import type { LockDetail, LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { Preflight, PreviewOptions } from '../../../../domain/lock/release.ts';
 import type { Command, RedisConnection } from '../../client/connection.ts';
-import { isRefusal, isUnknownCommand, tolerated } from '../../client/errors.ts';
+import { isAclRefusal, isUnknownCommand, tolerated } from '../../client/errors.ts';
 import { readIdentity } from './identity.ts';
 import { readLeftovers } from './leftovers.ts';
 import { cleanNeeds, releaseNeeds, type Needed, type Needs } from '../needed-commands.ts';
@@ -109,7 +109,7 @@ async function checkScript(
   let reply = await run();
   if (reply instanceof Error) reply = await run(keyBytes(key));
   if (isCommandUnavailable(reply)) return undefined;
-  if (isRefusal(reply))
+  if (isAclRefusal(reply))
     return summarize([{ needed: ['EVAL', key], required: true }], ['denied'], connection.endpoint);
   if (reply instanceof Error) return unchecked(reply);
   return summarize(checks, asArray(reply, 'the preflight script').map(String), connection.endpoint);
@@ -147,7 +147,7 @@ async function checkTransaction(
 }
 
 function answerOf(reply: unknown): string {
-  if (isRefusal(reply)) return 'denied';
+  if (isAclRefusal(reply)) return 'denied';
   return isUnknownCommand(reply) ? 'missing' : 'ok';
 }
 

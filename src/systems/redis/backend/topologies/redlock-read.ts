@@ -54,8 +54,8 @@ async function readCopy({ endpoint, context }: Source, ref: LockRef): Promise<Me
     if (context instanceof FencepostError) throw context;
     const found = await findLock(context, ref);
     if (found === undefined) return { view: { kind: 'lacks', endpoint } };
-    const { record, recognised, notes } = found;
-    const read = toSnapshot(context.context, record, recognised, { notes, holder: ref.holder });
+    const { record, recognized, notes } = found;
+    const read = toSnapshot(context.context, record, recognized, { notes, holder: ref.holder });
     const lock = mayBeData(context, found) ? markMaybeData(read) : read;
     // A counter or a queue without its lock is not a copy.
     if (record.type === 'none' && valueOf(lock.holders)?.length === 0)
@@ -67,9 +67,9 @@ async function readCopy({ endpoint, context }: Source, ref: LockRef): Promise<Me
   }
 }
 
-function mayBeData({ listing }: InspectContext, { record, recognised }: Found): boolean {
-  if (listing === undefined || recognised === undefined) return false;
-  return !isLock(record, recognised, listing.isLockName);
+function mayBeData({ listing }: InspectContext, { record, recognized }: Found): boolean {
+  if (listing === undefined || recognized === undefined) return false;
+  return !isLock(record, recognized, listing.isLockName);
 }
 
 /** Whether the selected owner has a copy on this server now. */

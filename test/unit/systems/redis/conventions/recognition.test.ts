@@ -1,6 +1,6 @@
 /** Tests the convention, confidence and candidates recognized for Redis strings. */
 import { describe, expect, test } from 'vitest';
-import { recognise } from '../../../../../src/systems/redis/backend/recognize.ts';
+import { recognize } from '../../../../../src/systems/redis/backend/recognize.ts';
 import { ConventionSet } from '../../../../../src/locks/conventions/convention-set.ts';
 import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
 import { known } from '../../../../../src/domain/known.ts';
@@ -25,7 +25,7 @@ function string(key: string, value: string): RedisRecord {
 }
 
 function verdict(key: string, value: string): readonly unknown[] | undefined {
-  const found = recognise(string(key, value), isLockName, conventions);
+  const found = recognize(string(key, value), isLockName, conventions);
   return found && [found.convention.id, found.confidence, ...found.candidates];
 }
 
