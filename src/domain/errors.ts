@@ -175,3 +175,9 @@ export function notApplied(message: string, hint?: string): FaultNotApplied {
   const details = { code: 'fault-not-applied', definite: true };
   return new FaultNotApplied(message, hint === undefined ? details : { ...details, hint });
 }
+
+/** For `catch`: returns an expected failure as a value. @throws any other error */
+export function expectedError(error: unknown): FencepostError {
+  if (error instanceof FencepostError) return error;
+  throw error;
+}

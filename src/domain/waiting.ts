@@ -39,6 +39,14 @@ export function timeoutSignal(ms: number): AbortSignal {
   return controller.signal;
 }
 
+/**
+ * A signal for a request that only its timeout may end, such as a release whose outcome must be
+ * known. Each call returns a new one, because a shared signal would collect listeners.
+ */
+export function neverAborted(): AbortSignal {
+  return new AbortController().signal;
+}
+
 /** @throws {Interrupted} when `signal` is aborted before `ms` have passed */
 export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
   await new Wakeable(signal).sleep(ms);

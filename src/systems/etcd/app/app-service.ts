@@ -13,6 +13,7 @@ import { displayEndpoint, type Endpoint, type Target } from '../../../domain/tar
 import { parseText, textToBytes } from '../../../domain/text.ts';
 import { dropLease, openEtcdConnection, transact } from '../protocols/client.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { recordOf } from '../wire.ts';
 import { prefixRange } from '../client/key-range.ts';
 import { etcdConventions } from '../conventions/built-in.ts';
@@ -61,7 +62,7 @@ async function snapshot(connection: EtcdConnection): Promise<RestoreData | undef
   return async () => {
     await erase(connection);
     for (const { key, value } of keys) {
-      const put = { key: Buffer.from(textToBytes(key)), value: Buffer.from(textToBytes(value)) };
+      const put = { key: textToBuffer(key), value: textToBuffer(value) };
       await connection.write((api, options) => api.kv.put(put, options), uninterrupted);
     }
     return true;
@@ -123,7 +124,7 @@ class EtcdLockStore implements LockStore {
         continue;
       }
       const revision = id.slice(0, id.indexOf(':'));
-      const key = Buffer.from(textToBytes(id.slice(revision.length + 1)));
+      const key = textToBuffer(id.slice(revision.length + 1));
       await transact(this.#connection, {
         compare: [{ key, target: 'Create', result: 'Equal', create_revision: revision }],
         success: [{ request_delete_range: { key } }],

@@ -13,6 +13,7 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { readIdentity } from '../backend/identity.ts';
 import { covers, everyKey, keyRange, prefixRange, type KeyRange } from '../client/key-range.ts';
 
@@ -52,7 +53,7 @@ async function readRights(
   signal: AbortSignal,
 ): Promise<Known<Rights>> {
   try {
-    const name = Buffer.from(textToBytes(user)).toString();
+    const name = textToBuffer(user).toString();
     const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), {
       signal,
     });

@@ -7,6 +7,7 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { EndedSession, ReleaseResult } from '../../../domain/lock/release.ts';
 import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, readUntil, type KeyEvent, type Watch } from '../client/watch.ts';
 import { leaseHex } from '../conventions/queue.ts';
@@ -29,11 +30,6 @@ interface Fallen {
    * unknown.
    */
   readonly newer: boolean | undefined;
-}
-
-/** One signal per request: a shared signal would hold the listeners of all that are in flight. */
-function unabortable(): AbortSignal {
-  return new AbortController().signal;
 }
 
 /**
@@ -99,7 +95,7 @@ async function readFallen(
   watch: Watch,
   of: ReleasedGrant,
 ): Promise<readonly Fallen[]> {
-  const { revision } = await readKey(connection, of.grant.key, unabortable());
+  const { revision } = await readKey(connection, of.grant.key, neverAborted());
   const fallen: Fallen[] = [];
   await readUntil(watch, revision, (events) => {
     fallen.push(...events.flatMap((event) => toFallen(event, of)));
@@ -125,7 +121,7 @@ async function tryWatch(
   { revision, timeoutMs }: ReleasedGrant,
 ): Promise<Watch | undefined> {
   const request = { ...range, startRevision: revision + 1n, previous: true };
-  const watch = await openWatch(connection, request, unabortable());
+  const watch = await openWatch(connection, request, neverAborted());
   try {
     // The watch must be confirmed before anything is revoked.
     if ((await watch.next(timeoutMs))?.kind === 'created') return watch;
@@ -145,7 +141,7 @@ async function revoke(
   const request = { ID: String(grant.lease) };
   try {
     await connection.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
-      signal: unabortable(),
+      signal: neverAborted(),
       timeoutMs,
     });
     return { ended: known(true), words: `${name} was revoked` };

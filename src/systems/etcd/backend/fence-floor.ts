@@ -6,7 +6,8 @@
 import type { ITxnRequest } from 'etcd3';
 import type { FencingToken } from '../../../domain/lock/fence.ts';
 import type { FloorPreview } from '../../../domain/lock/release.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';
@@ -76,7 +77,7 @@ export async function planFloor(
     const words = `the minimum fencing token in ${record} is already ${now.value}`;
     return { record, compare: [], success: [], raisedTo: undefined, words };
   }
-  const key = Buffer.from(textToBytes(record));
+  const key = textToBuffer(record);
   const seen = String(now?.modRevision ?? 0n);
   return {
     record,

@@ -13,7 +13,7 @@ import { ahead } from '../../../locks/streams.ts';
 import { findLock } from './find.ts';
 import { Grouper } from './groups.ts';
 import { LeaseMemory, type LeaseState } from './leases.ts';
-import { pacer } from './rate.ts';
+import { pacer } from '../../../locks/pacer.ts';
 import { prefixRange, type KeyRange, covers, keyRange, within } from '../client/key-range.ts';
 import { readRange, type RangePage } from './range.ts';
 import { isLock, recognize, type EtcdConventions, type Recognized } from './recognize.ts';

@@ -4,7 +4,8 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight, PreviewOptions } from '../../../domain/lock/release.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { readIdentity } from './identity.ts';
 import { previewRelease } from './preview.ts';
 import type { EtcdContext } from './context.ts';
@@ -40,7 +41,7 @@ export async function preflightRelease(
 
 /** etcd checks the permissions of both branches first. The two conditions exclude each other. */
 function neverApplied(name: Text): ITxnRequest {
-  const key = Buffer.from(textToBytes(name));
+  const key = textToBuffer(name);
   return {
     compare: [
       { key, target: 'Create', result: 'Equal', create_revision: '1' },

@@ -8,7 +8,8 @@ import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
-import { textToBytes } from '../../../domain/text.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { endSession } from './end-session.ts';
@@ -19,15 +20,6 @@ import { toKey } from '../client/reads.ts';
 import { readKey } from './range.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdKey } from '../conventions/types.ts';
-
-/**
- * Only the deadline ends a sent request, so that an interrupt cannot leave the outcome unknown.
- * Each request gets its own signal, because a shared one would hold the listeners of all releases
- * in flight.
- */
-function unabortable(): AbortSignal {
-  return new AbortController().signal;
-}
 
 /** @throws {TargetError} when the cluster cannot be read: nothing was sent */
 export async function releaseLock(
@@ -93,7 +85,7 @@ function floorWords({ floor }: Step): string {
 }
 
 function keyBytes(grant: StoredGrant): Buffer {
-  return Buffer.from(textToBytes(grant.key));
+  return textToBuffer(grant.key);
 }
 
 function deletion(grant: StoredGrant): Success {
@@ -112,7 +104,7 @@ async function transact(
     reply = await connection.write(
       (api, options) => api.kv.txn(toRequest(step, success), options),
       {
-        signal: unabortable(),
+        signal: neverAborted(),
         timeoutMs,
       },
     );
@@ -159,7 +151,7 @@ async function replace(
   if (lease instanceof FencepostError) {
     return refused(`cannot create a lease for --hold: ${lease.message}`, lease.hint);
   }
-  const value = Buffer.from(textToBytes(hold.owner));
+  const value = textToBuffer(hold.owner);
   const put: Success = [{ request_put: { key: keyBytes(grant), value, lease: String(lease) } }];
   const result = await transact(connection, step, put);
   const held = 'revision' in result || (await holdsKey(connection, grant, result, lease));
@@ -184,7 +176,7 @@ async function holdsKey(
 ): Promise<boolean> {
   if (result.outcome !== 'unknown') return false;
   try {
-    return (await readKey(connection, grant.key, unabortable())).key?.lease === lease;
+    return (await readKey(connection, grant.key, neverAborted())).key?.lease === lease;
   } catch (error) {
     // The outcome stays unknown, and already has a reason.
     if (error instanceof FencepostError) return false;
@@ -202,7 +194,7 @@ async function grantLease(
     const reply = await connection.write(
       (api, options) => api.leaseClient.leaseGrant(request, options),
       {
-        signal: unabortable(),
+        signal: neverAborted(),
         timeoutMs,
       },
     );
@@ -222,7 +214,7 @@ async function dropLease(
   const request = { ID: String(lease) };
   try {
     await connection.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
-      signal: unabortable(),
+      signal: neverAborted(),
       timeoutMs,
     });
   } catch (error) {
@@ -260,7 +252,7 @@ async function afterError(
   if (!(error instanceof FencepostError)) throw error;
   if (error.definite) return { ...refused(error.message, error.hint), reply: error.message };
   try {
-    const now = await readKey(connection, grant.key, unabortable());
+    const now = await readKey(connection, grant.key, neverAborted());
     return unknownOutcome(`the reply was lost; ${lostReason(grant, now.key)}`, error.message);
   } catch (second) {
     const why = second instanceof Error ? second.message : 'the follow-up read failed';

@@ -3,7 +3,6 @@
  * leader. Reads fail over to another member. A write that may have been applied is never resent.
  * Each call has a deadline.
  */
-import { setMaxListeners } from 'node:events';
 import {
   FencepostError,
   Interrupted,
@@ -11,7 +10,7 @@ import {
   TargetError,
 } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
-import { untilAborted } from '../../../domain/waiting.ts';
+import { untilAborted, neverAborted } from '../../../domain/waiting.ts';
 import { clientCommonName } from '../../../platform/tls-files.ts';
 import { statusCall, type MemberStatus } from './reads.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
@@ -167,9 +166,10 @@ export class EtcdConnection {
 
   /** Selects the first member that replies and sees a leader, without waiting for the others. */
   async #choose(): Promise<EtcdMember> {
+    // Callers share the selection, so no single caller may abort it.
     const queries = this.#members.map(async (member) => ({
       member,
-      answer: await this.#queryStatus(member, unabortable),
+      answer: await this.#queryStatus(member, neverAborted()),
     }));
     const good = queries.map(async (one) => {
       const { member, answer } = await one;
@@ -263,7 +263,8 @@ export class EtcdConnection {
     password: string | undefined,
   ): Promise<string | undefined> {
     const timeoutMs = this.#options.requestTimeoutMs;
-    const setup = { token: undefined, requireLeader: true, signal: unabortable, timeoutMs };
+    // Callers share the login, so no single caller may abort it.
+    const setup = { token: undefined, requireLeader: true, signal: neverAborted(), timeoutMs };
     try {
       const request = { name, password: password ?? '' };
       return (await member.api().auth.authenticate(request, callOptions(setup))).token;
@@ -283,11 +284,6 @@ export class EtcdConnection {
     return { display: this.display, member, doing, username: this.#target.username, timeoutMs };
   }
 }
-
-/** Callers share the login and member selection, so no single caller may abort them. */
-const unabortable = new AbortController().signal;
-// Every connection attempt adds a listener.
-setMaxListeners(0, unabortable);
 
 /** A member that refuses the request is still reachable. */
 function withoutStatus({ name }: EtcdMember, error: FencepostError): MemberAnswer {

@@ -2,7 +2,6 @@
  * Shared code of the etcd lock clients: calls that return failures as outcomes, leases, keepalives,
  * loss detection and request classification.
  */
-import { setMaxListeners } from 'node:events';
 import type {
   ILeaseKeepAliveResponse,
   IRangeRequest,
@@ -10,9 +9,8 @@ import type {
   ITxnRequest,
   ITxnResponse,
 } from 'etcd3';
-import { FencepostError, Interrupted, TargetError } from '../../../domain/errors.ts';
+import { Interrupted, TargetError, expectedError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { textToBytes } from '../../../domain/text.ts';
 import { definiteCodes } from '../client/errors.ts';
 import { EtcdConnection } from '../client/connection.ts';
 import { prefixRange, rangeFields, type KeyRange } from '../client/key-range.ts';
@@ -29,6 +27,8 @@ import type {
   WireFormat,
 } from '../../../chaos/protocol/protocol.ts';
 import type { RequestFrame } from '../../../proxy/framing.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 
 /** Client and etcd error codes that guarantee that the request had no effect. */
 export const etcdDefiniteCodes: readonly string[] = [
@@ -48,7 +48,7 @@ export async function openEtcdConnection(
   const { target, requestTimeoutMs } = context;
   const connection = new EtcdConnection(target, { connectTimeoutMs: 2000, requestTimeoutMs });
   try {
-    await connection.read(statusCall, { signal: never });
+    await connection.read(statusCall, { signal: neverAborted() });
     return connection;
   } catch (error) {
     connection.close();
@@ -56,18 +56,9 @@ export async function openEtcdConnection(
   }
 }
 
-/** Calls of lock clients and observers can time out, but are never aborted. */
-export const never = new AbortController().signal;
-// Every call adds a listener.
-setMaxListeners(0, never);
-
 /** Encodes a scenario's lock name. */
 export function nameBytes(name: string): Buffer {
   return Buffer.from(name, 'utf8');
-}
-
-export function bytesOf(token: OwnerToken): Buffer {
-  return Buffer.from(textToBytes(token));
 }
 
 /** Sends one call, once. Never rejects for a server or network failure. */
@@ -76,7 +67,7 @@ export async function sendOnce<T>(
   call: Call<T>,
 ): Promise<Reply<{ value: T }>> {
   try {
-    return { outcome: 'ok', value: await connection.write(call, { signal: never }) };
+    return { outcome: 'ok', value: await connection.write(call, { signal: neverAborted() }) };
   } catch (error) {
     return failure(error);
   }
@@ -173,7 +164,7 @@ export async function keepAlive(
   try {
     const stream: KeepAliveStream = await connection.stream(
       (api, options) => api.leaseClient.leaseKeepAlive(options),
-      { signal: never },
+      { signal: neverAborted() },
     );
     const reply = await onlyReply(connection, stream, lease, timeoutMs);
     if (reply === undefined) {
@@ -262,7 +253,8 @@ export class LossWatch {
       await watch.next(this.#timeoutMs);
       void this.#follow(watch, lock, grant, signal);
     } catch (error) {
-      tolerate(error);
+      // Without a watch, the next renewal detects the loss.
+      expectedError(error);
     }
   }
 
@@ -295,16 +287,12 @@ export class LossWatch {
       const gone = await untilDeleted(watch, signal);
       this.lose(lock, grant, `${grant.record} was deleted at revision ${gone ?? '?'}`);
     } catch (error) {
-      tolerate(error);
+      // Without a watch, the next renewal detects the loss.
+      expectedError(error);
     } finally {
       watch.close();
     }
   }
-}
-
-/** Ignores a failed watch, and leaves loss detection to the next renewal. */
-function tolerate(error: unknown): void {
-  if (!(error instanceof FencepostError)) throw error;
 }
 
 function nameOf({ record, owner }: GrantName): string {
@@ -385,7 +373,7 @@ export function releaseKey(lock: string): Buffer {
 
 /** The operation that records a release, in the transaction that deletes the key. */
 export function recordRelease(lock: string, owner: OwnerToken): IRequestOp {
-  return { request_put: { key: releaseKey(lock), value: bytesOf(owner) } };
+  return { request_put: { key: releaseKey(lock), value: textToBuffer(owner) } };
 }
 
 export function hex(lease: bigint): string {

@@ -1,11 +1,9 @@
 /** Operator actions that bypass the holder: deleting its key or revoking its lease. */
 import type { EtcdConnection } from '../client/connection.ts';
 import {
-  bytesOf,
   dropLease,
   hex,
   lockRange,
-  never,
   observeTtlMs,
   openEtcdConnection,
   type EtcdLayout,
@@ -16,6 +14,8 @@ import type {
   InterventionName,
   ServerShown,
 } from '../../../chaos/protocol/protocol.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 
 interface Held {
   readonly key: Buffer;
@@ -33,7 +33,7 @@ export function etcdInterventions(
       const connection = await openEtcdConnection(context);
       try {
         const held = (await keysOf(connection, layout, lock)).find(({ value }) =>
-          value.equals(bytesOf(owner)),
+          value.equals(textToBuffer(owner)),
         );
         return held === undefined ? undefined : await act(connection, held);
       } finally {
@@ -50,7 +50,7 @@ async function keysOf(
 ): Promise<readonly (Held & { readonly value: Buffer })[]> {
   const range = rangeFields(lockRange(layout, lock));
   const { kvs } = await connection.read((api, options) => api.kv.range(range, options), {
-    signal: never,
+    signal: neverAborted(),
   });
   return kvs.map(({ key, value, lease }) => ({ key, value, lease: BigInt(lease) }));
 }
@@ -60,7 +60,7 @@ async function removeRecord(
   { key, lease }: Held,
 ): Promise<ServerShown> {
   const reply = await connection.write((api, options) => api.kv.deleteRange({ key }, options), {
-    signal: never,
+    signal: neverAborted(),
   });
   const ttlMs = await observeTtlMs(connection, lease);
   return {
@@ -75,7 +75,7 @@ async function revokeLease(connection: EtcdConnection, { key, lease }: Held): Pr
   await dropLease(connection, lease);
   const after = await observeTtlMs(connection, lease);
   const { count } = await connection.read((api, options) => api.kv.range({ key }, options), {
-    signal: never,
+    signal: neverAborted(),
   });
   return {
     fact: `lease ${hex(lease)}: TTL ${before ?? 'none'} ms before, ${after ?? 'none'} after; ${count} of its key left`,

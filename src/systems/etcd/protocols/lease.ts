@@ -8,7 +8,6 @@ import type { ICompare, IRequestOp } from 'etcd3';
 import { bytesToText } from '../../../domain/text.ts';
 import { openWatch } from '../client/watch.ts';
 import {
-  bytesOf,
   dropLease,
   etcdDefiniteCodes,
   etcdWire,
@@ -33,6 +32,7 @@ import type {
   LockProtocol,
   Reply,
 } from '../../../chaos/protocol/protocol.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { rangeFields } from '../client/key-range.ts';
 import { EtcdLockClient } from './skeleton.ts';
 
@@ -238,7 +238,7 @@ function keyOf(lock: string, lease: bigint): string {
 
 function put(request: AcquireRequest, { lease }: Granted): IRequestOp {
   const key = nameBytes(keyOf(request.lock, lease));
-  return { request_put: { key, value: bytesOf(request.owner), lease: String(lease) } };
+  return { request_put: { key, value: textToBuffer(request.owner), lease: String(lease) } };
 }
 
 function createdAt(key: string, revision: bigint): ICompare {

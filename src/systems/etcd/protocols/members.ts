@@ -2,8 +2,7 @@
 import type { EtcdConnection } from '../client/connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
-
-const never = new AbortController().signal;
+import { neverAborted } from '../../../domain/waiting.ts';
 
 async function connectTo(
   target: Target,
@@ -23,7 +22,7 @@ interface Status {
 }
 
 async function statusOf(connection: EtcdConnection): Promise<Status | undefined> {
-  const how = { signal: never, requireLeader: false };
+  const how = { signal: neverAborted(), requireLeader: false };
   const [status] = await connection.each((api, options) => api.maintenance.status(options), how);
   if (status === undefined || status instanceof FencepostError) return undefined;
   return { id: status.header.member_id, leader: status.leader };
@@ -60,7 +59,7 @@ export async function moveEtcdLeader(
   try {
     const targetID = (await statusOf(to))?.id ?? '0';
     await from.write((api, options) => api.maintenance.moveLeader({ targetID }, options), {
-      signal: never,
+      signal: neverAborted(),
     });
   } finally {
     from.close();

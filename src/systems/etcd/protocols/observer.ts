@@ -14,7 +14,6 @@ import {
   holderRequest,
   lockRange,
   nameBytes,
-  never,
   observeTtlMs,
   openEtcdConnection,
   releaseKey,
@@ -29,6 +28,7 @@ import type {
   ProtocolContext,
   Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
 
 /** Opens its own connection. */
 export async function observeEtcdLocks(
@@ -36,7 +36,7 @@ export async function observeEtcdLocks(
   layout: EtcdLayout,
 ): Promise<LockObserver> {
   const connection = await openEtcdConnection(context);
-  const { answer } = await connection.read(statusCall, { signal: never });
+  const { answer } = await connection.read(statusCall, { signal: neverAborted() });
   return new EtcdObserver(connection, layout, answer.revision);
 }
 
@@ -84,7 +84,7 @@ class EtcdObserver implements LockObserver {
   async #poll(lock: string): Promise<ObservedState | undefined> {
     const request = holderRequest(this.#layout, lock);
     const reply = await this.#connection.read((api, options) => api.kv.range(request, options), {
-      signal: never,
+      signal: neverAborted(),
     });
     const [key] = reply.kvs;
     const owner = key === undefined ? undefined : bytesToText(key.value);
@@ -163,7 +163,7 @@ class EtcdObserver implements LockObserver {
   /** Counts leases, because etcd does not report its clients. */
   async surroundings(): Promise<Surroundings> {
     const request = { ...rangeFields(everyKey), count_only: true };
-    const how = { signal: never };
+    const how = { signal: neverAborted() };
     const { leases } = await this.#connection.read((api, o) => api.leaseClient.leaseLeases(o), how);
     const keys = await this.#connection.read((api, o) => api.kv.range(request, o), how);
     return { clients: { count: leases.length, as: 'leases' }, records: Number(keys.count) };
@@ -177,7 +177,7 @@ class EtcdObserver implements LockObserver {
     }
     const request = rangeFields(prefixRange(nameBytes(prefix)));
     await this.#connection.write((api, options) => api.kv.deleteRange(request, options), {
-      signal: never,
+      signal: neverAborted(),
     });
   }
 
@@ -189,7 +189,7 @@ class EtcdObserver implements LockObserver {
   /** Every hold since the observer was opened, in the order of grants. */
   async #replay(lock: string): Promise<readonly RevisionGrant[]> {
     const range = lockRange(this.#layout, lock);
-    const { answer } = await this.#connection.read(rangeCall(range, 1), { signal: never });
+    const { answer } = await this.#connection.read(rangeCall(range, 1), { signal: neverAborted() });
     const release = releaseKey(lock);
     const isContender = (from: Buffer): boolean => covers([range], { from, end: undefined });
     const log = new HoldLog({ release, isContender });
@@ -200,7 +200,7 @@ class EtcdObserver implements LockObserver {
       first: this.#openedAt + 1n,
       last: answer.revision,
     };
-    const compacted = await replayEvents(this.#connection, request, log, never);
+    const compacted = await replayEvents(this.#connection, request, log, neverAborted());
     if (compacted === undefined) return log.holds();
     throw new TargetError(
       `the cluster compacted its history up to revision ${compacted} during the run`,

@@ -5,7 +5,6 @@
  */
 import type { ICompare } from 'etcd3';
 import {
-  bytesOf,
   dropLease,
   etcdDefiniteCodes,
   etcdWire,
@@ -24,6 +23,7 @@ import {
   type Reply,
 } from '../../../chaos/protocol/protocol.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { EtcdLockClient } from './skeleton.ts';
 
 export const etcdSingleKey: LockProtocol = {
@@ -76,7 +76,7 @@ class EtcdSingleKeyClient extends EtcdLockClient {
     if (granted.outcome !== 'ok') return granted;
     const { lease } = granted;
     const key = nameBytes(request.lock);
-    const value = bytesOf(request.owner);
+    const value = textToBuffer(request.owner);
     const sent = await transact(this.connection, {
       compare: [{ key, target: 'Create', result: 'Equal', create_revision: '0' }],
       success: [{ request_put: { key, value, lease: String(lease) } }],
@@ -103,6 +103,6 @@ class EtcdSingleKeyClient extends EtcdLockClient {
   }
 
   protected ownerCheck({ record, owner }: Grant): ICompare {
-    return { key: nameBytes(record), target: 'Value', result: 'Equal', value: bytesOf(owner) };
+    return { key: nameBytes(record), target: 'Value', result: 'Equal', value: textToBuffer(owner) };
   }
 }

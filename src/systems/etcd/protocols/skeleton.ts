@@ -8,13 +8,13 @@ import {
   type LockClient,
   type ProtocolContext,
   type Reply,
+  type LostListener,
 } from '../../../chaos/protocol/protocol.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { rangeFields } from '../client/key-range.ts';
 import {
-  bytesOf,
   holderRequest,
   keepAlive,
   lockRange,
@@ -27,7 +27,7 @@ import {
   type EtcdLayout,
   type Granted,
 } from './client.ts';
-import type { LostListener } from '../../../chaos/protocol/protocol.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 
 /** The holder's key, and the revision at which it was read. */
 interface HeldKey {
@@ -116,7 +116,7 @@ export abstract class EtcdLockClient implements LockClient {
 
   /** The broken variant: a plain put detaches the key from its lease. */
   async #putWithoutLease(grant: Grant): Promise<Reply<{ grantedTtlMs: number }>> {
-    const request = { key: nameBytes(grant.record), value: bytesOf(grant.owner) };
+    const request = { key: nameBytes(grant.record), value: textToBuffer(grant.owner) };
     const sent = await sendOnce(this.connection, (api, options) => api.kv.put(request, options));
     return sent.outcome === 'ok' ? { outcome: 'ok', grantedTtlMs: grant.grantedTtlMs } : sent;
   }

@@ -2,7 +2,8 @@
 import type { ApplicationRights, DeniedStep } from '../../../domain/audit/application-rights.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { answered } from './read-answer.ts';
 import { dangerousFor } from './read-rights.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
@@ -101,7 +102,7 @@ async function deniedSteps(
 }
 
 function dryRun(user: Text, command: Command): Command {
-  return ['ACL', 'DRYRUN', Buffer.from(textToBytes(user)), ...command];
+  return ['ACL', 'DRYRUN', textToBuffer(user), ...command];
 }
 
 function wordsOf([name, ...rest]: Command): Text {
@@ -116,7 +117,7 @@ const maxHelpers = 5;
 function stepsOf(key: Buffer, { recognition, helpers }: LockSnapshot): readonly StepCommand[] {
   const beside = helpers
     .slice(0, maxHelpers)
-    .map((name): StepCommand => ['take', ['EVAL', 'return 0', 1, Buffer.from(textToBytes(name))]]);
+    .map((name): StepCommand => ['take', ['EVAL', 'return 0', 1, textToBuffer(name)]]);
   return [
     ...(recognition.convention.startsWith('redisson') ? redissonSteps(key) : plainSteps(key)),
     ...beside,

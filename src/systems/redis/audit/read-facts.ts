@@ -6,7 +6,8 @@ import {
   type RedisFacts,
   type SlowCommand,
 } from './facts.ts';
-import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { answered } from './read-answer.ts';
 import { readApplication, type Sampled } from './read-application.ts';
 import { readClock, watchShortLocks } from './read-clock.ts';
@@ -114,7 +115,7 @@ async function mayWrite(
 ): Promise<Known<boolean>> {
   if (account.kind === 'unknown') return account;
   const [reply] = await connection.sendAll(
-    [['ACL', 'DRYRUN', Buffer.from(textToBytes(account.value)), 'SET', 'fencepost:audit', '']],
+    [['ACL', 'DRYRUN', textToBuffer(account.value), 'SET', 'fencepost:audit', '']],
     how,
   );
   return answered(

@@ -2,7 +2,8 @@
 import { known, partial, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { FenceKey, UserRights } from './facts.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { answered } from './read-answer.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
 import { asArray, asNumber, asText } from '../client/replies.ts';
@@ -23,7 +24,7 @@ export async function readFenceKeys(
   const sampled = all.slice(0, maxFences);
   if (sampled.length === 0) return known([]);
   const replies = await connection.sendAll(
-    sampled.map((key): Command => ['PTTL', bytesOf(key)]),
+    sampled.map((key): Command => ['PTTL', textToBuffer(key)]),
     { signal },
   );
   const keys: FenceKey[] = [];
@@ -84,7 +85,7 @@ export async function dangerousFor(
   signal: AbortSignal,
 ): Promise<Known<readonly string[]>> {
   const replies = await connection.sendAll(
-    dangerous.map((command): Command => ['ACL', 'DRYRUN', bytesOf(user), ...command]),
+    dangerous.map((command): Command => ['ACL', 'DRYRUN', textToBuffer(user), ...command]),
     { signal },
   );
   const may: string[] = [];
@@ -94,8 +95,4 @@ export async function dangerousFor(
     if (word.value === 'OK') may.push(dangerous[index]?.[0] ?? '?');
   }
   return known(may);
-}
-
-function bytesOf(text: Text): Buffer {
-  return Buffer.from(textToBytes(text));
 }

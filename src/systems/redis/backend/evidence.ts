@@ -6,7 +6,8 @@
 import { formatDuration } from '../../../domain/duration.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot, OwnerEvidence } from '../../../domain/lock/lock.ts';
-import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { Sender } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';
@@ -28,7 +29,7 @@ export async function idleTime(
   keys: readonly Text[],
 ): Promise<ReadonlyMap<Text, IdleTime>> {
   const answers = await context.sender.sendAll(
-    keys.map((key) => ['OBJECT', 'IDLETIME', Buffer.from(textToBytes(key))]),
+    keys.map((key) => ['OBJECT', 'IDLETIME', textToBuffer(key)]),
     { signal: context.signal },
   );
   return new Map(keys.map((key, index) => [key, toIdleTime(answers[index])]));

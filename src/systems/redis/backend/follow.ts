@@ -1,8 +1,9 @@
 /** Follows locks by rereading their keys and auxiliary keys in one batch. */
 import { FencepostError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
-import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { keysFor, rereadLocks, type ListContext } from './list.ts';
 import type { RedisConventions } from './recognize.ts';
@@ -30,7 +31,7 @@ export function followLocks(
     async listen(on, signal) {
       const channel = `__keyspace@${connection.database}__:`;
       const patterns = patternsFor(query, conventions).map(
-        (pattern) => channel + Buffer.from(textToBytes(pattern)).toString(),
+        (pattern) => channel + textToBuffer(pattern).toString(),
       );
       const message = (bytes: Buffer): void => {
         const key = bytesToText(bytes.subarray(channel.length));

@@ -11,9 +11,9 @@ import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import { fencepostFenced } from '../conventions/fencepost-fenced.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { Sender } from '../client/connection.ts';
 import { findLock, type Found, type InspectContext } from './inspect.ts';
-import { keyBytes } from './release/release-command.ts';
 import { asArray, toValue } from '../client/replies.ts';
 import { toSnapshot } from './snapshot.ts';
 import { parseStreamEntry, type StreamEntry } from './stream-entry.ts';
@@ -77,7 +77,7 @@ class StreamReading {
     this.#sender = context.sender;
     this.#signal = context.signal;
     this.#name = fencepostFenced.nameOf?.(record.key) ?? record.key;
-    this.#stream = keyBytes(parseText(fencedKeys(this.#name).history));
+    this.#stream = textToBuffer(parseText(fencedKeys(this.#name).history));
     const fence = record.fields?.get(stringToText(fencedFields.fence));
     this.#holding = fence !== undefined && /^\d+$/.test(fence) ? BigInt(fence) : undefined;
   }

@@ -1,5 +1,5 @@
 /** Reads the rest of a large hash, set, sorted set or list in pages, once it is known to be a lock's. */
-import { textToBytes } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { absentRecord, toRecord } from './page.ts';
@@ -53,7 +53,7 @@ async function scan(
 ): Promise<Entry[]> {
   const command = type === 'hash' ? 'HSCAN' : type === 'zset' ? 'ZSCAN' : 'SSCAN';
   const width = type === 'set' ? 1 : 2;
-  const name = Buffer.from(textToBytes(key));
+  const name = textToBuffer(key);
   const entries = new Map<string, Entry>();
   let cursor = '0';
   do {
@@ -73,7 +73,7 @@ async function readList(
   { key }: RedisRecord,
   how: RequestOptions,
 ): Promise<Entry[]> {
-  const name = Buffer.from(textToBytes(key));
+  const name = textToBuffer(key);
   const entries: Entry[] = [];
   for (;;) {
     const from = entries.length;

@@ -2,7 +2,7 @@
  * Reads raw records, by keyspace page or by name. Uses EVAL_RO, and falls back to EVAL and then to
  * pipelines. It tries each, because the command table does not show an account's permissions.
  */
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import {
   isAclRefusal,
@@ -17,6 +17,7 @@ import { keysScript, pageScript } from './scripts/read.ts';
 import type { KeyFilter } from './scan/key-filter.ts';
 import { slotOf } from '../client/hash-slot.ts';
 import type { FencepostError } from '../../../domain/errors.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 
 export interface PageRequest {
   readonly cursor: string;
@@ -130,7 +131,7 @@ export class RecordReader {
   }
 
   async #keysAtOnce(keys: readonly Text[], how: RequestOptions): Promise<Page> {
-    const raw = keys.map((key) => Buffer.from(textToBytes(key)));
+    const raw = keys.map((key) => textToBuffer(key));
     return this.#read(
       'keys',
       [keysScript, raw.length, ...raw],

@@ -1,6 +1,7 @@
 /** Reads the siblings that a convention requests: auxiliary keys and channel subscribers. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, tolerated } from '../client/errors.ts';
 import type { RecordReader } from './reader.ts';
@@ -141,7 +142,7 @@ export async function countSubscribers(
   const counts = new Map<Text, Known<number>>();
   for (let at = 0; at < channels.length; at += batch) {
     const part = channels.slice(at, at + batch);
-    const names = part.map((channel) => Buffer.from(textToBytes(channel)));
+    const names = part.map((channel) => textToBuffer(channel));
     const request = (subcommand: string): Command => ['PUBSUB', subcommand, ...names];
     const [plain, sharded] = await sender.sendAll([request('NUMSUB'), request('SHARDNUMSUB')], how);
     for (const [index, channel] of part.entries()) {

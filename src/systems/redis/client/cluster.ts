@@ -4,6 +4,7 @@ import {
   PermissionError,
   TargetError,
   UsageError,
+  expectedError,
 } from '../../../domain/errors.ts';
 import {
   displayEndpoint,
@@ -135,7 +136,9 @@ export class Cluster extends ConnectionPool {
 
   async #fetchMap(signal: AbortSignal): Promise<ClusterMap> {
     const answers = await Promise.all(
-      this.#target.endpoints.map((endpoint) => this.#queryNode(endpoint, signal).catch(asError)),
+      this.#target.endpoints.map((endpoint) =>
+        this.#queryNode(endpoint, signal).catch(expectedError),
+      ),
     );
     const errors = answers.filter((one) => one instanceof FencepostError);
     const reports = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
@@ -167,7 +170,7 @@ export class Cluster extends ConnectionPool {
       ],
       { signal },
     ).catch((error: unknown) => {
-      throw this.#explainDatabase(asError(error));
+      throw this.#explainDatabase(expectedError(error));
     });
     for (const answer of [slots, info]) {
       if (!(answer instanceof Error)) continue;
@@ -194,9 +197,4 @@ export class Cluster extends ConnectionPool {
       definite: true,
     });
   }
-}
-
-function asError(error: unknown): FencepostError {
-  if (error instanceof FencepostError) return error;
-  throw error;
 }

@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import { Redis } from 'ioredis';
 import { Interrupted, PermissionError } from '../../../domain/errors.ts';
-import { untilAborted } from '../../../domain/waiting.ts';
+import { untilAborted, neverAborted } from '../../../domain/waiting.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import {
   displayEndpoint,
@@ -13,8 +13,13 @@ import {
   type Endpoint,
   type Target,
 } from '../../../domain/target.ts';
-import { requestTimeout, rootCause, tolerated, toFencepostError } from './errors.ts';
-import type { ErrorContext } from './errors.ts';
+import {
+  requestTimeout,
+  rootCause,
+  tolerated,
+  toFencepostError,
+  type ErrorContext,
+} from './errors.ts';
 import { explainAnnounced } from './announced-address.ts';
 import { checkHandshake, handshake, parseDatabase } from './handshake.ts';
 import { throughKeyProxy } from './key-proxy.ts';
@@ -197,7 +202,7 @@ export class RedisConnection implements Sender {
     const connected = await this.#greet(greeting, timeoutMs).catch(tolerated);
     if (connected instanceof PermissionError) throw connected;
     if (connected instanceof Error) return false;
-    const how = { signal: new AbortController().signal, timeoutMs };
+    const how = { signal: neverAborted(), timeoutMs };
     const reply = await this.#bind(connected.client, connected.cause)
       .send(['CLIENT', 'SETNAME', this.#options.clientName], how)
       .catch(tolerated);

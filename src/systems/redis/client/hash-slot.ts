@@ -1,10 +1,11 @@
 /** Redis Cluster hash slots. Keys in one slot share a node and can be updated atomically. */
 import calculateSlot from 'cluster-key-slot';
-import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 
 /** 0 to 16383: CRC16 of the part between the first braces, or of the whole key. */
 export function slotOf(key: Text): number {
-  return calculateSlot(Buffer.from(textToBytes(key)));
+  return calculateSlot(textToBuffer(key));
 }
 
 const keyless = new Set(

@@ -17,6 +17,7 @@ import {
   type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
 import { databaseOf, serverTarget } from '../target.ts';
 import {
   RedisConnection,
@@ -86,11 +87,6 @@ export const redisDefiniteCodes = [
 
 export function notSent(detail: string): Reply<never> {
   return { outcome: 'fail', code: 'connect-failed', detail };
-}
-
-/** A signal for a request that only its timeout can end. A shared one would collect listeners. */
-export function neverAborted(): AbortSignal {
-  return new AbortController().signal;
 }
 
 export function connectionOptions({

@@ -11,13 +11,13 @@ import {
   type Target,
 } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
 import { Cluster } from './cluster.ts';
 import type { RedisConnection } from './connection.ts';
 import { parseRedirection, tolerated } from './errors.ts';
 import { keyOf } from './hash-slot.ts';
 import {
   connectionOptions,
-  neverAborted,
   notSent,
   serverConnection,
   ServerConnection,

@@ -9,6 +9,7 @@ import {
   PermissionError,
   TargetError,
   UsageError,
+  expectedError,
 } from '../../../domain/errors.ts';
 import {
   displayEndpoint,
@@ -55,7 +56,7 @@ export class Sentinels {
    */
   async view(signal: AbortSignal): Promise<SentinelView> {
     const answers = await Promise.all(
-      this.members.map((one) => one.report(this.name, signal).catch(asError)),
+      this.members.map((one) => one.report(this.name, signal).catch(expectedError)),
     );
     const errors = answers.filter((one) => one instanceof FencepostError);
     const [first, ...rest] = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
@@ -80,7 +81,7 @@ export class Sentinels {
     return Promise.all(
       this.members.map(async (one) => ({
         sentinel: one.endpoint,
-        replies: await one.sendAll(commands, signal).catch(asError),
+        replies: await one.sendAll(commands, signal).catch(expectedError),
       })),
     );
   }
@@ -252,9 +253,4 @@ function parseReport(target: Target, sentinel: string, reply: unknown): Sentinel
     configEpoch: Number(fields.get('config-epoch') ?? 0),
     primaryForMs: Number(fields.get('role-reported-time') ?? Number.POSITIVE_INFINITY),
   };
-}
-
-function asError(error: unknown): FencepostError {
-  if (error instanceof FencepostError) return error;
-  throw error;
 }

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { reachableAt, type Endpoint, type Target } from '../../../domain/target.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
@@ -121,10 +121,7 @@ async function beginFailover(
       };
       const over = await untilTrue(isOver, withinMs, signal);
       if (!over || promoted === undefined) {
-        throw new FaultNotApplied(`${primary.name} did not hand over within ${withinMs} ms`, {
-          code: 'fault-not-applied',
-          definite: true,
-        });
+        throw notApplied(`${primary.name} did not hand over within ${withinMs} ms`);
       }
       let state: ObservedState | undefined;
       const seen = async (): Promise<boolean> =>

@@ -1,6 +1,6 @@
 /** Saves the server's data files for a later `restart-older`. The server is not affected. */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
 import { dataFolder, keepData } from './kept-data.ts';
@@ -27,10 +27,7 @@ async function beginKeep(context: FaultContext): Promise<ActiveFault> {
   try {
     const data = await dataFolder(connection);
     if (data === undefined) {
-      throw new FaultNotApplied(`${name} does not report its data directory`, {
-        code: 'fault-not-applied',
-        definite: true,
-      });
+      throw notApplied(`${name} does not report its data directory`);
     }
     await context.willDo(`data of ${name} copied`, { type: 'ends-with-run' });
     const bytes = keepData(data);

@@ -3,7 +3,7 @@
  * operator would. Requests in flight may be lost, and the worker must reconnect.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
@@ -54,10 +54,7 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
   }));
   const aimed = before.filter(({ open }) => open.length > 0);
   if (aimed.length === 0) {
-    throw new FaultNotApplied(`worker ${worker.id} has no connection to the lock service`, {
-      code: 'fault-not-applied',
-      definite: true,
-    });
+    throw notApplied(`worker ${worker.id} has no connection to the lock service`);
   }
   await context.willDo(`connections of worker ${worker.id} closed`, { type: 'ends-with-run' });
   const evidence: Evidence[] = [];

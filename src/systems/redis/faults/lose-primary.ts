@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
@@ -112,10 +112,7 @@ async function loseAndPromote(
     signal,
   );
   if (promoted === undefined) {
-    throw new FaultNotApplied(`no replica was promoted within ${promotedWithinMs} ms`, {
-      code: 'fault-not-applied',
-      definite: true,
-    });
+    throw notApplied(`no replica was promoted within ${promotedWithinMs} ms`);
   }
   // The observer's connection went down with the primary.
   let state: ObservedState | undefined;

@@ -3,7 +3,7 @@
  * the migration, and MOVED afterward. Clients must follow with the same owner token.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import { endOnce, type ActiveFault, type FaultPlace } from '../../../chaos/server-faults/fault.ts';
@@ -79,10 +79,7 @@ async function planMigration(
 ): Promise<Migration> {
   const to = primaries.find((one) => one !== from);
   if (to === undefined) {
-    throw new FaultNotApplied('there is no other primary to take the slot', {
-      code: 'fault-not-applied',
-      definite: true,
-    });
+    throw notApplied('there is no other primary to take the slot');
   }
   const slot = await from.connection.send('CLUSTER', 'KEYSLOT', lock);
   const ids = await Promise.all(

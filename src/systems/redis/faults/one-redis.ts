@@ -1,6 +1,6 @@
 /** Selects the Redis server for a fault and reads its lock record. */
 import { isDeepStrictEqual } from 'node:util';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
@@ -122,10 +122,6 @@ export async function keyExists(
 ): Promise<boolean | undefined> {
   const reply = await connection.send('EXISTS', key);
   return reply.outcome === 'ok' ? reply.value === 1n : undefined;
-}
-
-function notApplied(message: string): FaultNotApplied {
-  return new FaultNotApplied(message, { code: 'fault-not-applied', definite: true });
 }
 
 /** Looks up an INFO field. Returns undefined if it is missing. */

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { parseDuration } from '../../../domain/duration.ts';
-import { FaultNotApplied, TargetError } from '../../../domain/errors.ts';
+import { TargetError, notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { urlWithoutPassword } from '../../../domain/full-url.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
@@ -58,10 +58,7 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
   const [operator, writer] = [connect(), connect(forMs + lateMs)];
   try {
     if (servers.shared && (await isWatched(operator))) {
-      throw new FaultNotApplied(`${name} may be monitored by Sentinel: ${deposed}`, {
-        code: 'fault-not-applied',
-        definite: true,
-      });
+      throw notApplied(`${name} may be monitored by Sentinel: ${deposed}`);
     }
     await context.willDo(`writes to ${name} blocked for ${forMs} ms`, {
       type: 'unpause-writes',

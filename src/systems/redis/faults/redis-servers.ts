@@ -1,7 +1,7 @@
 /** Direct queries to a run's Redis servers, for use by faults. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import {
   reachableAt,
   type TargetKind,
@@ -78,7 +78,7 @@ export async function openReplicated(context: ServerFaultContext): Promise<Repli
     throw notApplied('faults are not allowed on these servers', 'run the scenario with --lab');
   }
   if (!hasReplicas(target.kind)) {
-    throw notApplied(`${target.kind} has no primary with replicas`, undefined);
+    throw notApplied(`${target.kind} has no primary with replicas`);
   }
   const open = servers.all.map(({ name, endpoint }) => ({
     name,
@@ -94,7 +94,7 @@ export async function openReplicated(context: ServerFaultContext): Promise<Repli
     const chosen = replicas.find(({ name }) => name === `replica-${replica ?? ''}`);
     if (replica !== undefined && chosen === undefined) {
       const names = replicas.map(({ name }) => name).join(', ');
-      throw notApplied(`there is no replica-${replica}: the replicas are ${names}`, undefined);
+      throw notApplied(`there is no replica-${replica}: the replicas are ${names}`);
     }
     return { servers, primary, primaries, replicas, chosen, close };
   } catch (error) {
@@ -121,7 +121,7 @@ async function shardOf(
   const [primary, ...others] = owners;
   const [first, ...rest] = replicas.map(({ server }) => server);
   if (primary === undefined || first === undefined || others.length > 0) {
-    throw notApplied('the lock has no single primary with replicas', undefined);
+    throw notApplied('the lock has no single primary with replicas');
   }
   return { primary, primaries, replicas: [first, ...rest] };
 }
@@ -153,14 +153,6 @@ export function isFollowing(
   target: Target,
 ): boolean {
   return follows !== undefined && isDeepStrictEqual(reachableAt(target, follows), endpoint);
-}
-
-function notApplied(message: string, hint: string | undefined): FaultNotApplied {
-  return new FaultNotApplied(message, {
-    code: 'fault-not-applied',
-    definite: true,
-    ...(hint === undefined ? {} : { hint }),
-  });
 }
 
 /** Queries the replication state. Fields are undefined if the server does not respond. */
@@ -232,7 +224,7 @@ export async function order(
 ): Promise<void> {
   const reply = await connection.send(...command);
   if (reply.outcome === 'ok') return;
-  throw notApplied(`${name} refused ${command[0]}: ${reply.detail ?? reply.code}`, undefined);
+  throw notApplied(`${name} refused ${command[0]}: ${reply.detail ?? reply.code}`);
 }
 
 export async function replicationIdAt(

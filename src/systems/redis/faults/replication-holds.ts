@@ -2,7 +2,7 @@
  * Blocks replication by routing replicas through a proxy that drops traffic. Cluster replicas
  * cannot be rerouted, so they are given a wrong password instead.
  */
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { rawFraming } from '../../../proxy/framing.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
@@ -123,10 +123,7 @@ async function allFollow(
     return all.every((one) => one.linkUp && (one.offset ?? 0n) >= (offset ?? 1n));
   };
   if (await untilTrue(follow, followsWithinMs, signal)) return;
-  throw new FaultNotApplied('the replicas did not synchronize with their primary in time', {
-    code: 'fault-not-applied',
-    definite: true,
-  });
+  throw notApplied('the replicas did not synchronize with their primary in time');
 }
 
 /** Reconnects proxied replicas directly to the primary. Skips promoted ones. */

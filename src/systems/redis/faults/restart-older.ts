@@ -4,7 +4,7 @@
  * Queries before and after the restart provide the evidence.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
@@ -59,13 +59,9 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
   const before = await tellsOf(first, held.key, lock);
   first.close();
   if (data === undefined || !isDataKept(data)) {
-    throw new FaultNotApplied(
+    throw notApplied(
       `cannot restart ${name} with older data: no copy of its data was saved`,
-      {
-        code: 'fault-not-applied',
-        hint: 'add a `keep-data` step before this one',
-        definite: true,
-      },
+      'add a `keep-data` step before this one',
     );
   }
   const route = routes.find((known) => known === options['from']) ?? 'snapshot';

@@ -9,8 +9,9 @@ import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { unknown } from '../../../domain/known.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import type { Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { isNodeError, isRefused, zooKeeperCodes, isNoNode } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
@@ -103,7 +104,7 @@ async function bumpAndRemove(act: Act, data: Buffer, version: number): Promise<R
 
 /** Releases the lock by conditionally writing the library's "free" value. */
 async function free(act: Act, data: Text, version: number): Promise<ReleaseResult> {
-  const written = await write(act, Buffer.from(textToBytes(data)), version, 1);
+  const written = await write(act, textToBuffer(data), version, 1);
   if ('outcome' in written) return written;
   return {
     outcome: 'released',

@@ -1,5 +1,5 @@
 /** Reads a member's metrics, settings and system properties. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
+import { known, unknown, type Known, mapKnown } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { queryAdminServer } from './admin-server.ts';
@@ -30,8 +30,8 @@ export async function readMonitor(
     fourLetterWord(target, index, 'mntr', timeoutMs),
   ]);
   return {
-    admin: change(admin, (body) => numbers(Object.entries(body))),
-    word: change(word, (text) =>
+    admin: mapKnown(admin, (body) => numbers(Object.entries(body))),
+    word: mapKnown(word, (text) =>
       numbers(pairs(text, '\t').map(([name, value]) => [name.replace(/^zk_/, ''), value])),
     ),
   };
@@ -79,10 +79,6 @@ export async function readProperties({
         .map(([name, value]) => toWords([name.slice('zookeeper.'.length), String(value)])),
     ),
   );
-}
-
-function change<T, U>(fact: Known<T>, how: (value: T) => U): Known<U> {
-  return fact.kind === 'unknown' ? fact : known(how(fact.value));
 }
 
 function toWords([name, value]: readonly [string, string]): readonly [string, Text] {

@@ -7,8 +7,6 @@ import { isNodeError, zooKeeperCodes } from '../client/errors.ts';
 import { operations } from '../client/connection.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { displayTarget } from '../../../domain/target.ts';
-import { textToBytes } from '../../../domain/text.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type {
   LostListener,
@@ -165,11 +163,6 @@ interface OwnerOfLock {
 
 function keyOf(lock: string, owner: OwnerToken): string {
   return JSON.stringify([lock, owner]);
-}
-
-/** An owner token as the data of its node. */
-export function bytesOf(owner: OwnerToken): Buffer {
-  return Buffer.from(textToBytes(owner));
 }
 
 /**

@@ -9,7 +9,7 @@ import { isConnectionLost, isSessionExpired, sessionExpired } from '../client/an
 import { isNodeError, NodeError, zooKeeperCodes } from '../client/errors.ts';
 import { attach } from '../client/attach.ts';
 import type { LeanConnection, WatchEvent } from '../client/connection.ts';
-import { FencepostError, TargetError } from '../../../domain/errors.ts';
+import { TargetError, expectedError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import type { ProtocolContext } from '../../../chaos/protocol/protocol.ts';
 
@@ -86,7 +86,7 @@ export class LeaseSession {
   /** Once the lease has run out locally, reconnects if necessary to check for expiry. */
   async hasRunOut(): Promise<boolean> {
     if (process.hrtime.bigint() < this.validUntilNs) return false;
-    await this.#attached().catch(tolerate);
+    await this.#attached().catch(expectedError);
     return this.#expired;
   }
 
@@ -153,7 +153,7 @@ export class LeaseSession {
   keepAlive(): () => void {
     const timer = setInterval(() => {
       // A persistent failure is reported by the next request.
-      this.use((connection) => connection.ping()).catch(tolerate);
+      this.use((connection) => connection.ping()).catch(expectedError);
     }, this.timeoutMs / 3);
     return () => {
       clearInterval(timer);
@@ -205,7 +205,7 @@ export class LeaseSession {
     try {
       if (!this.#connection.closed) await this.#connection.closeSession();
     } catch (error) {
-      tolerate(error);
+      expectedError(error);
     } finally {
       this.drop();
     }
@@ -257,7 +257,7 @@ export class LeaseSession {
       if (path !== this.#guarded) return;
       if (type === 'deleted') this.lose(`${path} was deleted`);
       // A write consumed the watch, so set it again.
-      else this.#watch(connection, path).catch(tolerate);
+      else this.#watch(connection, path).catch(expectedError);
     });
     connection.onClosed((byUs) => {
       this.#wake();
@@ -275,7 +275,7 @@ export class LeaseSession {
     await sleep(pauseMs);
     if (this.#guarded === undefined) return;
     await this.#attached().catch((error: unknown) => {
-      tolerate(error);
+      expectedError(error);
       this.#loseIfLate();
     });
   }
@@ -328,9 +328,4 @@ function leftAlone(target: Target): TargetError {
       code: 'client-closed',
     },
   );
-}
-
-/** Failures of the service are reported by the next request; anything else is our own bug. */
-function tolerate(error: unknown): void {
-  if (!(error instanceof FencepostError)) throw error;
 }

@@ -13,9 +13,9 @@ import {
   type Grant,
   type LockProtocol,
   type Reply,
+  type GrantReply,
 } from '../../../chaos/protocol/protocol.ts';
 import {
-  bytesOf,
   failure,
   lockPath,
   makeNodes,
@@ -28,7 +28,7 @@ import { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
 import { busy, isOwnedBy, ZooKeeperLockClient } from './skeleton.ts';
-import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export const zooKeeperPlainEphemeral: LockProtocol = {
@@ -76,7 +76,7 @@ class PlainEphemeralClient extends ZooKeeperLockClient {
   async #tryOnce(request: AcquireRequest, session: LeaseSession): Promise<GrantReply> {
     try {
       const path = lockPath(request.lock);
-      const data = bytesOf(request.owner);
+      const data = textToBuffer(request.owner);
       await session.use((connection) => connection.create(path, data, 'ephemeral'));
       return await this.granted(request, session, path);
     } catch (error) {

@@ -13,8 +13,8 @@ import type {
   LockProtocol,
   Reply,
 } from '../../../chaos/protocol/protocol.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import {
-  bytesOf,
   failure,
   isNoNode,
   isOver,
@@ -95,7 +95,7 @@ class SequentialClient extends ZooKeeperLockClient {
   async #create({ lock, owner }: AcquireRequest, session: LeaseSession): Promise<string> {
     const prefix = `${lockPath(lock)}/${namePrefix(owner)}`;
     const path = await session.use((connection) =>
-      connection.create(prefix, bytesOf(owner), 'ephemeral-sequential'),
+      connection.create(prefix, textToBuffer(owner), 'ephemeral-sequential'),
     );
     return path.slice(path.lastIndexOf('/') + 1);
   }
@@ -176,7 +176,7 @@ class SequentialClient extends ZooKeeperLockClient {
     session: LeaseSession,
   ): Promise<Reply<object>> {
     try {
-      const data = bytesOf(owner);
+      const data = textToBuffer(owner);
       const marked = await session.use((connection) => connection.setData(record, data, -1));
       if (marked.ephemeralOwner !== session.id) return notOwner();
       await session.use((connection) => connection.remove(record, marked.version));

@@ -6,12 +6,13 @@ import type { ReleaseResult } from '../../../../domain/lock/release.ts';
 import { bytesToText, stringToText, type Text, parseText } from '../../../../domain/text.ts';
 import type { Command, RedisConnection, Sender } from '../../client/connection.ts';
 import { readLeftovers, type StoredLeftovers } from './leftovers.ts';
-import { refused, roleProblem, unabortable, misrouted } from './release.ts';
-import { keyBytes } from './release-command.ts';
+import { refused, roleProblem, misrouted } from './release.ts';
 import { asArray, asNumber } from '../../client/replies.ts';
 import { cleanScript } from '../scripts/clean.ts';
 import { countSubscribers } from '../siblings.ts';
 import { formatDuration } from '../../../../domain/duration.ts';
+import { neverAborted } from '../../../../domain/waiting.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import { isCommandUnavailable } from '../../client/refusals.ts';
 import { cleanWithoutScript } from '../scriptless/clean.ts';
 
@@ -31,7 +32,7 @@ export async function cleanLeftovers(
     stored.entries.length === 0 ? await countListeners(sender, stored, signal) : undefined;
   if (signal.aborted) throw new Interrupted();
   try {
-    const how = { signal: unabortable(), doing: 'write', timeoutMs } as const;
+    const how = { signal: neverAborted(), doing: 'write', timeoutMs } as const;
     const [reply] = await session.sendAll([cleanCommand(stored)], how);
     if (reply instanceof Error && !isCommandUnavailable(reply)) throw reply;
     const result =
@@ -61,7 +62,7 @@ async function countListeners(
   if (wake === undefined) return known(0);
   let { channel } = wake;
   if (wake.list !== undefined) {
-    const head = await sender.send(['LINDEX', keyBytes(wake.list), 0], { signal });
+    const head = await sender.send(['LINDEX', textToBuffer(wake.list), 0], { signal });
     if (head === null) return known(0);
     channel = parseText(`${channel}:${wordOf(head)}`);
   }
@@ -112,18 +113,18 @@ function cleanCommand({ lock, entries, counter, wake }: StoredLeftovers): Comman
   };
   const rest = [
     numberOf(counter),
-    wake === undefined ? '' : keyBytes(wake.channel),
+    wake === undefined ? '' : textToBuffer(wake.channel),
     wake?.message ?? '',
     numberOf(wake?.list),
     ...entries.flatMap(({ times, member, dueMs, queue }) => [
       numberOf(times),
       numberOf(queue?.list),
       queue?.place ?? '',
-      keyBytes(member),
+      textToBuffer(member),
       String(dueMs),
     ]),
   ];
-  return ['EVAL', cleanScript, keys.length, ...keys.map(keyBytes), ...rest];
+  return ['EVAL', cleanScript, keys.length, ...keys.map(textToBuffer), ...rest];
 }
 
 function interpret(answer: readonly unknown[]): ReleaseResult {

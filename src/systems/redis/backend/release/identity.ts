@@ -8,8 +8,9 @@ import type { z } from 'zod';
 import { lazySchema } from '../../../../platform/lazy-schema.ts';
 import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, LockIdentity } from '../../../../domain/lock/lock.ts';
-import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
+import { parseText, type Text } from '../../../../domain/text.ts';
 import { unknown } from '../../../../domain/known.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import { grantBytes } from './grant.ts';
 import type { RedisConventions } from '../recognize.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
@@ -124,7 +125,7 @@ const withKey = lazySchema((z) => z.object({ key: z.string().transform(parseText
 /** The key that the grant was read from. Undefined if the identity has none. */
 export function storedKey(identity: IdentityRecord): Buffer | undefined {
   const parsed = withKey().safeParse(parseJson(identity));
-  return parsed.success ? Buffer.from(textToBytes(parsed.data.key)) : undefined;
+  return parsed.success ? textToBuffer(parsed.data.key) : undefined;
 }
 
 /** @throws {InternalError} if the identity belongs to another backend */

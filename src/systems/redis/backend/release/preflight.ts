@@ -7,11 +7,11 @@ import { readIdentity } from './identity.ts';
 import { readLeftovers } from './leftovers.ts';
 import { cleanNeeds, releaseNeeds, type Needed, type Needs } from '../needed-commands.ts';
 import { planFor, type RecordRelease } from './preview.ts';
-import { keyBytes } from './release-command.ts';
 import type { ReleaseContext } from './release.ts';
 import { asArray } from '../../client/replies.ts';
 import { preflightScript } from '../scripts/preflight.ts';
 import type { Text } from '../../../../domain/text.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import { isCommandUnavailable } from '../../client/refusals.ts';
 import type { RedisGrant } from '../../conventions/types.ts';
 import { dryRun } from '../scriptless/availability.ts';
@@ -44,7 +44,7 @@ async function checkWithoutScript(
   signal: AbortSignal,
 ): Promise<Preflight> {
   const { key, type } = grant;
-  if (plain && (await probeDeleteIfEqual(connection, keyBytes(key), { signal })) === 0) {
+  if (plain && (await probeDeleteIfEqual(connection, textToBuffer(key), { signal })) === 0) {
     return {
       result: 'ok',
       atomicity: 'one command (DELEX or DELIFEQ) compares and deletes the key',
@@ -107,7 +107,7 @@ async function checkScript(
       .catch(tolerated);
   // Without a key, the script can also report a key that the ACL denies. Some services require one.
   let reply = await run();
-  if (reply instanceof Error) reply = await run(keyBytes(key));
+  if (reply instanceof Error) reply = await run(textToBuffer(key));
   if (isCommandUnavailable(reply)) return undefined;
   if (isAclRefusal(reply))
     return summarize([{ needed: ['EVAL', key], required: true }], ['denied'], connection.endpoint);
@@ -157,7 +157,7 @@ function unchecked(error: Error): Preflight {
 
 function toCommand({ needed: [command, subject, ...rest] }: Check): Command {
   const script = command === 'EVAL' ? ['', 1] : [];
-  return [command, ...script, ...(subject === undefined ? [] : [keyBytes(subject)]), ...rest];
+  return [command, ...script, ...(subject === undefined ? [] : [textToBuffer(subject)]), ...rest];
 }
 
 function commandNames(checks: readonly Check[]): string[] {

@@ -1,7 +1,8 @@
 /** Builds the arguments of the release script. See scripts/release.ts for the format. */
 import { InternalError } from '../../../../domain/errors.ts';
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
-import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
+import { parseText, type Text } from '../../../../domain/text.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Argument, Command } from '../../client/connection.ts';
 import type { RecordRelease } from './preview.ts';
 import { releaseScript } from '../scripts/release.ts';
@@ -19,7 +20,7 @@ export function atomicReleaseCommand(
   const { grant, release } = plan;
   if (grant === undefined)
     throw new InternalError('a release without a grant', { code: 'internal' });
-  const keys = writtenKeys(grant.key, release).map(keyBytes);
+  const keys = writtenKeys(grant.key, release).map(textToBuffer);
   return [
     'EVAL',
     releaseScript,
@@ -27,7 +28,7 @@ export function atomicReleaseCommand(
     ...keys,
     grant.type,
     grant.exact ? '1' : '0',
-    ...counted(grant.want.map(keyBytes)),
+    ...counted(grant.want.map(textToBuffer)),
     ...partArguments(grant),
     plan.floor === undefined ? '' : String(plan.floor),
     ...holdArguments(how.hold),
@@ -43,24 +44,24 @@ export function atomicReleaseCommand(
 }
 
 function partArguments({ part = { remove: [], idle: [] } }: RedisGrant): Argument[] {
-  return [...counted(part.remove.map(keyBytes)), ...counted(part.idle.map(keyBytes))];
+  return [...counted(part.remove.map(textToBuffer)), ...counted(part.idle.map(textToBuffer))];
 }
 
 function queueArguments({ queue }: RedisRelease): Argument[] {
-  return queue === undefined ? [] : [keyBytes(queue.channel), queue.message];
+  return queue === undefined ? [] : [textToBuffer(queue.channel), queue.message];
 }
 
 function tidying({ alsoDelete, tidy = [] }: RedisRelease): Argument[] {
   return [
     ...alsoDelete.flatMap(() => ['', 'DEL', '']),
-    ...tidy.flatMap(({ command, argument, when = '' }) => [when, command, keyBytes(argument)]),
+    ...tidy.flatMap(({ command, argument, when = '' }) => [when, command, textToBuffer(argument)]),
   ];
 }
 
 function messages({ publish, publishInCase = [] }: RedisRelease): Argument[] {
   const words = ({ channel, message, when }: RedisMessage, mode: string): Argument[] => [
     when ?? '',
-    keyBytes(channel),
+    textToBuffer(channel),
     typeof message === 'string' ? literal(parseText(message)) : `$${message.put}`,
     mode,
   ];
@@ -71,7 +72,7 @@ function messages({ publish, publishInCase = [] }: RedisRelease): Argument[] {
 }
 
 function holdArguments(hold: ReleaseOptions['hold']): Argument[] {
-  return hold === undefined ? [''] : [String(hold.ttlMs), keyBytes(hold.owner)];
+  return hold === undefined ? [''] : [String(hold.ttlMs), textToBuffer(hold.owner)];
 }
 
 function counted(items: readonly Argument[]): Argument[] {
@@ -83,10 +84,5 @@ function spell(pairs: readonly WordPair[] = []): Argument[] {
 }
 
 function literal(text: Text): Buffer {
-  return Buffer.concat([Buffer.from('='), keyBytes(text)]);
-}
-
-/** Converts a name or value to its raw bytes. */
-export function keyBytes(text: Text): Buffer {
-  return Buffer.from(textToBytes(text));
+  return Buffer.concat([Buffer.from('='), textToBuffer(text)]);
 }

@@ -9,6 +9,8 @@ import { known, unknown } from '../../../../domain/known.ts';
 import type { Endpoint } from '../../../../domain/target.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../../domain/lock/release.ts';
 import { bytesToText, stringToText } from '../../../../domain/text.ts';
+import { neverAborted } from '../../../../domain/waiting.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
 import { redirection, unreadable } from '../../client/errors.ts';
 import { grantBytes } from './grant.ts';
@@ -17,22 +19,13 @@ import { impossible, noFloor, planFor, type RecordRelease } from './preview.ts';
 import { RecordReader } from '../reader.ts';
 import type { RedisConventions } from '../recognize.ts';
 import { asArray, asBuffer, asNumber } from '../../client/replies.ts';
-import { keyBytes, atomicReleaseCommand } from './release-command.ts';
+import { atomicReleaseCommand } from './release-command.ts';
 import { readServerFacts } from '../server-view.ts';
 import { withSiblings } from '../siblings.ts';
 import { requireGrantRead } from '../unread.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
 import { isCommandUnavailable } from '../../client/refusals.ts';
 import { releaseWithoutScript } from '../scriptless/release.ts';
-
-/**
- * Only the deadline ends a sent request, so that an interrupt cannot leave the outcome unknown.
- * Each request gets its own signal, because a shared one would hold the listeners of all releases
- * in flight.
- */
-export function unabortable(): AbortSignal {
-  return new AbortController().signal;
-}
 
 export interface ReleaseContext {
   /** The server that stores the lock and receives the write. */
@@ -95,7 +88,7 @@ async function write(
     const replicas = await confirmations(by);
     return replicas === undefined ? result : { ...result, replicas };
   };
-  const request = { signal: unabortable(), doing: 'write', timeoutMs: how.timeoutMs } as const;
+  const request = { signal: neverAborted(), doing: 'write', timeoutMs: how.timeoutMs } as const;
   const sent = await sendOnce(context, session, atomicReleaseCommand(plan, how), request);
   if ('outcome' in sent) return sent;
   const { reply, by } = sent;
@@ -140,7 +133,7 @@ const confirmedWithinMs = 500;
 async function confirmations(
   by: Sender,
 ): Promise<(ReleaseResult & { outcome: 'released' })['replicas']> {
-  const how = { signal: unabortable() };
+  const how = { signal: neverAborted() };
   try {
     const { info } = await readServerFacts(by, how);
     const of = Number(info.get('connected_slaves') ?? 0);
@@ -261,7 +254,7 @@ async function notDeleted(
   const gone = { outcome: 'already-gone', reply, fenceRaisedTo: undefined } as const;
   if (outcome === 'gone' && stored.convention.grantOf === undefined) return gone;
   // The script stops at the first missing entry. The holder may have others.
-  const now = await poll(readingOf(context), stored, unabortable());
+  const now = await poll(readingOf(context), stored, neverAborted());
   if (outcome === 'gone' && compare(stored, now)?.outcome === 'already-gone') return gone;
   return { ...gone, outcome: 'changed-hands', now: describe(stored, now) };
 }
@@ -291,7 +284,7 @@ async function afterError(
   }
   const base = { outcome: 'unknown', reply: error.message, fenceRaisedTo: undefined } as const;
   try {
-    const now = await poll(readingOf(context), stored, unabortable());
+    const now = await poll(readingOf(context), stored, neverAborted());
     const ours = await ownEntry(readingOf(context).sender, stored, now);
     if (ours) {
       return {
@@ -325,8 +318,8 @@ async function ownEntry(sender: Sender, stored: StoredRecord, now: RedisRecord):
   const { release } = planFor(stored, stored.record);
   const { history } = release;
   if (history === undefined || compare(stored, now) === undefined) return false;
-  const reply = await sender.send(['XREVRANGE', keyBytes(history.key), '+', '-', 'COUNT', 20], {
-    signal: unabortable(),
+  const reply = await sender.send(['XREVRANGE', textToBuffer(history.key), '+', '-', 'COUNT', 20], {
+    signal: neverAborted(),
   });
   const wanted = history.released.flat().flatMap((word) => ('text' in word ? [word.text] : []));
   return asArray(reply, 'XREVRANGE').some((entry) => {

@@ -3,7 +3,8 @@
  * covers them all, and the keys that it returns are then tested against each. Like Redis, this
  * module matches bytes: its strings have one character per byte.
  */
-import { textToBytes, type Text } from '../../../../domain/text.ts';
+import type { Text } from '../../../../domain/text.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 
 export interface KeyFilter {
   readonly match: Buffer;
@@ -18,7 +19,7 @@ type Part = (readonly number[])[];
 const allBytes = Array.from({ length: 256 }, (_, byte) => byte);
 
 export function keyFilter(patterns: readonly Text[]): KeyFilter {
-  const globs = patterns.map((text) => Buffer.from(textToBytes(text)).toString('latin1'));
+  const globs = patterns.map((text) => textToBuffer(text).toString('latin1'));
   const parsed = globs.map(parseGlob);
   const expressions = parsed.map((parts) =>
     anchored(parts, regExpClass).map((source) => new RegExp(source, 'g')),

@@ -1,5 +1,5 @@
 /** One scan of the keyspace. The next page is requested while the caller works on this one. */
-import { sleep } from '../../../../domain/waiting.ts';
+import { pacer } from '../../../../locks/pacer.ts';
 import type { Page } from '../page.ts';
 import type { PageRequest, RecordReader } from '../reader.ts';
 import { nextPageKeys, pageKeys } from './page-size.ts';
@@ -45,15 +45,4 @@ export async function* scanPages(
 
 function keysRead({ records, discarded = 0 }: Page): number {
   return records.length + discarded;
-}
-
-/** Waits so that no more than `perSecond` keys are read on average since the start. */
-function pacer(perSecond: number, signal: AbortSignal): (keys: number) => Promise<void> {
-  const startMs = performance.now();
-  let total = 0;
-  return async (keys) => {
-    total += keys;
-    const waitMs = startMs + (total / perSecond) * 1000 - performance.now();
-    if (waitMs > 0) await sleep(waitMs, signal);
-  };
 }

@@ -1,13 +1,13 @@
 /** Finds out, without changing data, which writes are possible without a script. */
 import { stringToText, type Text } from '../../../../domain/text.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Command, RedisConnection, RequestOptions } from '../../client/connection.ts';
 import { isCommandUnavailable } from '../../client/refusals.ts';
-import { keyBytes } from '../release/release-command.ts';
 import { probeDeleteIfEqual } from './conditional-delete.ts';
 import { Transaction } from './transaction.ts';
 
 async function hasTransactions(transaction: Transaction, key: Text): Promise<boolean> {
-  const replies = await transaction.attempt([['WATCH', keyBytes(key)], ['MULTI'], ['EXEC']]);
+  const replies = await transaction.attempt([['WATCH', textToBuffer(key)], ['MULTI'], ['EXEC']]);
   return !replies.some(isCommandUnavailable);
 }
 
@@ -18,7 +18,7 @@ export function scriptlessMethods(
 ): Promise<{ readonly transaction: boolean; readonly conditionalDelete: boolean }> {
   const key = stringToText('fencepost:probe');
   return connection.withDedicatedSession(how.signal, async (session) => ({
-    conditionalDelete: (await probeDeleteIfEqual(session, keyBytes(key), how)) !== undefined,
+    conditionalDelete: (await probeDeleteIfEqual(session, textToBuffer(key), how)) !== undefined,
     transaction: await hasTransactions(new Transaction(session, how), key),
   }));
 }

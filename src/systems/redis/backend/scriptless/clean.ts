@@ -1,9 +1,9 @@
 /** The cleanup of ../scripts/clean.ts, for an account or server without EVAL. */
 import { parseText, type Text } from '../../../../domain/text.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Command, RequestOptions, Sender } from '../../client/connection.ts';
 import { asArray, asText } from '../../client/replies.ts';
 import type { StoredLeftovers } from '../release/leftovers.ts';
-import { keyBytes } from '../release/release-command.ts';
 import {
   publishCommands,
   Transaction,
@@ -42,12 +42,12 @@ async function compareDeadlines(
   const nowMs = await transaction.serverTimeMs();
   if (nowMs === undefined) return ['refused', 'TIME was refused', 0];
   const scores = await transaction.read(
-    entries.map(({ times, member }) => ['ZSCORE', keyBytes(times), keyBytes(member)]),
+    entries.map(({ times, member }) => ['ZSCORE', textToBuffer(times), textToBuffer(member)]),
   );
   const changed = entries.find(
     ({ dueMs }, at) => scores[at] === null || Number(scores[at]) !== dueMs || dueMs > nowMs,
   );
-  return changed && ['changed', keyBytes(changed.member), 'was removed or renewed'];
+  return changed && ['changed', textToBuffer(changed.member), 'was removed or renewed'];
 }
 
 async function compareQueues(
@@ -55,14 +55,14 @@ async function compareQueues(
   entries: Entries,
 ): Promise<ScriptlessReply | undefined> {
   for (const list of new Set(entries.flatMap(({ queue }) => queue?.list ?? []))) {
-    const [reply] = await transaction.read([['LRANGE', keyBytes(list), 0, -1]]);
+    const [reply] = await transaction.read([['LRANGE', textToBuffer(list), 0, -1]]);
     const members = asArray(reply, 'LRANGE').map((one) => asText(one, 'LRANGE'));
     const queued = new Set(members);
     const moved =
       membersAt(entries, list, 'head').find((member, at) => members[at] !== member) ??
       membersAt(entries, list, 'absent').find((member) => queued.has(member));
     if (moved !== undefined)
-      return ['changed', keyBytes(moved), 'has another position in the queue'];
+      return ['changed', textToBuffer(moved), 'has another position in the queue'];
   }
   return undefined;
 }
@@ -79,19 +79,20 @@ async function prepare(
 ): Promise<Prepared | ScriptlessReply> {
   const { lock, entries, counter } = stored;
   const isHeld = async (): Promise<boolean> =>
-    (await transaction.read([['EXISTS', keyBytes(lock)]]))[0] === 1;
-  if (entries.length === 0 && (await isHeld())) return ['changed', keyBytes(lock), 'is held again'];
+    (await transaction.read([['EXISTS', textToBuffer(lock)]]))[0] === 1;
+  if (entries.length === 0 && (await isHeld()))
+    return ['changed', textToBuffer(lock), 'is held again'];
   const writes: Command[] = [];
   for (const { times, member, queue } of entries) {
-    writes.push(['ZREM', keyBytes(times), keyBytes(member)]);
-    if (queue?.place === 'head') writes.push(['LPOP', keyBytes(queue.list)]);
+    writes.push(['ZREM', textToBuffer(times), textToBuffer(member)]);
+    if (queue?.place === 'head') writes.push(['LPOP', textToBuffer(queue.list)]);
   }
   let permits: string | undefined;
   if (counter !== undefined && entries.length > 0) {
     const value = await transaction.counter(counter);
     if (value === undefined)
       return ['refused', 'ERR the permit counter cannot be read as an integer', 0];
-    writes.push(['INCRBY', keyBytes(counter), entries.length]);
+    writes.push(['INCRBY', textToBuffer(counter), entries.length]);
     permits = String(value + BigInt(entries.length));
   }
   const messages =
@@ -114,7 +115,7 @@ async function wakeMessages(
   const message = permits ?? wake.message;
   if (list === undefined) return publishCommands(channel, message, true);
   const [head] = await transaction.read([
-    ['LINDEX', keyBytes(list), membersAt(entries, list, 'head').length],
+    ['LINDEX', textToBuffer(list), membersAt(entries, list, 'head').length],
   ]);
   return head === null
     ? []

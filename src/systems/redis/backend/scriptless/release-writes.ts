@@ -1,6 +1,7 @@
 /** Computes the writes of a release from watched keys, because a transaction cannot branch. */
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Argument, Command } from '../../client/connection.ts';
 import { asArray, asText } from '../../client/replies.ts';
 import type {
@@ -10,7 +11,6 @@ import type {
   RedisTidy,
   WordPair,
 } from '../../conventions/types.ts';
-import { keyBytes } from '../release/release-command.ts';
 import {
   publishCommands,
   type Prepared,
@@ -83,18 +83,18 @@ export class ReleaseWrites {
       .flatMap(({ channel, message, sharded }) =>
         publishCommands(
           channel,
-          typeof message === 'string' ? keyBytes(parseText(message)) : this.#values.count,
+          typeof message === 'string' ? textToBuffer(parseText(message)) : this.#values.count,
           sharded === true,
         ),
       );
   }
 
   #write(command: string, key: Text, ...args: readonly Argument[]): void {
-    this.#writes.push([command, keyBytes(key), ...args]);
+    this.#writes.push([command, textToBuffer(key), ...args]);
   }
 
   async #read(command: string, key: Text, ...args: readonly Argument[]): Promise<unknown> {
-    const [reply] = await this.#transaction.read([[command, keyBytes(key), ...args]]);
+    const [reply] = await this.#transaction.read([[command, textToBuffer(key), ...args]]);
     return reply;
   }
 
@@ -110,7 +110,7 @@ export class ReleaseWrites {
     const values = { ...this.#values, owner: '', ttlMs: '', ...this.#hold };
     return pairs
       .flat()
-      .map((word) => keyBytes('put' in word ? parseText(String(values[word.put])) : word.text));
+      .map((word) => textToBuffer('put' in word ? parseText(String(values[word.put])) : word.text));
   }
 
   /** False if the counter is invalid. */
@@ -132,11 +132,11 @@ export class ReleaseWrites {
       return;
     }
     const { size, remove } = collectionCommands[type];
-    for (const member of part.remove) this.#write(remove, key, keyBytes(member));
+    for (const member of part.remove) this.#write(remove, key, textToBuffer(member));
     const leaving = [...new Set([...part.remove, ...part.idle])];
     const lookup = { hash: 'HGET', zset: 'ZSCORE', set: 'SISMEMBER' }[type];
     const found = await this.#transaction.read(
-      leaving.map((one) => [lookup, keyBytes(key), keyBytes(one)]),
+      leaving.map((one) => [lookup, textToBuffer(key), textToBuffer(one)]),
     );
     const present = found.filter((one) => one !== null && one !== 0).length;
     if (Number(await this.#read(size, key)) > present) this.#state = 'remaining';
@@ -147,10 +147,10 @@ export class ReleaseWrites {
     const { key } = this.#grant;
     const { hold } = this.#release;
     if (hold.as !== 'hash') {
-      this.#write('SET', key, keyBytes(owner), 'PX', ttlMs);
+      this.#write('SET', key, textToBuffer(owner), 'PX', ttlMs);
       return;
     }
-    for (const field of await this.#fieldNames(key)) this.#write('HDEL', key, keyBytes(field));
+    for (const field of await this.#fieldNames(key)) this.#write('HDEL', key, textToBuffer(field));
     this.#write('HSET', key, ...this.#expand(hold.fields));
     this.#write('PEXPIRE', key, ttlMs);
   }
@@ -160,8 +160,8 @@ export class ReleaseWrites {
     if (command === 'OUTLIVE') await this.#expireWithLastHold(key, argument);
     else if (command === 'DELIF') {
       const value = await this.#read('GET', key);
-      if (Buffer.isBuffer(value) && value.equals(keyBytes(argument))) this.#write('DEL', key);
-    } else this.#write(command, key, keyBytes(argument));
+      if (Buffer.isBuffer(value) && value.equals(textToBuffer(argument))) this.#write('DEL', key);
+    } else this.#write(command, key, textToBuffer(argument));
     if (command !== 'INCRBY') return true;
     const counter = await this.#transaction.counter(key);
     if (counter !== undefined) this.#values.count = String(counter + BigInt(argument));
@@ -172,13 +172,13 @@ export class ReleaseWrites {
     const removed = new Set(this.#grant.part?.remove);
     const fields = (await this.#fieldNames(key)).filter((field) => !removed.has(field));
     const counts = await this.#transaction.read(
-      fields.map((field) => ['HGET', keyBytes(key), keyBytes(field)]),
+      fields.map((field) => ['HGET', textToBuffer(key), textToBuffer(field)]),
     );
     if (counts.some((count) => Number(count) > maxHolds)) return;
     const star = pattern.lastIndexOf('*');
     const holdKeys = fields.flatMap((field, at) =>
       Array.from({ length: Number(counts[at]) }, (_, index) =>
-        keyBytes(
+        textToBuffer(
           parseText(`${pattern.slice(0, star)}${field}${pattern.slice(star + 1)}${index + 1}`),
         ),
       ),

@@ -1,10 +1,10 @@
 /** The release of ../scripts/release.ts, for an account or server without EVAL. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Command, RequestOptions, Sender } from '../../client/connection.ts';
 import type { RedisGrant } from '../../conventions/types.ts';
 import type { RecordRelease } from '../release/preview.ts';
-import { keyBytes } from '../release/release-command.ts';
 import { writtenKeys } from '../release/written-keys.ts';
 import { deleteIfEqual, isPlainDelete } from './conditional-delete.ts';
 import { ReleaseWrites } from './release-writes.ts';
@@ -21,8 +21,13 @@ export async function releaseWithoutScript(
   if (grant === undefined) return ['gone'];
   const transaction = new Transaction(sender, how);
   if (hold === undefined && isPlainDelete(grant, release)) {
-    const key = keyBytes(grant.key);
-    const deleted = await deleteIfEqual(sender, key, Buffer.concat(grant.want.map(keyBytes)), how);
+    const key = textToBuffer(grant.key);
+    const deleted = await deleteIfEqual(
+      sender,
+      key,
+      Buffer.concat(grant.want.map(textToBuffer)),
+      how,
+    );
     if (deleted instanceof Error) throw deleted;
     if (deleted === 1) return ['released', '', 0, ''];
     if (deleted !== undefined)
@@ -43,11 +48,11 @@ async function typeOf(transaction: Transaction, key: Buffer): Promise<string> {
 }
 
 async function compareGrant(transaction: Transaction, grant: RedisGrant): Promise<Difference> {
-  const key = keyBytes(grant.key);
+  const key = textToBuffer(grant.key);
   const type = await typeOf(transaction, key);
   if (type !== grant.type) return type === 'none' ? 'gone' : 'changed';
   if (type === 'hash') return compareHash(transaction, grant);
-  const want = grant.want.map(keyBytes);
+  const want = grant.want.map(textToBuffer);
   const member = type === 'zset' ? 'ZSCORE' : 'SISMEMBER';
   const found = await transaction.read(
     want.map((one) => (type === 'string' ? ['GET', key] : [member, key, one])),
@@ -57,9 +62,9 @@ async function compareGrant(transaction: Transaction, grant: RedisGrant): Promis
 }
 
 async function compareHash(transaction: Transaction, grant: RedisGrant): Promise<Difference> {
-  const key = keyBytes(grant.key);
-  const fields = grant.want.filter((_, at) => at % 2 === 0).map(keyBytes);
-  const values = grant.want.filter((_, at) => at % 2 === 1).map(keyBytes);
+  const key = textToBuffer(grant.key);
+  const fields = grant.want.filter((_, at) => at % 2 === 0).map(textToBuffer);
+  const values = grant.want.filter((_, at) => at % 2 === 1).map(textToBuffer);
   const found = await transaction.read([
     ...fields.map((field): Command => ['HGET', key, field]),
     ['HLEN', key],

@@ -5,8 +5,8 @@ import { badReply, tolerated } from '../../client/errors.ts';
 import { asArray } from '../../client/replies.ts';
 import { valueOf } from '../../../../domain/known.ts';
 import { TargetError } from '../../../../domain/errors.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import { parseTime } from '../page.ts';
-import { keyBytes } from '../release/release-command.ts';
 
 /** A result in the format of the equivalent script in ../scripts. */
 export type ScriptlessReply = (string | number | Buffer)[];
@@ -49,7 +49,7 @@ export class Transaction {
   /** Queues the commands. The server checks each one, and runs none before EXEC. */
   async queue(key: Text, commands: readonly Command[]): Promise<unknown[]> {
     // A write pipelined behind a refused or ignored MULTI would run unconditionally.
-    const [, state] = await this.read([['MULTI'], ['TYPE', keyBytes(key)]]);
+    const [, state] = await this.read([['MULTI'], ['TYPE', textToBuffer(key)]]);
     if (String(state) !== 'QUEUED') throw badReply('MULTI');
     return this.attempt(commands);
   }
@@ -63,7 +63,7 @@ export class Transaction {
     prepare: () => Promise<Prepared | ScriptlessReply>,
   ): Promise<ScriptlessReply> {
     for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
-      await this.read([['WATCH', ...[...new Set(keys)].map(keyBytes)]]);
+      await this.read([['WATCH', ...[...new Set(keys)].map(textToBuffer)]]);
       const prepared = await prepare();
       if (Array.isArray(prepared)) return prepared;
       requireSuccess(await this.queue(keys[0], prepared.writes));
@@ -92,7 +92,7 @@ export class Transaction {
 
   /** The value of a counter, 0 if it is absent, or undefined if it cannot be safely incremented. */
   async counter(key: Text): Promise<bigint | undefined> {
-    const [value] = await this.read([['GET', keyBytes(key)]]);
+    const [value] = await this.read([['GET', textToBuffer(key)]]);
     const digits = Buffer.isBuffer(value) ? value.toString() : '0';
     if (!/^(?:0|-?[1-9]\d{0,18})$/.test(digits)) return undefined;
     return Math.abs(Number(digits)) < 2 ** 63 ? BigInt(digits) : undefined;
@@ -118,7 +118,7 @@ export function publishCommands(
   sharded: boolean,
 ): Command[] {
   const names = sharded ? ['PUBLISH', 'SPUBLISH'] : ['PUBLISH'];
-  return names.map((name) => [name, keyBytes(channel), message]);
+  return names.map((name) => [name, textToBuffer(channel), message]);
 }
 
 function requireSuccess(replies: unknown[]): unknown[] {

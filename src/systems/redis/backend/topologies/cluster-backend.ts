@@ -11,11 +11,12 @@ import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
 import { displayEndpoint, type Target } from '../../../../domain/target.ts';
-import { textToBytes, type Text } from '../../../../domain/text.ts';
+import type { Text } from '../../../../domain/text.ts';
 import { cleanLeftovers } from '../release/clean.ts';
 import { redisColumns } from '../columns.ts';
 import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import { differingSlot, type ClusterMap, type ClusterNode } from '../../client/cluster-map.ts';
 import { ClusterSender } from '../../client/cluster-sender.ts';
 import { Cluster } from '../../client/cluster.ts';
@@ -320,7 +321,7 @@ class NodeReader extends RecordReader {
   /** Whether the slot's owner in the map redirects requests for this key. */
   async #isAhead(key: Text, how: RequestOptions): Promise<boolean> {
     const owner = await this.#cluster.ownerOf(key, how.signal);
-    const [answer] = await owner.sendAll([['EXISTS', Buffer.from(textToBytes(key))]], how);
+    const [answer] = await owner.sendAll([['EXISTS', textToBuffer(key)]], how);
     return redirection(answer) !== undefined;
   }
 }
