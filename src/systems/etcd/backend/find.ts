@@ -2,12 +2,13 @@
 import { FencepostError, UsageError } from '../../../domain/errors.ts';
 import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
+import { confidenceRank, forcedMatch } from '../../../locks/conventions/recognition.ts';
 import { statusCall, type ReplyHeader } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
 import { prefixRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
-import { confidenceRank, recognize, type EtcdConventions, type Recognized } from './recognize.ts';
+import { recognize, type EtcdConventions, type Recognized } from './recognize.ts';
 import { explainRefusal } from './refusal.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from '../conventions/types.ts';
@@ -161,8 +162,7 @@ function force(
     if (single === undefined && queued === undefined) return undefined;
     throw wrongLayout(name, convention);
   }
-  const confidence = convention.matches(record) ?? 'low';
-  return { record, recognized: { convention, confidence, candidates: [], forced: true } };
+  return { record, recognized: forcedMatch(convention, record) };
 }
 
 function bothNotes({ single, queued }: Places): LockNote[] {

@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { InternalError } from '../../../domain/errors.ts';
 import type { ConventionId, IdentityRecord, LockIdentity } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
+import { toIdentityRecord, parseIdentityRecord } from '../../../locks/identity-record.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 const text = z.string().transform(parseText);
@@ -92,38 +92,22 @@ function makeIdentity(
     .update(JSON.stringify([clusterId, key, ...numbers]))
     .digest('hex')
     .slice(0, 8);
-  const json = JSON.stringify({
-    clusterId,
-    convention,
-    name: record.name,
-    key,
-    createRevision: numbers[0],
-    modRevision: numbers[1],
-    lease: numbers[2],
-  });
-  return { expect: `e1.${createRevision}.${modRevision}.${hash}`, record: brand(json) };
-}
-
-function brand(json: string): IdentityRecord {
-  return json as IdentityRecord;
+  const { name } = record;
+  return {
+    expect: `e1.${createRevision}.${modRevision}.${hash}`,
+    record: toIdentityRecord({
+      clusterId,
+      convention,
+      name,
+      key,
+      createRevision,
+      modRevision,
+      lease,
+    }),
+  };
 }
 
 /** @throws {InternalError} if the identity belongs to another backend */
 export function readIdentity(identity: IdentityRecord): StoredGrant {
-  const parsed = stored.safeParse(parseJson(identity));
-  if (parsed.success) return parsed.data;
-  throw new InternalError('a lock identity of another backend was passed to etcd', {
-    code: 'foreign-identity',
-    cause: parsed.error,
-    definite: true,
-  });
-}
-
-function parseJson(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    // The caller's schema check reports the error.
-    return undefined;
-  }
+  return parseIdentityRecord(identity, stored, 'etcd');
 }

@@ -1,10 +1,5 @@
 /** Determines a record's convention, and whether it counts as a lock. */
-import {
-  unrecognized,
-  type Confidence,
-  type ConventionId,
-  type Recognition,
-} from '../../../domain/lock/lock.ts';
+import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import {
@@ -14,18 +9,16 @@ import {
   type LockNameTest,
 } from '../../../locks/conventions/lock-names.ts';
 import { looksLikeOwner, weakness } from '../../../locks/conventions/owner-shape.ts';
+import {
+  surestClaim,
+  type Claim,
+  type ConventionMatch,
+} from '../../../locks/conventions/recognition.ts';
 import type { EtcdConvention, EtcdRecord } from '../conventions/types.ts';
 
 export type EtcdConventions = ConventionSet<EtcdConvention>;
 
-export interface Recognized {
-  readonly convention: EtcdConvention;
-  readonly confidence: Confidence;
-  readonly candidates: readonly ConventionId[];
-  readonly forced: boolean;
-}
-
-export const confidenceRank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
+export type Recognized = ConventionMatch<EtcdConvention>;
 
 /** Returns the best matching convention, or undefined if none matches. */
 export function recognize(
@@ -44,7 +37,7 @@ function surest(
   isLockName: LockNameTest,
   conventions: readonly EtcdConvention[],
 ): Recognized | undefined {
-  const matching: { convention: EtcdConvention; confidence: Confidence }[] = [];
+  const matching: Claim<EtcdConvention>[] = [];
   for (const convention of conventions) {
     const confidence =
       convention === plainEtcd
@@ -52,27 +45,8 @@ function surest(
         : confidenceOf(convention, record, isLockName);
     if (confidence !== undefined) matching.push({ convention, confidence });
   }
-  const [first] = matching;
-  if (first === undefined) return undefined;
-  if (matching.length === 1)
-    return {
-      convention: first.convention,
-      confidence: first.confidence,
-      candidates: [],
-      forced: false,
-    };
-  const best = matching.reduce((sofar, one) =>
-    confidenceRank[one.confidence] > confidenceRank[sofar.confidence] ? one : sofar,
-  );
-  const { convention, confidence } = best;
   // The plain convention matches any single key, so do not report it as a candidate.
-  const others = matching.filter((one) => one !== best && one.convention !== plainEtcd);
-  return {
-    convention,
-    confidence,
-    candidates: others.map((one) => one.convention.id),
-    forced: false,
-  };
+  return surestClaim(matching, ({ convention }) => convention !== plainEtcd);
 }
 
 function confidenceOf(
@@ -120,19 +94,4 @@ export function isLock(
   return (
     recognized !== undefined && (recognized.confidence !== 'low' || isNamedLock(record, isLockName))
   );
-}
-
-/** Converts a match to its displayed form. */
-export function toRecognition(recognized: Recognized | undefined): Recognition {
-  if (recognized === undefined) {
-    return {
-      convention: unrecognized,
-      title: 'the lock format is not recognized',
-      confidence: 'low',
-      candidates: [],
-      forced: false,
-    };
-  }
-  const { convention, confidence, candidates, forced } = recognized;
-  return { convention: convention.id, title: convention.title, confidence, candidates, forced };
 }

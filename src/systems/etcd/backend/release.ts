@@ -10,6 +10,12 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
+import {
+  refusedRelease,
+  unknownRelease,
+  alreadyGone,
+  holderChanged,
+} from '../../../locks/release-results.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { endSession } from './end-session.ts';
@@ -29,13 +35,13 @@ export async function releaseLock(
   signal: AbortSignal,
 ): Promise<ReleaseResult> {
   const no = impossible(conventions, seen, how);
-  if (no !== undefined) return refused(no.reason, no.remedy);
-  if (seen.identity === undefined) return refused('there is no key to release');
+  if (no !== undefined) return refusedRelease(no.reason, no.remedy);
+  if (seen.identity === undefined) return refusedRelease('there is no key to release');
   const grant = readIdentity(seen.identity.record);
   const early = await recheckGrant(connection, grant, signal);
   if (early !== undefined) return early;
   const floor = how.fenceFloor && (await planFloor(connection, grant, how.fenceFloor, signal));
-  if (floor !== undefined && 'can' in floor) return refused(floor.reason, floor.remedy);
+  if (floor !== undefined && 'can' in floor) return refusedRelease(floor.reason, floor.remedy);
   if (signal.aborted) throw new Interrupted();
   const step: Step = { grant, floor, timeoutMs: how.timeoutMs };
   if (how.hold !== undefined) return replace(connection, step, how.hold);
@@ -65,7 +71,7 @@ async function recheckGrant(
 ): Promise<ReleaseResult | undefined> {
   const { clusterId, key } = await readKey(connection, grant.key, signal);
   if (clusterId === grant.clusterId) return compare(grant, key, 'nothing was sent');
-  return refused(
+  return refusedRelease(
     `the cluster ID is now ${clusterId}, but the plan was made for ${grant.clusterId}`,
     'run the command again',
   );
@@ -135,9 +141,9 @@ function notApplied({ grant, floor }: Step, { header, responses }: ITxnResponse)
   const changed = compare(grant, now && toKey(now), words);
   if (changed !== undefined) return changed;
   if (floor?.raisedTo === undefined)
-    return unknownOutcome("the server's reply is inconsistent", words);
+    return unknownRelease("the server's reply is inconsistent", words);
   const moved = `another client changed the minimum fencing token in ${floor.record} during the release`;
-  return { ...refused(moved, 'run the command again'), reply: words };
+  return refusedRelease(moved, 'run the command again', words);
 }
 
 /** Overwrites the owner's key with the operator's hold, which keeps the create revision. */
@@ -149,7 +155,7 @@ async function replace(
   const { grant, timeoutMs } = step;
   const lease = await grantLease(connection, hold.ttlMs, timeoutMs);
   if (lease instanceof FencepostError) {
-    return refused(`cannot create a lease for --hold: ${lease.message}`, lease.hint);
+    return refusedRelease(`cannot create a lease for --hold: ${lease.message}`, lease.hint);
   }
   const value = textToBuffer(hold.owner);
   const put: Success = [{ request_put: { key: keyBytes(grant), value, lease: String(lease) } }];
@@ -229,10 +235,9 @@ function compare(
   now: EtcdKey | undefined,
   reply: string,
 ): ReleaseResult | undefined {
-  const base = { reply, fenceRaisedTo: undefined };
-  if (now === undefined) return { ...base, outcome: 'already-gone' };
+  if (now === undefined) return alreadyGone(reply);
   if (isGrant(grant, now)) return undefined;
-  return { ...base, outcome: 'changed-hands', now: `${describe(grant)} → ${describe(now)}` };
+  return holderChanged(`${describe(grant)} → ${describe(now)}`, reply);
 }
 
 function describe(
@@ -250,13 +255,13 @@ async function afterError(
   error: unknown,
 ): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
-  if (error.definite) return { ...refused(error.message, error.hint), reply: error.message };
+  if (error.definite) return refusedRelease(error.message, error.hint, error.message);
   try {
     const now = await readKey(connection, grant.key, neverAborted());
-    return unknownOutcome(`the reply was lost; ${lostReason(grant, now.key)}`, error.message);
+    return unknownRelease(`the reply was lost; ${lostReason(grant, now.key)}`, error.message);
   } catch (second) {
     const why = second instanceof Error ? second.message : 'the follow-up read failed';
-    return unknownOutcome(
+    return unknownRelease(
       `the reply was lost, and the key could not be read again: ${why}`,
       error.message,
     );
@@ -269,18 +274,4 @@ function lostReason(grant: StoredGrant, now: EtcdKey | undefined): string {
   return isGrant(grant, now)
     ? 'the key still exists, but the release request may still reach the server: check again shortly'
     : `the lock has a new grant (${describe(now)}); this release may or may not have ended the old one`;
-}
-
-function unknownOutcome(reason: string, reply: string): ReleaseResult {
-  return { outcome: 'unknown', reason, reply, fenceRaisedTo: undefined };
-}
-
-function refused(reason: string, remedy?: string): ReleaseResult & { outcome: 'refused' } {
-  return {
-    outcome: 'refused',
-    reason,
-    ...(remedy === undefined ? {} : { remedy }),
-    reply: 'nothing was sent',
-    fenceRaisedTo: undefined,
-  };
 }

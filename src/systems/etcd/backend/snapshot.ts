@@ -3,11 +3,11 @@ import type { Waiters } from '../../../domain/lock/holder.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
 import { firstInQueue, leaseHex } from '../conventions/queue.ts';
 import { toIdentity } from './identity.ts';
 import { toLease, type LeaseState } from './leases.ts';
-import { toRecognition, type Recognized } from './recognize.ts';
+import type { Recognized } from './recognize.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 export interface SnapshotContext {
@@ -28,7 +28,7 @@ export function toSnapshot(
   states: ReadonlyMap<bigint, LeaseState>,
   extraNotes: readonly LockNote[] = [],
 ): LockSnapshot {
-  const decoded = recognized?.convention.decode(record) ?? undecoded();
+  const decoded = recognized?.convention.decode(record) ?? undecoded('key');
   const holder = holderOf(record);
   return {
     ref:
@@ -88,21 +88,4 @@ function endedNotes(
       text: `lease ${leaseHex(holder.lease)} has ended: its keys are being deleted`,
     },
   ];
-}
-
-function undecoded(): Decoded {
-  return {
-    state: 'unknown',
-    mode: 'exclusive',
-    holders: unknown(
-      'a key in an unrecognized format',
-      'if this is a lock, specify its format with --convention',
-    ),
-    waiters: { kind: 'unknown', reason: 'not recognized as a lock' },
-    fence: { kind: 'unknown', reason: 'not recognized as a lock' },
-    heldForMs: unknown('not recognized as a lock'),
-    helpers: [],
-    notes: [],
-    weakOwner: false,
-  };
 }

@@ -2,6 +2,7 @@
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
+import { forcedMatch } from '../../../locks/conventions/recognition.ts';
 import type { Sender } from '../client/connection.ts';
 import { isAclRefusal } from '../client/errors.ts';
 import { isCounterOf } from './counters.ts';
@@ -250,8 +251,7 @@ function force(record: RedisRecord, convention: RedisConvention): Recognized {
       },
     );
   }
-  const confidence = convention.matches(record) ?? 'low';
-  return { convention, confidence, candidates: [], forced: true };
+  return forcedMatch(convention, record);
 }
 
 function helperNote(requested: Text): LockNote {

@@ -1,13 +1,7 @@
 /** Determines a record's convention, and whether it counts as a lock. */
-import {
-  type Confidence,
-  type ConventionId,
-  type Recognition,
-  unrecognized,
-} from '../../../domain/lock/lock.ts';
+import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
-import type { Decoded } from '../../../locks/conventions/convention.ts';
 import {
   hasLockWord,
   namesAccount,
@@ -23,19 +17,18 @@ import {
 } from '../../../locks/conventions/owner-shape.ts';
 import { plainRedis } from '../conventions/plain.ts';
 import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
+import {
+  surestClaim,
+  type Claim,
+  type ConventionMatch,
+} from '../../../locks/conventions/recognition.ts';
 import type { RedisConvention, RedisRecord, RedisType } from '../conventions/types.ts';
 import { expiresAt } from '../conventions/string-lock.ts';
 
 export type RedisConventions = ConventionSet<RedisConvention>;
 
-export interface Recognized {
-  readonly convention: RedisConvention;
-  readonly confidence: Confidence;
-  readonly candidates: readonly ConventionId[];
-  readonly forced: boolean;
-}
-
-const rank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
+export type Recognized = ConventionMatch<RedisConvention>;
+type RedisClaim = Claim<RedisConvention>;
 
 /**
  * Returns the best matching convention. A plain string matches by its name (`isLockName`) or, with
@@ -46,9 +39,9 @@ export function recognize(
   isLockName: LockNameTest,
   conventions: RedisConventions,
 ): Recognized | undefined {
-  const own = surest(claimsOf(record, isLockName, conventions.custom));
+  const own = surestClaim(claimsOf(record, isLockName, conventions.custom), isCandidate);
   return own === undefined
-    ? surest(claimsOf(record, isLockName, conventions.builtIn))
+    ? surestClaim(claimsOf(record, isLockName, conventions.builtIn), isCandidate)
     : { ...own, candidates: [] };
 }
 
@@ -56,8 +49,8 @@ function claimsOf(
   record: RedisRecord,
   isLockName: LockNameTest,
   conventions: readonly RedisConvention[],
-): readonly Claim[] {
-  const claims: Claim[] = [];
+): readonly RedisClaim[] {
+  const claims: RedisClaim[] = [];
   for (const convention of ofType(conventions, record.type)) {
     const confidence =
       convention === plainRedis
@@ -111,36 +104,14 @@ function ofType(
   return (index[type] ??= conventions.filter(({ types }) => types.includes(type)));
 }
 
-interface Claim {
-  readonly convention: RedisConvention;
-  readonly confidence: Confidence;
-}
-
 /**
- * Selects the first claim with the highest confidence. Ties become its candidates. If the plain
- * convention wins, all other claims are candidates. It is a candidate itself only at low
- * confidence.
+ * Claims with the same confidence are candidates. If the plain convention wins, all other claims
+ * are. It is a candidate itself only at low confidence.
  */
-function surest(claims: readonly Claim[]): Recognized | undefined {
-  let best: Claim | undefined;
-  for (const claim of claims) {
-    if (best === undefined || rank[claim.confidence] > rank[best.confidence]) best = claim;
-  }
-  if (best === undefined) return undefined;
-  const { convention, confidence } = best;
-  const atLeast = convention === plainRedis ? 0 : rank[confidence];
-  const rivals = claims.filter(
-    (one) =>
-      one.convention !== convention &&
-      rank[one.confidence] >= atLeast &&
-      (one.convention !== plainRedis || confidence === 'low'),
-  );
-  return {
-    convention,
-    confidence,
-    candidates: rivals.map((one) => one.convention.id),
-    forced: false,
-  };
+function isCandidate(other: RedisClaim, best: RedisClaim): boolean {
+  if (best.convention === plainRedis) return true;
+  if (other.convention === plainRedis) return best.confidence === 'low';
+  return other.confidence === best.confidence;
 }
 
 function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confidence | undefined {
@@ -205,28 +176,4 @@ export function ownerOfHelper(
     if (lock !== undefined) return { lock, convention };
   }
   return undefined;
-}
-
-/** Converts a match to its displayed form. */
-export function toRecognition(
-  recognized: Recognized | undefined,
-  decoded: Decoded | undefined,
-): Recognition {
-  if (recognized === undefined) {
-    return {
-      convention: unrecognized,
-      title: 'the lock format is not recognized',
-      confidence: 'low',
-      candidates: [],
-      forced: false,
-    };
-  }
-  const { convention, confidence, candidates, forced } = recognized;
-  return {
-    convention: convention.id,
-    title: decoded?.title ?? convention.title,
-    confidence,
-    candidates,
-    forced,
-  };
 }

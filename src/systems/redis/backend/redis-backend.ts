@@ -8,6 +8,7 @@ import { known, valueOf } from '../../../domain/known.ts';
 import type { ServerView, LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../domain/lock/server-info.ts';
 import type { ReleaseResult } from '../../../domain/lock/release.ts';
+import { refusedRelease } from '../../../locks/release-results.ts';
 import { cleanLeftovers } from './release/clean.ts';
 import { redisColumns } from './columns.ts';
 import { RedisConnection } from '../client/connection.ts';
@@ -18,7 +19,7 @@ import { listLocks, type ListContext } from './list.ts';
 import { previewRelease } from './release/preview.ts';
 import { probeServer } from './probe.ts';
 import { RecordReader } from './reader.ts';
-import { refused, releaseLock, type ReleaseContext } from './release/release.ts';
+import { releaseLock, type ReleaseContext } from './release/release.ts';
 import { Sentinels } from '../client/sentinel.ts';
 import { readServerFacts, toServerView, oneNode } from './server-view.ts';
 import { sampleLease } from './sample.ts';
@@ -164,7 +165,7 @@ function writesOn(
     // Connect first, so that there is an address to compare.
     await connection.session(signal);
     const still = stillPrimary(await sentinels.view(signal), connection.endpoint);
-    return still.can ? undefined : refused(still.reason, still.remedy);
+    return still.can ? undefined : refusedRelease(still.reason, still.remedy);
   };
   return {
     preflight: (seen, how, signal) => preflightRelease(backendContext, seen, how, signal),

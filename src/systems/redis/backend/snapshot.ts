@@ -10,8 +10,9 @@ import type {
 } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
 import { toIdentity, type GrantSource } from './release/identity.ts';
-import { toRecognition, type Recognized } from './recognize.ts';
+import type { Recognized } from './recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 
@@ -29,12 +30,12 @@ export function toSnapshot(
   { notes = [], holder: named }: { notes?: readonly LockNote[]; holder?: Text | undefined } = {},
 ): LockSnapshot {
   const decoded =
-    recognized === undefined ? undecoded(record) : decodeRead(record, recognized.convention);
+    recognized === undefined ? undecoded(record.type) : decodeRead(record, recognized.convention);
   const holder = named ?? onlyExpired(decoded);
   return {
     ref: refOf(record, recognized, holder),
     state: decoded.state,
-    recognition: toRecognition(recognized, decoded),
+    recognition: toRecognition(recognized, decoded.title),
     mode: decoded.mode,
     holders: decoded.holders,
     lease: leaseOf(record, decoded),
@@ -131,23 +132,6 @@ function leaseOf(record: RedisRecord, decoded: Decoded): Lease {
   const grantedMs =
     own?.kind === 'ttl' ? own.grantedMs : unknown('Redis stores only the remaining TTL');
   return { kind: 'ttl', ttlMs: record.ttlMs, grantedMs };
-}
-
-function undecoded(record: RedisRecord): Decoded {
-  return {
-    state: 'unknown',
-    mode: 'exclusive',
-    holders: unknown(
-      `a ${record.type} in an unrecognized format`,
-      'if this is a lock, specify its format with --convention',
-    ),
-    waiters: { kind: 'unknown', reason: 'not recognized as a lock' },
-    fence: { kind: 'unknown', reason: 'not recognized as a lock' },
-    heldForMs: unknown('not recognized as a lock'),
-    helpers: [],
-    notes: [],
-    weakOwner: false,
-  };
 }
 
 /** The distinct owner tokens of a snapshot, for detecting shared owners. */

@@ -5,8 +5,8 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { InternalError } from '../../../domain/errors.ts';
-import type { IdentityRecord, LockIdentity } from '../../../domain/lock/lock.ts';
+import type { LockIdentity } from '../../../domain/lock/lock.ts';
+import { toIdentityRecord, parseIdentityRecord } from '../../../locks/identity-record.ts';
 
 const decimal = z
   .string()
@@ -34,31 +34,14 @@ export type NodeIdentity = z.output<typeof shape>;
 
 /** The format is `z1.<czxid>.<32-bit hash of all fields>`. */
 export function createIdentity(node: NodeIdentity): LockIdentity {
-  const json = JSON.stringify(node, (_, value: unknown) =>
-    typeof value === 'bigint' ? value.toString() : value,
-  );
-  const hash = createHash('sha256').update(json).digest('hex').slice(0, 8);
-  return { expect: `z1.${node.czxid.toString()}.${hash}`, record: json as IdentityRecord };
+  const record = toIdentityRecord(node);
+  const hash = createHash('sha256').update(record).digest('hex').slice(0, 8);
+  return { expect: `z1.${node.czxid.toString()}.${hash}`, record };
 }
 
 /** @throws {InternalError} if the identity is from another backend */
 export function readIdentity(identity: LockIdentity): NodeIdentity {
-  const parsed = shape.safeParse(parseJson(identity.record));
-  if (parsed.success) return parsed.data;
-  throw new InternalError('a lock identity of another backend was passed to ZooKeeper', {
-    code: 'foreign-identity',
-    cause: parsed.error,
-    definite: true,
-  });
-}
-
-function parseJson(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    // The schema check reports the error.
-    return undefined;
-  }
+  return parseIdentityRecord(identity.record, shape, 'ZooKeeper');
 }
 
 const guid = /[0-9a-f]{8}(?:-?[0-9a-f]{4}){3}-?[0-9a-f]{12}/;

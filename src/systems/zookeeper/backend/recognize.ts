@@ -1,13 +1,12 @@
 /** Selects the convention with the highest confidence. Ties become candidates. */
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
-import { unrecognized, type Confidence, type ConventionId } from '../../../domain/lock/lock.ts';
+import { unrecognized, type ConventionId } from '../../../domain/lock/lock.ts';
+import { toRecognition, surestClaim } from '../../../locks/conventions/recognition.ts';
 import type { Recognized } from './snapshot.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
 export type ZooKeeperConventions = ConventionSet<ZooKeeperConvention>;
-
-const rank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
 
 /** Returns undefined if no convention matches. */
 export function recognize(
@@ -29,25 +28,8 @@ function surest(
     const confidence = convention.matches(record);
     return confidence === undefined ? [] : [{ convention, confidence }];
   });
-  // The list is ordered most specific first, so the earlier match wins a tie.
-  const best = claims.reduce<(typeof claims)[number] | undefined>(
-    (top, next) => (top === undefined || rank[next.confidence] > rank[top.confidence] ? next : top),
-    undefined,
-  );
-  if (best === undefined) return undefined;
-  const { convention, confidence } = best;
-  return {
-    convention,
-    recognition: {
-      convention: convention.id,
-      title: convention.title,
-      confidence,
-      candidates: claims
-        .filter((claim) => claim !== best && rank[claim.confidence] === rank[confidence])
-        .map((claim) => claim.convention.id),
-      forced: false,
-    },
-  };
+  const match = surestClaim(claims, (other, best) => other.confidence === best.confidence);
+  return match && { convention: match.convention, recognition: toRecognition(match) };
 }
 
 /** The convention that the caller named. */
@@ -70,14 +52,11 @@ export function isNoLayout(id: ConventionId): boolean {
 export function unclaimed(record: ZooKeeperRecord): Recognized {
   const empty = record.children.length === 0 && record.node.ephemeralOwner === 0n;
   const used = empty && record.cversion > 0;
+  const recognition = toRecognition(undefined);
   return {
     convention: sequentialNodes,
-    recognition: {
-      convention: used ? emptyParent : unrecognized,
-      title: used ? 'empty parent (library unknown)' : 'the lock format is not recognized',
-      confidence: 'low',
-      candidates: [],
-      forced: false,
-    },
+    recognition: used
+      ? { ...recognition, convention: emptyParent, title: 'empty parent (library unknown)' }
+      : recognition,
   };
 }

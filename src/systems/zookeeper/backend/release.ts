@@ -11,12 +11,19 @@ import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
+import {
+  type RefusedRelease,
+  refusedRelease,
+  unknownRelease,
+  noRequestSent,
+  alreadyGone,
+  holderChanged,
+} from '../../../locks/release-results.ts';
 import { isNodeError, isRefused, zooKeeperCodes, isNoNode } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import { readGrantState, namesBefore, type GrantState } from './grant-state.ts';
-import { changed, gone, lost, nothingSent, refusal, type RefusedRelease } from './outcomes.ts';
 import { impossible, noFloor } from './preview.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
 import type { NodeStat } from '../client/node-stat.ts';
@@ -44,14 +51,14 @@ export async function releaseNode(
   signal: AbortSignal,
 ): Promise<ReleaseResult> {
   const no = impossible(conventions, seen, how);
-  if (no !== undefined) return refusal(no.reason, no);
-  if (how.fenceFloor !== undefined) return refusal(noFloor.reason, noFloor);
-  if (seen.identity === undefined) return refusal('there is no node to release', {});
+  if (no !== undefined) return refusedRelease(no.reason, no.remedy);
+  if (how.fenceFloor !== undefined) return refusedRelease(noFloor.reason, noFloor.remedy);
+  if (seen.identity === undefined) return refusedRelease('there is no node to release');
   const grant = readIdentity(seen.identity);
   const session = await open();
   const act: Act = { open, session, conventions, grant, seen, timeoutMs: how.timeoutMs };
   const before = await readGrantState(act, grant, seen);
-  if (before.kind !== 'same') return resultOfState(before, nothingSent);
+  if (before.kind !== 'same') return resultOfState(before, noRequestSent);
   if (signal.aborted) throw new Interrupted({ definite: true });
   const { freedBy } = conventions.byId(grant.convention);
   if (freedBy !== undefined) return free(act, freedBy, before.stat.version);
@@ -63,11 +70,11 @@ export async function releaseNode(
 function resultOfState(seen: Exclude<GrantState, { kind: 'same' }>, reply: string): ReleaseResult {
   switch (seen.kind) {
     case 'gone':
-      return gone(reply);
+      return alreadyGone(reply);
     case 'changed':
-      return changed(seen.now, reply);
+      return holderChanged(seen.now, reply);
     case 'refused':
-      return { ...refusal(seen.reason, seen), reply };
+      return refusedRelease(seen.reason, seen.remedy, reply);
   }
 }
 
@@ -177,7 +184,7 @@ async function wroteOtherNode(
   theirs: Buffer | undefined,
 ): Promise<ReleaseResult> {
   const restored = await restore(act, stat, data, theirs);
-  return changed(
+  return holderChanged(
     `${namesBefore(act)} was replaced by a new node (czxid ${stat.czxid}), whose data version was raised to ${stat.version}; ${restored}`,
     `the conditional write found czxid ${stat.czxid}: nothing was deleted`,
   );
@@ -212,9 +219,10 @@ async function afterWrite(act: Act, error: unknown): Promise<ReleaseResult> {
   const doubt =
     'the write that precedes the delete got no reply, so the node was not deleted; its data version may have increased';
   const now = await rereadGrantState(act);
-  if (typeof now === 'string') return lost(`${doubt}; it could not be read again: ${now}`, error);
+  if (typeof now === 'string')
+    return unknownRelease(`${doubt}; it could not be read again: ${now}`, error.message);
   if (now.kind !== 'same') return resultOfState(now, `${error.message}; ${doubt}`);
-  return { ...refusal(doubt, { remedy: 'run the command again' }), reply: error.message };
+  return refusedRelease(doubt, 'run the command again', error.message);
 }
 
 async function afterRemove(act: Act, error: unknown, before: string): Promise<ReleaseResult> {
@@ -222,9 +230,12 @@ async function afterRemove(act: Act, error: unknown, before: string): Promise<Re
   if (error.definite) return afterAnswer(act, error, before, 'delete below its parent');
   const now = await rereadGrantState(act);
   if (typeof now === 'string') {
-    return lost(`the reply was lost, and the node could not be read again: ${now}`, error);
+    return unknownRelease(
+      `the reply was lost, and the node could not be read again: ${now}`,
+      error.message,
+    );
   }
-  return lost(`the reply was lost; ${lostReason(now)}`, error);
+  return unknownRelease(`the reply was lost; ${lostReason(now)}`, error.message);
 }
 
 /** The node's state after a lost reply is inconclusive: the request may still be in flight. */
@@ -252,20 +263,20 @@ async function afterAnswer(
   const raised = before === '' ? '' : `; ${before}nothing was deleted`;
   if (isRefused(error)) return { ...noRight(right, raised), reply };
   if (isNodeError(error, zooKeeperCodes.notEmpty)) {
-    return { ...refusal(`the node was not deleted, because it has children${raised}`, {}), reply };
+    return refusedRelease(`the node was not deleted, because it has children${raised}`, reply);
   }
-  const stale =
-    isNodeError(error, zooKeeperCodes.badVersion) || isNodeError(error, zooKeeperCodes.noNode);
-  if (!stale) return { ...refusal(`${error.message}${raised}`, {}), reply };
+  const stale = isNodeError(error, zooKeeperCodes.badVersion) || isNoNode(error);
+  if (!stale) return { ...refusedRelease(`${error.message}${raised}`), reply };
   const now = await readGrantState(act, act.grant, act.seen);
   if (now.kind !== 'same') return resultOfState(now, reply);
-  return changed(`${namesBefore(act)}: its data was modified concurrently${raised}`, reply);
+  return holderChanged(`${namesBefore(act)}: its data was modified concurrently${raised}`, reply);
 }
 
 function noRight(right: string, raised: string): RefusedRelease {
-  return refusal(`this account cannot ${right}${raised}`, {
-    remedy: 'connect with an account that the node’s ACL allows',
-  });
+  return refusedRelease(
+    `this account cannot ${right}${raised}`,
+    'connect with an account that the node’s ACL allows',
+  );
 }
 
 /** Uses a new session, because a lost reply ends the old one. Returns a message on failure. */

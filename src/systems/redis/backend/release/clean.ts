@@ -6,13 +6,14 @@ import type { ReleaseResult } from '../../../../domain/lock/release.ts';
 import { bytesToText, stringToText, type Text, parseText } from '../../../../domain/text.ts';
 import type { Command, RedisConnection, Sender } from '../../client/connection.ts';
 import { readLeftovers, type StoredLeftovers } from './leftovers.ts';
-import { refused, roleProblem, misrouted } from './release.ts';
+import { roleProblem, misrouted } from './release.ts';
 import { asArray, asNumber } from '../../client/replies.ts';
 import { cleanScript } from '../scripts/clean.ts';
 import { countSubscribers } from '../siblings.ts';
 import { formatDuration } from '../../../../domain/duration.ts';
 import { neverAborted } from '../../../../domain/waiting.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { refusedRelease, unknownRelease } from '../../../../locks/release-results.ts';
 import { isCommandUnavailable } from '../../client/refusals.ts';
 import { cleanWithoutScript } from '../scriptless/clean.ts';
 
@@ -47,9 +48,9 @@ export async function cleanLeftovers(
     return listeners === undefined ? result : notificationOnly(result, listeners, seen);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
-    if (error.definite) return refused(error.message, error.remedy);
+    if (error.definite) return refusedRelease(error.message, error.remedy);
     const reason = 'the reply was lost: check the remaining entries with `fencepost show`';
-    return { outcome: 'unknown', reason, reply: error.message, fenceRaisedTo: undefined };
+    return unknownRelease(reason, error.message);
   }
 }
 
@@ -77,7 +78,7 @@ function notificationOnly(
 ): ReleaseResult {
   if (result.outcome !== 'released') return result;
   const { woken, reply, fenceRaisedTo } = result;
-  if (woken.kind === 'unknown') return { ...refused(woken.reason), reply };
+  if (woken.kind === 'unknown') return { ...refusedRelease(woken.reason), reply };
   if (woken.value > 0) return result;
   if (seen.server.slot !== undefined) {
     if (listeners.kind === 'unknown') {
@@ -87,7 +88,7 @@ function notificationOnly(
     if (listeners.value > 0) return { ...result, woken: listeners };
   }
   return {
-    ...refused(
+    ...refusedRelease(
       'nothing changed: no entry can be removed yet, and no waiter received the notification',
       blockedRemedy(seen),
     ),
@@ -136,7 +137,7 @@ function interpret(answer: readonly unknown[]): ReleaseResult {
     case 'refused':
       // Before Redis 7, a denial can occur after some entries were removed.
       return third === '0'
-        ? { ...refused(second), reply: base.reply }
+        ? { ...refusedRelease(second), reply: base.reply }
         : { ...base, outcome: 'unknown', reason: `refused after ${third} entries: ${second}` };
     case 'cleaned': {
       const reported = asNumber(answer[2], 'the clean script');

@@ -6,11 +6,11 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
 import { lazySchema } from '../../../../platform/lazy-schema.ts';
-import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, LockIdentity } from '../../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
 import { unknown } from '../../../../domain/known.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { toIdentityRecord, parseIdentityRecord } from '../../../../locks/identity-record.ts';
 import { grantBytes } from './grant.ts';
 import type { RedisConventions } from '../recognize.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
@@ -84,16 +84,14 @@ class RedisIdentity implements LockIdentity {
   get record(): IdentityRecord {
     const { database, runId } = this.#source;
     const siblings = [...this.#record.siblings.values()];
-    return brand(
-      JSON.stringify({
-        database,
-        runId,
-        convention: this.#convention.id,
-        holder: this.#holder,
-        ...plain(this.#record),
-        siblings: siblings.filter((one) => one.subscribers === undefined).map(plain),
-      }),
-    );
+    return toIdentityRecord({
+      database,
+      runId,
+      convention: this.#convention.id,
+      holder: this.#holder,
+      ...plain(this.#record),
+      siblings: siblings.filter((one) => one.subscribers === undefined).map(plain),
+    });
   }
 
   /** JSON.stringify would otherwise omit the accessors. */
@@ -116,15 +114,11 @@ function plain(one: RedisSibling): Record<string, unknown> {
   return { key, type: kind, ttlMs, value, members, fields: one.fields && [...one.fields] };
 }
 
-function brand(json: string): IdentityRecord {
-  return json as IdentityRecord;
-}
-
 const withKey = lazySchema((z) => z.object({ key: z.string().transform(parseText) }));
 
 /** The key that the grant was read from. Undefined if the identity has none. */
 export function storedKey(identity: IdentityRecord): Buffer | undefined {
-  const parsed = withKey().safeParse(parseJson(identity));
+  const parsed = withKey().safeParse(JSON.parse(identity));
   return parsed.success ? textToBuffer(parsed.data.key) : undefined;
 }
 
@@ -133,15 +127,8 @@ export function readIdentity(
   identity: IdentityRecord,
   conventions: RedisConventions,
 ): StoredRecord {
-  const parsed = stored().safeParse(parseJson(identity));
-  if (!parsed.success) {
-    throw new InternalError('a lock identity of another backend was passed to Redis', {
-      code: 'foreign-identity',
-      cause: parsed.error,
-      definite: true,
-    });
-  }
-  const { database, runId, convention, holder, siblings, ...own } = parsed.data;
+  const parsed = parseIdentityRecord(identity, stored(), 'Redis');
+  const { database, runId, convention, holder, siblings, ...own } = parsed;
   return {
     database,
     runId,
@@ -154,15 +141,6 @@ export function readIdentity(
       serverTimeMs: unknown('the server time at which this lock was inspected is not available'),
     },
   };
-}
-
-function parseJson(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    // The caller's schema check handles this.
-    return undefined;
-  }
 }
 
 function revive(one: z.output<ReturnType<typeof stored>>['siblings'][number]): RedisSibling {

@@ -11,6 +11,7 @@ import type { ReleaseOptions, ReleaseResult } from '../../../../domain/lock/rele
 import { bytesToText, stringToText } from '../../../../domain/text.ts';
 import { neverAborted } from '../../../../domain/waiting.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { refusedRelease } from '../../../../locks/release-results.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
 import { redirection, unreadable } from '../../client/errors.ts';
 import { grantBytes } from './grant.ts';
@@ -51,7 +52,7 @@ export async function releaseLock(
 ): Promise<ReleaseResult> {
   const { connection, conventions } = context;
   const no = impossible(conventions, seen, how);
-  if (no !== undefined) return refused(no.reason, no.remedy);
+  if (no !== undefined) return refusedRelease(no.reason, no.remedy);
   if (seen.identity === undefined) throw misrouted('a record without identity');
   const stored = readIdentity(seen.identity.record, conventions);
   if (stored.database !== connection.database) throw misrouted('a snapshot of another database');
@@ -64,7 +65,7 @@ export async function releaseLock(
   const plan = planFor(stored, now);
   if (how.fenceFloor !== undefined) {
     const { reason, remedy } = noFloor(plan.release);
-    return refused(reason, remedy);
+    return refusedRelease(reason, remedy);
   }
   if (signal.aborted) throw new Interrupted();
   try {
@@ -155,14 +156,14 @@ export async function roleProblem(
 ): Promise<ReleaseResult | undefined> {
   const facts = await readServerFacts(session, { signal });
   if (facts.role.kind === 'known' && facts.role.value === 'replica') {
-    return refused(
+    return refusedRelease(
       'the server has become a replica: nothing was sent to it',
       'run the command again on the primary',
     );
   }
   const runId = facts.runId.kind === 'known' ? facts.runId.value : undefined;
   if (stored.runId !== undefined && runId !== undefined && stored.runId !== runId) {
-    return refused(
+    return refusedRelease(
       'the server was restarted or replaced after the lock was inspected',
       'run the command again',
     );
@@ -230,7 +231,7 @@ async function interpret(
   if (outcome === 'gone' || outcome === 'changed')
     return notDeleted(context, stored, outcome, reply);
   if (outcome === 'refused') {
-    return { ...refused(stringToText(second)), reply, fenceRaisedTo: parseFence(third) };
+    return { ...refusedRelease(stringToText(second)), reply, fenceRaisedTo: parseFence(third) };
   }
   if (outcome !== 'released') throw misrouted(`the answer ${reply}`);
   const woken = asNumber(answer[2], 'the release script');
@@ -271,16 +272,13 @@ async function afterError(
 ): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
   if (context.ahead !== undefined && redirection(error) !== undefined) {
-    return refused(
+    return refusedRelease(
       "the lock's hash slot has moved to another cluster node; nothing was deleted",
       'run the command again',
     );
   }
   if (error.definite) {
-    return {
-      ...refused(error.message, error.remedy),
-      reply: error.message,
-    };
+    return refusedRelease(error.message, error.remedy, error.message);
   }
   const base = { outcome: 'unknown', reply: error.message, fenceRaisedTo: undefined } as const;
   try {
@@ -330,16 +328,6 @@ async function ownEntry(sender: Sender, stored: StoredRecord, now: RedisRecord):
       wanted.every((word) => texts.includes(word))
     );
   });
-}
-
-export function refused(reason: string, remedy?: string): ReleaseResult & { outcome: 'refused' } {
-  return {
-    outcome: 'refused',
-    reason,
-    ...(remedy === undefined ? {} : { remedy }),
-    reply: 'nothing was sent',
-    fenceRaisedTo: undefined,
-  };
 }
 
 export function misrouted(what: string): InternalError {

@@ -64,6 +64,7 @@ import {
   type RedlockMember,
 } from './redlock-read.ts';
 import type { Text } from '../../../../domain/text.ts';
+import { refusedRelease } from '../../../../locks/release-results.ts';
 import { preflightRelease } from '../release/preflight.ts';
 import { noteOtherDatabases } from '../databases.ts';
 import { serverTarget } from '../../target.ts';
@@ -329,7 +330,7 @@ class RedlockBackend implements Backend {
     const { possible } = this.preview(seen, how);
     if (!possible.can || seen.identity === undefined) {
       const { reason } = possible.can ? { reason: 'there is no record to release' } : possible;
-      return { outcome: 'refused', reason, reply: 'nothing was sent', fenceRaisedTo: undefined };
+      return refusedRelease(reason);
     }
     if (signal.aborted) throw new Interrupted();
     const { nodes, grants } = readRedlockIdentity(seen.identity.record);

@@ -3,7 +3,7 @@
  * The release succeeds when a majority is known to lack the grant. Failures and unknown outcomes
  * are reported per server.
  */
-import { FencepostError } from '../../../../domain/errors.ts';
+import { expectedError } from '../../../../domain/errors.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type {
   ReleaseOptions,
@@ -12,11 +12,15 @@ import type {
   Preflight,
 } from '../../../../domain/lock/release.ts';
 import { parseText, stringToText } from '../../../../domain/text.ts';
+import {
+  refusedRelease,
+  unknownRelease,
+  noRequestSent,
+} from '../../../../locks/release-results.ts';
 import { previewRelease } from '../release/preview.ts';
 import type { RedisConventions } from '../recognize.ts';
 import { readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
 import { majorityOf } from './redlock-votes.ts';
-import { refused } from '../release/release.ts';
 
 /** The release result of one server. */
 export interface NodeOutcome {
@@ -121,7 +125,7 @@ export function untouched(
   if (!sameOwner) return { endpoint, result: { outcome: 'lacks' } };
   return {
     endpoint,
-    result: refused(
+    result: refusedRelease(
       'this server has a copy of the lock that was not in the release plan',
       'run the command again',
     ),
@@ -173,10 +177,5 @@ function lineOf({ endpoint, result }: NodeOutcome): string {
 
 /** The outcome for an unreachable server: nothing was sent, and its state is unknown. */
 export function unreached(endpoint: string, error: unknown): NodeOutcome {
-  if (!(error instanceof FencepostError)) throw error;
-  const reason = error.message;
-  return {
-    endpoint,
-    result: { outcome: 'unknown', reason, reply: 'nothing was sent', fenceRaisedTo: undefined },
-  };
+  return { endpoint, result: unknownRelease(expectedError(error).message, noRequestSent) };
 }

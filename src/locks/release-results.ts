@@ -1,0 +1,34 @@
+/** The results of a release that did not succeed. `reply` is the server's, in words. */
+import type { ReleaseResult } from '../domain/lock/release.ts';
+
+export const noRequestSent = 'nothing was sent';
+
+export type RefusedRelease = ReleaseResult & { readonly outcome: 'refused' };
+
+/** A release that deleted nothing. */
+export function refusedRelease(
+  reason: string,
+  remedy?: string,
+  reply = noRequestSent,
+): RefusedRelease {
+  return {
+    outcome: 'refused',
+    reason,
+    ...(remedy === undefined ? {} : { remedy }),
+    reply,
+    fenceRaisedTo: undefined,
+  };
+}
+
+export function alreadyGone(reply: string): ReleaseResult {
+  return { outcome: 'already-gone', reply, fenceRaisedTo: undefined };
+}
+
+export function holderChanged(now: string, reply: string): ReleaseResult {
+  return { outcome: 'changed-hands', now, reply, fenceRaisedTo: undefined };
+}
+
+/** A release that may or may not have taken effect. */
+export function unknownRelease(reason: string, reply: string): ReleaseResult {
+  return { outcome: 'unknown', reason, reply, fenceRaisedTo: undefined };
+}
