@@ -7,32 +7,27 @@ import {
   type RecordKind,
 } from '../../../app-test/services.ts';
 import type { RestoreData } from '../../../app-test/server-data.ts';
-import { leaseCall, rangeCall } from '../client/reads.ts';
-import type { EtcdConnection } from '../client/connection.ts';
+import { rangeCall } from '../client/reads.ts';
+import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { parseText, textToBytes } from '../../../domain/text.ts';
-import { dropLease, openEtcdConnection, transact } from '../protocols/client.ts';
+import { transact } from '../protocols/client.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { neverAborted } from '../../../domain/waiting.ts';
 import { recordOf } from '../wire.ts';
-import { prefixRange } from '../client/key-range.ts';
+import { prefixRange, everyKey } from '../client/key-range.ts';
 import { etcdConventions } from '../conventions/built-in.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
+import { readQueue, readTtlMs, deleteKeys, endLease } from '../lock-reader.ts';
 
-/** Cleanup also runs after an interruption, so only the timeout ends a call. */
-const uninterrupted = { signal: new AbortController().signal };
 const maxKeys = 200;
 const maxSavedKeys = 1000;
-const everyKey = { key: Buffer.of(0), range_end: Buffer.of(0) };
 
 export async function openEtcd(target: Target): Promise<LockConnection> {
   const [endpoint] = target.endpoints;
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
-  const connection = await openEtcdConnection({
-    target,
-    requestTimeoutMs: serviceTimeoutMs,
-    clientName: 'fencepost-test',
-  });
+  const connection = await openEtcdConnection({ target, requestTimeoutMs: serviceTimeoutMs });
   const directUrl = `${tls === undefined ? 'http' : 'https'}://${displayEndpoint(endpoint)}`;
   return {
     endpoint,
@@ -51,19 +46,22 @@ export async function openEtcd(target: Target): Promise<LockConnection> {
 }
 
 async function erase(connection: EtcdConnection): Promise<void> {
-  await connection.write((api, options) => api.kv.deleteRange(everyKey, options), uninterrupted);
+  await deleteKeys(connection, everyKey);
 }
 
 /** A lease may have ended by the time of the restore. */
 async function snapshot(connection: EtcdConnection): Promise<RestoreData | undefined> {
-  const range = { from: everyKey.key, end: everyKey.range_end };
-  const { keys, more } = await connection.read(rangeCall(range, maxSavedKeys), uninterrupted);
+  const { keys, more } = await connection.read(rangeCall(everyKey, maxSavedKeys), {
+    signal: neverAborted(),
+  });
   if (more || keys.some(({ lease }) => lease !== 0n)) return undefined;
   return async () => {
     await erase(connection);
     for (const { key, value } of keys) {
       const put = { key: textToBuffer(key), value: textToBuffer(value) };
-      await connection.write((api, options) => api.kv.put(put, options), uninterrupted);
+      await connection.write((api, options) => api.kv.put(put, options), {
+        signal: neverAborted(),
+      });
     }
     return true;
   };
@@ -97,21 +95,26 @@ class EtcdLockStore implements LockStore {
   }
 
   async find(pattern: string): Promise<readonly string[]> {
-    const keys = await this.#range(pattern.replace(/[*?[\\].*/s, ''), true);
+    const head = pattern.replace(/[*?[\\].*/s, '');
+    if (head === '') return [];
+    const call = rangeCall(prefixRange(textToBytes(head)), maxKeys);
+    const { keys } = await this.#connection.read(call, { signal: neverAborted() });
     return [...new Set(keys.map(({ key }) => recordOf(key)))];
   }
 
   async read(record: string): Promise<readonly LockEntry[]> {
-    const queue = (await this.#range(record, record.endsWith('/')))
-      .filter(({ key }) => recordOf(key) === record)
-      .sort((a, b) => Number(a.createRevision - b.createRevision));
+    if (record === '') return [];
+    const from = textToBytes(record);
+    const range = record.endsWith('/') ? prefixRange(from) : { from, end: undefined };
+    const keys = await readQueue(this.#connection, range, maxKeys);
+    const queue = keys.filter(({ key }) => recordOf(key) === record);
     const entries: LockEntry[] = [];
     for (const { key, value, createRevision, lease } of queue) {
       const entry = { id: `${createRevision}:${key}`, value, waiting: entries.length > 0 };
       if (lease === 0n) entries.push({ ...entry, expiry: 'never' });
       else {
-        const { ttlS } = await this.#connection.read(leaseCall(lease), uninterrupted);
-        entries.push({ ...entry, expiry: 'server', sessionId: lease, ttlMs: ttlS * 1000 });
+        const ttlMs = await readTtlMs(this.#connection, lease);
+        entries.push({ ...entry, expiry: 'server', sessionId: lease, ttlMs });
       }
     }
     return entries;
@@ -120,7 +123,7 @@ class EtcdLockStore implements LockStore {
   async end(_record: string, entries: readonly LockEntry[]): Promise<void> {
     for (const { id, sessionId } of entries) {
       if (sessionId !== undefined) {
-        await dropLease(this.#connection, sessionId);
+        await endLease(this.#connection, sessionId);
         continue;
       }
       const revision = id.slice(0, id.indexOf(':'));
@@ -130,12 +133,5 @@ class EtcdLockStore implements LockStore {
         success: [{ request_delete_range: { key } }],
       });
     }
-  }
-
-  async #range(key: string, isPrefix: boolean): Promise<readonly EtcdKey[]> {
-    if (key === '') return [];
-    const from = textToBytes(key);
-    const range = isPrefix ? prefixRange(from) : { from, end: undefined };
-    return (await this.#connection.read(rangeCall(range, maxKeys), uninterrupted)).keys;
   }
 }

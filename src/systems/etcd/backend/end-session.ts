@@ -13,6 +13,7 @@ import { openWatch, readUntil, type KeyEvent, type Watch } from '../client/watch
 import { leaseHex } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';
 import { everyKey, prefixRange, type KeyRange } from '../client/key-range.ts';
+import { endLease } from '../lock-reader.ts';
 import { readKey } from './range.ts';
 
 export interface ReleasedGrant {
@@ -138,25 +139,17 @@ async function revoke(
   { grant, timeoutMs }: ReleasedGrant,
 ): Promise<{ readonly ended: Known<boolean>; readonly words: string }> {
   const name = `lease ${leaseHex(grant.lease)}`;
-  const request = { ID: String(grant.lease) };
-  try {
-    await connection.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
-      signal: neverAborted(),
-      timeoutMs,
-    });
-    return { ended: known(true), words: `${name} was revoked` };
-  } catch (error) {
-    if (!(error instanceof FencepostError)) throw error;
-    if (error.code === 'lease-not-found') {
-      return { ended: known(true), words: `${name} had already ended` };
-    }
-    return error.definite
-      ? { ended: known(false), words: `${name} was not revoked: ${error.message}` }
-      : {
-          ended: unknown('the reply was lost'),
-          words: `whether ${name} was revoked is unknown: ${error.message}`,
-        };
+  const error = await endLease(connection, grant.lease, timeoutMs);
+  if (error === undefined) return { ended: known(true), words: `${name} was revoked` };
+  if (error.code === 'lease-not-found') {
+    return { ended: known(true), words: `${name} had already ended` };
   }
+  return error.definite
+    ? { ended: known(false), words: `${name} was not revoked: ${error.message}` }
+    : {
+        ended: unknown('the reply was lost'),
+        words: `whether ${name} was revoked is unknown: ${error.message}`,
+      };
 }
 
 /** If the previous value was compacted, a delete event does not include the lease. */

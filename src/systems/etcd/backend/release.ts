@@ -26,6 +26,7 @@ import { toKey } from '../client/reads.ts';
 import { readKey } from './range.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdKey } from '../conventions/types.ts';
+import { endLease } from '../lock-reader.ts';
 
 /** @throws {TargetError} when the cluster cannot be read: nothing was sent */
 export async function releaseLock(
@@ -169,7 +170,8 @@ async function replace(
       fenceRaisedTo: step.floor?.raisedTo,
     };
   }
-  if (result.outcome !== 'unknown') await dropLease(connection, lease, timeoutMs);
+  // If this fails, the lease has no keys and will expire.
+  if (result.outcome !== 'unknown') await endLease(connection, lease, timeoutMs);
   return result;
 }
 
@@ -209,23 +211,6 @@ async function grantLease(
     // If the lease was granted anyway, it has no keys and will expire.
     if (error instanceof FencepostError) return error;
     throw error;
-  }
-}
-
-async function dropLease(
-  connection: EtcdConnection,
-  lease: bigint,
-  timeoutMs: number,
-): Promise<void> {
-  const request = { ID: String(lease) };
-  try {
-    await connection.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
-      signal: neverAborted(),
-      timeoutMs,
-    });
-  } catch (error) {
-    // The lease has no keys and will expire.
-    if (!(error instanceof FencepostError)) throw error;
   }
 }
 

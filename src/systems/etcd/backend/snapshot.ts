@@ -1,6 +1,5 @@
 /** Builds a `LockSnapshot` from a record, its convention and its leases. */
 import type { Waiters } from '../../../domain/lock/holder.ts';
-import { unknown } from '../../../domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';

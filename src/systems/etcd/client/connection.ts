@@ -23,7 +23,7 @@ export interface EtcdConnectionOptions {
 
 export interface CallHow {
   readonly signal: AbortSignal;
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Fail immediately if the member has no leader. Default: true. */
   readonly requireLeader?: boolean;
 }
@@ -35,6 +35,25 @@ export interface MemberAnswer {
   /** Undefined if the request failed or this user cannot read the status. */
   readonly status: MemberStatus | undefined;
   readonly error: FencepostError | undefined;
+}
+
+/**
+ * Opens a connection and checks that a member with a leader replies.
+ * @throws {FencepostError}
+ */
+export async function openEtcdConnection(options: {
+  readonly target: Target;
+  readonly requestTimeoutMs: number;
+}): Promise<EtcdConnection> {
+  const { target, requestTimeoutMs } = options;
+  const connection = new EtcdConnection(target, { connectTimeoutMs: 2000, requestTimeoutMs });
+  try {
+    await connection.read(statusCall, { signal: neverAborted() });
+    return connection;
+  } catch (error) {
+    connection.close();
+    throw error;
+  }
 }
 
 /** Connects on first use. Each backend, lock client and observer has its own. */

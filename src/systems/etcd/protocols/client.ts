@@ -9,23 +9,16 @@ import type {
   ITxnRequest,
   ITxnResponse,
 } from 'etcd3';
-import { Interrupted, TargetError, expectedError } from '../../../domain/errors.ts';
+import { Interrupted, expectedError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { definiteCodes } from '../client/errors.ts';
-import { EtcdConnection } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { prefixRange, rangeFields, type KeyRange } from '../client/key-range.ts';
 import type { Call } from '../client/member.ts';
 import { decodeFrame } from '../client/messages.ts';
-import { leaseCall, statusCall } from '../client/reads.ts';
 import { openWatch, type Watch } from '../client/watch.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
-import type {
-  LostListener,
-  Grant,
-  ProtocolContext,
-  Reply,
-  WireFormat,
-} from '../../../chaos/protocol/protocol.ts';
+import type { LostListener, Grant, Reply, WireFormat } from '../../../chaos/protocol/protocol.ts';
 import type { RequestFrame } from '../../../proxy/framing.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
@@ -37,24 +30,6 @@ export const etcdDefiniteCodes: readonly string[] = [
   'place-given-up',
   ...definiteCodes,
 ];
-
-/**
- * Opens a connection and checks that a member with a leader replies.
- * @throws {FencepostError}
- */
-export async function openEtcdConnection(
-  context: Omit<ProtocolContext, 'mutation'>,
-): Promise<EtcdConnection> {
-  const { target, requestTimeoutMs } = context;
-  const connection = new EtcdConnection(target, { connectTimeoutMs: 2000, requestTimeoutMs });
-  try {
-    await connection.read(statusCall, { signal: neverAborted() });
-    return connection;
-  } catch (error) {
-    connection.close();
-    throw error;
-  }
-}
 
 /** Encodes a scenario's lock name. */
 export function nameBytes(name: string): Buffer {
@@ -107,40 +82,6 @@ export async function grantLease(
   if (sent.outcome !== 'ok') return sent;
   const { ID, TTL } = sent.value;
   return { outcome: 'ok', lease: BigInt(ID), ttlMs: Number(TTL) * 1000, sentNs };
-}
-
-/** Revokes a lease, best effort. If that fails, the lease expires. */
-export async function dropLease(connection: EtcdConnection, lease: bigint): Promise<void> {
-  const request = { ID: String(lease) };
-  await sendOnce(connection, (api, options) => api.leaseClient.leaseRevoke(request, options));
-}
-
-/** The remaining TTL in ms, rounded down to whole seconds. Undefined if the lease has ended. */
-export async function timeLeft(
-  connection: EtcdConnection,
-  lease: bigint,
-): Promise<Reply<{ readonly ttlMs: number | undefined }>> {
-  const sent = await sendOnce(connection, leaseCall(lease));
-  if (sent.outcome !== 'ok') return sent;
-  const ttlMs = sent.value.ttlS * 1000;
-  return { outcome: 'ok', ttlMs: ttlMs < 0 ? undefined : ttlMs };
-}
-
-/**
- * Like `timeLeft`, for observers.
- * @throws {TargetError} `observation-failed`
- */
-export async function observeTtlMs(
-  connection: EtcdConnection,
-  lease: bigint,
-): Promise<number | undefined> {
-  const reply = await timeLeft(connection, lease);
-  if (reply.outcome === 'ok') return reply.ttlMs;
-  throw new TargetError(`lease ${hex(lease)} could not be read: ${reply.detail ?? reply.code}`, {
-    code: 'observation-failed',
-    hint: 'check that the lock service is running and reachable, then repeat the run',
-    definite: true,
-  });
 }
 
 interface KeepAliveStream {
@@ -374,8 +315,4 @@ export function releaseKey(lock: string): Buffer {
 /** The operation that records a release, in the transaction that deletes the key. */
 export function recordRelease(lock: string, owner: OwnerToken): IRequestOp {
   return { request_put: { key: releaseKey(lock), value: textToBuffer(owner) } };
-}
-
-export function hex(lease: bigint): string {
-  return lease.toString(16);
 }

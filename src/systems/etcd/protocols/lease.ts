@@ -8,21 +8,19 @@ import type { ICompare, IRequestOp } from 'etcd3';
 import { bytesToText } from '../../../domain/text.ts';
 import { openWatch } from '../client/watch.ts';
 import {
-  dropLease,
   etcdDefiniteCodes,
   etcdWire,
   failure,
   grantLease,
-  hex,
   holderRequest,
   lockRange,
   nameBytes,
-  openEtcdConnection,
   sendOnce,
   transact,
   untilDeleted,
   type Granted,
 } from './client.ts';
+import { openEtcdConnection } from '../client/connection.ts';
 import { etcdInterventions } from './interventions.ts';
 import { observeEtcdLocks } from './observer.ts';
 import { leaseEnded, placeGivenUp, WaitingLease } from './waiting-lease.ts';
@@ -34,7 +32,9 @@ import type {
 } from '../../../chaos/protocol/protocol.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { rangeFields } from '../client/key-range.ts';
-import { EtcdLockClient } from './skeleton.ts';
+import { leaseHex } from '../conventions/queue.ts';
+import { endLease } from '../lock-reader.ts';
+import { EtcdLockClient, leaseMutations } from './skeleton.ts';
 
 export const etcdLease: LockProtocol = {
   id: 'etcd-lease',
@@ -46,21 +46,10 @@ export const etcdLease: LockProtocol = {
   expiryGranularityMs: 2000,
   definiteCodes: etcdDefiniteCodes,
   mutations: {
-    'release-without-owner-check': 'variant',
-    'renew-without-owner-check': {
-      prevented: "a renewal applies to the worker's own lease and cannot extend another",
-    },
+    ...leaseMutations,
     'fence-does-not-grow': 'variant',
     'fence-outside-the-atomic-step': {
       prevented: 'the fencing token is the revision of the write that joins the queue',
-    },
-    'renew-drops-ttl': 'variant',
-    'renew-re-creates': {
-      prevented: 'an expired lease cannot be renewed, and its key is already deleted',
-    },
-    'check-then-delete': 'variant',
-    'expiry-in-a-second-request': {
-      prevented: 'a key is written with its lease in one transaction',
     },
   },
   wire: etcdWire,
@@ -85,7 +74,7 @@ class EtcdLeaseClient extends EtcdLockClient {
       request.waitMs > 0
         ? await this.#queueUp(request, granted)
         : await this.#tryOnce(request, granted);
-    if (reply.outcome === 'fail') await dropLease(this.connection, granted.lease);
+    if (reply.outcome === 'fail') await endLease(this.connection, granted.lease);
     return reply;
   }
 
@@ -104,7 +93,7 @@ class EtcdLeaseClient extends EtcdLockClient {
     const holder = first === undefined ? undefined : bytesToText(first.value);
     if (first !== undefined && holder === request.owner) {
       // This owner already holds the lock, for example after a lost reply.
-      await dropLease(this.connection, granted.lease);
+      await endLease(this.connection, granted.lease);
       return this.existing(request, { key: first, revision }, granted.sentNs);
     }
     return { outcome: 'fail', code: 'busy', detail: `held by ${holder ?? 'another'}` };
@@ -233,7 +222,7 @@ class EtcdLeaseClient extends EtcdLockClient {
 }
 
 function keyOf(lock: string, lease: bigint): string {
-  return `${lock}/${hex(lease)}`;
+  return `${lock}/${leaseHex(lease)}`;
 }
 
 function put(request: AcquireRequest, { lease }: Granted): IRequestOp {

@@ -3,22 +3,13 @@
  * revisions since it was opened. etcd stores no reason for a deletion, so a release is identified
  * by its record. Other causes are inferred from polls, and from whether the lease outlived the key.
  */
-import { InternalError, TargetError } from '../../../domain/errors.ts';
+import { expectedError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { bytesToText } from '../../../domain/text.ts';
-import type { EtcdConnection } from '../client/connection.ts';
+import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
 import { covers, everyKey, prefixRange, rangeFields, type KeyRange } from '../client/key-range.ts';
 import { rangeCall, statusCall } from '../client/reads.ts';
 import { replayEvents } from '../client/watch.ts';
-import {
-  holderRequest,
-  lockRange,
-  nameBytes,
-  observeTtlMs,
-  openEtcdConnection,
-  releaseKey,
-  type EtcdLayout,
-} from './client.ts';
+import { lockRange, nameBytes, releaseKey, type EtcdLayout } from './client.ts';
 import { HoldLog, type RevisionGrant } from './holds.ts';
 import type {
   LockObserver,
@@ -29,6 +20,10 @@ import type {
   Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
+import { observationFailed, requireRunPrefix } from '../../../chaos/protocol/observation.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { leaseHex } from '../conventions/queue.ts';
+import { readQueue, readTtlMs, deleteKeys } from '../lock-reader.ts';
 
 /** Opens its own connection. */
 export async function observeEtcdLocks(
@@ -39,8 +34,6 @@ export async function observeEtcdLocks(
   const { answer } = await connection.read(statusCall, { signal: neverAborted() });
   return new EtcdObserver(connection, layout, answer.revision);
 }
-
-const shortestPrefix = 8;
 
 interface Poll {
   readonly owner: OwnerToken;
@@ -82,24 +75,19 @@ class EtcdObserver implements LockObserver {
 
   /** Returns undefined, and keeps the previous poll, if the key's lease has already ended. */
   async #poll(lock: string): Promise<ObservedState | undefined> {
-    const request = holderRequest(this.#layout, lock);
-    const reply = await this.#connection.read((api, options) => api.kv.range(request, options), {
-      signal: neverAborted(),
-    });
-    const [key] = reply.kvs;
-    const owner = key === undefined ? undefined : bytesToText(key.value);
-    await this.#noteEnd(lock, owner, BigInt(key?.lease ?? 0));
-    if (key === undefined || owner === undefined) return { kind: 'absent' };
-    const lease = BigInt(key.lease);
+    const [key] = await readQueue(this.#connection, lockRange(this.#layout, lock), 1);
+    await this.#noteEnd(lock, key?.value, key?.lease ?? 0n);
+    if (key === undefined) return { kind: 'absent' };
+    const { value: owner, lease } = key;
     const ttlMs = lease === 0n ? undefined : await observeTtlMs(this.#connection, lease);
     if (lease !== 0n && ttlMs === undefined) return undefined;
     this.#last.set(lock, { owner, lease, atMs: performance.now(), ttlMs });
     return {
       kind: 'held',
       owner,
-      fence: this.#layout === 'queue' ? BigInt(key.create_revision) : undefined,
+      fence: this.#layout === 'queue' ? key.createRevision : undefined,
       ttlMs,
-      record: key.key.toString('utf8'),
+      record: textToBuffer(key.key).toString(),
     };
   }
 
@@ -170,15 +158,8 @@ class EtcdObserver implements LockObserver {
   }
 
   async cleanUp(prefix: string): Promise<void> {
-    if (prefix.length < shortestPrefix) {
-      throw new InternalError(`refusing to clean up under the short prefix "${prefix}"`, {
-        code: 'short-prefix',
-      });
-    }
-    const request = rangeFields(prefixRange(nameBytes(prefix)));
-    await this.#connection.write((api, options) => api.kv.deleteRange(request, options), {
-      signal: neverAborted(),
-    });
+    requireRunPrefix(prefix);
+    await deleteKeys(this.#connection, prefixRange(nameBytes(prefix)));
   }
 
   close(): Promise<void> {
@@ -202,15 +183,24 @@ class EtcdObserver implements LockObserver {
     };
     const compacted = await replayEvents(this.#connection, request, log, neverAborted());
     if (compacted === undefined) return log.holds();
-    throw new TargetError(
+    throw observationFailed(
       `the cluster compacted its history up to revision ${compacted} during the run`,
-      {
-        code: 'observation-failed',
-        hint: 'increase --auto-compaction-retention on etcd, then repeat the run',
-        definite: true,
-      },
+      'increase --auto-compaction-retention on etcd, then repeat the run',
     );
   }
+}
+
+/**
+ * Undefined if the lease has ended.
+ * @throws {TargetError} `observation-failed`
+ */
+export async function observeTtlMs(
+  connection: EtcdConnection,
+  lease: bigint,
+): Promise<number | undefined> {
+  const ttlMs = await readTtlMs(connection, lease).catch(expectedError);
+  if (typeof ttlMs === 'number') return ttlMs < 0 ? undefined : ttlMs;
+  throw observationFailed(`lease ${leaseHex(lease)} could not be read: ${ttlMs.message}`);
 }
 
 /** The smallest range with `key` and all of `range` in it. */

@@ -4,15 +4,8 @@
  * late.
  */
 import type { ICompare } from 'etcd3';
-import {
-  dropLease,
-  etcdDefiniteCodes,
-  etcdWire,
-  grantLease,
-  nameBytes,
-  openEtcdConnection,
-  transact,
-} from './client.ts';
+import { etcdDefiniteCodes, etcdWire, grantLease, nameBytes, transact } from './client.ts';
+import { openEtcdConnection } from '../client/connection.ts';
 import { etcdInterventions } from './interventions.ts';
 import { observeEtcdLocks } from './observer.ts';
 import {
@@ -24,7 +17,8 @@ import {
 } from '../../../chaos/protocol/protocol.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
-import { EtcdLockClient } from './skeleton.ts';
+import { endLease } from '../lock-reader.ts';
+import { EtcdLockClient, leaseMutations } from './skeleton.ts';
 
 export const etcdSingleKey: LockProtocol = {
   id: 'etcd-single-key',
@@ -35,20 +29,9 @@ export const etcdSingleKey: LockProtocol = {
   expiryGranularityMs: 2000,
   definiteCodes: etcdDefiniteCodes,
   mutations: {
-    'release-without-owner-check': 'variant',
-    'renew-without-owner-check': {
-      prevented: "a renewal applies to the worker's own lease and cannot extend another",
-    },
+    ...leaseMutations,
     'fence-does-not-grow': noFence,
     'fence-outside-the-atomic-step': noFence,
-    'renew-drops-ttl': 'variant',
-    'renew-re-creates': {
-      prevented: 'an expired lease cannot be renewed, and its key is already deleted',
-    },
-    'check-then-delete': 'variant',
-    'expiry-in-a-second-request': {
-      prevented: 'a key is written with its lease in one transaction',
-    },
   },
   wire: etcdWire,
   interventions: etcdInterventions('key'),
@@ -86,7 +69,7 @@ class EtcdSingleKeyClient extends EtcdLockClient {
       return this.granted(request, granted, BigInt(sent.reply.header.revision));
     }
     if (sent.outcome === 'unknown') return sent;
-    await dropLease(this.connection, lease);
+    await endLease(this.connection, lease);
     return sent.outcome === 'ok' ? { outcome: 'fail', code: 'busy' } : sent;
   }
 

@@ -22,12 +22,26 @@ import {
   nameBytes,
   recordRelease,
   sendOnce,
-  timeLeft,
   transact,
   type EtcdLayout,
   type Granted,
 } from './client.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { leaseCall } from '../client/reads.ts';
+
+/** The mutations of both protocols, apart from those of the fencing token. */
+export const leaseMutations = {
+  'release-without-owner-check': 'variant',
+  'renew-without-owner-check': {
+    prevented: "a renewal applies to the worker's own lease and cannot extend another",
+  },
+  'renew-drops-ttl': 'variant',
+  'renew-re-creates': {
+    prevented: 'an expired lease cannot be renewed, and its key is already deleted',
+  },
+  'check-then-delete': 'variant',
+  'expiry-in-a-second-request': { prevented: 'a key is written with its lease in one transaction' },
+} as const;
 
 /** The holder's key, and the revision at which it was read. */
 interface HeldKey {
@@ -79,10 +93,10 @@ export abstract class EtcdLockClient implements LockClient {
     sentNs: bigint,
   ): Promise<Reply<{ grant: Grant }>> {
     const lease = BigInt(key.lease);
-    const left = await timeLeft(this.connection, lease);
+    const left = await sendOnce(this.connection, leaseCall(lease));
     if (left.outcome !== 'ok') return left;
-    if (left.ttlMs === undefined) return notOwner();
-    const granted = { lease, ttlMs: left.ttlMs, sentNs };
+    if (left.value.ttlS < 0) return notOwner();
+    const granted = { lease, ttlMs: left.value.ttlS * 1000, sentNs };
     return this.granted(request, granted, BigInt(key.create_revision), revision);
   }
 

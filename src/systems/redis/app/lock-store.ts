@@ -1,16 +1,17 @@
 /** Reads any Redis key as a lock: a string has one entry, and a collection has one per member. */
 import type { LockEntry, LockStore, RecordKind } from '../../../app-test/services.ts';
-import { TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { isWholeName } from '../../../domain/glob.ts';
 import { unknown } from '../../../domain/known.ts';
 import { parseText, textToBytes } from '../../../domain/text.ts';
+import { TargetError } from '../../../domain/errors.ts';
 import { redisConventions } from '../conventions/built-in.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 import { isMaintenanceLock } from './housekeeping.ts';
 import { maxTokenBytes } from '../wire.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';
+import { scanKeys } from '../lock-reader.ts';
 
 /** Sets `kind` and `members` for KEYS[1] in database ARGV[1]. Reads one page of a collection. */
 const readMembers = `
@@ -85,16 +86,14 @@ export class RedisLockStore implements LockStore {
   }
 
   async #scan(primary: RedisSender, pattern: string): Promise<readonly string[]> {
-    const keys: RedisValue[] = [];
-    for (let page = 0, cursor = '0'; page < maxScanPages; page += 1) {
-      const [next, found] = items(
-        await this.#send(primary, 'SCAN', cursor, 'MATCH', pattern, 'COUNT', 1000),
-      );
-      keys.push(...items(found));
-      cursor = String(next);
-      if (cursor === '0' || keys.length >= 1000) break;
+    const keys: string[] = [];
+    let pages = 0;
+    for await (const page of scanKeys((...scan) => this.#send(primary, ...scan), pattern, 1000)) {
+      keys.push(...page);
+      pages += 1;
+      if (pages === maxScanPages || keys.length >= 1000) break;
     }
-    return keys.map((key) => `${this.#database}:${String(key)}`);
+    return keys.map((key) => `${this.#database}:${key}`);
   }
 
   async read(record: string): Promise<readonly LockEntry[]> {

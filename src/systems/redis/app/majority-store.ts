@@ -1,9 +1,10 @@
 /** Reads a Redlock: its holder is the owner that a majority of the servers have. */
 import type { LockEntry, LockStore } from '../../../app-test/services.ts';
+import { majorityOf } from '../backend/topologies/redlock-votes.ts';
 
 /** @param stores one for each server */
 export function majorityStore(stores: readonly [LockStore, ...LockStore[]]): LockStore {
-  const quorum = Math.floor(stores.length / 2) + 1;
+  const quorum = majorityOf(stores.length);
   const fromAll = async <T>(read: (store: LockStore) => Promise<readonly T[]>): Promise<T[]> =>
     (await Promise.all(stores.map(read))).flat();
   return {

@@ -1,7 +1,6 @@
 /** Selects the Redis server for a fault and reads its lock record. */
 import { isDeepStrictEqual } from 'node:util';
 import { notApplied } from '../../../domain/errors.ts';
-import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
@@ -9,6 +8,7 @@ import type { FaultContext } from '../../../scenario-run/faults/fault.ts';
 import type { FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { openReplicated } from './redis-servers.ts';
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
+import { stringLayout, fencedLayout, pollRecord } from '../lock-reader.ts';
 
 export interface OneRedis {
   readonly servers: DeploymentServers;
@@ -99,18 +99,11 @@ export async function holdOn(
   { lock, owner }: FaultContext,
 ): Promise<OneRedis['held'] | undefined> {
   if (owner === undefined) return undefined;
-  for (const key of [lock, fencedKeys(lock).lock]) {
-    const type = await connection.send('TYPE', key);
-    const read: Record<string, readonly [string, ...string[]]> = {
-      string: ['GET', key],
-      hash: ['HGET', key, fencedFields.owner],
-    };
-    const command = type.outcome === 'ok' ? read[String(type.value)] : undefined;
-    if (command === undefined) continue;
-    const found = await connection.send(...command);
-    const ttl = await connection.send('PTTL', key);
-    if (found.outcome !== 'ok' || found.value !== owner || ttl.outcome !== 'ok') continue;
-    return { key, ttlMs: Number(ttl.value) };
+  for (const layout of [stringLayout, fencedLayout]) {
+    const reply = await pollRecord(connection, layout, lock);
+    if (reply.outcome !== 'ok' || reply.value.owner !== owner) continue;
+    // PTTL reports a record without a TTL as -1.
+    return { key: layout.keyOf(lock), ttlMs: reply.value.ttlMs ?? -1 };
   }
   return undefined;
 }

@@ -2,10 +2,11 @@
 import { fencedEntryTypes, fencedHistoryLength, fencedKeys } from '../conventions/fenced-layout.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { ObservedEnd, ObservedGrant } from '../../../chaos/protocol/protocol.ts';
-import { read, type LockTrack } from './observer.ts';
+import type { LockTrack } from './lock-track.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisSender } from '../client/outcomes.ts';
 import { parseStreamEntry } from '../backend/stream-entry.ts';
+import { observed } from '../lock-reader.ts';
 
 /** One entry of the stream. */
 export interface HistoryEntry {
@@ -21,7 +22,7 @@ export async function readFencedHistory(
   lock: string,
 ): Promise<readonly HistoryEntry[]> {
   const key = fencedKeys(lock).history;
-  const value = await read(
+  const value = await observed(
     connection.send('XRANGE', key, '-', '+', 'COUNT', 2 * fencedHistoryLength),
     `history of lock ${lock}`,
   );
@@ -71,9 +72,4 @@ function toEntry(value: RedisValue): readonly HistoryEntry[] {
 function streamOrder(id: string): bigint {
   const [ms = '0', sequence = '0'] = id.split('-');
   return (BigInt(ms) << 20n) | BigInt(sequence);
-}
-
-/** Parses a fencing token. Returns undefined if it is invalid. */
-export function toFence(value: RedisValue): bigint | undefined {
-  return typeof value === 'string' && /^\d+$/.test(value) ? BigInt(value) : undefined;
 }

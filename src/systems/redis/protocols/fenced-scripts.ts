@@ -124,14 +124,6 @@ export const release = releaseWith(ownerCheck);
 /** Broken: deletes any holder's record. Also the second step of check-then-delete. */
 export const releaseAnyone = releaseWith(existenceCheck);
 
-export const observe = `-- fencepost:observe
--- KEYS: lock record, fence counter, history stream. Returns {now, owner, fence, pttl,
--- leaseMs}; no owner: absent.
-${readKeys}
-${serverNow}
-return {tostring(now), owner, fence, redis.call('PTTL', KEYS[1]),
-  redis.call('HGET', KEYS[1], '${field.leaseMs}')}`;
-
 /** The scripts that act on an existing grant. */
 export const grantScripts = {
   confirm,

@@ -3,7 +3,7 @@
  * history stream. The counter is on the lock's server, so a failover that loses writes can roll it
  * back.
  */
-import { removeFenced } from './interventions.ts';
+import { removeRecord } from './interventions.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import {
@@ -12,15 +12,15 @@ import {
   type Grant,
   type LockProtocol,
   type Reply,
+  type GrantReply,
 } from '../../../chaos/protocol/protocol.ts';
 import { redisWire, runScript, ttlOf } from './client.ts';
 import * as scripts from './fenced-scripts.ts';
-import { toFence } from './fenced-history.ts';
-import { observeRedisFenced } from './fenced-observer.ts';
+import { toFence, fencedLayout } from '../lock-reader.ts';
 import { redisDefiniteCodes } from '../client/outcomes.ts';
 import { connectToTarget, redisServers } from '../client/routing.ts';
 import { granted, ScriptClient, type LockScripts } from './script-client.ts';
-import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
+import { observeRecords } from './observer.ts';
 
 export const redisFenced: LockProtocol = {
   id: 'redis-fenced',
@@ -32,12 +32,12 @@ export const redisFenced: LockProtocol = {
   definiteCodes: ['busy', 'not-owner', 'foreign-record', ...redisDefiniteCodes],
   mutations: everyVariant,
   wire: redisWire,
-  interventions: { 'remove-record': removeFenced },
+  interventions: { 'remove-record': removeRecord(fencedLayout) },
   servers: redisServers,
   async connect(context) {
     return new FencedClient(await connectToTarget(context), context);
   },
-  observe: observeRedisFenced,
+  observe: observeRecords(fencedLayout),
 };
 
 export class FencedClient extends ScriptClient {

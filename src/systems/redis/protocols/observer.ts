@@ -1,20 +1,21 @@
-/**
- * What the Redis observers share: server time, client addresses, cleanup, and the poll results that
- * show how a grant ended.
- */
-import { InternalError, TargetError } from '../../../domain/errors.ts';
+/** What the Redis observers share, and the observer of the protocols with one primary. */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type {
-  Reply,
   ServerConnections,
   Surroundings,
   LockObserver,
   ObservedEnd,
   ObservedGrant,
   ObservedState,
+  LockProtocol,
 } from '../../../chaos/protocol/protocol.ts';
+import { requireRunPrefix } from '../../../chaos/protocol/observation.ts';
 import { items, type RedisValue } from '../client/replies.ts';
-import type { TargetConnection, RedisSender } from '../client/outcomes.ts';
+import type { TargetConnection, RedisSender, RedisCommand } from '../client/outcomes.ts';
+import { connectToTarget } from '../client/routing.ts';
+import { fencedLayout, pollRecord, scanKeys, observed, type RecordLayout } from '../lock-reader.ts';
+import { LockTrack } from './lock-track.ts';
+import { endIn, grantsIn, readFencedHistory } from './fenced-history.ts';
 
 type Connections = readonly [TargetConnection, ...TargetConnection[]];
 
@@ -23,10 +24,13 @@ export abstract class RedisObserver<
   Track extends Pick<LockTrack, 'owners' | 'end'>,
 > implements LockObserver {
   protected readonly connections: Connections;
+  protected readonly hasHistory: boolean;
   readonly #newTrack: () => Track;
   readonly #tracks = new Map<string, Track>();
 
-  constructor(connections: Connections, newTrack: () => Track) {
+  /** @param hasHistory whether the first server records grants and releases in a stream */
+  constructor(connections: Connections, newTrack: () => Track, hasHistory: boolean) {
+    this.hasHistory = hasHistory;
     this.connections = connections;
     this.#newTrack = newTrack;
   }
@@ -39,17 +43,23 @@ export abstract class RedisObserver<
     return serverTime(this.connections[0]);
   }
 
-  /** The grants that polls have shown. A grant that began and ended between two polls is missing. */
+  /** Without a history, a grant that began and ended between two polls is missing. */
   async grants(lock: string): Promise<readonly ObservedGrant[]> {
+    if (this.hasHistory) return grantsIn(await readFencedHistory(this.connections[0], lock));
     await this.state(lock);
     const owners = this.track(lock).owners();
     return owners.map((owner, index) => ({ owner, fence: undefined, order: BigInt(index) }));
   }
 
-  /** Polls cannot distinguish a release from a deletion, so both are reported as `removed-early`. */
+  /**
+   * Expiry and deletion leave no history entry, so they are inferred from polls. Without a history,
+   * a release looks like a deletion, and both are reported as `removed-early`.
+   */
   async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
     await this.state(lock);
-    return { owner, order: undefined, ...this.track(lock).end(owner) };
+    const track = this.track(lock);
+    if (!this.hasHistory) return { owner, order: undefined, ...track.end(owner) };
+    return endIn(await readFencedHistory(this.connections[0], lock), owner, track);
   }
 
   async clientAddresses(): Promise<readonly string[] | undefined> {
@@ -81,27 +91,39 @@ export abstract class RedisObserver<
   }
 }
 
-/** The value of an observer's read. @throws {TargetError} `observation-failed` */
-export async function read(
-  request: Promise<Reply<{ value: RedisValue }>>,
-  what: string,
-): Promise<RedisValue> {
-  const reply = await request;
-  if (reply.outcome === 'ok') return reply.value;
-  throw new TargetError(
-    `fencepost's monitoring connection could not read ${what}: ${reply.detail ?? reply.code}`,
-    {
-      code: 'observation-failed',
-      hint: 'check that the lock service is running and reachable, then repeat the run',
-      definite: true,
-    },
-  );
+/** Observes a protocol that stores each lock on one primary. */
+export function observeRecords(layout: RecordLayout): LockProtocol['observe'] {
+  return async (context) => new RecordObserver(await connectToTarget(context), layout);
+}
+
+class RecordObserver extends RedisObserver<LockTrack> {
+  readonly #layout: RecordLayout;
+
+  constructor(connection: TargetConnection, layout: RecordLayout) {
+    super([connection], () => new LockTrack(), layout === fencedLayout);
+    this.#layout = layout;
+  }
+
+  async state(lock: string): Promise<ObservedState> {
+    const poll = await observed(
+      pollRecord(this.connections[0], this.#layout, lock),
+      `lock ${lock}`,
+    );
+    this.track(lock).add(poll);
+    const { owner, fence, ttlMs } = poll;
+    if (owner === undefined) return { kind: 'absent' };
+    return { kind: 'held', owner, fence, ttlMs, record: this.#layout.keyOf(lock) };
+  }
+
+  cleanUp(prefix: string): Promise<void> {
+    return unlinkLocks(this.connections[0], this.#layout, prefix);
+  }
 }
 
 /** Epoch ms by the server's TIME. */
 export async function serverTime(connection: TargetConnection): Promise<number> {
   const [primary] = await connection.primaries();
-  const value = await read((primary ?? connection).send('TIME'), 'TIME');
+  const value = await observed((primary ?? connection).send('TIME'), 'TIME');
   const [seconds, micros] = items(value);
   return Number(seconds) * 1000 + Math.floor(Number(micros) / 1000);
 }
@@ -180,111 +202,23 @@ async function keysOn(server: Pick<RedisSender, 'send'>): Promise<number | undef
 }
 
 const pageSize = 500;
-const minPrefixLength = 8;
 
-/** Unlinks every key that begins with `keyPrefix`, page by page, on each server that holds keys. */
-export async function unlinkByPrefix(
+/** Unlinks the keys of every lock whose name begins with `prefix`, on each server that holds keys. */
+export async function unlinkLocks(
   connection: TargetConnection,
-  keyPrefix: string,
+  { keyOf }: RecordLayout,
+  prefix: string,
 ): Promise<void> {
-  if (keyPrefix.length < minPrefixLength) {
-    throw new InternalError(`refusing to clean up under the short prefix "${keyPrefix}"`, {
-      code: 'short-prefix',
-    });
-  }
-  const pattern = `${keyPrefix.replace(/[\\*?[\]]/g, '\\$&')}*`;
-  for (const primary of await connection.primaries())
-    await unlinkMatching(connection, primary, pattern);
-}
-
-async function unlinkMatching(
-  connection: TargetConnection,
-  server: Pick<RedisSender, 'send'>,
-  pattern: string,
-): Promise<void> {
-  let cursor = '0';
-  do {
-    const page = await read(
-      server.send('SCAN', cursor, 'MATCH', pattern, 'COUNT', pageSize),
-      'keys of this run',
-    );
-    const [next, keys] = items(page);
-    cursor = typeof next === 'string' ? next : '0';
-    const names = items(keys).filter((key) => typeof key === 'string');
-    // One key per command: Cluster commands are limited to one slot, which may have moved.
-    await Promise.all(names.map((name) => read(connection.send('UNLINK', name), 'UNLINK')));
-  } while (cursor !== '0');
-}
-
-/** One poll of a lock record; times in ms by the server's clock. */
-export interface RecordPoll {
-  readonly atMs: number;
-  readonly owner: OwnerToken | undefined;
-  /** Undefined: no TTL, or no record. */
-  readonly ttlMs: number | undefined;
-  /** The lease length at the last grant or renewal, if the record stores it. */
-  readonly leaseMs: number | undefined;
-}
-
-interface Seen {
-  first: RecordPoll;
-  last: RecordPoll;
-  /** Whether the TTL decreased between two polls, or was below the stored lease length. */
-  fell: boolean;
-  /** First poll that no longer showed this owner. */
-  goneAtMs: number | undefined;
-}
-
-function hasFallen(poll: RecordPoll, fromMs: number | undefined): boolean {
-  return poll.ttlMs !== undefined && poll.ttlMs < (fromMs ?? -Infinity);
-}
-
-/** Tracks the poll results of one lock for each owner. */
-export class LockTrack {
-  readonly #seen = new Map<OwnerToken, Seen>();
-
-  add(poll: RecordPoll): void {
-    for (const [owner, seen] of this.#seen) {
-      if (owner !== poll.owner) seen.goneAtMs ??= poll.atMs;
+  requireRunPrefix(prefix);
+  // All keys of a lock have the same text before its name.
+  const [before = ''] = keyOf('|').split('|');
+  const pattern = `${`${before}${prefix}`.replace(/[\\*?[\]]/g, '\\$&')}*`;
+  for (const primary of await connection.primaries()) {
+    const send = (...command: RedisCommand): Promise<RedisValue> =>
+      observed(primary.send(...command), 'keys of this run');
+    for await (const keys of scanKeys(send, pattern, pageSize)) {
+      // One key per command: Cluster commands are limited to one slot, which may have moved.
+      await Promise.all(keys.map((key) => observed(connection.send('UNLINK', key), 'UNLINK')));
     }
-    if (poll.owner === undefined) return;
-    const seen = this.#seen.get(poll.owner);
-    if (seen === undefined) {
-      const fell = hasFallen(poll, poll.leaseMs);
-      this.#seen.set(poll.owner, { first: poll, last: poll, fell, goneAtMs: undefined });
-      return;
-    }
-    seen.fell ||= hasFallen(poll, poll.leaseMs) || hasFallen(poll, seen.last.ttlMs);
-    seen.last = poll;
-    seen.goneAtMs = undefined;
-  }
-
-  /** Owners in the order in which they were first seen. */
-  owners(): readonly OwnerToken[] {
-    return [...this.#seen.keys()];
-  }
-
-  /** Infers from polls how the grant of `owner` ended. Releases are not distinguished. */
-  end(owner: OwnerToken): {
-    readonly cause: 'expired' | 'removed-early' | 'unknown';
-    readonly witness: string;
-  } {
-    const seen = this.#seen.get(owner);
-    if (seen === undefined) return { cause: 'unknown', witness: 'this owner was never seen' };
-    const { last, goneAtMs, fell } = seen;
-    if (goneAtMs === undefined) return { cause: 'unknown', witness: 'the record is still there' };
-    if (last.ttlMs === undefined) {
-      return { cause: 'removed-early', witness: 'the record had no TTL and is gone' };
-    }
-    const deadlineMs = last.atMs + last.ttlMs;
-    const lateMs = goneAtMs - deadlineMs;
-    if (lateMs < 0) {
-      return {
-        cause: 'removed-early',
-        witness: `gone ${-lateMs} ms before its deadline by the server's clock`,
-      };
-    }
-    const witness = `TTL ${seen.first.ttlMs ?? 'none'} → ${last.ttlMs} ms; gone when polled ${lateMs} ms after its deadline by the server's clock`;
-    return { cause: fell ? 'expired' : 'unknown', witness };
   }
 }

@@ -8,6 +8,7 @@ import {
   type RedisArgument,
   type ServerConnection,
 } from '../client/outcomes.ts';
+import { majorityOf } from '../backend/topologies/redlock-votes.ts';
 
 /** Divides the request timeout so that one slow server cannot use up the lease. */
 const deadlineShare = 3;
@@ -21,7 +22,7 @@ export class RedlockNodes {
   }
 
   get majority(): number {
-    return Math.floor(this.connections.length / 2) + 1;
+    return majorityOf(this.connections.length);
   }
 
   /** Runs a script on every server and returns the replies in server order. */

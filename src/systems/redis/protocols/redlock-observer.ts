@@ -2,53 +2,44 @@
  * The Redlock observer reads every server and reports the owner with a majority. An unreadable
  * server counts as not having the lock. A majority must be readable.
  */
-import { TargetError } from '../../../domain/errors.ts';
-import { fencedKeys } from '../conventions/fenced-layout.ts';
+import { type TargetError, expectedError } from '../../../domain/errors.ts';
 import type { FencingToken } from '../../../domain/lock/fence.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type {
   LockObserver,
-  ObservedEnd,
-  ObservedGrant,
   ObservedState,
   ProtocolContext,
 } from '../../../chaos/protocol/protocol.ts';
-import { endIn, grantsIn, readFencedHistory } from './fenced-history.ts';
-import { serverTime, unlinkByPrefix, RedisObserver } from './observer.ts';
-import { observe } from './string-scripts.ts';
+import { serverTime, unlinkLocks, RedisObserver } from './observer.ts';
 import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
 import { RedlockTrack } from './redlock-track.ts';
-import { items, type RedisValue } from '../client/replies.ts';
+import {
+  stringLayout,
+  fencedLayout,
+  pollRecord,
+  unobservable,
+  type RecordPoll,
+} from '../lock-reader.ts';
 
 export async function observeRedlock(
   context: Omit<ProtocolContext, 'mutation'>,
   fenced: boolean,
 ): Promise<LockObserver> {
-  const nodes = await openRedlockNodes(context);
-  return fenced ? new FencedRedlockObserver(nodes) : new RedlockObserver(nodes);
-}
-
-/** The record on one server. */
-interface Part {
-  readonly server: number;
-  /** Epoch ms by that server's clock. */
-  readonly atMs: number;
-  readonly owner: OwnerToken | undefined;
-  /** Infinity without a TTL. */
-  readonly ttlMs: number;
+  return new RedlockObserver(await openRedlockNodes(context), fenced);
 }
 
 class RedlockObserver extends RedisObserver<RedlockTrack> {
   readonly #majority: number;
+  readonly #fences = new Map<OwnerToken, FencingToken>();
 
-  constructor({ connections, majority }: RedlockNodes) {
-    super(connections, () => new RedlockTrack(connections.length, majority));
+  constructor({ connections, majority }: RedlockNodes, fenced: boolean) {
+    super(connections, () => new RedlockTrack(connections.length, majority), fenced);
     this.#majority = majority;
   }
 
   override async serverTimeMs(): Promise<number> {
     for (const connection of this.connections) {
-      const time = await serverTime(connection).catch(asTargetError);
+      const time = await serverTime(connection).catch(expectedError);
       if (typeof time === 'number') return time;
     }
     throw unreadable('the time', 0, this.connections.length);
@@ -58,14 +49,14 @@ class RedlockObserver extends RedisObserver<RedlockTrack> {
     const { connections } = this;
     const majority = this.#majority;
     const replies = await Promise.all(
-      connections.map((connection) => connection.send('EVAL', observe, 1, lock)),
-    );
-    const parts = replies.flatMap((reply, server) =>
-      reply.outcome === 'ok' ? [toPart(items(reply.value), server)] : [],
+      connections.map((one) => pollRecord(one, stringLayout, lock)),
     );
     const track = this.track(lock);
-    for (const { server, owner, ttlMs, atMs } of parts) {
-      track.add(server, { atMs, owner, ttlMs: finite(ttlMs), leaseMs: undefined });
+    const parts: RecordPoll[] = [];
+    for (const [server, reply] of replies.entries()) {
+      if (reply.outcome !== 'ok') continue;
+      track.add(server, reply.value);
+      parts.push(reply.value);
     }
     if (parts.length < majority) throw unreadable(`lock ${lock}`, parts.length, connections.length);
     const holders = byOwner(parts);
@@ -74,48 +65,27 @@ class RedlockObserver extends RedisObserver<RedlockTrack> {
     const ttlMs = finite([...ttls].sort((a, b) => b - a)[majority - 1] ?? Infinity);
     if (owner !== undefined) {
       track.held(owner);
-      return { kind: 'held', owner, fence: await this.fenceOf(lock, owner), ttlMs, record: lock };
+      return { kind: 'held', owner, fence: await this.#fenceOf(lock, owner), ttlMs, record: lock };
     }
     if (holders.size === 0) return { kind: 'absent' };
     return { kind: 'absent', partial: partialText(holders, connections.length) };
   }
 
-  protected fenceOf(_lock: string, _owner: OwnerToken): Promise<FencingToken | undefined> {
-    return Promise.resolve(undefined);
+  /** The fencing tokens are in the history on the first server. */
+  async #fenceOf(lock: string, holder: OwnerToken): Promise<FencingToken | undefined> {
+    if (this.hasHistory && !this.#fences.has(holder)) {
+      for (const { owner, fence } of await this.grants(lock)) {
+        if (fence !== undefined) this.#fences.set(owner, fence);
+      }
+    }
+    return this.#fences.get(holder);
   }
 
   async cleanUp(prefix: string): Promise<void> {
-    const [before = ''] = fencedKeys('|').lock.split('|');
     for (const connection of this.connections) {
-      await unlinkByPrefix(connection, prefix);
-      await unlinkByPrefix(connection, `${before}${prefix}`);
+      await unlinkLocks(connection, stringLayout, prefix);
+      await unlinkLocks(connection, fencedLayout, prefix);
     }
-  }
-}
-
-/** Reads the ordered grants and their fencing tokens from the first server. */
-class FencedRedlockObserver extends RedlockObserver {
-  readonly #fences = new Map<OwnerToken, FencingToken>();
-
-  protected override async fenceOf(
-    lock: string,
-    owner: OwnerToken,
-  ): Promise<FencingToken | undefined> {
-    if (!this.#fences.has(owner)) await this.grants(lock);
-    return this.#fences.get(owner);
-  }
-
-  override async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    const grants = grantsIn(await readFencedHistory(this.connections[0], lock));
-    for (const { owner, fence } of grants) {
-      if (fence !== undefined) this.#fences.set(owner, fence);
-    }
-    return grants;
-  }
-
-  override async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
-    await this.state(lock);
-    return endIn(await readFencedHistory(this.connections[0], lock), owner, this.track(lock));
   }
 }
 
@@ -123,18 +93,10 @@ function finite(ttlMs: number): number | undefined {
   return ttlMs === Infinity ? undefined : ttlMs;
 }
 
-function toPart([at, owner, ttl]: readonly RedisValue[], server: number): Part {
-  return {
-    server,
-    atMs: Number(at),
-    owner: typeof owner === 'string' ? owner : undefined,
-    ttlMs: typeof ttl === 'bigint' && ttl >= 0n ? Number(ttl) : Infinity,
-  };
-}
-
-function byOwner(parts: readonly Part[]): ReadonlyMap<OwnerToken, readonly number[]> {
+/** The TTLs of each owner's records. Infinity stands for no TTL. */
+function byOwner(parts: readonly RecordPoll[]): ReadonlyMap<OwnerToken, readonly number[]> {
   const holders = new Map<OwnerToken, number[]>();
-  for (const { owner, ttlMs } of parts) {
+  for (const { owner, ttlMs = Infinity } of parts) {
     if (owner !== undefined) holders.set(owner, [...(holders.get(owner) ?? []), ttlMs]);
   }
   return holders;
@@ -147,17 +109,5 @@ function partialText(holders: ReadonlyMap<OwnerToken, readonly number[]>, server
 }
 
 function unreadable(what: string, readable: number, servers: number): TargetError {
-  return new TargetError(
-    `fencepost's monitoring connection could not read ${what}: ${readable} of ${servers} servers answer`,
-    {
-      code: 'observation-failed',
-      hint: 'check that the lock service is running and reachable, then repeat the run',
-      definite: true,
-    },
-  );
-}
-
-function asTargetError(error: unknown): TargetError {
-  if (error instanceof TargetError) return error;
-  throw error;
+  return unobservable(what, `${readable} of ${servers} servers answer`);
 }

@@ -3,7 +3,8 @@
  * read times are not comparable.
  */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { LockTrack, type RecordPoll } from './observer.ts';
+import { LockTrack } from './lock-track.ts';
+import type { RecordPoll } from '../lock-reader.ts';
 
 export class RedlockTrack {
   readonly #servers: readonly LockTrack[];

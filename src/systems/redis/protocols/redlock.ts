@@ -21,7 +21,7 @@ import {
   type Reply,
 } from '../../../chaos/protocol/protocol.ts';
 import { redisWire, runScript, ttlOf, type ScriptReply } from './client.ts';
-import { toFence } from './fenced-history.ts';
+import { toFence } from '../lock-reader.ts';
 import * as record from './string-scripts.ts';
 import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
 import { observeRedlock } from './redlock-observer.ts';

@@ -9,17 +9,16 @@ import {
   noFence,
   type AcquireRequest,
   type LockProtocol,
-  type ObservedState,
+  type GrantReply,
 } from '../../../chaos/protocol/protocol.ts';
-import { removeString } from './interventions.ts';
+import { removeRecord } from './interventions.ts';
 import * as scripts from './string-scripts.ts';
 import { redisWire, ttlOf } from './client.ts';
-import { LockTrack, read, unlinkByPrefix, RedisObserver } from './observer.ts';
-import { items } from '../client/replies.ts';
+import { observeRecords } from './observer.ts';
 import { redisDefiniteCodes } from '../client/outcomes.ts';
 import { connectToTarget, redisServers } from '../client/routing.ts';
 import { granted, ScriptClient, type LockScripts } from './script-client.ts';
-import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
+import { stringLayout } from '../lock-reader.ts';
 
 export const redisSetNx: LockProtocol = {
   id: 'redis-set-nx',
@@ -35,14 +34,12 @@ export const redisSetNx: LockProtocol = {
     'fence-outside-the-atomic-step': noFence,
   },
   wire: redisWire,
-  interventions: { 'remove-record': removeString },
+  interventions: { 'remove-record': removeRecord(stringLayout) },
   servers: redisServers,
   async connect(context) {
     return new SetNxClient(await connectToTarget(context), context);
   },
-  async observe(context) {
-    return new SetNxObserver([await connectToTarget(context)], () => new LockTrack());
-  },
+  observe: observeRecords(stringLayout),
 };
 
 export class SetNxClient extends ScriptClient {
@@ -79,21 +76,5 @@ export class SetNxClient extends ScriptClient {
     if (reply.outcome !== 'ok') return reply;
     const grantedTtlMs = ttlOf(reply.rest[0]);
     return granted(sentNs, { owner, fence: undefined, grantedTtlMs, record: lock });
-  }
-}
-
-class SetNxObserver extends RedisObserver<LockTrack> {
-  async state(lock: string): Promise<ObservedState> {
-    const reply = read(this.connections[0].send('EVAL', scripts.observe, 1, lock), `lock ${lock}`);
-    const [now, owner, ttl] = items(await reply);
-    const held = typeof owner === 'string' ? owner : undefined;
-    const ttlMs = typeof ttl === 'bigint' && ttl >= 0n ? Number(ttl) : undefined;
-    this.track(lock).add({ atMs: Number(now), owner: held, ttlMs, leaseMs: undefined });
-    if (held === undefined) return { kind: 'absent' };
-    return { kind: 'held', owner: held, fence: undefined, ttlMs, record: lock };
-  }
-
-  cleanUp(prefix: string): Promise<void> {
-    return unlinkByPrefix(this.connections[0], prefix);
   }
 }

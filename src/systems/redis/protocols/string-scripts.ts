@@ -42,12 +42,6 @@ export const release = releaseWith(ownerCheck);
 /** Broken: deletes any holder's record. Also the second step of check-then-delete. */
 export const releaseAnyone = releaseWith(existenceCheck);
 
-export const observe = `-- fencepost:observe
--- KEYS: lock. Returns {now in epoch ms, owner, pttl}; no owner: absent.
-local owner = redis.call('GET', KEYS[1])
-local t = redis.call('TIME')
-return {tostring(t[1] * 1000 + math.floor(t[2] / 1000)), owner, redis.call('PTTL', KEYS[1])}`;
-
 /** The scripts that act on an existing grant. */
 export const grantScripts = {
   confirm,

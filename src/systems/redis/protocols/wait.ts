@@ -2,7 +2,6 @@
  * Redis locks with `WAIT`: a grant succeeds only after a replica acknowledges it. A failover can
  * still lose the lock, because a different replica may be promoted.
  */
-import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import type {
   AcquireRequest,
@@ -17,6 +16,7 @@ import { FencedClient, redisFenced } from './fenced.ts';
 import { redisSetNx, SetNxClient } from './set-nx.ts';
 import type { TargetConnection, RedisSender } from '../client/outcomes.ts';
 import { connectToTarget } from '../client/routing.ts';
+import { stringLayout, fencedLayout, type RecordLayout } from '../lock-reader.ts';
 
 /** Replicas that must confirm. */
 const confirmations = 1;
@@ -30,23 +30,19 @@ const tooFewForRenewal = 'too-few-replicas-renewed';
 interface Base {
   readonly protocol: LockProtocol;
   readonly Client: new (connection: RedisSender, context: ProtocolContext) => LockClient;
-  readonly record: (lock: string) => string;
-  /** Lua that reads the owner of KEYS[1]. */
-  readonly readOwner: string;
+  readonly layout: RecordLayout;
 }
 
 export const redisWait = waiting('redis-wait', {
   protocol: redisSetNx,
   Client: SetNxClient,
-  record: (lock) => lock,
-  readOwner: `redis.call('GET', KEYS[1])`,
+  layout: stringLayout,
 });
 
 export const redisWaitFenced = waiting('redis-wait-fenced', {
   protocol: redisFenced,
   Client: FencedClient,
-  record: (lock) => fencedKeys(lock).lock,
-  readOwner: `redis.call('HGET', KEYS[1], '${fencedFields.owner}')`,
+  layout: fencedLayout,
 });
 
 function waiting(id: string, base: Base): LockProtocol {
@@ -101,7 +97,7 @@ class WaitingClient implements LockClient {
     take: (client: LockClient) => Promise<Reply<{ grant: Grant }>>,
   ): Promise<Reply<{ grant: Grant }>> {
     // WAIT covers only writes on the same connection, so it would pass trivially after a reconnect.
-    const connection = await this.#connection.pin(this.#base.record(lock));
+    const connection = await this.#connection.pin(this.#base.layout.keyOf(lock));
     const pinned = { send: connection.send, close: () => undefined };
     const reply = await take(new this.#base.Client(pinned, this.#context));
     if (reply.outcome !== 'ok') return reply;
@@ -117,9 +113,9 @@ class WaitingClient implements LockClient {
     grant: Grant,
   ): Promise<number> {
     // An existing grant may have been written on another connection, so touch it on this one.
-    const touch = touchScript(this.#base.readOwner);
+    const touch = touchScript(this.#base.layout.readOwner);
     const owner = textToBytes(grant.owner);
-    const touched = await runScript(connection, touch, [this.#base.record(lock)], [owner]);
+    const touched = await runScript(connection, touch, [this.#base.layout.keyOf(lock)], [owner]);
     if (touched.outcome !== 'ok' || touched.word !== 'ok') return 0;
     return this.#confirmations(connection);
   }
@@ -150,7 +146,7 @@ class WaitingClient implements LockClient {
     grant: Grant,
     leaseMs: number,
   ): Promise<Reply<{ grantedTtlMs: number }>> {
-    const connection = await this.#connection.pin(this.#base.record(lock));
+    const connection = await this.#connection.pin(this.#base.layout.keyOf(lock));
     const pinned = { send: connection.send, close: () => undefined };
     const reply = await new this.#base.Client(pinned, this.#context).renew(lock, grant, leaseMs);
     if (reply.outcome !== 'ok') return reply;

@@ -7,26 +7,29 @@ import {
   type LockConnection,
 } from '../../../app-test/services.ts';
 import type { RestoreData } from '../../../app-test/server-data.ts';
-import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
+import { ifPresent } from '../client/errors.ts';
 import { attach } from '../client/attach.ts';
-import type { LeanConnection, SessionIdentity } from '../client/connection.ts';
+import { type LeanConnection, chrootOf } from '../client/connection.ts';
 import { isWholeName } from '../../../domain/glob.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import { isNoNode } from '../protocols/client.ts';
 import type { LockSession } from '../../../proxy/wire.ts';
+import { expectedError } from '../../../domain/errors.ts';
 import { sequenceSuffix } from '../wire.ts';
+import { childPaths, closeOtherSession, readLockNodes, removeTree } from '../lock-reader.ts';
 
 const maxChildren = 200;
 const pingEveryMs = 1000;
+const timeouts = { requestedTimeoutMs: 30_000, requestTimeoutMs: serviceTimeoutMs };
 
 export async function openZooKeeper(target: Target): Promise<LockConnection> {
   const { endpoints } = target;
-  const chroot = target.path === '' ? '' : `/${target.path}`;
+  const chroot = chrootOf(target);
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   const ensemble: Target = { ...target, path: '' };
-  const store = new ZooKeeperLockStore(await connect(ensemble, undefined), ensemble, chroot);
+  const store = new ZooKeeperLockStore(await connect(ensemble), ensemble, chroot);
   return {
     endpoint: endpoints[0],
     topology: { seeds: endpoints },
@@ -43,30 +46,16 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
   };
 }
 
-function connect(target: Target, session: SessionIdentity | undefined): Promise<LeanConnection> {
-  return attach({
-    target,
-    session,
-    requestedTimeoutMs: 30_000,
-    lastZxid: 0n,
-    requestTimeoutMs: serviceTimeoutMs,
-  });
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (isNoNode(error)) return undefined;
-  throw error;
+async function connect(target: Target): Promise<LeanConnection> {
+  const connection = await attach({ target, ...timeouts });
+  connection.keepAlive(pingEveryMs);
+  return connection;
 }
 
 /** The ID of an entry is `CZXID:PATH`. */
 class ZooKeeperLockStore implements LockStore {
   #connection: LeanConnection;
   #reconnecting: Promise<LeanConnection> | undefined;
-  /** A failed ping closes the connection, and the next read opens another. */
-  readonly #pings = setInterval(
-    () => void this.#connection.ping().catch(() => undefined),
-    pingEveryMs,
-  );
   readonly #ensemble: Target;
   readonly #chroot: string;
 
@@ -98,9 +87,10 @@ class ZooKeeperLockStore implements LockStore {
           .sort((a, b) => Number(a.slice(-10)) - Number(b.slice(-10)))
       : [record];
     const entries: LockEntry[] = [];
-    for (const path of paths.slice(0, maxChildren)) {
-      const stat = await this.#connection.exists(path);
-      if (stat === undefined) continue;
+    for (const { path, stat } of await readLockNodes(
+      this.#connection,
+      paths.slice(0, maxChildren),
+    )) {
       const entry = { id: `${stat.czxid}:${path}`, waiting: entries.length > 0 };
       const sessionId = stat.ephemeralOwner;
       if (sessionId !== 0n) entries.push({ ...entry, expiry: 'server', sessionId });
@@ -116,27 +106,29 @@ class ZooKeeperLockStore implements LockStore {
     sessions: readonly LockSession[],
   ): Promise<void> {
     for (const { id, password } of sessions) {
-      if (password !== undefined) await this.#closeSession({ id, password });
+      if (password === undefined) continue;
+      // The caller verifies the result by reading the record.
+      await closeOtherSession({ target: this.#ensemble, session: { id, password }, ...timeouts });
     }
     for (const { id } of entries.filter(({ expiry }) => expiry === 'never')) {
       const path = id.slice(id.indexOf(':') + 1);
       const stat = await this.#connection.exists(path);
       if (stat !== undefined && id === `${stat.czxid}:${path}`) {
-        await this.#connection.remove(path, stat.version).catch(ignoreMissing);
+        await ifPresent(this.#connection.remove(path, stat.version));
       }
     }
   }
 
   async erase(): Promise<void> {
     await this.#catchUp();
-    await this.#removeChildren('/');
+    for (const path of await this.#topNodes()) await removeTree(this.#connection, path);
   }
 
   /** Only its session can create an ephemeral node, and a parent's sequence counter cannot be set. */
   async snapshot(): Promise<RestoreData | undefined> {
     await this.#catchUp();
     const nodes = new Map<string, Buffer>();
-    const paths = (await this.#children('/')).filter((path) => path !== '/zookeeper');
+    const paths = await this.#topNodes();
     for (const path of paths) {
       const { data, stat } = await this.#connection.getData(path);
       if (stat.ephemeralOwner !== 0n || sequenceSuffix.test(path)) return undefined;
@@ -151,14 +143,16 @@ class ZooKeeperLockStore implements LockStore {
   }
 
   close(): void {
-    clearInterval(this.#pings);
     this.#connection.drop('the test ended');
+    this.#reconnecting?.then((late) => {
+      late.drop('the test ended');
+    }, expectedError);
   }
 
   /** An election closes every connection, and our member may lag behind the program's. */
   async #catchUp(): Promise<void> {
     if (this.#connection.closed) {
-      this.#reconnecting ??= connect(this.#ensemble, undefined).finally(() => {
+      this.#reconnecting ??= connect(this.#ensemble).finally(() => {
         this.#reconnecting = undefined;
       });
       this.#connection = await this.#reconnecting;
@@ -166,27 +160,11 @@ class ZooKeeperLockStore implements LockStore {
     if (this.#ensemble.endpoints.length > 1) await this.#connection.sync('/');
   }
 
-  async #removeChildren(parent: string): Promise<void> {
-    for (const path of await this.#children(parent)) {
-      if (path === '/zookeeper') continue;
-      await this.#removeChildren(path);
-      await this.#connection.remove(path, -1).catch(ignoreMissing);
-    }
+  async #topNodes(): Promise<string[]> {
+    return (await this.#children('/')).filter((path) => path !== '/zookeeper');
   }
 
-  async #children(parent: string): Promise<string[]> {
-    const found = await this.#connection.getChildren(posix.resolve(parent)).catch(ignoreMissing);
-    return found?.children.map((name) => posix.join(parent, name)) ?? [];
-  }
-
-  /** The caller verifies the result by reading the record. */
-  async #closeSession(session: SessionIdentity): Promise<void> {
-    try {
-      const connection = await connect(this.#ensemble, session);
-      await connection.closeSession();
-      connection.drop('the session was closed');
-    } catch (error) {
-      if (!isSessionExpired(error) && !isConnectionLost(error)) throw error;
-    }
+  #children(parent: string): Promise<string[]> {
+    return childPaths(this.#connection, posix.resolve(parent));
   }
 }

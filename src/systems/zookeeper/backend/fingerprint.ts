@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { known, unknown, type Known } from '../../../domain/known.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { ifReadable } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import { childPath } from './records.ts';
+import { childPath } from '../lock-reader.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export interface EnsembleConfig {

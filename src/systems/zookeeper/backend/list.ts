@@ -20,7 +20,6 @@ import { isGate, withGate, withGateNames } from './gate.ts';
 import { recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
   bareRecord,
-  childPath,
   nodeName,
   rawPath,
   readChildren,
@@ -28,6 +27,7 @@ import {
   toChild,
   type ReadChild,
 } from './records.ts';
+import { childPath } from '../lock-reader.ts';
 import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';

@@ -2,9 +2,10 @@
 import pLimit, { type LimitFunction } from 'p-limit';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { isNoNode } from '../client/errors.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
 import type { NodeStat } from '../client/node-stat.ts';
+import { childPath, readLockNode } from '../lock-reader.ts';
 
 /** Node data is only a hint, so it is truncated to this size. */
 const maxDataBytes = 1024;
@@ -24,10 +25,6 @@ export function parentOf(path: string): string | undefined {
   if (path === '/') return undefined;
   const at = path.lastIndexOf('/');
   return at === 0 ? '/' : path.slice(0, at);
-}
-
-export function childPath(parent: string, name: string): string {
-  return parent === '/' ? `/${name}` : `${parent}/${name}`;
 }
 
 export function toChild(name: string, data: Buffer, stat: NodeStat): ZooKeeperChild {
@@ -130,18 +127,7 @@ async function readChild(
   parent: string,
   name: string,
 ): Promise<ReadChild | 'gone'> {
-  const path = childPath(parent, name);
-  try {
-    const { data, stat } = await session.getData(path);
-    return { child: toChild(name, data, stat), hidden: false };
-  } catch (error) {
-    if (isNodeError(error, zooKeeperCodes.noNode)) return 'gone';
-    if (!isRefused(error)) throw error;
-    // Since 3.8.4 and 3.9.2, `exists` also requires READ. The read must then fail: the child's
-    // session and czxid are unknown, and omitting it would make the next waiter the holder.
-    const stat = await session.exists(path);
-    return stat === undefined
-      ? 'gone'
-      : { child: toChild(name, Buffer.alloc(0), stat), hidden: true };
-  }
+  const node = await readLockNode(session, childPath(parent, name));
+  if (node === undefined) return 'gone';
+  return { child: toChild(name, node.data, node.stat), hidden: node.hidden };
 }

@@ -15,7 +15,8 @@ import {
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { createIdentity, holdsGuid } from './identity.ts';
 import type { MemberConnection } from '../client/member-connection.ts';
-import { childPath, rawPath, unreadSession } from './records.ts';
+import { rawPath, unreadSession } from './records.ts';
+import { childPath } from '../lock-reader.ts';
 import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { childNamed } from '../conventions/children.ts';
 

@@ -1,8 +1,8 @@
 /** Walks the node tree with bounded concurrency. The caller selects the children to visit. */
 import { Interrupted } from '../../../domain/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import { childPath } from './records.ts';
+import { isRefused, isNoNode } from '../client/errors.ts';
+import { childPath } from '../lock-reader.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 /** The number of requests in flight. Lower values measured slower, and higher ones no faster. */

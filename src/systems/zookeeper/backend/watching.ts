@@ -5,7 +5,8 @@ import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { Watches } from '../client/members.ts';
-import { childPath, rawPath } from './records.ts';
+import { rawPath } from './records.ts';
+import { childPath } from '../lock-reader.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { childNamed } from '../conventions/children.ts';
 

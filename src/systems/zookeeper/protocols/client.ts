@@ -34,14 +34,6 @@ export function failure(error: unknown): Reply<never> {
   return failureOf(error, zooKeeperDefiniteCodes);
 }
 
-export function isNoNode(error: unknown): boolean {
-  return isNodeError(error, zooKeeperCodes.noNode);
-}
-
-export function isNotEmpty(error: unknown): boolean {
-  return isNodeError(error, zooKeeperCodes.notEmpty);
-}
-
 /** Whether the grant's node or session is gone. */
 export function isOver(error: unknown): boolean {
   return isNoNode(error) || isSessionExpired(error);

@@ -4,11 +4,12 @@
  * number.
  */
 import type { WatchEvent } from '../client/connection.ts';
-import { FencepostError } from '../../../domain/errors.ts';
+import { expectedError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type { ObservedEnd } from '../../../chaos/protocol/protocol.ts';
-import { isNoNode, lockPath } from './client.ts';
+import { lockPath } from './client.ts';
+import { ifPresent } from '../client/errors.ts';
 import { contendersOf, marksItsRelease } from './contenders.ts';
 import type { LeaseSession } from './lease.ts';
 import type { SessionTrack } from './sessions.ts';
@@ -109,10 +110,8 @@ export class GrantFollower {
     for (const noted of this.#noted.values()) {
       if (noted.path === path && type === 'changed') noted.markedMs ??= performance.now();
     }
-    this.read().catch((error: unknown) => {
-      // The next requested read reports the same failure.
-      if (!(error instanceof FencepostError)) throw error;
-    });
+    // The next requested read reports the same failure.
+    this.read().catch(expectedError);
   }
 
   /** Reads are safe to retry after a lost connection or an election. */
@@ -146,17 +145,14 @@ export class GrantFollower {
   }
 
   async #readQueue(): Promise<Reading> {
-    let children: readonly string[];
-    let stat: NodeStat;
-    try {
-      ({ children, stat } = await this.#session.use((connection) =>
-        connection.getChildren(this.#path, true),
-      ));
-    } catch (error) {
-      if (!isNoNode(error)) throw error;
+    const parent = await ifPresent(
+      this.#session.use((connection) => connection.getChildren(this.#path, true)),
+    );
+    if (parent === undefined) {
       await this.#session.use((connection) => connection.exists(this.#path, true));
       return { present: [], changedAt: undefined };
     }
+    const { children, stat } = parent;
     const present: Noted[] = [];
     let added = 0;
     for (const { name } of contendersOf(children)) {
@@ -184,27 +180,22 @@ export class GrantFollower {
   async #note(path: string, known: Noted | undefined): Promise<Noted | undefined> {
     const armedOn = this.#session.connections;
     if (known?.armedOn === armedOn) return known;
-    try {
-      const { data, stat } = await this.#session.use((connection) =>
-        connection.getData(path, true),
-      );
-      const before = this.#noted.get(stat.czxid);
-      const noted = before ?? {
-        path,
-        owner: bytesToText(data),
-        czxid: stat.czxid,
-        session: stat.ephemeralOwner,
-        markedMs: undefined,
-        armedOn,
-      };
-      noted.armedOn = armedOn;
-      if (stat.version > 0) noted.markedMs ??= performance.now();
-      this.#noted.set(noted.czxid, noted);
-      return noted;
-    } catch (error) {
-      if (isNoNode(error)) return undefined;
-      throw error;
-    }
+    const node = await ifPresent(this.#session.use((connection) => connection.getData(path, true)));
+    if (node === undefined) return undefined;
+    const { data, stat } = node;
+    const before = this.#noted.get(stat.czxid);
+    const noted = before ?? {
+      path,
+      owner: bytesToText(data),
+      czxid: stat.czxid,
+      session: stat.ephemeralOwner,
+      markedMs: undefined,
+      armedOn,
+    };
+    noted.armedOn = armedOn;
+    if (stat.version > 0) noted.markedMs ??= performance.now();
+    this.#noted.set(noted.czxid, noted);
+    return noted;
   }
 
   /** Counts missed contenders from the parent's cversion, which is creations plus deletions. */

@@ -3,9 +3,9 @@
  * connection with its ID and password. Servers derive the password from the ID alone.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
-import { attach } from '../client/attach.ts';
-import type { SessionIdentity } from '../client/connection.ts';
+import { isConnectionLost, isSessionExpired } from '../client/errors.ts';
+import { attach, type Attachment } from '../client/attach.ts';
+import type { LeanConnection } from '../client/connection.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type {
@@ -14,18 +14,14 @@ import type {
   ProtocolContext,
   ServerShown,
 } from '../../../chaos/protocol/protocol.ts';
-import { isNoNode, lockPath } from './client.ts';
+import { childPaths, closeOtherSession, readLockNodes, type LockNode } from '../lock-reader.ts';
+import { lockPath } from './client.ts';
 import type { ZooKeeperLayout } from './follow.ts';
 import { LeaseSession } from './lease.ts';
 
 type Context = Omit<ProtocolContext, 'mutation'>;
 
-interface Held {
-  readonly path: string;
-  readonly session: bigint;
-}
-
-type Act = (own: LeaseSession, held: Held, context: Context) => Promise<ServerShown>;
+type Act = (own: LeaseSession, held: LockNode, context: Context) => Promise<ServerShown>;
 
 const sessionMs = 10_000;
 /** The holder may reconnect before the session is closed, so retries are needed. */
@@ -40,7 +36,7 @@ export function zooKeeperInterventions(
     async (context, lock, owner) => {
       const own = await LeaseSession.open(context, sessionMs);
       try {
-        const held = await find(own, layout, lockPath(lock), owner);
+        const held = await own.use((connection) => find(connection, layout, lockPath(lock), owner));
         return held === undefined ? undefined : await act(own, held, context);
       } finally {
         await own.close();
@@ -50,31 +46,17 @@ export function zooKeeperInterventions(
 }
 
 async function find(
-  own: LeaseSession,
+  connection: LeanConnection,
   layout: ZooKeeperLayout,
   lock: string,
   owner: OwnerToken,
-): Promise<Held | undefined> {
-  try {
-    const paths =
-      layout === 'node'
-        ? [lock]
-        : (await own.use((connection) => connection.getChildren(lock))).children.map(
-            (name) => `${lock}/${name}`,
-          );
-    for (const path of paths) {
-      const { data, stat } = await own.use((connection) => connection.getData(path));
-      if (bytesToText(data) === owner) return { path, session: stat.ephemeralOwner };
-    }
-    return undefined;
-  } catch (error) {
-    if (isNoNode(error)) return undefined;
-    throw error;
-  }
+): Promise<LockNode | undefined> {
+  const paths = layout === 'node' ? [lock] : await childPaths(connection, lock);
+  return (await readLockNodes(connection, paths)).find(({ data }) => bytesToText(data) === owner);
 }
 
 /** Does not attach to the holder's session, because that would disconnect the holder. */
-async function removeNode(own: LeaseSession, { path }: Held): Promise<ServerShown> {
+async function removeNode(own: LeaseSession, { path }: LockNode): Promise<ServerShown> {
   await own.use((connection) => connection.remove(path, -1));
   const gone = (await own.use((connection) => connection.exists(path))) === undefined;
   return {
@@ -84,50 +66,31 @@ async function removeNode(own: LeaseSession, { path }: Held): Promise<ServerShow
   };
 }
 
-async function endSession(own: LeaseSession, held: Held, context: Context): Promise<ServerShown> {
+async function endSession(
+  own: LeaseSession,
+  held: LockNode,
+  context: Context,
+): Promise<ServerShown> {
+  const id = held.stat.ephemeralOwner;
+  const session = { id, password: sessionPassword(id) };
+  const attachment = { ...context, session, requestedTimeoutMs: sessionMs };
   for (let attempt = 0; attempt < attempts; attempt += 1) {
-    if (!(await closeOnce(held, context))) break;
+    if (await closeOtherSession(attachment)) break;
   }
-  const lives = await sessionLives(held, context);
+  const lives = await sessionLives(attachment);
   const gone = (await own.use((connection) => connection.exists(held.path))) === undefined;
   return {
-    fact: `session 0x${held.session.toString(16)} ${lives ? 'lives' : 'is expired'}, its node ${gone ? 'gone' : 'still there'}`,
+    fact: `session 0x${id.toString(16)} ${lives ? 'lives' : 'is expired'}, its node ${gone ? 'gone' : 'still there'}`,
     proves: 'the server ended the session and deleted its node',
     holds: gone && !lives,
   };
 }
 
-function identityOf({ session }: Held): SessionIdentity {
-  return { id: session, password: sessionPassword(session) };
-}
-
-/** @returns whether the session may still be alive */
-async function closeOnce(held: Held, context: Context): Promise<boolean> {
-  try {
-    const connection = await takeUp(held, context);
-    await connection.closeSession();
-    connection.drop('closed');
-    return false;
-  } catch (error) {
-    // If the holder has reconnected, this connection closes without a reply.
-    return !isSessionExpired(error);
-  }
-}
-
-function takeUp(held: Held, context: Context): ReturnType<typeof attach> {
-  return attach({
-    ...context,
-    session: identityOf(held),
-    requestedTimeoutMs: sessionMs,
-    lastZxid: 0n,
-  });
-}
-
 /** Attaches to the session, with retries: a member briefly rejects a session that it is closing. */
-async function sessionLives(held: Held, context: Context): Promise<boolean> {
+async function sessionLives(attachment: Attachment): Promise<boolean> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      (await takeUp(held, context)).drop('asked');
+      (await attach(attachment)).drop('asked');
       return true;
     } catch (error) {
       if (isSessionExpired(error)) return false;

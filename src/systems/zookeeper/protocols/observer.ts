@@ -4,7 +4,6 @@
  * connection lists.
  */
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
-import { InternalError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { Target } from '../../../domain/target.ts';
 import type {
@@ -15,14 +14,15 @@ import type {
   ProtocolContext,
   Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
-import { isNotEmpty, isNoNode, lockPath, reachZooKeeper } from './client.ts';
+import { requireRunPrefix } from '../../../chaos/protocol/observation.ts';
+import { lockPath, reachZooKeeper } from './client.ts';
+import { removeTree } from '../lock-reader.ts';
 import { GrantFollower, type ZooKeeperLayout } from './follow.ts';
 import { LeaseSession } from './lease.ts';
 import { SessionTrack } from './sessions.ts';
 
 const sessionMs = 10_000;
 const answerWithinMs = 2000;
-const shortestPrefix = 8;
 
 /** Opens its own session. @throws {FencepostError} */
 export async function observeZooKeeperLocks(
@@ -101,12 +101,8 @@ class ZooKeeperObserver implements LockObserver {
   }
 
   async cleanUp(prefix: string): Promise<void> {
-    if (prefix.length < shortestPrefix) {
-      throw new InternalError(`refusing to clean up under the short prefix "${prefix}"`, {
-        code: 'short-prefix',
-      });
-    }
-    await this.#removeTree(lockPath(prefix));
+    requireRunPrefix(prefix);
+    await this.#session.use((connection) => removeTree(connection, lockPath(prefix)));
   }
 
   async close(): Promise<void> {
@@ -126,23 +122,5 @@ class ZooKeeperObserver implements LockObserver {
     this.#followers.set(lock, follower);
     await follower.read();
     return follower;
-  }
-
-  /** Deletes children first, and retries if one is created concurrently. */
-  async #removeTree(path: string): Promise<void> {
-    try {
-      for (;;) {
-        const { children } = await this.#session.use((connection) => connection.getChildren(path));
-        for (const child of children) await this.#removeTree(`${path}/${child}`);
-        try {
-          await this.#session.use((connection) => connection.remove(path, -1));
-          return;
-        } catch (error) {
-          if (!isNotEmpty(error)) throw error;
-        }
-      }
-    } catch (error) {
-      if (!isNoNode(error)) throw error;
-    }
   }
 }

@@ -27,7 +27,7 @@ import {
 import { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
-import { busy, isOwnedBy, ZooKeeperLockClient } from './skeleton.ts';
+import { busy, isOwnedBy, ZooKeeperLockClient, preventedBySessions } from './skeleton.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
@@ -40,22 +40,11 @@ export const zooKeeperPlainEphemeral: LockProtocol = {
   expiryGranularityMs: tickMs,
   definiteCodes: zooKeeperDefiniteCodes,
   mutations: {
+    ...preventedBySessions,
     'release-without-owner-check': 'variant',
-    'renew-without-owner-check': {
-      prevented: "a renewal applies to the worker's own session and cannot extend another",
-    },
     'fence-does-not-grow': noFence,
     'fence-outside-the-atomic-step': noFence,
-    'renew-re-creates': {
-      prevented: 'an expired session cannot be renewed, and its node is already deleted',
-    },
-    'renew-drops-ttl': {
-      prevented: 'the node is created as ephemeral, and a renewal cannot change that',
-    },
     'check-then-delete': 'variant',
-    'expiry-in-a-second-request': {
-      prevented: 'the node is created as ephemeral',
-    },
   },
   wire: zooKeeperWire('release'),
   interventions: zooKeeperInterventions('node'),

@@ -29,8 +29,7 @@ import { contendersOf, isOf, namePrefix, type QueueNode } from './contenders.ts'
 import type { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
-import { busy, ZooKeeperLockClient } from './skeleton.ts';
-import type { GrantReply } from '../../../chaos/protocol/protocol.ts';
+import { busy, ZooKeeperLockClient, preventedBySessions } from './skeleton.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 const ownNode = 'a worker deletes only its own uniquely named node';
@@ -44,24 +43,13 @@ export const zooKeeperSequential: LockProtocol = {
   expiryGranularityMs: tickMs,
   definiteCodes: zooKeeperDefiniteCodes,
   mutations: {
+    ...preventedBySessions,
     'release-without-owner-check': { prevented: ownNode },
-    'renew-without-owner-check': {
-      prevented: "a renewal applies to the worker's own session and cannot extend another",
-    },
     'fence-does-not-grow': 'variant',
     'fence-outside-the-atomic-step': {
       prevented: 'the fencing token is the ID of the transaction that joins the queue',
     },
-    'renew-re-creates': {
-      prevented: 'an expired session cannot be renewed, and its node is already deleted',
-    },
-    'renew-drops-ttl': {
-      prevented: 'the node is created as ephemeral, and a renewal cannot change that',
-    },
     'check-then-delete': { prevented: ownNode },
-    'expiry-in-a-second-request': {
-      prevented: 'the node is created as ephemeral',
-    },
   },
   wire: zooKeeperWire(undefined),
   interventions: zooKeeperInterventions('queue'),

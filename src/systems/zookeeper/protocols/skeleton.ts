@@ -7,16 +7,30 @@ import type {
   LockClient,
   ProtocolContext,
   Reply,
+  LostListener,
 } from '../../../chaos/protocol/protocol.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import { failure, isOver, Leases, lockPath } from './client.ts';
-import type { LostListener } from '../../../chaos/protocol/protocol.ts';
 import type { LeaseSession } from './lease.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export const busy = { outcome: 'fail', code: 'busy' } as const;
 const noSession = 'this client has no session in which that owner acquired the lock';
+
+/** The defects that sessions and ephemeral nodes rule out. */
+export const preventedBySessions = {
+  'renew-without-owner-check': {
+    prevented: "a renewal applies to the worker's own session and cannot extend another",
+  },
+  'renew-re-creates': {
+    prevented: 'an expired session cannot be renewed, and its node is already deleted',
+  },
+  'renew-drops-ttl': {
+    prevented: 'the node is created as ephemeral, and a renewal cannot change that',
+  },
+  'expiry-in-a-second-request': { prevented: 'the node is created as ephemeral' },
+} as const;
 
 export abstract class ZooKeeperLockClient implements LockClient {
   protected readonly context: ProtocolContext;

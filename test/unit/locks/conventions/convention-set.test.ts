@@ -1,7 +1,7 @@
 /** Tests the restriction of conventions by a context. */
 import { expect, test } from 'vitest';
-import { ownerOfHelper, recognise } from '../../../../src/systems/redis/backend/recognize.ts';
-import { recognise as recogniseEtcd } from '../../../../src/systems/etcd/backend/recognize.ts';
+import { ownerOfHelper, recognize } from '../../../../src/systems/redis/backend/recognize.ts';
+import { recognize as recogniseEtcd } from '../../../../src/systems/etcd/backend/recognize.ts';
 import { ConventionSet } from '../../../../src/locks/conventions/convention-set.ts';
 import { etcdConventions } from '../../../../src/systems/etcd/conventions/built-in.ts';
 import { redisConventions } from '../../../../src/systems/redis/conventions/built-in.ts';
@@ -22,7 +22,7 @@ test('recognizes records only with conventions that match a glob', () => {
     serverTimeMs: unknown('not queried'),
   } as const;
   const found = (only: readonly string[]) =>
-    recognise(string, isLockName, new ConventionSet([], redisConventions, only))?.convention.id;
+    recognize(string, isLockName, new ConventionSet([], redisConventions, only))?.convention.id;
   expect(found(['redis-*'])).toBe('redis-py');
   expect(found(['node-redlock', 'plain'])).toBe('plain');
   expect(found(['redisson*'])).toBeUndefined();

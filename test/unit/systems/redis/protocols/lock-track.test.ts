@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stringToText } from '../../../../../src/domain/text.ts';
-import { LockTrack, type RecordPoll } from '../../../../../src/systems/redis/protocols/observer.ts';
+import { LockTrack } from '../../../../../src/systems/redis/protocols/lock-track.ts';
+import type { RecordPoll } from '../../../../../src/systems/redis/lock-reader.ts';
 
 const a = stringToText('a');
 const b = stringToText('b');
