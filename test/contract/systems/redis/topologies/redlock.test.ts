@@ -1,6 +1,6 @@
 /** Redlock states (held, partial, split) and release. */
 import type { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../../src/locks/backend.ts';
 import { valueOf } from '../../../../../src/domain/known.ts';
 import type { LockDetail } from '../../../../../src/domain/lock/lock.ts';
@@ -16,17 +16,28 @@ const how = { timeoutMs: 5_000 };
 
 let raw: readonly Redis[] = [];
 let backend: Backend;
+const killed: string[] = [];
 
-beforeAll(async () => {
+beforeEach(async () => {
   raw = lab.lab.servers.map(({ port }) => rawRedis(`redis://127.0.0.1:${port}`));
   for (const one of raw) one.on('error', () => undefined);
+  await Promise.all(raw.map((one) => one.flushall()));
   backend = await openTarget(lab.target);
 });
 
-afterAll(async () => {
+afterEach(async () => {
   for (const one of raw) one.disconnect();
   await backend.close();
+  await Promise.all(killed.splice(0).map((name) => lab.lab.start(name, { empty: true })));
 });
+
+/** Kills servers until the end of the test. */
+async function kill(...numbers: readonly number[]): Promise<void> {
+  for (const name of numbers.map((number) => `redis-${number}`)) {
+    killed.push(name);
+    await lab.lab.kill(name);
+  }
+}
 
 /** Acquires `name` on the servers with these indexes. */
 async function take(name: string, value: string, servers: readonly number[], ttlMs = 60_000) {
@@ -73,7 +84,6 @@ describe('a lock on five servers', () => {
     for (const { clockOffsetMs } of copies) {
       expect(Math.abs(valueOf(clockOffsetMs) ?? Infinity)).toBeLessThan(1_000);
     }
-    for (const one of raw) await one.del('each:lock');
   });
 
   test('without a majority, is partial with one owner and split with several', async () => {
@@ -87,7 +97,11 @@ describe('a lock on five servers', () => {
   });
 
   test('is listed once, regardless of which servers have it', async () => {
+    await take('held:lock', token, [0, 1, 2, 3]);
     await take('listed:lock', token, [1, 2, 4]);
+    await take('partial:lock', token, [0, 1]);
+    await take('split:lock', token, [0, 1]);
+    await take('split:lock', other, [2, 3]);
     const names = (await listed()).map(({ ref }) => ref.name).sort();
     expect(names).toEqual(['held:lock', 'listed:lock', 'partial:lock', 'split:lock']);
   });
@@ -197,17 +211,14 @@ describe('one server under two names', () => {
       });
     } finally {
       await blind.close();
-      for (const index of [0, 1]) await raw[index]?.del('blind:lock');
     }
   });
 });
 
-// These tests must run last because they kill servers one by one.
 describe('with servers down', () => {
   test('two of five: reports the unreadable servers and releases the lock', async () => {
     await take('late:lock', token, [0, 1, 2, 3, 4]);
-    await lab.lab.kill('redis-4');
-    await lab.lab.kill('redis-5');
+    await kill(4, 5);
     const seen = await look('late:lock');
     expect(seen).toMatchObject({ state: 'held', server: { via: '3 of 5 servers read' } });
     expect(seen.notes.filter(({ code }) => code === 'unread-server')).toHaveLength(2);
@@ -216,8 +227,9 @@ describe('with servers down', () => {
 
   test('a majority: the release outcome is unknown and inspection fails', async () => {
     await take('last:lock', token, [0, 1, 2]);
+    await kill(4, 5);
     const seen = await look('last:lock');
-    await lab.lab.kill('redis-3');
+    await kill(3);
     expect(await backend.release(seen, how, forever)).toMatchObject({
       outcome: 'unknown',
       reason: expect.stringContaining('2 of 5 servers; a release requires 3') as string,
@@ -229,6 +241,7 @@ describe('with servers down', () => {
 
   test('a majority: a possibly held lock is unknown, and an empty listing is an error', async () => {
     await take('unread:lock', token, [0, 1]);
+    await kill(3, 4, 5);
     const [seen] = (await listed()).filter(({ ref }) => ref.name === 'unread:lock');
     expect(seen).toMatchObject({ state: 'unknown' });
     expect(seen?.notes.find(({ code }) => code === 'majority')?.text).toContain(
