@@ -140,7 +140,7 @@ async function openLockService(
   const target = ownTarget ?? parseTarget(lab?.target ?? '');
   const service = await openService(
     [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
-    ({ openLock }) => openLock?.(target, file.lock.convention),
+    ({ openLock }) => openLock(target, file.lock.convention),
   );
   return { ...service, target };
 }

@@ -116,7 +116,10 @@ export interface LockStore {
 
 export interface LockConnection extends DirectConnection {
   readonly store: LockStore;
-  /** Present for the system's `replicatedKinds`. */
+  /**
+   * Present for the system's `replicatedKinds`. Other topologies cannot lose an acknowledged grant
+   * with their primary. It is a function so that the injectors are loaded only if they are used.
+   */
   readonly primaryLoss?: () => Promise<PrimaryLoss>;
 }
 
@@ -128,8 +131,7 @@ export type LockService = LockConnection & Service;
 
 /** Each function connects, and rejects with a `FencepostError` if the server does not answer. */
 export interface AppSupport {
-  /** Present if the system can be the lock service. */
-  readonly openLock?: (target: Target, convention?: object) => Promise<LockConnection>;
+  readonly openLock: (target: Target, convention?: object) => Promise<LockConnection>;
   /** Present if the system takes `lock.convention`. Reports its problems to `entry`. */
   readonly checkConvention?: (convention: object, entry: FileEntry) => void;
   /** The topologies in which a primary replicates asynchronously. */
@@ -154,12 +156,10 @@ export type AppSystems = ReadonlyMap<string, AppSystem>;
 
 /** The names that can take a role in a test: topologies for the lock, and otherwise system IDs. */
 export function systemsFor(systems: AppSystems, role: 'lock' | 'dependency' | 'sql'): string[] {
+  if (role === 'lock') return [...systems.values()].flatMap(({ kinds }) => kinds);
   return [...systems]
-    .filter(
-      ([, { openLock, dependency }]) =>
-        ({ lock: openLock, dependency, sql: dependency?.sql })[role] !== undefined,
-    )
-    .flatMap(([id, { kinds }]) => (role === 'lock' ? kinds : [id]));
+    .filter(([, { dependency }]) => (role === 'sql' ? dependency?.sql : dependency) !== undefined)
+    .map(([id]) => id);
 }
 
 export function topologyOfConnection({ topology, endpoint }: DirectConnection): Topology {

@@ -146,7 +146,10 @@ export interface LockObserver {
   end(lock: string, owner: OwnerToken): Promise<ObservedEnd>;
   /** Addresses of the client connections the servers see, to prove that workers go through proxies. */
   clientAddresses(): Promise<readonly string[] | undefined>;
-  /** The connections named `clientName` on every server. Absent if connections have no names. */
+  /**
+   * The connections named `clientName` on every server. Absent if the system cannot list connections
+   * by name, as etcd and ZooKeeper cannot. The check of each worker's route is then skipped.
+   */
   connectionsOf?(clientName: string): Promise<readonly ServerConnections[]>;
   surroundings(): Promise<Surroundings>;
   /** Removes every record under this run's prefix. */

@@ -33,7 +33,7 @@ async function open(system: string) {
   const lab = await startTestLab(parseTestSpec(system, undefined, []));
   onTestFinished(() => lab.stop());
   const target = parseTarget(lab.target);
-  const server = await (await appSystems()).get(system)?.openLock?.(target);
+  const server = await (await appSystems()).get(system)?.openLock(target);
   if (server?.data === undefined) throw new Error(system);
   onTestFinished(() => server.close());
   return { server, target, data: server.data };
