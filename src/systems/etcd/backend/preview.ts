@@ -4,6 +4,7 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import type { PreviewOptions, ReleasePreview } from '../../../domain/lock/release.ts';
 import type { Text } from '../../../domain/text.ts';
+import { toAbility } from '../../../locks/ability.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { previewFloor } from './fence-floor.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
@@ -46,8 +47,6 @@ export function previewRelease(
   seen: LockSnapshot,
   how: PreviewOptions,
 ): ReleasePreview {
-  const no = impossible(conventions, seen, how);
-  const possible = no === undefined ? { can: true as const } : { can: false as const, ...no };
   const grant = seen.identity && readIdentity(seen.identity.record);
   return {
     deletes: grant === undefined ? [] : [{ record: grant.key, condition: conditionOf(grant) }],
@@ -64,7 +63,7 @@ export function previewRelease(
       : { afterwards: revocation(seen, grant) }),
     alsoFalls: how.endSession === true ? fallsWithLease(seen) : known([]),
     warnings: [...warnings(seen, grant, how), ...layoutWarnings(conventions, grant)],
-    possible,
+    possible: toAbility(impossible(conventions, seen, how)),
   };
 }
 

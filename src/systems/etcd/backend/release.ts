@@ -4,7 +4,7 @@
  * transaction is never resent after a lost reply.
  */
 import type { ITxnRequest, ITxnResponse } from 'etcd3';
-import { FencepostError, Interrupted } from '../../../domain/errors.ts';
+import { FencepostError, Interrupted, expectedError } from '../../../domain/errors.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
@@ -22,7 +22,7 @@ import { endSession } from './end-session.ts';
 import { planFloor, type FloorStep } from './fence-floor.ts';
 import { isGrant, readIdentity, type StoredGrant } from './identity.ts';
 import { impossible } from './preview.ts';
-import { toKey } from '../client/reads.ts';
+import { toKey, grantCall } from '../client/reads.ts';
 import { readKey } from './range.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdKey } from '../conventions/types.ts';
@@ -154,10 +154,13 @@ async function replace(
   hold: NonNullable<ReleaseOptions['hold']>,
 ): Promise<ReleaseResult> {
   const { grant, timeoutMs } = step;
-  const lease = await grantLease(connection, hold.ttlMs, timeoutMs);
-  if (lease instanceof FencepostError) {
-    return refusedRelease(`cannot create a lease for --hold: ${lease.message}`, lease.hint);
+  const how = { signal: neverAborted(), timeoutMs };
+  const granted = await connection.write(grantCall(hold.ttlMs), how).catch(expectedError);
+  if (granted instanceof FencepostError) {
+    // If the lease was granted anyway, it has no keys and will expire.
+    return refusedRelease(`cannot create a lease for --hold: ${granted.message}`, granted.hint);
   }
+  const { lease } = granted;
   const value = textToBuffer(hold.owner);
   const put: Success = [{ request_put: { key: keyBytes(grant), value, lease: String(lease) } }];
   const result = await transact(connection, step, put);
@@ -188,28 +191,6 @@ async function holdsKey(
   } catch (error) {
     // The outcome stays unknown, and already has a reason.
     if (error instanceof FencepostError) return false;
-    throw error;
-  }
-}
-
-async function grantLease(
-  connection: EtcdConnection,
-  ttlMs: number,
-  timeoutMs: number,
-): Promise<bigint | FencepostError> {
-  const request = { TTL: String(Math.ceil(ttlMs / 1000)), ID: '0' };
-  try {
-    const reply = await connection.write(
-      (api, options) => api.leaseClient.leaseGrant(request, options),
-      {
-        signal: neverAborted(),
-        timeoutMs,
-      },
-    );
-    return BigInt(reply.ID);
-  } catch (error) {
-    // If the lease was granted anyway, it has no keys and will expire.
-    if (error instanceof FencepostError) return error;
     throw error;
   }
 }

@@ -86,6 +86,15 @@ export function toKey(kv: IKeyValue): EtcdKey {
   };
 }
 
+/** Rounds the duration up to whole seconds. The server may grant more. */
+export function grantCall(ttlMs: number): Call<{ readonly lease: bigint; readonly ttlMs: number }> {
+  return async (api, options) => {
+    const request = { TTL: String(Math.ceil(ttlMs / 1000)), ID: '0' };
+    const { ID, TTL } = await api.leaseClient.leaseGrant(request, options);
+    return { lease: BigInt(ID), ttlMs: Number(TTL) * 1000 };
+  };
+}
+
 export interface LeaseReply {
   readonly answer: ReplyHeader;
   /** Rounded down. Negative if the lease does not exist. */

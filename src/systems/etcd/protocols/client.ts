@@ -22,6 +22,7 @@ import type { LostListener, Grant, Reply, WireFormat } from '../../../chaos/prot
 import type { RequestFrame } from '../../../proxy/framing.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { grantCall } from '../client/reads.ts';
 
 /** Client and etcd error codes that guarantee that the request had no effect. */
 export const etcdDefiniteCodes: readonly string[] = [
@@ -75,13 +76,8 @@ export async function grantLease(
   leaseMs: number,
 ): Promise<Reply<Granted>> {
   const sentNs = process.hrtime.bigint();
-  const request = { TTL: String(Math.ceil(leaseMs / 1000)), ID: '0' };
-  const sent = await sendOnce(connection, (api, options) =>
-    api.leaseClient.leaseGrant(request, options),
-  );
-  if (sent.outcome !== 'ok') return sent;
-  const { ID, TTL } = sent.value;
-  return { outcome: 'ok', lease: BigInt(ID), ttlMs: Number(TTL) * 1000, sentNs };
+  const sent = await sendOnce(connection, grantCall(leaseMs));
+  return sent.outcome === 'ok' ? { outcome: 'ok', ...sent.value, sentNs } : sent;
 }
 
 interface KeepAliveStream {

@@ -2,6 +2,7 @@
 import { known, type Known, valueOf } from '../../../domain/known.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { stringToText } from '../../../domain/text.ts';
+import { toAbility } from '../../../locks/ability.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime } from './page.ts';
@@ -48,7 +49,7 @@ function topologyOf({ info, isProxy, role, mode = 'standalone' }: ServerFacts): 
 }
 
 function writableSide({ role }: ServerFacts): Ability {
-  if (role.kind === 'unknown') return { can: false, ...withoutKind(role) };
+  if (role.kind === 'unknown') return toAbility(role);
   if (role.value === 'primary') return { can: true };
   return {
     can: false,
@@ -125,12 +126,4 @@ function allowed(answer: unknown, reason: string, permission: string): Ability {
   return isAclRefusal(answer)
     ? { can: false, reason, remedy: `grant ${permission}` }
     : { can: true };
-}
-
-function withoutKind(fact: { readonly reason: string; readonly remedy?: string }): {
-  reason: string;
-  remedy?: string;
-} {
-  const { reason, remedy } = fact;
-  return remedy === undefined ? { reason } : { reason, remedy };
 }

@@ -7,6 +7,7 @@ import {
   PermissionError,
   TargetError,
   type ErrorDetails,
+  systemCode,
 } from '../../../domain/errors.ts';
 import type { Endpoint } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
@@ -29,15 +30,15 @@ interface Rule {
     text: string,
     at: ErrorContext,
   ) => [new (m: string, d: ErrorDetails) => FencepostError, string, string, string];
-  /** The server returns this error before it executes anything. */
-  readonly definite: boolean;
 }
 
-/** Server replies, by their first word. A reply not listed here is `server-error`, not definite. */
+/**
+ * Server replies, by their first word. The server returns each before it executes anything. A reply
+ * not listed here is `server-error`, and not definite.
+ */
 const replies: readonly Rule[] = [
   {
     sign: /^WRONGPASS|^ERR invalid password|^ERR AUTH .*wrong number/i,
-    definite: true,
     make: (_text, at) => [
       PermissionError,
       'wrong-password',
@@ -47,7 +48,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^NOAUTH|^ERR .*without any password configured/,
-    definite: true,
     make: (_text, at) => [
       PermissionError,
       'password-needed',
@@ -57,7 +57,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^(?:EXECABORT .*)?NOPERM|The user executing the script can't|ACL failure in script/i,
-    definite: true,
     make: (text, at) => [
       PermissionError,
       'permission-denied',
@@ -67,7 +66,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^LOADING/,
-    definite: true,
     make: (_text, at) => [
       TargetError,
       'target-loading',
@@ -77,7 +75,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^READONLY/,
-    definite: true,
     make: (_text, at) => [
       TargetError,
       'target-read-only',
@@ -87,7 +84,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^TRYAGAIN/,
-    definite: true,
     make: (_text, at) => [
       TargetError,
       'slot-moving',
@@ -97,7 +93,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^CLUSTERDOWN/,
-    definite: true,
     make: (text, at) => [
       TargetError,
       'cluster-down',
@@ -107,7 +102,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^(?:MOVED|ASK|CROSSSLOT) /,
-    definite: true,
     make: (_text, at) => [
       TargetError,
       'cluster-node',
@@ -117,7 +111,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^ERR unknown command|^(?:ERR )?(?:unsupported command|(?:command|scripting|eval)\b.{0,40}(?:not (?:allowed|supported|available)|disabled))/i,
-    definite: true,
     make: (text, at) => [
       TargetError,
       'unknown-command',
@@ -127,7 +120,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^MASTERDOWN/,
-    definite: true,
     make: (_text, at) => [
       TargetError,
       'replica-stale',
@@ -137,7 +129,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^BUSY /,
-    definite: true,
     make: (_text, at) => [
       TargetError,
       'target-busy',
@@ -147,7 +138,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^(?:OOM|NOREPLICAS|MISCONF|EXECABORT)/,
-    definite: true,
     make: (text, at) => [
       TargetError,
       'writes-refused',
@@ -157,7 +147,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^ERR DB index is out of range|^ERR invalid DB index/,
-    definite: true,
     make: (_text, at) => [
       TargetError,
       'no-such-database',
@@ -167,7 +156,6 @@ const replies: readonly Rule[] = [
   },
   {
     sign: /^DENIED|^ERR max number of clients/,
-    definite: true,
     make: (text, at) => [
       TargetError,
       'connection-refused-by-server',
@@ -197,7 +185,7 @@ export function toFencepostError(error: unknown, at: ErrorContext): FencepostErr
   const rule = replies.find(({ sign }) => sign.test(error.message));
   if (rule !== undefined) {
     const [Kind, code, message, hint] = rule.make(error.message, at);
-    return new Kind(message, { code, hint, definite: rule.definite, cause: bare(error) });
+    return new Kind(message, { code, hint, definite: true, cause: bare(error) });
   }
   if (error.name === 'ReplyError') {
     return new TargetError(`${at.display} returned an error: ${quoted(error.message)}`, {
@@ -211,7 +199,7 @@ export function toFencepostError(error: unknown, at: ErrorContext): FencepostErr
 }
 
 function connectionError(error: Error, at: ErrorContext): FencepostError {
-  const code = codeOf(error);
+  const code = systemCode(error, '');
   const definite = at.doing !== 'write';
   const cause = bare(error);
   if (isTlsFailure(error, code)) {
@@ -332,10 +320,6 @@ export function isUnknownCommand(error: unknown): boolean {
 /** The server or socket error behind one of our errors. Its message is already escaped. */
 export function rootCause(error: Error): Error {
   return error.cause instanceof Error ? rootCause(error.cause) : error;
-}
-
-function codeOf(error: Error): string {
-  return 'code' in error && typeof error.code === 'string' ? error.code : '';
 }
 
 function isTlsFailure(error: Error, code: string): boolean {

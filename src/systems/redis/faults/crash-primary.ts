@@ -21,6 +21,8 @@ import {
   type DataServer,
   type ReplicationFacts,
   type Replicated,
+  findPrimary,
+  observeAgain,
 } from './redis-servers.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 
@@ -75,7 +77,7 @@ async function beginCrash(
   crasher: PrimaryCrasher,
   withinMs: number,
 ): Promise<ActiveFault> {
-  const { target, signal, observer, lock } = context;
+  const { target, signal } = context;
   const nodes = await openReplicated(context);
   const { primary, servers } = nodes;
   try {
@@ -87,10 +89,7 @@ async function beginCrash(
       const refusal = await refusalAt(target, primary.endpoint);
       if (target.kind === 'redis') await promoteFurthest(nodes, refusal);
       const promoted = await promotedOf(nodes, context, withinMs);
-      let state: ObservedState | undefined;
-      const seen = async (): Promise<boolean> =>
-        (state = await observer.state(lock).catch(() => undefined)) !== undefined;
-      await untilTrue(seen, withinMs, signal);
+      const state = await observeAgain(context, withinMs);
       await crasher.bringBack(nodes);
       const follows = async (): Promise<boolean> => {
         const now = await factsOf(primary.connection);
@@ -180,10 +179,7 @@ async function promotedOf(
 ): Promise<DataServer> {
   let promoted: DataServer | undefined;
   const found = async (): Promise<boolean> => {
-    const roles = await Promise.all(
-      replicas.map(async ({ connection }) => (await factsOf(connection)).role),
-    );
-    promoted = replicas[roles.indexOf('master')];
+    promoted = await findPrimary(replicas);
     return promoted !== undefined && (await isNamed(promoted, context));
   };
   await untilTrue(found, withinMs, context.signal);

@@ -20,6 +20,8 @@ import {
   type DataServer,
   type Replicated,
   type ReplicationFacts,
+  sharedOffset,
+  observeAgain,
 } from './redis-servers.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import { items } from '../client/replies.ts';
@@ -123,10 +125,7 @@ async function beginFailover(
       if (!over || promoted === undefined) {
         throw notApplied(`${primary.name} did not hand over within ${withinMs} ms`);
       }
-      let state: ObservedState | undefined;
-      const seen = async (): Promise<boolean> =>
-        (state = await observer.state(lock).catch(() => undefined)) !== undefined;
-      await untilTrue(seen, withinMs, signal);
+      const state = await observeAgain(context, withinMs);
       const evidence = [
         await rolesEvidence(primary, promoted, before, context),
         await historyEvidence(promoted, before, context),
@@ -163,8 +162,7 @@ async function historyEvidence(
   before: ReplicationFacts,
   { nowNs }: FaultContext,
 ): Promise<Evidence> {
-  const { before: shared } = await factsOf(promoted.connection);
-  const had = shared?.replicationId === before.replicationId ? shared?.offset : undefined;
+  const had = sharedOffset(before, await factsOf(promoted.connection));
   const all = had !== undefined && before.offset !== undefined && had >= before.offset;
   return {
     source: promoted.name,

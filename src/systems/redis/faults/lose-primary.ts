@@ -26,6 +26,9 @@ import {
   type DataServer,
   type Replicated,
   type ReplicationFacts,
+  findPrimary,
+  sharedOffset,
+  observeAgain,
 } from './redis-servers.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 
@@ -98,7 +101,7 @@ async function loseAndPromote(
   kill: PrimaryEnder,
 ): Promise<Promotion> {
   const { servers, primary, replicas } = nodes;
-  const { target, observer, lock, signal } = context;
+  const { target, signal } = context;
   await kill(servers, primary.name);
   const refusal = await refusalAt(target, primary.endpoint);
   if (target.kind === 'redis') await promoteByHand(nodes);
@@ -114,14 +117,7 @@ async function loseAndPromote(
   if (promoted === undefined) {
     throw notApplied(`no replica was promoted within ${promotedWithinMs} ms`);
   }
-  // The observer's connection went down with the primary.
-  let state: ObservedState | undefined;
-  await untilTrue(
-    async () => (state = await observer.state(lock).catch(() => undefined)) !== undefined,
-    promotedWithinMs,
-    signal,
-  );
-  return { refusal, promoted, state };
+  return { refusal, promoted, state: await observeAgain(context, promotedWithinMs) };
 }
 
 async function promoteByHand({ servers, primary, replicas, chosen }: Replicated): Promise<void> {
@@ -132,13 +128,6 @@ async function promoteByHand({ servers, primary, replicas, chosen }: Replicated)
     if (other !== promoted) await order(other, 'REPLICAOF', host, String(port));
   }
   await servers.moveAddress(primary.endpoint, promoted.endpoint);
-}
-
-async function findPrimary(replicas: readonly DataServer[]): Promise<DataServer | undefined> {
-  const roles = await Promise.all(
-    replicas.map(async ({ connection }) => (await factsOf(connection)).role),
-  );
-  return replicas[roles.indexOf('master')];
 }
 
 function grantEvidence(
@@ -196,11 +185,6 @@ function promotionEvidence(
 function isAnother(before: ReplicationFacts, after: ReplicationFacts): boolean {
   const { runId, replicationId } = after;
   return runId !== undefined && runId !== before.runId && replicationId !== before.replicationId;
-}
-
-/** The old primary's offset that the promoted server continues from, if they share a history. */
-function sharedOffset(before: ReplicationFacts, after: ReplicationFacts): bigint | undefined {
-  return after.before?.replicationId === before.replicationId ? after.before?.offset : undefined;
 }
 
 /** After a manual promotion, checks that the other replicas follow the new primary. */

@@ -3,11 +3,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { notApplied } from '../../../domain/errors.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
-import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { FaultContext } from '../../../scenario-run/faults/fault.ts';
 import type { FaultPlace } from '../../../chaos/server-faults/fault.ts';
-import { openReplicated } from './redis-servers.ts';
-import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
+import { openReplicated, connectionTo } from './redis-servers.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 import { stringLayout, fencedLayout, pollRecord } from '../lock-reader.ts';
 
 export interface OneRedis {
@@ -59,10 +58,8 @@ export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis
   }
   const known = servers.all.find((one) => isDeepStrictEqual(one.endpoint, endpoint));
   const name = known?.name ?? displayEndpoint(endpoint);
-
-  const clientName = 'fencepost-fault';
-  const connect = (timeoutMs = requestTimeoutMs): ServerConnection =>
-    serverConnection({ target, requestTimeoutMs: timeoutMs, clientName }, endpoint);
+  const connect = (timeoutMs?: number): ServerConnection =>
+    connectionTo(target, endpoint, timeoutMs);
   return { servers, name, endpoint, connect };
 }
 

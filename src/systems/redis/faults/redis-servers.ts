@@ -11,6 +11,8 @@ import {
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { ServerFaultContext, FaultPlace } from '../../../chaos/server-faults/fault.ts';
+import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 
@@ -142,8 +144,13 @@ async function ownersOfSlot(
 }
 
 /** A direct connection to one server with the target's account, bypassing discovery. */
-export function connectionTo(target: Target, endpoint: Endpoint): ServerConnection {
-  return serverConnection({ target, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
+export function connectionTo(
+  target: Target,
+  endpoint: Endpoint,
+  timeoutMs = requestTimeoutMs,
+): ServerConnection {
+  const options = { target, requestTimeoutMs: timeoutMs, clientName: 'fencepost-fault' };
+  return serverConnection(options, endpoint);
 }
 
 /** Whether the server replicates from `endpoint`, after NAT mapping. */
@@ -235,4 +242,34 @@ export async function replicationIdAt(
   const { replicationId } = await factsOf(connection);
   connection.close();
   return replicationId;
+}
+
+/** The replica that has been promoted, if any. */
+export async function findPrimary(
+  replicas: readonly DataServer[],
+): Promise<DataServer | undefined> {
+  const roles = await Promise.all(
+    replicas.map(async ({ connection }) => (await factsOf(connection)).role),
+  );
+  return replicas[roles.indexOf('master')];
+}
+
+/** The old primary's offset that the promoted server continues from, if they share a history. */
+export function sharedOffset(
+  before: ReplicationFacts,
+  after: ReplicationFacts,
+): bigint | undefined {
+  return after.before?.replicationId === before.replicationId ? after.before?.offset : undefined;
+}
+
+/** The lock's state once the observer, whose server went away, can read it again. Undefined: never. */
+export async function observeAgain(
+  { observer, lock, signal }: ServerFaultContext,
+  withinMs: number,
+): Promise<ObservedState | undefined> {
+  let state: ObservedState | undefined;
+  const seen = async (): Promise<boolean> =>
+    (state = await observer.state(lock).catch(() => undefined)) !== undefined;
+  await untilTrue(seen, withinMs, signal);
+  return state;
 }

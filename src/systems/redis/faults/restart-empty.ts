@@ -12,6 +12,7 @@ import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
 import { keyExists, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
+import { observeAgain } from './redis-servers.ts';
 
 /** Restarts the server. Tests replace it to verify the evidence checks. */
 export type Restarter = (one: OneRedis, downMs: number, signal: AbortSignal) => Promise<void>;
@@ -49,7 +50,7 @@ export function createRestartEmpty(restart: Restarter = byKilling): Fault {
 export const restartEmpty: Fault = createRestartEmpty();
 
 async function beginRestart(context: FaultContext, restart: Restarter): Promise<ActiveFault> {
-  const { observer, lock, options, nowNs, signal } = context;
+  const { options, nowNs, signal } = context;
   const one = await openOneRedis(context);
   const { held, name } = one;
   const downMs = parseDuration(String(options['down'] ?? '0ms'));
@@ -73,13 +74,7 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
     const reported = async (): Promise<boolean> =>
       (has = await request((connection) => keyExists(connection, held.key))) !== undefined;
     await untilTrue(reported, answersWithinMs, signal);
-    // The restart closed the observer's connection.
-    const looked = (): Promise<boolean> =>
-      observer.state(lock).then(
-        () => true,
-        () => false,
-      );
-    const sees = await untilTrue(looked, answersWithinMs, signal);
+    const sees = (await observeAgain(context, answersWithinMs)) !== undefined;
     const another = before !== undefined && after !== undefined && after !== before;
     const evidence: readonly Evidence[] = [
       {

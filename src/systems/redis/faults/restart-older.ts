@@ -13,6 +13,7 @@ import { cutTail, dataFolder, isDataKept, putBack } from './kept-data.ts';
 import { keyExists, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
+import { observeAgain } from './redis-servers.ts';
 
 /**
  * Rolls back a stopped server's data. Tests replace it.
@@ -51,7 +52,7 @@ interface Reported {
 }
 
 async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFault> {
-  const { observer, lock, options, signal } = context;
+  const { lock, options, signal } = context;
   const one = await openOneRedis(context);
   const { name, servers, held } = one;
   const first = one.connect();
@@ -78,13 +79,7 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
       signal,
     );
     connection.close();
-    // The restart closed the observer's connection.
-    const looked = (): Promise<boolean> =>
-      observer.state(lock).then(
-        () => true,
-        () => false,
-      );
-    await untilTrue(looked, answersWithinMs, signal);
+    await observeAgain(context, answersWithinMs);
     const evidence = agedEvidence(name, { before, after, lostBytes }, held.ttlMs, context);
     return { target: name, evidence, end: () => Promise.resolve([]) };
   });

@@ -21,7 +21,7 @@ interface Served {
   readonly server: ServerView;
 }
 
-export class Connection {
+export class LazySession {
   readonly #target: Target;
   readonly #options: BackendOptions;
   #opening: Promise<Served> | undefined;

@@ -10,6 +10,7 @@ import type {
   ReleasePreview,
 } from '../../../domain/lock/release.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
+import { toAbility } from '../../../locks/ability.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
 
@@ -69,8 +70,6 @@ export function previewRelease(
   seen: LockSnapshot,
   how: PreviewOptions,
 ): ReleasePreview {
-  const no = impossible(conventions, seen, how);
-  const possible = no === undefined ? { can: true as const } : { can: false as const, ...no };
   const grant = seen.identity && readIdentity(seen.identity);
   const convention = grant && conventions.byId(grant.convention);
   return {
@@ -82,7 +81,7 @@ export function previewRelease(
     atomicity: atomicity(grant, convention?.freedBy),
     alsoFalls: how.endSession === true ? fallsWithSession(seen) : known([]),
     warnings: [...(convention?.warnings ?? []), ...warnings(seen, grant)],
-    possible,
+    possible: toAbility(impossible(conventions, seen, how)),
   };
 }
 

@@ -3,6 +3,7 @@ import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import type { Target } from '../../../domain/target.ts';
+import { toAbility } from '../../../locks/ability.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { readMembers, type MemberState } from './ensemble.ts';
 import { readConfig, readFingerprint, type EnsembleConfig } from './fingerprint.ts';
@@ -34,8 +35,7 @@ export async function probeEnsemble(
 }
 
 function capabilities(connections: Known<unknown>): Capabilities {
-  const reported: Ability =
-    connections.kind === 'unknown' ? { can: false, ...withoutKind(connections) } : { can: true };
+  const reported: Ability = connections.kind === 'unknown' ? toAbility(connections) : { can: true };
   return {
     // The ACL of each node decides: see preflight.ts.
     release: { can: true },
@@ -45,14 +45,6 @@ function capabilities(connections: Known<unknown>): Capabilities {
     clients: reported,
     waiters: { can: true },
   };
-}
-
-function withoutKind(gap: { readonly reason: string; readonly remedy?: string }): {
-  readonly reason: string;
-  readonly remedy?: string;
-} {
-  const { reason, remedy } = gap;
-  return remedy === undefined ? { reason } : { reason, remedy };
 }
 
 function versionOf(members: readonly MemberState[]): Known<string> {

@@ -7,7 +7,7 @@ import { displayTarget, type Target } from '../../../domain/target.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { zookeeperColumns } from './columns.ts';
 import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.ts';
-import { Connection, memberTimeoutMs } from './connection.ts';
+import { LazySession, memberTimeoutMs } from './connection.ts';
 import { followLocks } from './follow.ts';
 import { presentContenders } from './history.ts';
 import { inspectionOf, inspectLock, type InspectedLock, type InspectContext } from './inspect.ts';
@@ -35,7 +35,7 @@ export function openZooKeeperBackend(
   target: Target,
   options: BackendOptions,
 ): Promise<ZooKeeperBackend> {
-  const connection = new Connection(target, options);
+  const connection = new LazySession(target, options);
   const conventions = selectConventions(zookeeperConventions, options);
   const context = async (signal: AbortSignal): Promise<InspectContext> => {
     if (signal.aborted) throw new Interrupted({ definite: true });
