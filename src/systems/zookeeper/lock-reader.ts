@@ -4,15 +4,8 @@
  */
 import { attach, type Attachment } from './client/attach.ts';
 import type { SessionIdentity, LeanConnection } from './client/connection.ts';
-import {
-  ifPresent,
-  isConnectionLost,
-  isNodeError,
-  isNoNode,
-  isRefused,
-  isSessionExpired,
-  zooKeeperCodes,
-} from './client/errors.ts';
+import { ifPresent, isNodeError, isNoNode, isRefused, zooKeeperCodes } from './client/errors.ts';
+import { isConnectionLost, isSessionExpired } from './client/answers.ts';
 import type { NodeStat } from './client/node-stat.ts';
 
 export interface LockNode {
@@ -28,17 +21,14 @@ export function childPath(parent: string, name: string): string {
 }
 
 /** Empty if the parent does not exist. */
-export async function childPaths(
-  connection: LeanConnection,
-  parent: string,
-): Promise<string[]> {
+export async function childPaths(connection: LeanConnection, parent: string): Promise<string[]> {
   const node = await ifPresent(connection.getChildren(parent));
   return node?.children.map((name) => childPath(parent, name)) ?? [];
 }
 
 /** Returns undefined if the node does not exist. */
 export async function readLockNode(
-  connection: LeanConnection,
+  connection: Pick<LeanConnection, 'getData' | 'exists'>,
   path: string,
 ): Promise<LockNode | undefined> {
   try {

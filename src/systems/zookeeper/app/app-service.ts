@@ -9,12 +9,12 @@ import {
 import type { RestoreData } from '../../../app-test/server-data.ts';
 import { ifPresent } from '../client/errors.ts';
 import { attach } from '../client/attach.ts';
-import { type LeanConnection, chrootOf } from '../client/connection.ts';
+import type { LeanConnection } from '../client/connection.ts';
+import { chrootOf } from '../client/chroot.ts';
 import { isWholeName } from '../../../domain/glob.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
-import { isNoNode } from '../protocols/client.ts';
 import type { LockSession } from '../../../proxy/wire.ts';
 import { expectedError } from '../../../domain/errors.ts';
 import { sequenceSuffix } from '../wire.ts';

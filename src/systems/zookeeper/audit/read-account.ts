@@ -4,7 +4,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { readTlsFiles } from '../../../platform/tls-files.ts';
 import { permissionBits, isAnyone, permissions } from '../backend/acl.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { ifReadable } from '../client/errors.ts';
 import type { AclEntry, ZooKeeperSession } from '../client/session.ts';
 import { usesSasl } from '../target.ts';
 
@@ -22,7 +22,7 @@ export async function mayWrite(
   target: Target,
   acls: readonly (readonly AclEntry[])[],
 ): Promise<Known<boolean>> {
-  const judged = acls.length > 0 ? acls : [await rootAcl(session)];
+  const judged = acls.length > 0 ? acls : [await ifReadable(session.getAcl('/'))];
   const own = new Map([
     usesSasl(target) ? ['sasl', target.username] : ['digest', digestOf(target)],
     ['x509', certificateSubject(target)],
@@ -44,15 +44,6 @@ export async function mayWrite(
         'run getAcl in zkCli on the parent znodes of the locks',
       )
     : known(false);
-}
-
-async function rootAcl(session: ZooKeeperSession): Promise<readonly AclEntry[] | undefined> {
-  try {
-    return await session.getAcl('/');
-  } catch (error) {
-    if (isRefused(error) || isNodeError(error, zooKeeperCodes.noNode)) return undefined;
-    throw error;
-  }
 }
 
 /** The digest ACL identity: `user:base64(sha1(user:password))`. */

@@ -12,7 +12,7 @@ import type { ZooKeeperSession } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { untilAborted } from '../../../domain/waiting.ts';
+import { untilAborted, sleep } from '../../../domain/waiting.ts';
 import type { ZooKeeperFacts, ZooKeeperMemberFacts } from './facts.ts';
 import { anyone, lettersOf } from '../backend/acl.ts';
 import { adminPort } from '../target.ts';
@@ -23,7 +23,6 @@ import { readMembers, type MemberState } from '../backend/ensemble.ts';
 import { readConfig } from '../backend/fingerprint.ts';
 import type { FactRequest } from '../../../audit/suite.ts';
 import type { ZooKeeperBackend } from '../backend/zookeeper-backend.ts';
-import { sleep } from '../../../domain/waiting.ts';
 
 /** A member with more outstanding requests than this is polled again. */
 const manyOutstanding = 10;

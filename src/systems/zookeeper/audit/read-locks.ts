@@ -1,12 +1,13 @@
 /** Reads the ACLs, folders, sessions and stranded waiters of the sampled locks. */
 import { readWatches } from '../client/members.ts';
 import { withCoverage } from '../backend/coverage.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { isRefused, isNoNode } from '../client/errors.ts';
 import type { AclEntry, ZooKeeperSession } from '../client/session.ts';
+import { chrootOf } from '../client/chroot.ts';
 import { known, mapKnown, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import { untilAborted } from '../../../domain/waiting.ts';
+import { untilAborted, sleep } from '../../../domain/waiting.ts';
 import type { LockFolder, SampledSession, LockQueue } from './facts.ts';
 import { findLock } from '../backend/find.ts';
 import { readIdentity } from '../backend/identity.ts';
@@ -50,7 +51,7 @@ export async function readParents(
       found.push({ path: stringToText(path), acl: await session.getAcl(path) });
     } catch (error) {
       if (isRefused(error)) refused += 1;
-      else if (!isNodeError(error, zooKeeperCodes.noNode)) throw error;
+      else if (!isNoNode(error)) throw error;
     }
   }
   const gaps = refused + Math.max(0, paths.length - maxParents);
@@ -93,7 +94,7 @@ async function someChildren(
     const some = children.filter((_, index) => index % step === 0).slice(0, sampledChildren);
     return await Promise.all(some.map((name) => session.exists(childPath(path, name))));
   } catch (error) {
-    if (isRefused(error) || isNodeError(error, zooKeeperCodes.noNode)) return [];
+    if (isRefused(error) || isNoNode(error)) return [];
     throw error;
   }
 }

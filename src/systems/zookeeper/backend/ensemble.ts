@@ -5,7 +5,7 @@ import { displayEndpoint, displayTarget, type Target } from '../../../domain/tar
 import { stringToText } from '../../../domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { ifReadable } from '../client/errors.ts';
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
 import { memberName } from '../client/members.ts';
 
@@ -95,12 +95,7 @@ export async function readServerView(
 
 /** The number of configured members, including observers. Undefined if it cannot be read. */
 export async function countMembers(session: ZooKeeperSession): Promise<number | undefined> {
-  try {
-    const { data } = await session.getData('/zookeeper/config');
-    // A standalone server has an empty configuration.
-    return data.toString().match(/^server\./gm)?.length ?? 1;
-  } catch (error) {
-    if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return undefined;
-    throw error;
-  }
+  const config = await ifReadable(session.getData('/zookeeper/config'));
+  // A standalone server has an empty configuration.
+  return config && (config.data.toString().match(/^server\./gm)?.length ?? 1);
 }

@@ -20,7 +20,7 @@ export async function readConfig(
   chroot: string,
 ): Promise<EnsembleConfig | undefined> {
   if (chroot !== '') return undefined;
-  const config = await orNothing(session.getData('/zookeeper/config'));
+  const config = await ifReadable(session.getData('/zookeeper/config'));
   if (config === undefined) return undefined;
   const lines = config.data.toString('utf8').split('\n');
   return { members: lines.filter((line) => line.startsWith('server.')) };
@@ -47,7 +47,7 @@ export async function readFingerprint(
 const maxSampledNodes = 100;
 
 async function oldestNode(session: ZooKeeperSession): Promise<NodeStat | undefined> {
-  const root = await orNothing(session.getChildren('/'));
+  const root = await ifReadable(session.getChildren('/'));
   const names = (root?.children ?? []).filter((name) => name !== 'zookeeper').sort();
   const stats = await Promise.all(
     names.slice(0, maxSampledNodes).map((name) => session.exists(childPath('/', name))),
@@ -58,14 +58,4 @@ async function oldestNode(session: ZooKeeperSession): Promise<NodeStat | undefin
       (oldest, stat) => (oldest === undefined || stat.czxid < oldest.czxid ? stat : oldest),
       undefined,
     );
-}
-
-/** Undefined when there is no such node, or this identity may not read it. */
-async function orNothing<T>(work: Promise<T>): Promise<T | undefined> {
-  try {
-    return await work;
-  } catch (error) {
-    if (isRefused(error) || isNodeError(error, zooKeeperCodes.noNode)) return undefined;
-    throw error;
-  }
 }

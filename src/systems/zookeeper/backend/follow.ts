@@ -3,7 +3,7 @@ import { FencepostError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { ifReadable } from '../client/errors.ts';
 import type { WatchEvent } from '../client/connection.ts';
 import { watchTree } from '../client/tree-watch.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
@@ -54,8 +54,9 @@ export function followLocks(
       const locks = await Promise.all(
         requested.map(async (ref) => {
           const path = pathOf(ref, conventions);
-          const node = await nodeAt(reading, path);
-          const lock = node && (await snapshotOf(reading, node, query, tally));
+          // Omit missing and unreadable nodes, as a listing does.
+          const node = await ifReadable(reading.session.getChildren(path));
+          const lock = node && (await snapshotOf(reading, { path, ...node }, query, tally));
           if (lock !== undefined) {
             refs.set(path, { name: lock.ref.name, convention: lock.recognition.convention });
           }
@@ -85,17 +86,4 @@ function lockAt(
 
 function pathOf({ name, convention }: LockRef, { every }: ZooKeeperConventions): string {
   return rawPath(every.find(({ id }) => id === convention)?.pathOf?.(name) ?? name);
-}
-
-async function nodeAt(
-  { session }: ListContext,
-  path: string,
-): Promise<Parameters<typeof snapshotOf>[1] | undefined> {
-  try {
-    return { path, ...(await session.getChildren(path)) };
-  } catch (error) {
-    // Omit missing and unreadable nodes, as a listing does.
-    if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return undefined;
-    throw error;
-  }
 }

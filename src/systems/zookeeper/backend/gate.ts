@@ -1,5 +1,5 @@
 /** A semaphore's gate is a lock acquired before a permit. Its contenders are the waiters. */
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { isRefused, isNoNode } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { Text } from '../../../domain/text.ts';
 import { recognize, type ZooKeeperConventions } from './recognize.ts';
@@ -65,7 +65,7 @@ export async function namesAt(
     return bareRecord(path, children, own);
   } catch (error) {
     if (isRefused(error)) return 'refused';
-    if (isNodeError(error, zooKeeperCodes.noNode)) return undefined;
+    if (isNoNode(error)) return undefined;
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { isRefused, isNoNode } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
@@ -35,8 +35,7 @@ export async function readGrantState(
     const { data, stat } = await session.getData(grant.path);
     return compare(grant, seen, { data, stat });
   } catch (error) {
-    if (isNodeError(error, zooKeeperCodes.noNode))
-      return await afterGone({ session, conventions }, grant, seen);
+    if (isNoNode(error)) return await afterGone({ session, conventions }, grant, seen);
     if (isRefused(error))
       return { kind: 'refused', reason: 'this account is not allowed to read the znode' };
     throw error;
@@ -101,7 +100,7 @@ async function afterGone(
     };
   } catch (error) {
     // The parent is missing or unreadable, but the node is known to be gone.
-    if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return { kind: 'gone' };
+    if (isNoNode(error) || isRefused(error)) return { kind: 'gone' };
     throw error;
   }
 }

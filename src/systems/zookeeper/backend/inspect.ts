@@ -19,6 +19,7 @@ import { nodeOf, toSnapshot, type Connections } from './snapshot.ts';
 import { withWatches } from './watching.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 import type { ZooKeeperRecord } from '../conventions/types.ts';
+import { chrootOf } from '../client/chroot.ts';
 
 export interface InspectContext extends FindContext {
   readonly target: Target;
@@ -81,12 +82,6 @@ const records = new WeakMap<LockDetail, ZooKeeperRecord>();
 export function inspectionOf(lock: LockDetail): InspectedLock | undefined {
   const record = records.get(lock);
   return record && { lock, record };
-}
-
-/** The chroot with a leading slash, or an empty string. */
-export function chrootOf({ path }: Target): string {
-  const inner = path.replace(/^\/+|\/+$/g, '');
-  return inner === '' ? '' : `/${inner}`;
 }
 
 /** An existing ephemeral node implies a live session, so this checks the session's connection. */

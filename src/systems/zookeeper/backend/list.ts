@@ -15,7 +15,7 @@ import {
 } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { isRefused, ifReadable } from '../client/errors.ts';
 import { isGate, withGate, withGateNames } from './gate.ts';
 import { recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
@@ -313,12 +313,7 @@ async function readSelf(
   path: string,
   bare: ZooKeeperRecord,
 ): Promise<ZooKeeperChild> {
-  try {
-    const { data, stat } = await session.getData(path);
-    return toChild(nodeName(path), data, stat);
-  } catch (error) {
-    // The node is now missing or unreadable. Keep the walk's result.
-    if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return bare.node;
-    throw error;
-  }
+  const node = await ifReadable(session.getData(path));
+  // If the node is now missing or unreadable, keep the walk's result.
+  return node === undefined ? bare.node : toChild(nodeName(path), node.data, node.stat);
 }

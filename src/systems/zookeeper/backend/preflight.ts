@@ -1,5 +1,5 @@
 /** Checks during planning that the ACLs allow every request of a release. */
-import { isNodeError, isRefused, loginHint, zooKeeperCodes } from '../client/errors.ts';
+import { isNodeError, isRefused, loginHint, zooKeeperCodes, isNoNode } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
@@ -52,11 +52,7 @@ async function isAllowed(
     else await session.remove(path, unmatchedVersion);
   } catch (error) {
     if (isRefused(error)) return false;
-    if (
-      !isNodeError(error, zooKeeperCodes.badVersion) &&
-      !isNodeError(error, zooKeeperCodes.noNode)
-    )
-      throw error;
+    if (!isNodeError(error, zooKeeperCodes.badVersion) && !isNoNode(error)) throw error;
   }
   return true;
 }

@@ -69,7 +69,7 @@ export async function readLockRecord(
       hidden: present.filter(({ hidden }) => hidden).length,
     };
   } catch (error) {
-    if (isNodeError(error, zooKeeperCodes.noNode)) return undefined;
+    if (isNoNode(error)) return undefined;
     throw error;
   }
 }

@@ -205,7 +205,7 @@ async function restore(
     await session.setData(grant.path, theirs, stat.version, timeoutMs);
     return 'its original data was restored';
   } catch (error) {
-    if (isNodeError(error, zooKeeperCodes.noNode)) return 'the node no longer exists';
+    if (isNoNode(error)) return 'the node no longer exists';
     if (isNodeError(error, zooKeeperCodes.badVersion)) return 'its owner has since updated it';
     if (!(error instanceof FencepostError)) throw error;
     return `its original data could not be restored: ${error.message}`;

@@ -76,7 +76,7 @@ async function readTreeNode(
     const { children, stat } = await session.getChildren(path);
     return { path, children, stat };
   } catch (error) {
-    if (isNodeError(error, zooKeeperCodes.noNode)) return undefined;
+    if (isNoNode(error)) return undefined;
     if (!isRefused(error)) throw error;
     options.onHidden(path);
     return undefined;

@@ -17,11 +17,11 @@ import { connectFailure, notServing, openSocket, tlsFailure, unreachable } from 
 export interface Attachment {
   readonly target: Target;
   /** Undefined creates a new session. */
-  readonly session: SessionIdentity | undefined;
+  readonly session?: SessionIdentity | undefined;
   /** Session timeout requested, in ms; the server grants between 2 and 20 of its ticks. */
   readonly requestedTimeoutMs: number;
   /** A member that has not seen this transaction rejects the connection. */
-  readonly lastZxid: bigint;
+  readonly lastZxid?: bigint;
   /** Applies to this call and to each later request. */
   readonly requestTimeoutMs: number;
 }
@@ -98,7 +98,7 @@ function open(
             return;
           }
           clearTimeout(timer);
-          connection = new LeanConnection(socket, { ...attachment, ...answer });
+          connection = new LeanConnection(socket, { lastZxid: 0n, ...attachment, ...answer });
           resolve(connection);
         }
       }
@@ -106,7 +106,7 @@ function open(
   });
 }
 
-function connectRequest({ session, requestedTimeoutMs, lastZxid }: Attachment): Buffer {
+function connectRequest({ session, requestedTimeoutMs, lastZxid = 0n }: Attachment): Buffer {
   const protocolVersion = 0;
   return new JuteWriter()
     .int(protocolVersion)

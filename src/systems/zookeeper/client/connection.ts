@@ -4,6 +4,7 @@
  * ordered, so a missing one closes the connection.
  */
 import type { Socket } from 'node:net';
+import { chrootOf } from './chroot.ts';
 import type { Target } from '../../../domain/target.ts';
 import { usesSasl } from '../target.ts';
 import { answerError } from './answers.ts';
@@ -181,6 +182,15 @@ export class LeanConnection {
     await this.#exchange(frameOf(fixedXids.ping, operations.ping), fixedXids.ping, '');
   }
 
+  /** Pings until the connection closes. A failed ping closes it. */
+  keepAlive(intervalMs = this.sessionTimeoutMs / 3): void {
+    if (this.closed) return;
+    const timer = setInterval(() => void this.ping().catch(() => undefined), intervalMs);
+    this.onClosed(() => {
+      clearInterval(timer);
+    });
+  }
+
   /** Logs in with the target's account, if it has one. Must precede all other requests. */
   async authenticate(): Promise<void> {
     const { target, requestTimeoutMs } = this.#options;
@@ -200,6 +210,12 @@ export class LeanConnection {
   async closeSession(): Promise<void> {
     const xid = this.#nextXid();
     await this.#exchange(frameOf(xid, operations.closeSession), xid, '');
+  }
+
+  /** Ends the session and the connection. If the request fails, the session times out. */
+  async close(): Promise<void> {
+    await this.closeSession().catch(() => undefined);
+    this.drop('closed');
   }
 
   /** Closes the connection but leaves the session to time out. Idempotent. */
@@ -295,10 +311,4 @@ function frameOf(xid: number, operation: number, fill?: (body: JuteWriter) => un
   const writer = new JuteWriter().int(xid).int(operation);
   fill?.(writer);
   return writer.frame();
-}
-
-/** The target's chroot, without a trailing slash. */
-function chrootOf({ path }: Target): string {
-  const inner = path.replace(/^\/+|\/+$/g, '');
-  return inner === '' ? '' : `/${inner}`;
 }

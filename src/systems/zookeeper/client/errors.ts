@@ -34,6 +34,26 @@ export function isNodeError(error: unknown, number: number): boolean {
   return error instanceof NodeError && error.number === number;
 }
 
+export function isNoNode(error: unknown): boolean {
+  return isNodeError(error, zooKeeperCodes.noNode);
+}
+
+/** The result of a request, or undefined if its node does not exist. */
+export function ifPresent<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((error: unknown) => {
+    if (isNoNode(error)) return undefined;
+    throw error;
+  });
+}
+
+/** The result of a read, or undefined if its node does not exist or this account may not read it. */
+export function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
+  return read.catch((error: unknown) => {
+    if (isNoNode(error) || isRefused(error)) return undefined;
+    throw error;
+  });
+}
+
 /** `not-sent` makes a connection failure definite. */
 export function toFencepostError(
   cause: unknown,

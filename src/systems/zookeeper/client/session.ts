@@ -3,6 +3,7 @@
  * lost connection ends the session. Otherwise, the library would send queued requests after a
  * reconnect, including deletes that have timed out.
  */
+import { chrootOf, requireChroot } from './chroot.ts';
 import { PermissionError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
 import { usesSasl } from '../target.ts';
@@ -112,8 +113,7 @@ export class ZooKeeperSession {
     this.#raw = raw;
     this.#target = target;
     this.#options = options;
-    const path = target.path.replace(/^\/+|\/+$/g, '');
-    this.#chroot = path === '' ? '' : `/${path}`;
+    this.#chroot = chrootOf(target);
   }
 
   /** Why the session ended, or undefined while it is active. */
@@ -137,16 +137,7 @@ export class ZooKeeperSession {
     const { socket } = this.#raw.connectionManager;
     if (usesSasl(this.#target) && socket !== undefined)
       await saslLogin(socket, this.#target, this.#options.requestTimeoutMs);
-    if (this.#chroot !== '' && (await this.exists('/')) === undefined) {
-      throw new TargetError(
-        `chroot "${this.#chroot}" does not exist on ${displayTarget({ ...this.#target, path: '' })}`,
-        {
-          code: 'no-chroot',
-          hint: 'remove the path from the target, or create the node first',
-          definite: true,
-        },
-      );
-    }
+    await requireChroot(this, this.#target);
   }
 
   #connected(): Promise<void> {

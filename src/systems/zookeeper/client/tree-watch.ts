@@ -4,7 +4,7 @@
  */
 import type { Target } from '../../../domain/target.ts';
 import { attach } from './attach.ts';
-import type { LeanConnection, WatchEvent } from './connection.ts';
+import type { WatchEvent } from './connection.ts';
 
 const sessionMs = 10_000;
 
@@ -18,36 +18,20 @@ export async function watchTree(
   on: { readonly event: (event: WatchEvent) => void; readonly lost: () => void },
   signal: AbortSignal,
 ): Promise<void> {
-  const connection = await attach({
-    target,
-    requestTimeoutMs,
-    session: undefined,
-    requestedTimeoutMs: sessionMs,
-    lastZxid: 0n,
-  });
+  const connection = await attach({ target, requestTimeoutMs, requestedTimeoutMs: sessionMs });
   connection.onEvent(on.event);
   try {
     await connection.watchTree('/');
   } catch (error) {
-    await close(connection);
+    await connection.close();
     throw error;
   }
-  const ping = setInterval(() => {
-    // A failed ping closes the connection, which `onClosed` reports.
-    connection.ping().catch(() => undefined);
-  }, connection.sessionTimeoutMs / 3);
-  const stop = (): void => void close(connection);
+  connection.keepAlive();
+  const stop = (): void => void connection.close();
   connection.onClosed(() => {
-    clearInterval(ping);
     signal.removeEventListener('abort', stop);
     if (!signal.aborted) on.lost();
   });
   if (signal.aborted) stop();
   else signal.addEventListener('abort', stop);
-}
-
-async function close(connection: LeanConnection): Promise<void> {
-  // If this fails, the session times out.
-  await connection.closeSession().catch(() => undefined);
-  connection.drop('the watch has ended');
 }

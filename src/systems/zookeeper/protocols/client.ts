@@ -2,10 +2,9 @@
  * Shared by the ZooKeeper lock clients: per-grant sessions, lock paths, failure outcomes and
  * request classification.
  */
+import { isNodeError, zooKeeperCodes, isNoNode } from '../client/errors.ts';
 import { definiteCodes, isSessionExpired } from '../client/answers.ts';
-import { isNodeError, zooKeeperCodes } from '../client/errors.ts';
 import { operations } from '../client/connection.ts';
-import { TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type {
@@ -17,6 +16,7 @@ import type {
 } from '../../../chaos/protocol/protocol.ts';
 import { LeaseSession } from './lease.ts';
 import { zooKeeperFraming } from '../framing.ts';
+import { requireChroot } from '../client/chroot.ts';
 
 /** The default tick. Sessions expire at the first tick after their timeout. */
 export const tickMs = 2000;
@@ -60,16 +60,9 @@ const probeTimeoutMs = 4000;
  * @throws {TargetError} `no-chroot`
  */
 export async function reachZooKeeper(context: Omit<ProtocolContext, 'mutation'>): Promise<void> {
-  const { target } = context;
   const session = await LeaseSession.open(context, probeTimeoutMs);
   try {
-    if ((await session.use((connection) => connection.exists('/'))) !== undefined) return;
-    const there = displayTarget({ ...target, path: '' });
-    throw new TargetError(`chroot "/${target.path}" does not exist on ${there}`, {
-      code: 'no-chroot',
-      hint: 'remove the path from the target, or create the node first',
-      definite: true,
-    });
+    await session.use((connection) => requireChroot(connection, context.target));
   } finally {
     await session.close();
   }

@@ -3,7 +3,7 @@
  * connection with its ID and password. Servers derive the password from the ID alone.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isConnectionLost, isSessionExpired } from '../client/errors.ts';
+import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
 import { attach, type Attachment } from '../client/attach.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';

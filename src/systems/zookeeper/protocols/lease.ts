@@ -5,8 +5,8 @@
  * depends on the fencing token.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { NodeError, ifPresent } from '../client/errors.ts';
 import { isConnectionLost, isSessionExpired, sessionExpired } from '../client/answers.ts';
-import { isNodeError, NodeError, zooKeeperCodes } from '../client/errors.ts';
 import { attach } from '../client/attach.ts';
 import type { LeanConnection, WatchEvent } from '../client/connection.ts';
 import { TargetError, expectedError } from '../../../domain/errors.ts';
@@ -60,7 +60,7 @@ export class LeaseSession {
     onLost: (reason: string) => void = () => undefined,
   ): Promise<LeaseSession> {
     const sentNs = process.hrtime.bigint();
-    const request = { ...context, session: undefined, requestedTimeoutMs: leaseMs, lastZxid: 0n };
+    const request = { ...context, requestedTimeoutMs: leaseMs };
     return new LeaseSession(context, await attach(request), sentNs, onLost);
   }
 
@@ -189,10 +189,8 @@ export class LeaseSession {
     this.#wakers.add(wake);
     const timer = setTimeout(wake, waitMs);
     try {
-      await this.use((connection) => connection.getData(path, true));
-      await sign;
-    } catch (error) {
-      if (!isNodeError(error, zooKeeperCodes.noNode)) throw error;
+      const node = await ifPresent(this.use((connection) => connection.getData(path, true)));
+      if (node !== undefined) await sign;
     } finally {
       clearTimeout(timer);
       this.#wakers.delete(wake);

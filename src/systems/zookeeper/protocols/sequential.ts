@@ -5,6 +5,7 @@
  * node can be found after an unanswered create. The fencing token is the czxid, because a recreated
  * parent restarts sequence numbers.
  */
+import { ifPresent } from '../client/errors.ts';
 import { isSessionExpired } from '../client/answers.ts';
 import { notOwner } from '../../../chaos/protocol/failure.ts';
 import type {
@@ -12,11 +13,11 @@ import type {
   Grant,
   LockProtocol,
   Reply,
+  GrantReply,
 } from '../../../chaos/protocol/protocol.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import {
   failure,
-  isNoNode,
   isOver,
   lockPath,
   makeNodes,
@@ -106,7 +107,7 @@ class SequentialClient extends ZooKeeperLockClient {
         if (ahead === undefined) return { ...busy, detail: "the worker's queue node was deleted" };
         const leftMs = deadlineMs - performance.now();
         if (leftMs <= 0) {
-          await removeIfThere(session, `${path}/${name}`);
+          await ifPresent(session.use((connection) => connection.remove(`${path}/${name}`, -1)));
           return busy;
         }
         const watch = () => session.watchFor(`${path}/${ahead.name}`, leftMs);
@@ -120,14 +121,9 @@ class SequentialClient extends ZooKeeperLockClient {
   /** Returns the ordered contenders. Creates the lock's node if it is missing. */
   async #queue(lock: string, session: LeaseSession): Promise<readonly QueueNode[]> {
     const path = lockPath(lock);
-    try {
-      const { children } = await session.use((connection) => connection.getChildren(path));
-      return contendersOf(children);
-    } catch (error) {
-      if (!isNoNode(error)) throw error;
-      await makeNodes(session, path);
-      return [];
-    }
+    const node = await ifPresent(session.use((connection) => connection.getChildren(path)));
+    if (node === undefined) await makeNodes(session, path);
+    return contendersOf(node?.children ?? []);
   }
 
   protected abandon(request: AcquireRequest): void {
@@ -174,13 +170,5 @@ class SequentialClient extends ZooKeeperLockClient {
       if (isOver(error)) this.leases.drop({ lock, owner });
       throw error;
     }
-  }
-}
-
-async function removeIfThere(session: LeaseSession, path: string): Promise<void> {
-  try {
-    await session.use((connection) => connection.remove(path, -1));
-  } catch (error) {
-    if (!isNoNode(error)) throw error;
   }
 }

@@ -45,12 +45,7 @@ import {
   readRedlockIdentity,
   type NodeView,
 } from './redlock-view.ts';
-import {
-  mergeServerInfo,
-  refuseTwice,
-  withUnproven,
-  type AnsweringServer,
-} from './redlock-servers.ts';
+import { mergeServerInfo, refuseTwice, withUnproven, answering } from './redlock-servers.ts';
 import { releaseLock } from '../release/release.ts';
 import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from '../sample.ts';
@@ -389,12 +384,6 @@ class RedlockBackend implements Backend {
       this.#members.map((member, index) => request(member, index).catch(tolerated)),
     );
   }
-}
-
-function answering(contexts: readonly (SnapshotContext | FencepostError)[]): AnsweringServer[] {
-  return contexts.flatMap((one) =>
-    one instanceof FencepostError ? [] : [{ endpoint: one.server.endpoint, runId: one.runId }],
-  );
 }
 
 async function* presentHolders(

@@ -7,6 +7,7 @@ import { FencepostError, UsageError } from '../../../../domain/errors.ts';
 import { known, unknown, valueOf } from '../../../../domain/known.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
+import type { SnapshotContext } from '../snapshot.ts';
 
 export interface AnsweringServer {
   readonly endpoint: string;
@@ -102,4 +103,12 @@ export function mergeServerInfo(
         ? first.clockOffsetMs
         : known(offsets.reduce((max, one) => (Math.abs(one) > Math.abs(max) ? one : max))),
   };
+}
+
+export function answering(
+  contexts: readonly (SnapshotContext | FencepostError)[],
+): AnsweringServer[] {
+  return contexts.flatMap((one) =>
+    one instanceof FencepostError ? [] : [{ endpoint: one.server.endpoint, runId: one.runId }],
+  );
 }
