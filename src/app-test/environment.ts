@@ -161,7 +161,6 @@ export async function labSpecOf(
   throw new UsageError(`the lab cannot start ${system} with ${members} members`, {
     code: 'bad-members',
     hint: `Set lock.members to ${possible.join(' or ')}.`,
-    definite: true,
   });
 }
 

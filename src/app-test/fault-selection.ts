@@ -42,7 +42,6 @@ export async function selectFaults(
       throw new UsageError(`cannot inject ${fault}: ${reason}`, {
         code: 'fault-not-applicable',
         hint: 'To run only the faults that apply, use --fault all.',
-        definite: true,
       });
     }
   }

@@ -42,7 +42,6 @@ export function findCheck(allChecks: readonly RegisteredCheck[], id: string): Re
   throw new UsageError(`unknown check "${id}"`, {
     code: 'unknown-check',
     hint: `${near === undefined ? '' : `did you mean ${near}? `}\`fencepost audit --list\` lists the checks`,
-    definite: true,
   });
 }
 
@@ -72,6 +71,5 @@ export function selectChecks(
   throw new UsageError('all checks are skipped', {
     code: 'no-checks',
     hint: 'remove a check from --skip',
-    definite: true,
   });
 }

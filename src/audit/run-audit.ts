@@ -146,7 +146,6 @@ function nothingToJudge(target: string, checks: readonly RegisteredCheck[]): Usa
     {
       code: 'no-checks',
       hint: '`fencepost audit --list` lists the checks of each system',
-      definite: true,
     },
   );
 }

@@ -86,7 +86,6 @@ async function named(
     throw new UsageError('--target and --context cannot be used together', {
       code: 'target-and-context',
       hint: 'remove one of the options',
-      definite: true,
     });
   }
   const urls = target ?? (context === undefined ? urlsOfEnvironment(io) : undefined);
@@ -173,6 +172,5 @@ function noTarget({ byName, file }: ContextsFile, io: Io): UsageError {
   return new UsageError('no target given', {
     code: 'no-target',
     hint: [...clientVariableHints(io.env), hint].join('; or '),
-    definite: true,
   });
 }

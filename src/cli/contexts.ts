@@ -69,7 +69,6 @@ function exposed(what: string, file: string): UsageError {
   return new UsageError(`${what} not run: other users can change "${file}"`, {
     code: 'exposed-config',
     hint: `restrict access to the file: chmod 600 ${shellQuote(file)}`,
-    definite: true,
   });
 }
 

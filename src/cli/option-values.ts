@@ -70,7 +70,6 @@ export function patternValue(text: string): string {
     throw new UsageError('the argument is a server URL, but a pattern of lock names is expected', {
       code: 'url-as-pattern',
       hint: 'pass the URL with --target; to match lock names that look like a URL, start the pattern with *',
-      definite: true,
     });
   }
   return /[/:]$/.test(text) ? `${text}*` : text;

@@ -52,6 +52,5 @@ function failed(whose: string, why: string): UsageError {
   return new UsageError(`the password command of ${whose} failed: ${why}`, {
     code: 'password-command',
     hint: 'run the command manually to find the cause, or use --password-file or --ask-password',
-    definite: true,
   });
 }

@@ -69,7 +69,6 @@ export async function passwordAt(place: PasswordPlace, whose: string, io: Io): P
     {
       code: 'password-variable',
       hint: 'set it, or use --password-file or --ask-password',
-      definite: true,
     },
   );
 }
@@ -83,7 +82,6 @@ async function readPasswordFile(file: string, whose = ''): Promise<Secret> {
         code: 'password-file',
         hint: 'specify a readable file that contains only the password',
         cause,
-        definite: true,
       },
     );
   });
@@ -93,7 +91,6 @@ async function readPasswordFile(file: string, whose = ''): Promise<Secret> {
     throw new UsageError(`the password file "${file}"${whose} is empty`, {
       code: 'password-file',
       hint: 'write the password to the file, on one line',
-      definite: true,
     });
   }
   return new Secret(password);

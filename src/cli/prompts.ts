@@ -96,7 +96,6 @@ async function ask(
     throw new UsageError('cannot prompt for input without a terminal', {
       code: 'no-terminal',
       hint: 'pass the value as an option; see `--help`',
-      definite: true,
     });
   }
   await dropTypedAhead();

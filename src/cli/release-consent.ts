@@ -61,7 +61,6 @@ function requireReason({ execute, reason }: ActOptions): Text | undefined {
   throw new UsageError(`--reason "${stringToText(reason)}" does not contain an explanation`, {
     code: 'no-reason',
     hint: 'enter a ticket or an explanation, or omit --reason; nothing was changed',
-    definite: true,
   });
 }
 
@@ -115,7 +114,6 @@ export function refusePattern(name: string): void {
   throw new UsageError(`"${name}" looks like a pattern, but this command takes one lock`, {
     code: 'no-patterns',
     hint: 'use the exact name; write a literal * as \\x2a and a literal ? as \\x3f',
-    definite: true,
   });
 }
 
@@ -149,7 +147,6 @@ export async function refuseTwoLocks(
     {
       code: 'two-locks',
       hint: `for the first lock, use --target ${backend.display} instead of the context; for the second, use the name ${made}`,
-      definite: true,
     },
   );
 }
@@ -183,6 +180,5 @@ export async function typeName(
   throw new GuardRefused('the name typed is not the name of the lock', {
     code: 'not-confirmed',
     hint: `${undone}; the name is ${name}`,
-    definite: true,
   });
 }

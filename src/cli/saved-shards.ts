@@ -97,6 +97,5 @@ function notShards(message: string): UsageError {
   return new UsageError(message, {
     code: 'not-shards',
     hint: 'Name one run, or only the shards of one run.',
-    definite: true,
   });
 }

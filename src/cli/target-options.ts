@@ -198,7 +198,6 @@ async function oneTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> 
   throw new UsageError(`this command takes one target, not ${more.length + 1}`, {
     code: 'several-targets',
     hint: 'select one with --target or --context',
-    definite: true,
   });
 }
 

@@ -43,7 +43,6 @@ export function parseDuration(text: string): number {
     throw new UsageError(bare ? `duration "${text}" has no unit` : `"${text}" is not a duration`, {
       code: 'bad-duration',
       hint: bare ? `write ${trimmed}s or ${trimmed}ms` : 'write 500ms, 2s, 10m or 1h30m',
-      definite: true,
     });
   }
   let totalMs = 0;
@@ -66,7 +65,6 @@ export function parseWait(text: string): number {
   throw new UsageError(`duration "${text}" is too long`, {
     code: 'wait-too-long',
     hint: 'write 24d or less',
-    definite: true,
   });
 }
 

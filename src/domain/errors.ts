@@ -22,12 +22,14 @@ export interface ErrorDetails {
   /** What to do next, one or two lines. */
   readonly hint?: string;
   readonly cause?: unknown;
-  /** Whether the failed operation definitely had no effect on the server. Default false. */
+  /** Whether the failed operation definitely had no effect on the server. Default: `isDefinite`. */
   readonly definite?: boolean;
 }
 
 /** Base of every expected failure. `message` says what happened, with the offending value. */
 export class FencepostError extends Error {
+  /** Whether this kind of error rejects an operation before it changes anything. */
+  static readonly isDefinite: boolean = false;
   readonly code: string;
   readonly hint: string | undefined;
   readonly definite: boolean;
@@ -38,7 +40,7 @@ export class FencepostError extends Error {
     this.name = new.target.name;
     this.code = details.code;
     this.hint = details.hint;
-    this.definite = details.definite ?? false;
+    this.definite = details.definite ?? new.target.isDefinite;
   }
 
   /** The first line of the hint, for compact output. */
@@ -49,6 +51,7 @@ export class FencepostError extends Error {
 
 /** Bad flag, bad URL, bad name, or an unusable worker. */
 export class UsageError extends FencepostError {
+  static override readonly isDefinite = true;
   override readonly exitCode = exitCodes.usage;
 }
 
@@ -62,6 +65,7 @@ export interface SourcePosition {
 
 /** An input file (scenario, history, configuration) is malformed at a known place. */
 export class InputFileError extends FencepostError {
+  static override readonly isDefinite = true;
   override readonly exitCode = exitCodes.usage;
   readonly position: SourcePosition;
 
@@ -83,11 +87,13 @@ export class PermissionError extends FencepostError {
 
 /** A guard refused the release; nothing was deleted. */
 export class GuardRefused extends FencepostError {
+  static override readonly isDefinite = true;
   override readonly exitCode = exitCodes.refused;
 }
 
 /** The lock changed hands or was gone before we acted; nothing was deleted. */
 export class LockChanged extends FencepostError {
+  static override readonly isDefinite = true;
   override readonly exitCode = exitCodes.changed;
 }
 

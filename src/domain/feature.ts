@@ -12,6 +12,5 @@ export async function loadFeature<T>(feature: Feature<T>, action: string): Promi
   throw new UsageError(`cannot ${action}: ${feature.unsupported}`, {
     code: 'target-not-supported',
     hint: 'use a lock system that supports this; see docs/servers.md',
-    definite: true,
   });
 }

@@ -118,7 +118,6 @@ function unknownScheme(url: string, schemes: readonly UrlScheme[]): UsageError {
     return new UsageError(`"${redactUrl(url)}": a database file is not a target`, {
       code: 'target-not-supported',
       hint,
-      definite: true,
     });
   }
   if (/^(?:[a-z]+[+-])?(?:unixs?|socket):|^\/.*\.sock$/i.test(url)) {
@@ -308,7 +307,6 @@ function decode(text: string, url: string): string {
       code: 'bad-target',
       hint: 'write % as %25',
       cause,
-      definite: true,
     });
   }
 }
@@ -318,5 +316,5 @@ function invalid(url: string, { problem, hint }: UrlProblem): UsageError {
 }
 
 function bad(message: string, hint: string): UsageError {
-  return new UsageError(message, { code: 'bad-target', hint, definite: true });
+  return new UsageError(message, { code: 'bad-target', hint });
 }

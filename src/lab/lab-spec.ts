@@ -34,7 +34,6 @@ function lookUp<T>(name: string, choices: ReadonlyMap<string, T>, verb: string):
   throw new UsageError(`the lab cannot ${verb} "${name}"`, {
     code: 'unknown-system',
     hint: nearest === undefined ? all : `did you mean ${nearest}? ${all}`,
-    definite: true,
   });
 }
 
@@ -68,7 +67,6 @@ function parseMembers(recipe: LabRecipe, system: string, text: string | undefine
   throw new UsageError(`a ${system} lab cannot have "${text}" members`, {
     code: 'bad-members',
     hint: `--members ${possible.join(' or ')}`,
-    definite: true,
   });
 }
 
@@ -111,5 +109,5 @@ export function printableSpec(spec: LabSpec): LabSpec {
 }
 
 function badOption(message: string, hint: string): UsageError {
-  return new UsageError(message, { code: 'bad-lab-option', hint, definite: true });
+  return new UsageError(message, { code: 'bad-lab-option', hint });
 }

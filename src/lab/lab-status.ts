@@ -63,7 +63,6 @@ export async function chooseLabs(
   throw new UsageError(`${own.length} labs are running`, {
     code: 'which-lab',
     hint: `specify a lab, or use --all: ${own.join(', ')}`,
-    definite: true,
   });
 }
 
@@ -108,6 +107,5 @@ function findRecord(records: readonly LabRecord[], id: string): LabRecord {
       nearest === undefined
         ? 'list the running labs: fencepost lab status'
         : `did you mean ${nearest}?`,
-    definite: true,
   });
 }

@@ -73,7 +73,6 @@ export function badBinary(name: string, problem: string): UsageError {
   return new UsageError(`cannot start ${name}: ${problem}`, {
     code: 'bad-lab-binary',
     hint: `Correct the path in ${programVariable(name)} or in lab up --binary.`,
-    definite: true,
   });
 }
 

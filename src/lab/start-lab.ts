@@ -197,7 +197,6 @@ class RunningLab implements Lab {
       throw new UsageError(`${name} of lab ${this.id} is already running`, {
         code: 'lab-server-runs',
         hint: 'stop the server before you restart it',
-        definite: true,
       });
     }
     const args = how.empty === true ? await this.#empty(server) : server.args;
@@ -269,7 +268,6 @@ function unknownServer(name: string, plan: LabPlan): UsageError {
   return new UsageError(`this lab has no server "${name}"`, {
     code: 'unknown-lab-server',
     hint: `it has ${plan.servers.map((server) => server.name).join(', ')}`,
-    definite: true,
   });
 }
 

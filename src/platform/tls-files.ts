@@ -77,6 +77,5 @@ function bad(message: string, cause?: unknown): UsageError {
     code: 'bad-tls-file',
     hint: 'check the ca=, cert= and key= files in the URL',
     cause,
-    definite: true,
   });
 }

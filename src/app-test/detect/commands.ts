@@ -162,5 +162,5 @@ function expansions(command: string, { scripts, texts }: Project): ReadonlyMap<s
 
 function fixedAddress(cause: string, hint: string): UsageError {
   const message = `${cause}, so it could reach your own servers; nothing was started`;
-  return new UsageError(message, { code: 'fixed-address', hint, definite: true });
+  return new UsageError(message, { code: 'fixed-address', hint });
 }

@@ -53,7 +53,6 @@ export function parseAppFile(text: string, file: string, given: FileContext): Ap
     throw new UsageError(`"${file}" is a scenario, not an application file`, {
       code: kind.code,
       hint: `Run it with: fencepost run ${shellQuote(file)} --lab`,
-      definite: true,
     });
   }
   const source = readYaml(text, file, kind);

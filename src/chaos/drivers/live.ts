@@ -93,7 +93,6 @@ function notAmong(
     {
       code: 'unknown-server',
       hint: `its servers: ${known.join(', ')}; correct the address in the config file`,
-      definite: true,
     },
   );
 }

@@ -41,14 +41,13 @@ export function combineSystems<Support extends ChaosSupport>(
         throw new UsageError(`unknown protocol "${name}"`, {
           code: 'unknown-protocol',
           hint: `known: fenced, unfenced, ${protocolIds().join(', ')}`,
-          definite: true,
         });
       }
       const message = isAlias
         ? `there is no ${name} protocol for ${kind}`
         : `protocol "${name}" does not run on ${kind}`;
       const hint = `supported protocols: ${protocolIds(kind).join(', ') || 'none'}`;
-      throw new UsageError(message, { code: 'protocol-target', hint, definite: true });
+      throw new UsageError(message, { code: 'protocol-target', hint });
     },
   };
 }

@@ -12,7 +12,6 @@ export function checkResourceUrl(url: string): void {
   throw new UsageError(`"${redactUrl(url)}" is not the URL of a PostgreSQL database`, {
     code: 'bad-resource',
     hint: 'write postgres://USER@host:5432/database; in a user name or password write / ? # @ % as %2F %3F %23 %40 %25',
-    definite: true,
   });
 }
 

@@ -30,7 +30,6 @@ export function makeRunFolder(out: string, runId: string): string {
       code: 'bad-out',
       hint: 'choose another folder with --out',
       cause,
-      definite: true,
     });
   }
   return folder;
@@ -109,7 +108,7 @@ function isAppReport(json: unknown): json is SealedAppReport {
 }
 
 function noRun(message: string, hint: string): UsageError {
-  return new UsageError(message, { code: 'no-run', hint, definite: true });
+  return new UsageError(message, { code: 'no-run', hint });
 }
 
 /**

@@ -57,5 +57,5 @@ function unknownConvention(message: string, word: string, known: readonly string
     near === undefined
       ? '`fencepost conventions` lists the conventions'
       : `did you mean "${near}"?`;
-  return new UsageError(message, { code: 'unknown-convention', hint, definite: true });
+  return new UsageError(message, { code: 'unknown-convention', hint });
 }

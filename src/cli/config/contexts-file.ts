@@ -74,6 +74,5 @@ export function contextNamed(name: string, { byName, file }: ContextsFile): Cont
   throw new UsageError(`unknown context "${name}"`, {
     code: 'unknown-context',
     hint: near === undefined ? all : `did you mean "${near}"?`,
-    definite: true,
   });
 }

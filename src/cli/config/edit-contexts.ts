@@ -40,7 +40,6 @@ export async function addContext(
       throw new UsageError(`context "${name}" already exists`, {
         code: 'context-exists',
         hint: 'add --force to replace it, or choose another name',
-        definite: true,
       });
     }
     contextsIn(document).set(name, entryNode(document, entry));
@@ -78,7 +77,6 @@ function requireKnown(name: string, known: readonly string[]): void {
   throw new UsageError(`context "${name}" no longer exists`, {
     code: 'unknown-context',
     hint: '`fencepost context ls` lists the contexts',
-    definite: true,
   });
 }
 
@@ -90,7 +88,6 @@ function checkEntry(name: string, entry: ContextEntry): void {
   throw new UsageError(first.message, {
     code: 'bad-context',
     ...(first.hint === undefined ? {} : { hint: first.hint }),
-    definite: true,
   });
 }
 
@@ -121,7 +118,6 @@ async function edit(
       code: 'unwritable-config',
       hint: 'nothing was changed; choose another file with --config',
       cause: error,
-      definite: true,
     });
   }
 }

@@ -65,5 +65,5 @@ function parseJson(text: string): unknown {
 
 function wrong(message: string, cause: unknown): UsageError {
   const hint = 'Create one with: fencepost audit -o json > audit.json';
-  return new UsageError(message, { code: 'audit-file', hint, cause, definite: true });
+  return new UsageError(message, { code: 'audit-file', hint, cause });
 }

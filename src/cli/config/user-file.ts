@@ -42,7 +42,6 @@ export async function readUserFile(
       code: kind.code,
       hint: `specify a readable file with ${kind.flag}, or omit the option (also: ${kind.variable})`,
       cause,
-      definite: true,
     });
   }
 }

@@ -91,7 +91,6 @@ function mutationOf(name: string | null, protocol: LockProtocol): MutationRole |
   if (role !== undefined && protocol.mutations[role] === 'variant') return role;
   throw new UsageError(`protocol "${protocol.id}" has no variant "${name}"`, {
     code: 'no-variant',
-    definite: true,
   });
 }
 

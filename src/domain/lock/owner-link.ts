@@ -71,5 +71,5 @@ function encodeByte(byte: number): string {
 }
 
 function bad(message: string, hint: string): UsageError {
-  return new UsageError(message, { code: 'bad-owner-link', hint, definite: true });
+  return new UsageError(message, { code: 'bad-owner-link', hint });
 }

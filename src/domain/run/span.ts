@@ -32,7 +32,6 @@ function parseTerm(term: string, whole: string): number {
         ? `write ${term}s, ${term}ms or ${term}x lease`
         : 'write 500ms, 2s, 2x lease or lease + 2s',
       cause,
-      definite: true,
     });
   }
 }

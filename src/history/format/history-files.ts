@@ -16,6 +16,5 @@ export function historyIn(path: string): string {
   throw new UsageError(`"${path}" has no history; the results of \`test\` do not include one`, {
     code: 'unreadable-history',
     hint: `To see the results, run: fencepost report ${shellQuote(path)}`,
-    definite: true,
   });
 }

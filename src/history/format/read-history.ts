@@ -39,14 +39,12 @@ async function* readPieces(
         code: 'unreadable-history',
         hint: 'copy or compress the complete history again',
         cause: error,
-        definite: true,
       });
     }
     throw new UsageError(`cannot read the history "${name}": ${systemReason(error)}`, {
       code: 'unreadable-history',
       hint: 'give the path of a history.jsonl, or - for stdin',
       cause: error,
-      definite: true,
     });
   } finally {
     source.destroy();

@@ -128,7 +128,6 @@ function ambiguous(a: Candidate, b: Candidate): UsageError {
     {
       code: 'ambiguous-histories',
       hint: 'Use --merge to check the files as one history, or --no-merge if they are separate runs.',
-      definite: true,
     },
   );
 }

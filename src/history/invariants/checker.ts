@@ -45,7 +45,6 @@ export function numberOption(spec: InvariantSpec, name: string, otherwise: numbe
     {
       code: 'bad-option',
       hint: `e.g. ${spec.name}: { ${name}: ${otherwise} }`,
-      definite: true,
     },
   );
 }

@@ -42,7 +42,6 @@ export const mutualExclusion: Checker = {
       throw new UsageError(`mutual-exclusion has no level "${level}"`, {
         code: 'unknown-level',
         hint: `write one of ${[...levels.keys()].join(', ')}`,
-        definite: true,
       });
     }
     return perLock(history, { name: spec.name, level }, (lock) => judge(lock, history));

@@ -81,7 +81,6 @@ function judge(history: HistoryIndex, lock: IndexedLock, spec: InvariantSpec): F
   throw new UsageError(`cannot check policy "${spec.level ?? ''}": no value is set for it`, {
     code: 'bad-option',
     hint: 'write its value under `policy` in the scenario',
-    definite: true,
   });
 }
 

@@ -91,7 +91,6 @@ export function parseInvariant(text: string): InvariantSpec {
       code: 'unknown-invariant',
       hint:
         near === undefined ? `known: ${invariantNames().join(', ')}` : `did you mean "${near}"?`,
-      definite: true,
     });
   }
   const chosen = level ?? levels[0];

@@ -26,7 +26,6 @@ export async function locksOfTarget(
       {
         code: 'other-target',
         hint: 'check --target; after a restart or failover, save a new capture',
-        definite: true,
       },
     );
   }
@@ -37,7 +36,6 @@ export async function locksOfTarget(
     throw new UsageError(`the capture has more than ${maxLocks} locks`, {
       code: 'capture-too-large',
       hint: 'save smaller captures with `fencepost ls PATTERN --save FILE`',
-      definite: true,
     });
   }
   return selected;

@@ -164,7 +164,6 @@ function bad(file: string, line: number, message: string): InputFileError {
     {
       code: 'bad-capture',
       hint: `the file was edited or damaged; ${recaptureHint}`,
-      definite: true,
     },
   );
 }
@@ -174,7 +173,6 @@ function cutOff(file: string, line: number | undefined): UsageError {
   return new UsageError(`the capture "${file}" is truncated${place}: its end line is missing`, {
     code: 'capture-cut-off',
     hint: `copy the complete file again, or ${recaptureHint}`,
-    definite: true,
   });
 }
 
@@ -182,7 +180,6 @@ function notACapture(file: string): UsageError {
   return new UsageError(`"${file}" is not a fencepost capture`, {
     code: 'not-a-capture',
     hint: 'create a capture with `fencepost ls --save FILE`',
-    definite: true,
   });
 }
 
@@ -191,6 +188,5 @@ function unreadable(file: string, cause: unknown): UsageError {
     code: 'unreadable-capture',
     hint: 'specify a file written by `fencepost ls --save FILE`',
     cause,
-    definite: true,
   });
 }

@@ -110,7 +110,6 @@ function unwritable(file: string, reason: string, cause: unknown): UsageError {
     code: 'unwritable-capture',
     hint: 'nothing was saved; specify a file in a writable directory',
     cause,
-    definite: true,
   });
 }
 
@@ -118,6 +117,5 @@ function exists(file: string): UsageError {
   return new UsageError(`cannot save the capture: "${file}" already exists`, {
     code: 'capture-exists',
     hint: 'choose another file name, or add --force to overwrite the file',
-    definite: true,
   });
 }

@@ -107,7 +107,7 @@ class RecordingReader {
         new InputFileError(
           message,
           { file: this.#file, line, column: 1 },
-          { code: 'not-a-recording', hint: made, definite: true },
+          { code: 'not-a-recording', hint: made },
         ),
       onTruncated: () => {
         this.#cutOff = true;
@@ -231,7 +231,6 @@ function unreadable(file: string, reason: string, cause: unknown): UsageError {
     code: 'unreadable-recording',
     hint: 'specify a file written by `fencepost watch --record FILE`',
     cause,
-    definite: true,
   });
 }
 
@@ -239,6 +238,5 @@ function foreign(file: string): UsageError {
   return new UsageError(`"${file}" is not a fencepost recording`, {
     code: 'not-a-recording',
     hint: made,
-    definite: true,
   });
 }

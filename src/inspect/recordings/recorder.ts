@@ -179,7 +179,6 @@ async function refuseForeign(file: string): Promise<void> {
   throw new UsageError(`"${file}" is not a fencepost recording`, {
     code: 'not-a-recording',
     hint: 'nothing was written; pass a new file or an existing recording to --record',
-    definite: true,
   });
 }
 
@@ -188,6 +187,5 @@ function unwritable(file: string, cause: unknown): UsageError {
     code: 'unwritable-recording',
     hint: 'nothing was recorded; specify a file in a writable directory',
     cause,
-    definite: true,
   });
 }

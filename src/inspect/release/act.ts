@@ -86,7 +86,6 @@ export function requireUnrefused([first]: readonly Guard[]): void {
   const { name, text, remedy } = first;
   throw new GuardRefused(`refused by ${name}: ${text}`, {
     code: 'guard-refused',
-    definite: true,
     ...(remedy === undefined ? {} : { hint: remedy }),
   });
 }

@@ -116,7 +116,6 @@ export async function planClean(
 function nothingKept({ reason, remedy }: { reason: string; remedy?: string }): GuardRefused {
   return new GuardRefused(`cannot clean this lock: ${reason}`, {
     code: 'nothing-kept',
-    definite: true,
     ...(remedy === undefined ? {} : { hint: remedy }),
   });
 }
@@ -155,7 +154,6 @@ function requireRead({ ref, notes }: LockDetail, { clockOffsetMs: clock }: Serve
   throw new GuardRefused(`cannot check "${ref.name}" for expired entries: ${reason}`, {
     code: 'guard-refused',
     hint: 'grant the account +time and read access to every key of the lock',
-    definite: true,
   });
 }
 
@@ -163,7 +161,6 @@ function changed(code: string, message: string): LockChanged {
   return new LockChanged(message, {
     code,
     hint: 'nothing was removed; check the lock with `fencepost show`',
-    definite: true,
   });
 }
 

@@ -65,5 +65,5 @@ export function standing(guards: readonly Guard[], overrides: Overrides): readon
 }
 
 function bad(message: string, hint: string): UsageError {
-  return new UsageError(message, { code: 'bad-override', hint, definite: true });
+  return new UsageError(message, { code: 'bad-override', hint });
 }

@@ -264,7 +264,6 @@ function gone(
   return new LockChanged(`"${ref.name}": ${what}`, {
     code: 'already-gone',
     hint: `nothing was deleted; ${located ?? next}`,
-    definite: true,
   });
 }
 
@@ -280,7 +279,6 @@ function requireToken(given: string, seen: string): void {
   throw new UsageError(`"${stringToText(given)}" is not a valid --expect value for this target`, {
     code: 'bad-expect',
     hint: `\`fencepost show\` prints the value for --expect; it is currently ${seen}`,
-    definite: true,
   });
 }
 
@@ -288,6 +286,5 @@ function changed({ ref }: PlanRequest, what: string): LockChanged {
   return new LockChanged(`"${ref.name}" changed hands: ${what}`, {
     code: 'changed-hands',
     hint: 'nothing was deleted; check the lock with `fencepost show`',
-    definite: true,
   });
 }

@@ -72,7 +72,6 @@ export async function inspectNamed(
     {
       code: 'holder-not-named',
       hint: '`fencepost show` lists the holders; to select one, you can also pass its full key or path as the name',
-      definite: true,
     },
   );
 }
@@ -91,6 +90,5 @@ async function checkConvention(
   throw new UsageError(`"${name}" exists, but does not match the convention ${convention}`, {
     code: 'wrong-type',
     hint: 'run the command without --convention to see what the record is',
-    definite: true,
   });
 }

@@ -69,7 +69,6 @@ async function inspectHeld(
     throw new LockChanged(`"${ref.name}": ${what}`, {
       code: 'lock-gone',
       hint: 'nothing was deleted; check the lock with `fencepost show`',
-      definite: true,
     });
   }
   return lock;
@@ -104,7 +103,6 @@ function stillHeld(lock: LockDetail, lease: Lease): GuardRefused {
   return new GuardRefused(`"${lock.ref.name}" is still held: ${why}`, {
     code: 'still-held',
     hint: `nothing was deleted; ${next}`,
-    definite: true,
   });
 }
 

@@ -81,7 +81,6 @@ export class ConventionSet<C extends ConventionInfo> {
       code: 'unknown-convention',
       hint:
         near === undefined ? `available conventions: ${ids.join(', ')}` : `did you mean "${near}"?`,
-      definite: true,
     });
   }
 }

@@ -28,7 +28,6 @@ function makeOne(folder: string, mode: number): void {
       code: 'bad-folder',
       hint: "choose a location on disk with XDG_STATE_HOME, XDG_CACHE_HOME or the command's option",
       cause: error,
-      definite: true,
     });
   }
 }

@@ -55,7 +55,6 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
   if (Buffer.byteLength(text) > maxBytes) {
     throw new InputFileError(`the file is larger than ${maxBytes / 1024} KiB`, start, {
       code: kind.code,
-      definite: true,
     });
   }
   const lines = new LineCounter();
@@ -159,7 +158,6 @@ export function joinErrors(
   return new InputFileError(headline + more.join(''), position, {
     code: kind.code,
     ...(hint === undefined ? {} : { hint }),
-    definite: true,
   });
 }
 

@@ -85,7 +85,7 @@ function rethrowAfterStart(error: unknown): never {
   if (!(error instanceof UsageError) || error.code === 'worker-not-started') throw error;
   const note = 'The worker command was started. Any changes that it made have not been undone.';
   const hint = error.hint === undefined ? note : `${error.hint}\n${note}`;
-  throw new UsageError(error.message, { code: error.code, hint, cause: error });
+  throw new UsageError(error.message, { code: error.code, hint, cause: error, definite: false });
 }
 
 function commandOf({ worker }: ExecutionRequest['scenario']): WorkerCommand {

@@ -114,7 +114,6 @@ export function parseScenario(
     throw new UsageError(`"${file}" is an application file, not a scenario`, {
       code: scenarioFile.code,
       hint: `Run it with: fencepost test ${shellQuote(file)} --lab`,
-      definite: true,
     });
   }
   const source = readYaml(text, file, scenarioFile);

@@ -19,7 +19,6 @@ export function withoutExclusion(scenario: Scenario): Scenario {
       {
         code: 'protocol-target',
         hint: 'run it on a lock service, for example with --matrix redis',
-        definite: true,
       },
     );
   }

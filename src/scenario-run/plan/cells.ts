@@ -112,7 +112,6 @@ function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
   throw new UsageError(`the custom worker of scenario ${name} does not support ${kind}`, {
     code: 'protocol-target',
     hint: `use a target from worker.targets in the scenario: ${worker.targets.join(', ')}`,
-    definite: true,
   });
 }
 
@@ -126,7 +125,6 @@ function requireRunDatabase({ name, worker }: Scenario, live: boolean): void {
     {
       code: 'protocol-target',
       hint: 'select a lock server instead, such as with --matrix redis',
-      definite: true,
     },
   );
 }

@@ -134,7 +134,6 @@ export function requireSamePlan(
   throw new UsageError(`the plan in "${file}" does not match its hash`, {
     code: 'bad-plan',
     hint: 'the plan was edited, or written by another version of fencepost; run the original scenarios instead',
-    definite: true,
   });
 }
 
@@ -157,6 +156,5 @@ function badPlan(message: string): UsageError {
   return new UsageError(message, {
     code: 'bad-plan',
     hint: 'specify the plan.json file in a run folder',
-    definite: true,
   });
 }

@@ -110,7 +110,6 @@ function fencedTwice(scenario: string, protocol: string): UsageError {
     {
       code: 'fenced-twice',
       hint: 'remove lock.fence, or use a protocol without a fence (protocol: unfenced)',
-      definite: true,
     },
   );
 }

@@ -19,7 +19,6 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
     {
       code: 'fault-unavailable',
       hint: 'use another target, or remove these steps',
-      definite: true,
     },
   );
 }

@@ -37,7 +37,6 @@ export function requireCapabilities(
   throw new UsageError(`scenario ${scenario.name}: ${reasons.join('; ')}`, {
     code: 'worker-lacks',
     hint: 'remove these steps, or implement them and list them in "honours" of the worker\'s ready message',
-    definite: true,
   });
 }
 

@@ -137,7 +137,6 @@ async function readRows(
   throw new UsageError(`the database refused the query: ${stringToText(answer.reply.error)}`, {
     code: 'bad-query',
     hint: 'write the query as one SELECT without side effects',
-    definite: true,
   });
 }
 

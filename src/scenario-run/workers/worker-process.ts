@@ -98,7 +98,6 @@ export class WorkerProcess implements WorkerHandle {
         code: 'worker-not-started',
         hint: 'check that the worker command can be run in the folder of the scenario file',
         cause,
-        definite: true,
       });
     }
     const pid = this.#child.pid ?? 0;
@@ -130,7 +129,7 @@ export class WorkerProcess implements WorkerHandle {
     if (broken !== undefined) {
       const { code, message, hint = '' } = broken;
       const first = `the worker's first output line must be: {"type":"ready","version":${init.version},"workerId":"${init.workerId}","pid":…,"honours":[…]}`;
-      throw new UsageError(message, { code, hint: `${first}\n${hint}`, definite: true });
+      throw new UsageError(message, { code, hint: `${first}\n${hint}` });
     }
     const stderr = this.#stderr.slice(-5).join('\n');
     const how =

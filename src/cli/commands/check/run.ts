@@ -61,7 +61,6 @@ export async function checkHistories(
     throw new UsageError('no history given', {
       code: 'no-history',
       hint: 'fencepost check FILE…, or - for stdin; --schema prints the format',
-      definite: true,
     });
   }
   const invariants = options.invariant?.map((text) => ({

@@ -81,14 +81,12 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
         throw new UsageError(`unknown checklist point "${name}"`, {
           code: 'bad-answer',
           hint,
-          definite: true,
         });
       }
       if (text.trim().length >= minAnswerLength) return [id, text.trim()] as const;
       throw new UsageError(`--answer ${name}: "${text}" is too short`, {
         code: 'bad-answer',
         hint: `Write ${name}=TEXT with at least ${minAnswerLength} characters.`,
-        definite: true,
       });
     }),
   );
@@ -166,7 +164,7 @@ function checkGiven({ service, who, expires }: ChecklistInitOptions): void {
 function checkValue(value: string | undefined, { flag, fault }: Question): void {
   const wrong = value === undefined ? undefined : fault(value.trim());
   if (wrong === undefined) return;
-  throw new UsageError(`${flag}: ${wrong}`, { code: 'bad-value', definite: true });
+  throw new UsageError(`${flag}: ${wrong}`, { code: 'bad-value' });
 }
 
 /** Returns the flag's value, or prompts until the answer is valid. */
@@ -176,7 +174,7 @@ async function given(value: string | undefined, question: Question, io: Io): Pro
   if (!io.inIsTerminal) {
     const hint = `Add ${flag}.`;
     const message = `${flag} is missing, and there is no terminal for a prompt`;
-    throw new UsageError(message, { code: 'no-terminal', hint, definite: true });
+    throw new UsageError(message, { code: 'no-terminal', hint });
   }
   for (;;) {
     const answer = (await askLine(text, io)).trim();
@@ -215,6 +213,5 @@ function unwritable(file: string, cause: unknown): UsageError {
     code: 'checklist-file',
     hint: there ? 'Use --force to overwrite it.' : 'Choose another path.',
     cause,
-    definite: true,
   });
 }

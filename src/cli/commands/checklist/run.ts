@@ -73,7 +73,6 @@ async function readChecklist(file: string): Promise<string> {
       code: 'checklist-file',
       hint: 'Check the path, or create a file with: fencepost checklist init',
       cause,
-      definite: true,
     });
   }
 }

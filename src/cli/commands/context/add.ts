@@ -79,7 +79,6 @@ function refusePassword(url: string): void {
     {
       code: 'password-in-url',
       hint: 'remove the password, and add --password-env VARIABLE, --password-file FILE or --password-command COMMAND',
-      definite: true,
     },
   );
 }
@@ -98,7 +97,6 @@ function releaseAccount(
   throw new UsageError('a release password is specified without a release account', {
     code: 'release-username',
     hint: 'add --release-username NAME',
-    definite: true,
   });
 }
 
@@ -113,7 +111,6 @@ function placeOf(
     throw new UsageError(`${flags} cannot be used together; choose one password source`, {
       code: 'two-passwords',
       hint: 'remove one of the options',
-      definite: true,
     });
   }
   const [kind, value] = given[0] ?? [];
@@ -139,7 +136,6 @@ function pairs(
       throw new UsageError(`${flag} "${word}" is not in the form KEY=VALUE`, {
         code: 'bad-pair',
         hint: `write ${flag} ${example}`,
-        definite: true,
       });
     }),
   );

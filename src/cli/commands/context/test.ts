@@ -51,7 +51,6 @@ export async function testContexts(
     throw new UsageError(`there are no contexts in ${all.file}`, {
       code: 'no-contexts',
       hint: '`fencepost context add NAME URL` creates one',
-      definite: true,
     });
   }
   const contexts = requested.map((name) => contextNamed(name, all));

@@ -66,6 +66,5 @@ function refuseResourceAlone({ resource }: HistoryOptions): void {
   throw new UsageError('--resource requires --events', {
     code: 'resource-without-events',
     hint: 'add --events FILE',
-    definite: true,
   });
 }

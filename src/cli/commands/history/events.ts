@@ -99,7 +99,6 @@ function seenBy(
       {
         code: 'no-wall-clock',
         hint: 'add "startedAt" (the RFC 3339 time at atNs 0) to the header of the events file, or write atNs as Unix time',
-        definite: true,
       },
     );
   }
@@ -186,6 +185,5 @@ function notNamed(name: string, known: readonly string[]): UsageError {
       known.length === 0
         ? 'the file contains no lock events; check the --events path'
         : `locks in the file include: ${printable(some)}`,
-    definite: true,
   });
 }

@@ -35,7 +35,6 @@ export async function recordedFrom(
     throw new UsageError(`the recording "${file}" is empty`, {
       code: 'empty-recording',
       hint: 'create a recording with `fencepost watch --record FILE`',
-      definite: true,
     });
   }
   return {

@@ -166,7 +166,6 @@ function registerDown(lab: Command, io: Io): void {
         throw new UsageError(`"${id}" and --all cannot be used together`, {
           code: 'which-lab',
           hint: 'remove one of the options',
-          definite: true,
         });
       }
       const chosen = await chooseLabs(io.env, { id, all: options.all === true });

@@ -71,7 +71,6 @@ export async function verifyLog(
       {
         code: 'verify-all',
         hint: 'omit the name: fencepost log --verify',
-        definite: true,
       },
     );
   }
@@ -106,7 +105,6 @@ async function readLog({ auditLog }: LogOptions, io: Io): Promise<ReadLog> {
     throw new UsageError(`"${file}" cannot be read: ${systemReason(error)}`, {
       code: 'unreadable-file',
       hint: 'specify the release log with --audit-log FILE',
-      definite: true,
     });
   }
 }

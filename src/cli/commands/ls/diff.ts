@@ -78,7 +78,6 @@ function refuseUnfit(options: ListOptions): void {
   throw new UsageError(`${flag} cannot be used with --diff`, {
     code: 'unfit-for-diff',
     hint: 'remove one of the two options; to compare fewer locks, use a PATTERN argument or --convention',
-    definite: true,
   });
 }
 
@@ -88,7 +87,6 @@ async function capturedSides(capture: Capture, fits: Filter): Promise<readonly S
     throw new UsageError('--diff cannot compare a capture that was saved with --stuck', {
       code: 'unfit-for-diff',
       hint: 'save a capture without --stuck',
-      definite: true,
     });
   }
   const sides = targets.map(({ display, clusterId }): Side => {
@@ -212,7 +210,6 @@ function requireSameKind(old: Side, now: Side): void {
   throw new UsageError(`${now.target} cannot be compared with a capture of ${old.target}`, {
     code: 'unfit-for-diff',
     hint: 'use the target that the capture was saved from, or another capture of that target',
-    definite: true,
   });
 }
 

@@ -127,7 +127,6 @@ export function refuseLiveOptions(options: ListOptions): void {
       {
         code: 'from-a-capture',
         hint: 'remove one of the two options',
-        definite: true,
       },
     );
   }

@@ -38,14 +38,12 @@ export async function listLocks(
     throw new UsageError('--force requires --save', {
       code: 'force-without-save',
       hint: 'add --save FILE, or remove --force',
-      definite: true,
     });
   }
   if (options.observe !== undefined && options.stuck !== true) {
     throw new UsageError('--observe requires --stuck', {
       code: 'observe-without-stuck',
       hint: 'add --stuck, or remove --observe',
-      definite: true,
     });
   }
   if (options.diff !== undefined) {
@@ -101,7 +99,6 @@ function savedQuery(
     {
       code: 'mixed-capture',
       hint: 'save each context separately, or set the same patterns for all with --pattern',
-      definite: true,
     },
   );
 }

@@ -120,7 +120,6 @@ function checkWhole({ state, limit }: ListOptions): void {
   throw new UsageError(`${flag} cannot be used with --save: the capture would be incomplete`, {
     code: 'partial-capture',
     hint: `save without ${flag}, then filter the capture: fencepost ls --from FILE ${flag} …`,
-    definite: true,
   });
 }
 

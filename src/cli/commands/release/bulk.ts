@@ -94,7 +94,6 @@ function notConfirmed(message: string, hint: string): GuardRefused {
   return new GuardRefused(message, {
     code: 'not-confirmed',
     hint: `nothing was deleted; ${hint}`,
-    definite: true,
   });
 }
 

@@ -19,7 +19,6 @@ export async function askMissingReason(
   throw new GuardRefused('a reason is required, because the holder may still be running', {
     code: 'no-reason',
     hint: 'nothing was deleted; enter a ticket, or what you checked',
-    definite: true,
   });
 }
 

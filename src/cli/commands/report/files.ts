@@ -21,7 +21,6 @@ export function requirePlaces({ junit, summary }: Pick<RunOptions, 'junit' | 'su
     throw new UsageError(`cannot write "${file ?? ''}" of ${flag}: ${reason}`, {
       code: 'bad-out',
       hint: 'choose a file in an existing folder; nothing was run',
-      definite: true,
     });
   }
 }

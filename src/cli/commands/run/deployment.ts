@@ -124,7 +124,6 @@ export async function chooseDeployment(
     throw new UsageError('no servers were specified', {
       code: 'no-target',
       hint: 'add --lab for temporary servers, or --target redis://HOST:PORT',
-      definite: true,
     });
   }
   const chosen = await namedTarget(options, io);
@@ -176,6 +175,5 @@ function columnOf(catalog: ChaosCatalog, word: string, kinds: readonly TargetKin
   throw new UsageError(`"${word}" is not a valid --matrix value`, {
     code: 'unknown-column',
     hint: `use one of ${known.join(', ')}, or KIND/PROTOCOL`,
-    definite: true,
   });
 }

@@ -4,7 +4,7 @@ import type { TargetOptions } from '../../target-options.ts';
 import type { RunOptions } from './options.ts';
 
 export function usage(code: string, message: string, hint: string): UsageError {
-  return new UsageError(message, { code, hint, definite: true });
+  return new UsageError(message, { code, hint });
 }
 
 export function namesServers({ target, context }: TargetOptions): boolean {

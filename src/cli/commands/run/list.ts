@@ -22,7 +22,6 @@ export async function listRun(
     throw new UsageError(`--list does not support the format ${output}`, {
       code: 'list-format',
       hint: 'omit -o, or use -o json',
-      definite: true,
     });
   }
   const catalog = await chaosCatalog();

@@ -74,6 +74,5 @@ export async function confirmOnTerminal(hint: string, io: Io): Promise<void> {
   throw new GuardRefused('not confirmed; nothing was changed', {
     code: 'not-confirmed',
     hint,
-    definite: true,
   });
 }

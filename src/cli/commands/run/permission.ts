@@ -130,7 +130,6 @@ export async function requirePermission(
       {
         code: 'chaos-refused',
         hint: 'meet the requirements listed above, or use --lab',
-        definite: true,
       },
     );
   }

@@ -38,7 +38,6 @@ export function readScenarios(
   throw new UsageError(`no scenario's name matches --filter "${filter}"`, {
     code: 'no-scenario',
     hint: `available scenarios: ${names}`,
-    definite: true,
   });
 }
 
@@ -53,7 +52,6 @@ function requireUniqueNames(scenarios: readonly ScenarioSource[], files: readonl
     throw new UsageError(`"${other}" and "${file}" both have the scenario name "${name}"`, {
       code: 'same-name',
       hint: 'rename one of them; to run a scenario several times, use --repeat',
-      definite: true,
     });
   });
 }
@@ -70,7 +68,6 @@ function filesOf(path: string): readonly string[] {
   throw new UsageError(`there is no scenario in the folder "${path}"`, {
     code: 'no-scenario',
     hint: 'scenarios are .yaml files; subfolders are not searched',
-    definite: true,
   });
 }
 
@@ -86,7 +83,6 @@ function readScenario(catalog: ChaosCatalog, file: string): ScenarioSource {
     throw new UsageError(`"${file}" is a run plan, not a scenario`, {
       code: 'no-scenario',
       hint: `to run it again: fencepost run --plan ${shellQuote(file)}`,
-      definite: true,
     });
   }
   let text: string;
@@ -97,7 +93,6 @@ function readScenario(catalog: ChaosCatalog, file: string): ScenarioSource {
       code: 'no-scenario',
       hint: `${nearShipped(file)}give the path of a YAML file, or the name of a scenario that \`fencepost run --list\` lists`,
       cause,
-      definite: true,
     });
   }
   return { text, scenario: toScenario(catalog, text, file) };

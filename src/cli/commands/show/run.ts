@@ -88,7 +88,6 @@ async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockC
     return new LockChanged(`"${ref.name}": no such lock on the replica ${backend.display}`, {
       code: 'no-such-lock',
       hint: 'it is unknown whether the lock is held; run the command on the primary',
-      definite: true,
     });
   }
   const meant = await perhapsMeant(ref.name, backend, io.signal);
@@ -97,7 +96,6 @@ async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockC
     hint:
       meant ??
       'the lock may have been released or may have expired, or its format may need a convention; check the name with `fencepost ls`',
-    definite: true,
   });
 }
 

@@ -120,5 +120,5 @@ function headersOf(lines: readonly string[], body: string, secrets: Secrets): Tr
 }
 
 function badInput(message: string, hint: string): UsageError {
-  return new UsageError(message, { code: 'bad-option', hint, definite: true });
+  return new UsageError(message, { code: 'bad-option', hint });
 }

@@ -21,7 +21,6 @@ export async function writeStarterFile(
     throw new UsageError('--setup, --trigger, --body and --header require --detect', {
       code: 'bad-option',
       hint: 'Add --detect.',
-      definite: true,
     });
   }
   writeAppFile(starterText(command, dirname(resolve(file))), options);

@@ -90,7 +90,6 @@ async function checkOtherLocks(
     throw new GuardRefused(message, {
       code: 'lock-in-use',
       hint: 'Use --lab for a temporary lock service. To use this one, add --override other-clients=REASON.',
-      definite: true,
     });
   }
   warn(message, io);

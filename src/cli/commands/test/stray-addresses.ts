@@ -29,7 +29,6 @@ export function strayAddresses(request: Request, chosen: readonly Endpoint[]): r
     throw new UsageError(`"${name}" is never passed to the program, and ${describe(address)}`, {
       code: 'dependency-not-passed',
       hint: `The program and the setup steps would write to that server. Add to app.env: ${address.variable}: \${${name}.${field}}`,
-      definite: true,
     });
   }
   return [...new Set(stray.map(describe))];

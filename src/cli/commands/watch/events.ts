@@ -87,7 +87,6 @@ function eventLines(): LineDecoder {
       new UsageError(`cannot read the events: ${reason}`, {
         code: 'unreadable-events',
         hint: 'write one JSON object per line; see `fencepost check --schema`',
-        definite: true,
       }),
   );
   return (chunk) =>
@@ -99,6 +98,5 @@ function unreadable(file: string, cause: unknown): UsageError {
     code: 'unreadable-events',
     hint: 'pass a file of application events to --events, or - for stdin',
     cause,
-    definite: true,
   });
 }

@@ -85,7 +85,6 @@ function formOf({ output }: WatchOptions, io: Io): Form {
   throw new UsageError('-o screen requires an interactive terminal', {
     code: 'no-terminal',
     hint: 'use -o text or -o jsonl',
-    definite: true,
   });
 }
 

@@ -29,7 +29,6 @@ export async function openSinks(
     throw new UsageError(`--${without} requires --metrics`, {
       code: `${without}-without-metrics`,
       hint: 'add --metrics :9464',
-      definite: true,
     });
   }
   const sinks: WatchSink[] = [];

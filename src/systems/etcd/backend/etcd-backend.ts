@@ -33,7 +33,6 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
     throw new UsageError(`"${displayTarget(target)}" has a path`, {
       code: 'bad-target',
       hint: 'etcd URLs take no path: pass the prefix to the command, as in fencepost ls "/locks/*"',
-      definite: true,
     });
   }
   const conventions = selectConventions(etcdConventions, options);

@@ -203,7 +203,6 @@ function wrongLayout(name: Text, convention: EtcdConvention): UsageError {
     {
       code: 'wrong-type',
       hint: 'run the command without --convention to see what the record is',
-      definite: true,
     },
   );
 }

@@ -32,7 +32,7 @@ export function requireWholeDeployment(facts: TopologyFacts, target: string): vo
       ? 'audit the whole cluster: --target redis+cluster://HOST:PORT'
       : 'specify the monitored primary: --target redis+sentinel://HOST:PORT/PRIMARY_NAME';
   const message = `${target} runs in ${mode} mode, and is only one server of a group`;
-  throw new UsageError(message, { code: 'audit-target', hint, definite: true });
+  throw new UsageError(message, { code: 'audit-target', hint });
 }
 
 interface OnNode {

@@ -247,7 +247,6 @@ function force(record: RedisRecord, convention: RedisConvention): Recognized {
       {
         code: 'wrong-type',
         hint: 'the key is used for other data; run the command without --convention to see it',
-        definite: true,
       },
     );
   }

@@ -186,7 +186,6 @@ export class Cluster extends ConnectionPool {
     return new UsageError(`${this.display} has no database ${this.#target.path}`, {
       code: 'bad-target',
       hint: 'Redis Cluster has only database 0. On Valkey 9 or later, check the cluster-databases setting.',
-      definite: true,
     });
   }
 
@@ -194,7 +193,6 @@ export class Cluster extends ConnectionPool {
     return new UsageError(`${displayEndpoint(endpoint)} is not a node of a Redis Cluster`, {
       code: 'not-a-cluster',
       hint: 'use redis:// for a single server, redis+sentinel:// for its sentinels, redlock:// for independent ones',
-      definite: true,
     });
   }
 }

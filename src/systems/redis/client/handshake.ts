@@ -62,7 +62,6 @@ export function parseDatabase(target: Target): number {
     throw new UsageError(`"${path}" is not a Redis database number`, {
       code: 'bad-target',
       hint: `write ${target.scheme.name}://host:port${target.kind === 'redis-sentinel' ? '/PRIMARY_NAME' : ''}/0, or omit the number`,
-      definite: true,
     });
   }
   return number;

@@ -106,7 +106,6 @@ export function serverConnection(options: ClientOptions, endpoint: Endpoint): Se
     throw new UsageError(`${displayTarget(target)} has no valid database number`, {
       code: 'protocol-target',
       hint: 'put the database number after the hosts, as in redis://host:port/0',
-      definite: true,
     });
   }
   return new ServerConnection(

@@ -54,7 +54,6 @@ function connectionFor(options: ClientOptions): ServerConnection | SentinelRoute
     {
       code: 'protocol-target',
       hint: 'this lock protocol requires a redis://, redis+sentinel:// or redis+cluster:// target',
-      definite: true,
     },
   );
 }

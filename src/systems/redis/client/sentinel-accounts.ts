@@ -46,7 +46,6 @@ function unusable(what: string): UsageError {
   return new UsageError(`Sentinel password file: ${what}`, {
     code: 'password-file',
     hint: 'set sentinel-password-file= in the URL to a readable file that contains only the password',
-    definite: true,
   });
 }
 

@@ -220,7 +220,6 @@ export class Sentinel implements SessionSource {
       {
         code: 'unknown-primary',
         hint: 'the name is the first word of `sentinel monitor` in its configuration; list them: redis-cli -p PORT SENTINEL MASTERS',
-        definite: true,
       },
     );
   }
@@ -236,7 +235,6 @@ function primaryName(target: Target): string {
   throw new UsageError(`${displayTarget(target)} has no primary name`, {
     code: 'bad-target',
     hint: urlHint,
-    definite: true,
   });
 }
 

@@ -52,7 +52,6 @@ export async function openRedlockNodes(options: ClientOptions): Promise<RedlockN
     throw new UsageError(`${displayTarget(target)} is not a set of independent Redis servers`, {
       code: 'protocol-target',
       hint: 'this lock protocol requires a redlock:// target',
-      definite: true,
     });
   }
   const each = {

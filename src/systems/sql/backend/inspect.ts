@@ -87,7 +87,6 @@ function chooseOne(
         ids.length > 1
           ? `add --convention ${ids.join(' or --convention ')}`
           : 'in the conventions file, use the primary key columns as the lock name',
-      definite: true,
     });
   }
   const lock = held[0] ?? found[0];

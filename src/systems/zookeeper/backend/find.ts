@@ -52,7 +52,6 @@ function checkedPath(name: Text): string {
   throw new UsageError(`"${name}" is not a node path`, {
     code: 'bad-path',
     hint: 'paths begin with / and do not end with it, such as /locks/orders',
-    definite: true,
   });
 }
 

@@ -44,7 +44,6 @@ function jaas(user = '', password = ''): string {
     throw new UsageError('SASL requires a valid sasl-user and sasl-password', {
       code: 'bad-lab-option',
       hint: 'pass --option sasl-user=NAME (letters, digits, _ and -) and --option sasl-password=VALUE (without "${")',
-      definite: true,
     });
   }
   const module = 'org.apache.zookeeper.server.auth.DigestLoginModule';

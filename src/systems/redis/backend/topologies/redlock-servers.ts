@@ -27,7 +27,6 @@ export function refuseTwice(display: string, servers: readonly AnsweringServer[]
         {
           code: 'one-server-twice',
           hint: 'list each server once, by one of its addresses',
-          definite: true,
         },
       );
     }

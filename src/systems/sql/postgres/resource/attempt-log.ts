@@ -162,6 +162,5 @@ function badLog(reason: string, cause?: Error): UsageError {
     code: 'no-attempt-log',
     hint: 'create a table or view lock_attempts (lock text, at timestamptz, accepted boolean, and optionally fence, owner, worker, action, subject, operation_id, code)',
     cause,
-    definite: true,
   });
 }
