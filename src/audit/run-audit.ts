@@ -1,6 +1,6 @@
 /** Reads the facts once, runs the selected checks and determines the verdict. */
 import { setMaxListeners } from 'node:events';
-import type { Backend, ListTally } from '../locks/backend.ts';
+import { everyLock, type Backend, type ListTally } from '../locks/backend.ts';
 import {
   countsFrom,
   stateOf,
@@ -101,13 +101,7 @@ export async function sampleLocks(
   progress: AuditProgress = {},
   sampleMs = defaultSampleMs,
 ): Promise<Known<LockSample>> {
-  const query = {
-    pattern: undefined,
-    all: false,
-    readableOnly: true,
-    conventions: undefined,
-    ratePerSecond: undefined,
-  };
+  const query = { ...everyLock, readableOnly: true };
   const within = AbortSignal.any([signal, timeoutSignal(Math.ceil(sampleMs))]);
   // Every request in flight listens to this signal.
   setMaxListeners(0, within);

@@ -1,4 +1,5 @@
 /** Writes tables and their notes within the width of the terminal. Piped output is not changed. */
+import { asLines } from './output.ts';
 import { hang } from '../platform/terminal/width.ts';
 import { foldedTable } from '../reports/locks/fitted-table.ts';
 import type { Io } from './io.ts';
@@ -19,5 +20,5 @@ export function writeFoldedRows<Row>(
 ): Promise<void> {
   if (options.output !== 'table' || io.columns === undefined) return writeRows(listed, options, io);
   const lines = foldedTable(listed.columns, listed.rows, io.columns).slice(options.headers ? 0 : 1);
-  return io.out(lines.map((line) => `${line}\n`).join(''));
+  return io.out(asLines(lines));
 }

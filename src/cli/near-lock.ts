@@ -1,5 +1,5 @@
 /** Suggests an existing lock when a name is not found. */
-import type { Backend } from '../locks/backend.ts';
+import { everyLock, type Backend } from '../locks/backend.ts';
 import { isWholeName } from '../domain/glob.ts';
 import type { Text } from '../domain/text.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
@@ -17,13 +17,7 @@ export async function perhapsMeant(
 ): Promise<string | undefined> {
   const located = await backend.locate?.(typed, signal);
   if (located !== undefined) return located;
-  const query = {
-    pattern: undefined,
-    all: false,
-    conventions: undefined,
-    ratePerSecond: undefined,
-    withoutLeases: true,
-  };
+  const query = { ...everyLock, withoutLeases: true };
   const enough = AbortSignal.any([signal, timeoutSignal(forMs)]);
   let seen = 0;
   try {

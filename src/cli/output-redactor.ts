@@ -3,6 +3,7 @@
  * A password is matched together with its prefix. Replacing it everywhere would corrupt lock names
  * and JSON when the password is a common word, such as `redis`.
  */
+import { escapeRegExp } from '../domain/glob.ts';
 import {
   findBareCredentials,
   findPasswords,
@@ -58,7 +59,7 @@ function escapedForms(text: string): string {
     const inJson = forms.map((form) => JSON.stringify(form).slice(1, -1));
     const alternatives = [...new Set([...forms, ...inJson])]
       .sort((a, b) => b.length - a.length)
-      .map((form) => form.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+      .map(escapeRegExp);
     return `(?:${alternatives.join('|')})`;
   });
 }

@@ -144,3 +144,7 @@ export function withProgress<T>(
       ),
   );
 }
+
+export function asLines(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join('');
+}

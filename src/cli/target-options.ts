@@ -85,7 +85,7 @@ export function addConventionsOption(command: Command): Command {
  * @throws {InputFileError} a conventions or config file with errors
  */
 export async function openTarget(options: TargetOptions, io: Io): Promise<Backend> {
-  const chosen = await oneTarget(options, io);
+  const chosen = await namedTarget(options, io);
   return open(chosen, options, await loadConventions(options.conventions, io.env));
 }
 
@@ -130,8 +130,13 @@ export async function openEach(
  * Resolves the single target and its password without opening it.
  * @throws {UsageError} see `openTarget`
  */
-export function namedTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> {
-  return oneTarget(options, io);
+export async function namedTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> {
+  const [chosen, ...more] = await chosenTargets(options, io);
+  if (chosen !== undefined && more.length === 0) return chosen;
+  throw new UsageError(`this command takes one target, not ${more.length + 1}`, {
+    code: 'several-targets',
+    hint: 'select one with --target or --context',
+  });
 }
 
 /** Opens the target, passes it to `use`, and always closes it. */
@@ -140,7 +145,7 @@ export async function withTarget<T>(
   io: Io,
   use: (backend: Backend, chosen: ChosenTarget) => Promise<T>,
 ): Promise<T> {
-  const chosen = await oneTarget(options, io);
+  const chosen = await namedTarget(options, io);
   const custom = await loadConventions(options.conventions, io.env);
   const backend = await open(chosen, options, custom);
   try {
@@ -190,15 +195,6 @@ function withoutPassword(url: string): string {
   // The password may also be a query option.
   const target = parseTarget(rest);
   return target.password === undefined ? rest : urlWithoutPassword(target);
-}
-
-async function oneTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> {
-  const [chosen, ...more] = await chosenTargets(options, io);
-  if (chosen !== undefined && more.length === 0) return chosen;
-  throw new UsageError(`this command takes one target, not ${more.length + 1}`, {
-    code: 'several-targets',
-    hint: 'select one with --target or --context',
-  });
 }
 
 async function open(

@@ -20,7 +20,7 @@ export interface ErrorDetails {
   /** Stable kebab-case code for machines, e.g. `target-unreachable`. */
   readonly code: string;
   /** What to do next, one or two lines. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly cause?: unknown;
   /** Whether the failed operation definitely had no effect on the server. Default: `isDefinite`. */
   readonly definite?: boolean;
@@ -178,8 +178,7 @@ export function failedPath(error: unknown): string | undefined {
 
 /** The error of a fault that changed nothing. */
 export function notApplied(message: string, hint?: string): FaultNotApplied {
-  const details = { code: 'fault-not-applied', definite: true };
-  return new FaultNotApplied(message, hint === undefined ? details : { ...details, hint });
+  return new FaultNotApplied(message, { code: 'fault-not-applied', hint, definite: true });
 }
 
 /** For `catch`: returns an expected failure as a value. @throws any other error */

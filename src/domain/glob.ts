@@ -29,7 +29,7 @@ function toRegExp(pattern: string): string {
     if (part.startsWith('*')) out += '.*';
     else if (part === '?') out += '.';
     else if (part.length > 2 && part.startsWith('[')) out += characterClass(part);
-    else out += escape(part.length > 1 && part.startsWith('\\') ? part.slice(1) : part);
+    else out += escapeRegExp(part.length > 1 && part.startsWith('\\') ? part.slice(1) : part);
   }
   return out;
 }
@@ -49,6 +49,6 @@ function codePoint(char: string): string {
   return `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`;
 }
 
-function escape(literal: string): string {
+export function escapeRegExp(literal: string): string {
   return literal.replace(/[.*+?^${}()|[\]\\/]/gu, '\\$&');
 }

@@ -19,3 +19,9 @@ export function nearestName(word: string, candidates: Iterable<string>): string 
   const limit = Math.max(1, Math.ceil(Math.max(word.length, best?.length ?? 0) / 3));
   return bestEdits <= limit ? best : undefined;
 }
+
+/** A hint that names the nearest candidate, if there is one. */
+export function didYouMean(word: string, candidates: Iterable<string>): string | undefined {
+  const near = nearestName(word, candidates);
+  return near === undefined ? undefined : `did you mean "${near}"?`;
+}

@@ -1,7 +1,7 @@
 /** Reports the status of this user's labs, and selects and stops labs. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../domain/errors.ts';
-import { nearestName } from '../domain/nearest.ts';
+import { didYouMean } from '../domain/nearest.ts';
 import type { Environment } from '../domain/env.ts';
 import { isRunning } from './kill.ts';
 import type { LabInfo } from './lab.ts';
@@ -100,12 +100,8 @@ function findRecord(records: readonly LabRecord[], id: string): LabRecord {
   const record = records.find((each) => each.id === id);
   if (record !== undefined) return record;
   const ids = records.map((each) => each.id);
-  const nearest = nearestName(id, ids);
   throw new UsageError(`there is no lab "${id}"`, {
     code: 'unknown-lab',
-    hint:
-      nearest === undefined
-        ? 'list the running labs: fencepost lab status'
-        : `did you mean ${nearest}?`,
+    hint: didYouMean(id, ids) ?? 'list the running labs: fencepost lab status',
   });
 }

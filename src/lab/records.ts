@@ -6,6 +6,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'n
 import { dirname, join } from 'node:path';
 import writeFileAtomic from 'write-file-atomic';
 import { z } from 'zod';
+import { parseJson } from '../domain/json.ts';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import { recordsFolder, removeLabFolder } from './folders.ts';
 import type { Environment } from '../domain/env.ts';
@@ -73,12 +74,7 @@ export function readRecord(file: string): LabRecord | undefined {
 
 /** Returns undefined if the text is not a valid record. */
 export function parseRecord(text: string): LabRecord | undefined {
-  try {
-    return recordShape.safeParse(JSON.parse(text)).data;
-  } catch {
-    // Not JSON, so fencepost did not write it.
-    return undefined;
-  }
+  return recordShape.safeParse(parseJson(text)).data;
 }
 
 /** All labs of this user, oldest first. */

@@ -51,6 +51,13 @@ export interface LockQuery {
   readonly readableOnly?: boolean;
 }
 
+export const everyLock: LockQuery = {
+  pattern: undefined,
+  all: false,
+  conventions: undefined,
+  ratePerSecond: undefined,
+};
+
 /** Counters of one listing, updated while it streams. */
 export interface ListTally {
   /** Keys or nodes read. */

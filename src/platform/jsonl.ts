@@ -9,15 +9,6 @@ export function formatLine(record: object): string {
   return `${toJsonLine(record)}\n`;
 }
 
-/** Returns undefined if the line is not valid JSON. */
-export function parseLine(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 export interface Line {
   readonly text: string;
   /** 1-based. */

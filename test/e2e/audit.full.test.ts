@@ -86,6 +86,8 @@ describe('fencepost audit', () => {
   test('lists and explains its checks without a target', async () => {
     const listed = await fencepost(['audit', '--list', '--skip', 'R01'], { FENCEPOST_TARGET: '' });
     expect(listed.stdout).toMatch(/^ID +SEVERITY +CHECK +READS\nR02 /);
+    const json = await fencepost(['audit', '--list', '--check', 'R02', '-o', 'json']);
+    expect(JSON.parse(json.stdout)).toMatchObject({ schemaVersion: 1, checks: [{ id: 'R02' }] });
     const { stdout, code } = await fencepost(['audit', 'explain', 'r04']);
     expect(stdout).toMatch(/^R04 .*\n {2}why .*\n {2}reads .*maxmemory-policy.*\n {2}fix /);
     expect(code).toBe(0);

@@ -242,3 +242,10 @@ describe('release', () => {
     expect(await second.read(b)).toBeDefined();
   });
 });
+
+test.each(['/locks/../build', '/locks/./build', '/locks//build'])(
+  'rejects the path %s',
+  async (path) => {
+    expect((await run('show', path)).code).toBe(2);
+  },
+);

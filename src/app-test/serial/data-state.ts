@@ -1,4 +1,5 @@
 /** The data that a run left in the temporary servers, and its HTTP writes, as tables. */
+import { parseJson } from '../../domain/json.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import { parseText } from '../../domain/text.ts';
@@ -185,9 +186,5 @@ function flattened(row: DataRow, nameOf = (column: string): string => column): D
 
 function parsed(value: string | null): unknown {
   if (value === null || !/^[[{]/.test(value)) return value;
-  try {
-    return JSON.parse(value);
-  } catch {
-    return value;
-  }
+  return parseJson(value) ?? value;
 }

@@ -17,6 +17,7 @@ import { open } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { z } from 'zod';
+import { parseJson } from '../../domain/json.ts';
 import {
   openProcessReader,
   type ProcessIdentity,
@@ -291,13 +292,9 @@ export function readJournal(file: string): JournalState | undefined {
 }
 
 function parseLine(text: string): readonly Line[] {
-  try {
-    const parsed = lineShape.safeParse(JSON.parse(text));
-    return parsed.success ? [parsed.data] : [];
-  } catch {
-    // The line is empty or was truncated by a crash, so no action was taken.
-    return [];
-  }
+  // An invalid line is empty or was truncated by a crash, so no action was taken.
+  const { data } = lineShape.safeParse(parseJson(text));
+  return data === undefined ? [] : [data];
 }
 
 /** Returns the state of the journal's process. A stopped run cannot end its faults on time. */

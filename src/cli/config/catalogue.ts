@@ -6,7 +6,7 @@ import type { Environment } from '../../domain/env.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { stringToText } from '../../domain/text.ts';
 import { loadConventions } from './conventions-file.ts';
-import { nearestName } from '../../domain/nearest.ts';
+import { didYouMean } from '../../domain/nearest.ts';
 import { conventionCatalogs } from '../../systems/registry.ts';
 import type { ConventionInfo } from '../../locks/conventions/convention.ts';
 
@@ -52,10 +52,6 @@ export async function checkPatterns(
 }
 
 function unknownConvention(message: string, word: string, known: readonly string[]): UsageError {
-  const near = nearestName(word, known);
-  const hint =
-    near === undefined
-      ? '`fencepost conventions` lists the conventions'
-      : `did you mean "${near}"?`;
+  const hint = didYouMean(word, known) ?? '`fencepost conventions` lists the conventions';
   return new UsageError(message, { code: 'unknown-convention', hint });
 }

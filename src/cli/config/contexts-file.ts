@@ -1,7 +1,7 @@
 /** Loads the config file and looks up contexts by name. */
 import { stat } from 'node:fs/promises';
 import { UsageError } from '../../domain/errors.ts';
-import { nearestName } from '../../domain/nearest.ts';
+import { didYouMean } from '../../domain/nearest.ts';
 import type { Context, Contexts } from './contexts-schema.ts';
 import { userFilePath, readUserFile, usualPlace, type UserFile } from './user-file.ts';
 import type { Environment } from '../../domain/env.ts';
@@ -66,13 +66,12 @@ export function contextNamed(name: string, { byName, file }: ContextsFile): Cont
   const context = byName.get(name);
   if (context !== undefined) return context;
   const known = [...byName.keys()];
-  const near = nearestName(name, known);
   const all =
     known.length === 0
       ? `add it to ${file} with \`fencepost context add\`, or choose another file with --config`
       : `known: ${known.join(', ')}`;
   throw new UsageError(`unknown context "${name}"`, {
     code: 'unknown-context',
-    hint: near === undefined ? all : `did you mean "${near}"?`,
+    hint: didYouMean(name, known) ?? all,
   });
 }

@@ -1,10 +1,9 @@
 /** Schema and parser of `config.yaml`, which names targets. Unknown keys are rejected. */
 import { z } from 'zod';
-import { UsageError } from '../../domain/errors.ts';
 import { checkOwnerLink, type OwnerLink } from '../../domain/lock/owner-link.ts';
 import type { HookedServer } from '../../domain/run/server-command.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
-import { checkShape } from '../../platform/files/shapes.ts';
+import { checkShape, parseOrReject, reject } from '../../platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
@@ -63,23 +62,14 @@ const configFile: FileKind = { code: 'bad-config', consequence: 'no server was c
 
 const placeHint = '{ env: NAME }, { file: PATH } or { command: COMMAND }';
 
-const targetShape = z.string().transform((url, context): Target => {
-  try {
-    const target = parseTarget(url);
+const targetShape = z
+  .string()
+  .transform((url, context) => parseOrReject(context, () => parseTarget(url)))
+  .transform((target, context): Target => {
     if (target.password === undefined) return target;
-    const params = { hint: `specify its source: password: ${placeHint}` };
-    context.addIssue({
-      code: 'custom',
-      message: 'the URL contains a password, which cannot be stored in the config file',
-      params,
-    });
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    const { message, hint } = error;
-    context.addIssue({ code: 'custom', message, params: { hint } });
-  }
-  return z.NEVER;
-});
+    const message = 'the URL contains a password, which cannot be stored in the config file';
+    return reject(context, { message, hint: `specify its source: password: ${placeHint}` });
+  });
 
 const word = z.string().min(1);
 const name = z.string().min(1).max(200);
@@ -94,26 +84,13 @@ const placeShape = z.union([
 const passwordShape = z.unknown().transform((value, context): PasswordPlace => {
   const place = placeShape.safeParse(value);
   if (place.success) return place.data;
-  const params = { hint: placeHint };
-  context.addIssue({
-    code: 'custom',
-    message: '"password" must name a source (env, file or command), not contain the password',
-    params,
-  });
-  return z.NEVER;
+  const message = '"password" must name a source (env, file or command), not contain the password';
+  return reject(context, { message, hint: placeHint });
 });
 
 const ownerLinksShape = z.record(name, word).transform((links, context): readonly OwnerLink[] => {
   const found = Object.entries(links).map(([key, template]) => ({ name: key, template }));
-  for (const link of found) {
-    try {
-      checkOwnerLink(link);
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      const { message, hint } = error;
-      context.addIssue({ code: 'custom', message, path: [link.name], params: { hint } });
-    }
-  }
+  for (const link of found) parseOrReject(context, checkOwnerLink.bind(null, link), [link.name]);
   return found;
 });
 
@@ -122,8 +99,8 @@ const lockNamesShape = z.record(name, word).transform((found, context): readonly
   for (const one of names) {
     const message = problemOf(one);
     if (message === undefined) continue;
-    const params = { hint: "write 'order:*': 'lock:{sha256}', or {name}, {sha1}, {md5}" };
-    context.addIssue({ code: 'custom', message, path: [one.resources], params });
+    const hint = "write 'order:*': 'lock:{sha256}', or {name}, {sha1}, {md5}";
+    reject(context, { message, hint }, [one.resources]);
   }
   return names;
 });
@@ -136,9 +113,8 @@ const addressShape = z.string().transform((text, context): Endpoint => {
   const host = bracketed ?? plain;
   const port = Number(digits);
   if (host !== undefined && port >= 1 && port <= 65_535) return { host, port };
-  const params = { hint: 'write HOST:PORT, as the target or its Sentinel or Cluster names it' };
-  context.addIssue({ code: 'custom', message: `"${text}" is not a server address`, params });
-  return z.NEVER;
+  const hint = 'write HOST:PORT, as the target or its Sentinel or Cluster names it';
+  return reject(context, { message: `"${text}" is not a server address`, hint });
 });
 
 const command = z.string().min(1).max(4000).optional();

@@ -87,7 +87,7 @@ function checkEntry(name: string, entry: ContextEntry): void {
   if (first === undefined) return;
   throw new UsageError(first.message, {
     code: 'bad-context',
-    ...(first.hint === undefined ? {} : { hint: first.hint }),
+    hint: first.hint,
   });
 }
 

@@ -4,7 +4,7 @@
  * and `{sha256:32}` is the first 32 digits.
  */
 import { createHash } from 'node:crypto';
-import { globMatcher } from '../../domain/glob.ts';
+import { globMatcher, escapeRegExp } from '../../domain/glob.ts';
 import { parseText } from '../../domain/text.ts';
 
 /** A glob over resource names and the template of their lock names. */
@@ -50,13 +50,9 @@ function madeBy(template: string): RegExp {
   for (const found of template.matchAll(placeholder)) {
     const [all, kind = '', length] = found;
     const hex = kind in digits ? digits[kind as Digest] : undefined;
-    pattern += literal(template.slice(end, found.index));
+    pattern += escapeRegExp(template.slice(end, found.index));
     pattern += hex === undefined ? '.+' : `[0-9a-f]{${Math.min(hex, Number(length ?? hex))}}`;
     end = found.index + all.length;
   }
-  return new RegExp(`^${pattern}${literal(template.slice(end))}$`, 'su');
-}
-
-function literal(text: string): string {
-  return text.replace(/[.*+?^${}()|[\]\\/]/gu, '\\$&');
+  return new RegExp(`^${pattern}${escapeRegExp(template.slice(end))}$`, 'su');
 }

@@ -9,7 +9,7 @@ import {
   type AuditProfile,
   type Threshold,
 } from '../../domain/audit/profile.ts';
-import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
+import { checkShape, durationShape, unknownWord, reject } from '../../platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
@@ -48,17 +48,15 @@ const shareShape = z.union([z.string(), z.number()]).transform((value, context) 
   const percent = /^(\d{1,3}(?:\.\d+)?)\s?%$/.exec(String(value))?.[1];
   const share = percent === undefined ? Number(value) : Number(percent) / 100;
   if (share > 0 && share <= 1) return share;
-  const params = { hint: 'write 85%, or 0.85' };
-  context.addIssue({ code: 'custom', message: `"${value}" is not a valid percentage`, params });
-  return z.NEVER;
+  const hint = 'write 85%, or 0.85';
+  return reject(context, { message: `"${value}" is not a valid percentage`, hint });
 });
 
 const versionShape = z.union([z.string(), z.number()]).transform((value, context) => {
   const number = versionNumber(String(value));
   if (!Number.isNaN(number)) return number;
-  const params = { hint: "write '7.2', in quotes" };
-  context.addIssue({ code: 'custom', message: `"${value}" is not a version number`, params });
-  return z.NEVER;
+  const hint = "write '7.2', in quotes";
+  return reject(context, { message: `"${value}" is not a version number`, hint });
 });
 
 const valueShapes: Readonly<Record<Threshold['unit'], z.ZodType<number>>> = {

@@ -1,5 +1,6 @@
 /** Reads audits saved with `fencepost audit -o json`, for the checklist. */
 import { z } from 'zod';
+import { parseJson } from '../../domain/json.ts';
 import { severities } from '../../domain/audit/audit-report.ts';
 import type { SavedAudit } from '../../domain/audit/checklist.ts';
 import { systemReason, UsageError } from '../../domain/errors.ts';
@@ -52,15 +53,6 @@ function words({ state, found, wanted, reason, waiver }: z.output<typeof checkSh
     return `waived until ${waiver.expires} by ${waiver.owner}: "${waiver.reason}"; ${seen}`;
   }
   return state === 'fail' ? `${seen}; expected ${wanted ?? '?'}` : seen;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // The caller reports the error with the file name.
-    return undefined;
-  }
 }
 
 function wrong(message: string, cause: unknown): UsageError {

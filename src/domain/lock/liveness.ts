@@ -92,7 +92,7 @@ export class ObservationFailed extends TargetError {
 
   constructor(cause: TargetError, sample: RenewalSample) {
     const { message, code, hint, definite } = cause;
-    super(message, { code, definite, cause, ...(hint === undefined ? {} : { hint }) });
+    super(message, { code, definite, cause, hint });
     this.sample = sample;
   }
 }

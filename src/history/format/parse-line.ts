@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { amount } from '../../domain/amount.ts';
 import type { HistoryHeader } from '../../domain/run/event.ts';
-import { nearestName } from '../../domain/nearest.ts';
+import { didYouMean } from '../../domain/nearest.ts';
 import { describeIssue } from '../../platform/files/schema-errors.ts';
 import { isPlainText, resemblesEvent } from './foreign-content.ts';
 import { lineSchemas, type LineKind, type RawEvent } from './history-schema.ts';
@@ -58,7 +58,6 @@ function failWithoutHeader(line: HistoryLine): never {
 }
 
 function failWithUnknownKind(kind: string | undefined, line: HistoryLine): never {
-  const near = nearestName(kind ?? '', kinds);
   failAt(
     line,
     'kind',
@@ -66,9 +65,8 @@ function failWithUnknownKind(kind: string | undefined, line: HistoryLine): never
     kind === undefined ? 'the event has no kind' : `unknown kind "${kind}"`,
     {
       hint:
-        near === undefined
-          ? `put the event's fields at the top level, with "kind" set to one of ${kinds.join(', ')}`
-          : `did you mean "${near}"?`,
+        didYouMean(kind ?? '', kinds) ??
+        `put the event's fields at the top level, with "kind" set to one of ${kinds.join(', ')}`,
     },
   );
 }

@@ -3,6 +3,7 @@
  * line is accepted only if the schema would accept it with the same values. Other lines go to the
  * schema, which reports precise errors.
  */
+import { parseJson } from '../../domain/json.ts';
 import { fieldTypes, shapes, wordsByField, type FieldType } from '../model/event-fields.ts';
 import type { EventTable } from '../model/event-table.ts';
 import type { HistoryLine } from './history-line.ts';
@@ -37,12 +38,8 @@ export function addPlainEvent(table: EventTable, line: HistoryLine): boolean {
 function parseObject(text: string): Fields | undefined {
   // An exception for each line of plain text would be slow.
   if (!text.startsWith('{')) return undefined;
-  try {
-    return JSON.parse(text) as Fields;
-  } catch {
-    // The line is parsed again to report the error.
-    return undefined;
-  }
+  // An invalid line is parsed again to report the error.
+  return parseJson(text) as Fields | undefined;
 }
 
 type Validator = (value: unknown, field: number) => boolean;

@@ -11,7 +11,7 @@
  * bounded search in order-search.ts. `npm run soak` compares both with an exhaustive search.
  */
 import { UsageError } from '../../domain/errors.ts';
-import { nearestName } from '../../domain/nearest.ts';
+import { didYouMean } from '../../domain/nearest.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { Checker } from './checker.ts';
 import { noEffectWithoutGrant } from './effect-without-grant.ts';
@@ -86,11 +86,11 @@ export function parseInvariant(text: string): InvariantSpec {
   const checker = byName.get(name);
   const levels = checker?.levels ?? [];
   if (checker === undefined || (level !== undefined && !levels.includes(level))) {
-    const near = nearestName(text, [...byName.keys(), ...invariantNames()]);
     throw new UsageError(`unknown invariant "${text}"`, {
       code: 'unknown-invariant',
       hint:
-        near === undefined ? `known: ${invariantNames().join(', ')}` : `did you mean "${near}"?`,
+        didYouMean(text, [...byName.keys(), ...invariantNames()]) ??
+        `known: ${invariantNames().join(', ')}`,
     });
   }
   const chosen = level ?? levels[0];

@@ -7,7 +7,8 @@ import { open, stat } from 'node:fs/promises';
 import type { z } from 'zod';
 import type { CapturedLock, CaptureEnd, CaptureFacts } from '../../domain/lock/capture.ts';
 import { InputFileError, systemReason, UsageError } from '../../domain/errors.ts';
-import { parseLine, readLines, type Line } from '../../platform/jsonl.ts';
+import { readLines, type Line } from '../../platform/jsonl.ts';
+import { parseJson } from '../../domain/json.ts';
 import {
   captureFormat,
   captureVersion,
@@ -64,7 +65,7 @@ async function* readLocks(
   for await (const { text, number } of lines) {
     if (ended) throw bad(file, number, 'the capture has data after its end line');
     last = number;
-    const value = parseLine(text);
+    const value = parseJson(text);
     if (value === undefined) throw bad(file, number, 'this line is not JSON');
     if (kindOf(value) === 'end') {
       const end = parse(endShape, value, file, number);
@@ -105,7 +106,7 @@ async function* captureLines(file: string): AsyncGenerator<Line> {
 
 function parseHeader(line: Line | undefined, file: string): CaptureFacts {
   if (line === undefined) throw notACapture(file);
-  const value = parseLine(line.text);
+  const value = parseJson(line.text);
   const { format, schemaVersion } = fieldsOf(value);
   if (format !== captureFormat) throw notACapture(file);
   if (typeof schemaVersion === 'number' && schemaVersion > captureVersion) {

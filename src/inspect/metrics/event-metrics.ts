@@ -3,6 +3,7 @@
  * because until then its value is unknown, not 0.
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import { parseJson } from '../../domain/json.ts';
 import { lossCodes } from '../../history/model/build-grants.ts';
 import { lineSchemas, type RawEvent } from '../../history/format/history-schema.ts';
 import { parseText } from '../../domain/text.ts';
@@ -173,13 +174,8 @@ export class EventMetrics {
 }
 
 function parseLine(text: string): Invoke | Complete | Notice | 'other' | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    // Counted as rejected.
-    return undefined;
-  }
+  const value = parseJson(text);
+  if (value === undefined) return undefined;
   const kind: unknown =
     typeof value === 'object' && value !== null && 'kind' in value ? value.kind : '';
   if (kind === 'invoke') return lineSchemas.invoke.safeParse(value).data;

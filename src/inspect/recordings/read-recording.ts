@@ -4,7 +4,8 @@
  */
 import { open, type FileHandle } from 'node:fs/promises';
 import { InputFileError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
-import { parseLine, readLines } from '../../platform/jsonl.ts';
+import { readLines } from '../../platform/jsonl.ts';
+import { parseJson } from '../../domain/json.ts';
 import { olderFile } from './recording-file.ts';
 import {
   isLockLine,
@@ -150,7 +151,7 @@ class RecordingReader {
   }
 
   #parse(text: string): RecordingLine | undefined {
-    const value = parseLine(text);
+    const value = parseJson(text);
     if (!this.#known) this.#checkKind(value);
     return recordingLine.safeParse(value).data;
   }

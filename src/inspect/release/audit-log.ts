@@ -10,7 +10,8 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { isSameCluster } from '../../domain/lock/cluster-id.ts';
 import { systemReason } from '../../domain/errors.ts';
-import { appendLines, formatLine, parseLine } from '../../platform/jsonl.ts';
+import { appendLines, formatLine } from '../../platform/jsonl.ts';
+import { parseJson } from '../../domain/json.ts';
 import { withFileLock } from '../../platform/files/file-lock.ts';
 import { tellCommand } from './tell-command.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
@@ -229,7 +230,7 @@ export function readChain(text: string): AuditChain {
     const day = /^\{"at":"(\d{4}-\d\d-\d\d)/.exec(row)?.[1] ?? '?';
     const number = (perDay.get(day) ?? 0) + 1;
     perDay.set(day, number);
-    const parsed = lineShape.safeParse(parseLine(row)).data;
+    const parsed = lineShape.safeParse(parseJson(row)).data;
     if (parsed?.previous !== lastDigest) brokenAt ??= index + 1;
     if (parsed !== undefined) lines.push({ ...parsed, place: placeWord({ day, number }) });
     lastDigest = digest(row);

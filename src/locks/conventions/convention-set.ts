@@ -6,7 +6,7 @@
 import { UsageError } from '../../domain/errors.ts';
 import { defaultLockPatterns, globMatcher } from '../../domain/glob.ts';
 import type { ConventionId } from '../../domain/lock/lock.ts';
-import { nearestName } from '../../domain/nearest.ts';
+import { didYouMean } from '../../domain/nearest.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { ConventionInfo } from './convention.ts';
 import { lockNameTest, type LockNameTest } from './lock-names.ts';
@@ -76,11 +76,9 @@ export class ConventionSet<C extends ConventionInfo> {
     const found = this.every.find((convention) => convention.id === id);
     if (found !== undefined) return found;
     const ids = this.every.map((convention) => convention.id);
-    const near = nearestName(id, ids);
     throw new UsageError(`"${id}" is not a convention of this lock service`, {
       code: 'unknown-convention',
-      hint:
-        near === undefined ? `available conventions: ${ids.join(', ')}` : `did you mean "${near}"?`,
+      hint: didYouMean(id, ids) ?? `available conventions: ${ids.join(', ')}`,
     });
   }
 }

@@ -1,7 +1,7 @@
 /** Turns zod issues into messages that name the key, the value and the fix. */
 import { z } from 'zod';
 import { amount } from '../../domain/amount.ts';
-import { nearestName } from '../../domain/nearest.ts';
+import { didYouMean } from '../../domain/nearest.ts';
 import type { Path, FileProblem } from './yaml-source.ts';
 
 type Issue = z.core.$ZodIssue;
@@ -31,9 +31,7 @@ export function describeIssue(
   }
   const actual = valueAt(value, issue.path);
   const hint = path.length === 0 && actual === null ? undefined : hintFor(issue, actual);
-  return [
-    { path, message: messageFor(issue, actual, path), ...(hint === undefined ? {} : { hint }) },
-  ];
+  return [{ path, message: messageFor(issue, actual, path), hint }];
 }
 
 /** The issues of the only branch of a union that has the type of the value. */
@@ -166,8 +164,8 @@ function typeHint(expected: string, actual: unknown): string | undefined {
 }
 
 export function suggest(word: string | undefined, known: readonly string[]): string {
-  const nearest = word === undefined ? undefined : nearestName(word, known);
-  return nearest === undefined ? `known: ${known.join(', ')}` : `did you mean "${nearest}"?`;
+  const near = word === undefined ? undefined : didYouMean(word, known);
+  return near ?? `known: ${known.join(', ')}`;
 }
 
 function show(value: unknown): string {

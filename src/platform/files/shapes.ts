@@ -14,18 +14,30 @@ export const durationShape = unitShape(parseDuration);
 /** A duration that is used as a wait time. */
 export const waitShape = unitShape(parseWait);
 
+/** Rejects the value of a `transform`, or its member at `path`. */
+export function reject(
+  context: z.RefinementCtx,
+  { message, hint }: Pick<FileProblem, 'message' | 'hint'>,
+  path: string[] = [],
+): never {
+  context.addIssue({ code: 'custom', message, path, params: { hint } });
+  return z.NEVER;
+}
+
+/** Rejects the value if `parse` throws a `UsageError`. */
+export function parseOrReject<T>(context: z.RefinementCtx, parse: () => T, path?: string[]): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return reject(context, error, path);
+  }
+}
+
 function unitShape<T>(parse: (text: string) => T): z.ZodType<T, string | number> {
   return z
     .union([z.string(), z.number()], 'write a duration such as 30s')
-    .transform((value, context) => {
-      try {
-        return parse(String(value));
-      } catch (error) {
-        if (!(error instanceof UsageError)) throw error;
-        context.addIssue({ code: 'custom', message: error.message, params: { hint: error.hint } });
-        return z.NEVER;
-      }
-    });
+    .transform((value, context) => parseOrReject(context, () => parse(String(value))));
 }
 
 /**

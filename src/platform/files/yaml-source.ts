@@ -32,7 +32,7 @@ export interface FileProblem {
   /** Points to the key of the last path part instead of its value. */
   readonly atKey?: boolean;
   readonly message: string;
-  readonly hint?: string;
+  readonly hint?: string | undefined;
 }
 
 export interface YamlSource {
@@ -137,7 +137,7 @@ export function joinErrors(
   problems: readonly {
     readonly position: SourcePosition;
     readonly message: string;
-    readonly hint?: string;
+    readonly hint?: string | undefined;
   }[],
   kind: FileKind,
 ): InputFileError {
@@ -157,7 +157,7 @@ export function joinErrors(
   const hint = rest.length === 0 ? first?.hint : `${sorted.length} errors; ${kind.consequence}`;
   return new InputFileError(headline + more.join(''), position, {
     code: kind.code,
-    ...(hint === undefined ? {} : { hint }),
+    hint,
   });
 }
 

@@ -1,4 +1,5 @@
 /** Renders check descriptions for `audit --list` and `audit explain`. */
+import { schemaVersion, toJsonText } from '../../platform/terminal/json.ts';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { versionWord, type Threshold } from '../../domain/audit/profile.ts';
@@ -14,6 +15,11 @@ export function renderCheckList(checks: readonly CheckDescription[]): readonly s
   ];
   const layout = new ColumnLayout(columns, checks);
   return [layout.heading(), ...checks.map((check) => layout.line(check))];
+}
+
+export function checkListJson(checks: readonly CheckDescription[]): string {
+  const listed = checks.map(({ id, severity, title, reads }) => ({ id, severity, title, reads }));
+  return toJsonText({ schemaVersion, checks: listed });
 }
 
 /** The lines of `audit explain`. */

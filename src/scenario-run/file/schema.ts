@@ -123,7 +123,7 @@ export function parseScenario(
       problems.map(({ path, atKey, message, hint }) => ({
         position: source.positionOf(path, atKey),
         message,
-        ...(hint === undefined ? {} : { hint }),
+        hint,
       })),
       scenarioFile,
     );

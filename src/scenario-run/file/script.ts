@@ -25,7 +25,7 @@ export function checkScript(
   const active = new Map<string, Step & { kind: 'fault' }>();
   for (const [index, step] of steps.entries()) {
     const complain = (message: string, hint?: string): void => {
-      problems.push({ path: ['steps', index], message, ...(hint === undefined ? {} : { hint }) });
+      problems.push({ path: ['steps', index], message, hint });
     };
     if (step.kind === 'wait') continue;
     if (step.kind === 'end-fault') endFault(step, active, lives, complain);

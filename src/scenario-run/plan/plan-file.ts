@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { parseJson } from '../../domain/json.ts';
 import { systemReason, UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { planRun, type CellPlan, type MatrixColumn, type RunPlan } from './plan.ts';
@@ -144,12 +145,7 @@ function readJson(file: string): unknown {
   } catch (cause) {
     throw badPlan(`cannot read the plan "${file}": ${systemReason(cause)}`);
   }
-  try {
-    return JSON.parse(text);
-  } catch {
-    // The caller reports the invalid plan.
-    return undefined;
-  }
+  return parseJson(text);
 }
 
 function badPlan(message: string): UsageError {

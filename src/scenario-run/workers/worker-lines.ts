@@ -1,5 +1,6 @@
 /** The controller's side of the worker protocol: message parsing and the JSON Schema. */
 import { z } from 'zod';
+import { parseJson } from '../../domain/json.ts';
 import { stringToText } from '../../domain/text.ts';
 import { checkExactShape, entriesOf } from '../../platform/files/shapes.ts';
 import type { FileProblem } from '../../platform/files/yaml-source.ts';
@@ -13,12 +14,8 @@ import {
 
 /** Returns the parsed message or an error text. The same defect always gives the same text. */
 export function readMessage(line: string): WorkerMessage | string {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return `a line is not JSON: "${stringToText(line.slice(0, 80))}"`;
-  }
+  const value = parseJson(line);
+  if (value === undefined) return `a line is not JSON: "${stringToText(line.slice(0, 80))}"`;
   const problems: FileProblem[] = [];
   const message = checkExactShape(workerMessage, value, [], problems);
   if (message !== undefined) return message;

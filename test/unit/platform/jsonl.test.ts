@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, test, vi } from 'vitest';
-import { formatLine, parseLine, readLines } from '../../../src/platform/jsonl.ts';
+import { formatLine, readLines } from '../../../src/platform/jsonl.ts';
+import { parseJson } from '../../../src/domain/json.ts';
 
 async function read(
   chunks: readonly Buffer[],
@@ -11,7 +12,7 @@ async function read(
   const options = { maxLineMib: 1, strictUtf8, invalidLine, onTruncated };
   const records: unknown[] = [];
   for await (const { text } of readLines(Readable.from(chunks), options))
-    records.push(parseLine(text));
+    records.push(parseJson(text));
   return records;
 }
 

@@ -1,6 +1,6 @@
 /** `fencepost clean`: options and wiring. */
+import { addGuardedActOptions } from '../../shared-options.ts';
 import type { RegisterCommand } from '../command.ts';
-import { commandValue, listValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { ActOptions } from '../../release-consent.ts';
@@ -31,25 +31,8 @@ export const registerClean: RegisterCommand = (program, io, setExit) => {
       '--expect <token>',
       'remove the entries only if they have not changed since `show` printed this token',
     )
-    .option('--confirm <name>', "the lock's name, to confirm without a terminal")
-    .option(
-      '--override <guard=reason>',
-      'override a failed guard (safety check) and log the reason',
-      listValue,
-    )
-    .option('--reason <text>', 'reason or ticket for the release log')
-    .option(
-      '--pattern <glob>',
-      'treat keys whose names match this glob as locks (repeatable)',
-      listValue,
-    )
-    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
-    .option('--audit-log <file>', 'append a record of the removal to this release log')
-    .option(
-      '--audit-copy <command>',
-      'also send each new release log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
-      commandValue,
-    );
+    .option('--confirm <name>', "the lock's name, to confirm without a terminal");
+  addGuardedActOptions(command);
   addOutputOption(command, ['text', 'json']);
   addConventionsOption(command);
   addTargetOptions(command)

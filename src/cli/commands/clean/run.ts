@@ -20,7 +20,7 @@ import { hang } from '../../../platform/terminal/width.ts';
 import type { Io } from '../../io.ts';
 import { namedLock } from '../../lock-name.ts';
 import { cleanCommand } from '../../next-command.ts';
-import { paintFor, progressOn, ticking } from '../../output.ts';
+import { paintFor, progressOn, ticking, asLines } from '../../output.ts';
 import {
   requestedAction,
   contextRules,
@@ -112,10 +112,7 @@ async function execute(
     await io.tell(`${toJsonText(document)}\n`);
   } else {
     await io.tell(
-      outcomeLines(plan, report)
-        .flatMap((line) => hang(line, 11, io.columns))
-        .map((line) => `${line}\n`)
-        .join(''),
+      asLines(outcomeLines(plan, report).flatMap((line) => hang(line, 11, io.columns))),
     );
   }
   return report.exitCode;
@@ -148,7 +145,7 @@ async function showPlan(plan: CleanPlan, options: ActOptions, io: Io): Promise<v
     },
     await paintFor(io),
   );
-  await io.out(lines.map((line) => `${line}\n`).join(''));
+  await io.out(asLines(lines));
 }
 
 function planJson(plan: CleanPlan): object {

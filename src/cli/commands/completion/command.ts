@@ -1,5 +1,6 @@
 /** `fencepost completion SHELL`, and the hidden command that its scripts call at each Tab. */
 import { Argument } from 'commander';
+import { asLines } from '../../output.ts';
 import type { RegisterCommand } from '../command.ts';
 import { completionScript, shells } from './complete-scripts.ts';
 
@@ -37,6 +38,6 @@ export const registerComplete: RegisterCommand = (program, io) => {
         const { askFor } = await import('./complete-values.ts');
         candidates = await askFor(candidates, words, io);
       }
-      await io.out(candidates.map((line) => `${line}\n`).join(''));
+      await io.out(asLines(candidates));
     });
 };

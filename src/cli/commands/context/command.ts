@@ -1,5 +1,6 @@
 /** `fencepost context`: options and wiring of its subcommands. */
 import { Option, type Command } from 'commander';
+import { patternOption } from '../../shared-options.ts';
 import type { ExitCode } from '../../../domain/errors.ts';
 import type { Io } from '../../io.ts';
 import { listValue, wordsValue } from '../../option-values.ts';
@@ -153,11 +154,7 @@ function registerAdd(context: Command, io: Io): void {
         'recognize only these lock formats, from `fencepost conventions` (comma-separated or repeatable)',
       ).argParser(wordsValue),
     )
-    .option(
-      '--pattern <glob>',
-      'treat keys whose names match this glob as locks (repeatable)',
-      listValue,
-    )
+    .addOption(patternOption())
     .option(
       '--fence-key <glob=key>',
       'for locks that match the glob, the etcd key in which `release` raises the minimum valid fencing token (repeatable)',

@@ -1,5 +1,5 @@
 /** Implements `context test`: reports each account's permissions and any missing evidence. */
-import type { Backend } from '../../../locks/backend.ts';
+import { everyLock, type Backend } from '../../../locks/backend.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import { contextNamed } from '../../config/contexts-file.ts';
 import { exitCodes, FencepostError, UsageError, type ExitCode } from '../../../domain/errors.ts';
@@ -94,16 +94,7 @@ async function testOne(context: Context, options: TestContextsOptions, io: Io): 
 }
 
 async function poll(backend: Backend, io: Io): Promise<Pick<Tested, 'locks' | 'hidden' | 'holes'>> {
-  const listing = backend.list(
-    {
-      pattern: undefined,
-      all: false,
-      conventions: undefined,
-      ratePerSecond: undefined,
-      withoutLeases: true,
-    },
-    io.signal,
-  );
+  const listing = backend.list({ ...everyLock, withoutLeases: true }, io.signal);
   let locks = 0;
   const stream = listing.locks[Symbol.asyncIterator]();
   while (locks < maxLocks && (await stream.next()).done !== true) locks += 1;

@@ -1,4 +1,5 @@
 /** `fencepost history`: options and wiring. */
+import { conventionOption } from '../../shared-options.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import type { RegisterCommand } from '../command.ts';
 import { countValue } from '../../option-values.ts';
@@ -36,7 +37,7 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
       'List the past and current holders of a lock and their fencing tokens, oldest first.',
     )
     .argument('<name>', 'lock name as printed by `ls`, or CONTEXT/NAME')
-    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
+    .addOption(conventionOption())
     .option('--events <file>', 'build a timeline of the lock from this file of application events')
     .option(
       '--resource <url>',

@@ -4,7 +4,7 @@ import { lockStates } from '../../../reports/locks/words.ts';
 import type { RegisterCommand } from '../command.ts';
 import { choiceListValue, countValue, observeValue, patternValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
-import { addRecordOptions } from '../../record-options.ts';
+import { addRecordOptions } from '../../shared-options.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { ListOptions } from './options.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '../../../reports/locks/list.ts';
 import type { Column } from '../../../platform/terminal/table.ts';
 import type { Io } from '../../io.ts';
-import { paintFor, type LineWriter, type ProgressLine } from '../../output.ts';
+import { paintFor, type LineWriter, type ProgressLine, asLines } from '../../output.ts';
 import { writeNotes } from '../../fitted-output.ts';
 import { fitTable, hasValue, type FittedTable } from '../../../reports/locks/fitted-table.ts';
 import { displayWidth } from '../../../platform/terminal/width.ts';
@@ -219,7 +219,7 @@ class TableSink implements ListingSink {
       previous === undefined || (io.outIsTerminal && previous !== layout.heading());
     const lines = page.map((lock) => layout.line(lock));
     if (headers && needsHeader) lines.unshift(layout.heading());
-    return this.#place.writer.text(lines.map((line) => `${line}\n`).join(''));
+    return this.#place.writer.text(asLines(lines));
   }
 
   #fit(page: readonly ListedLock[]): FittedTable<ListedLock> {

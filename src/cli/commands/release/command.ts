@@ -1,7 +1,8 @@
 /** `fencepost release`: options and wiring. */
 import { Option, type Command } from 'commander';
+import { addGuardedActOptions } from '../../shared-options.ts';
 import type { RegisterCommand } from '../command.ts';
-import { commandValue, durationValue, listValue, observeValue } from '../../option-values.ts';
+import { commandValue, durationValue, observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { ReleaseCommandOptions } from './options.ts';
@@ -34,6 +35,7 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
     )
     .argument('[name]', 'lock name as printed by `ls`, or CONTEXT/NAME; patterns are not allowed');
   addReleaseOptions(command);
+  addGuardedActOptions(command);
   addOutputOption(command, ['text', 'json']);
   addConventionsOption(command);
   addTargetOptions(command)
@@ -57,12 +59,6 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
 function addReleaseOptions(command: Command): void {
   command
     .option('--execute', 'release the lock instead of only printing the plan')
-    .option(
-      '--override <guard=reason>',
-      'override a failed guard (safety check) and log the reason',
-      listValue,
-    )
-    .option('--reason <text>', 'reason or ticket for the release log')
     .addOption(
       new Option('--from <file>', 'release the locks saved by `ls --save`').conflicts(
         singleLockOptions,
@@ -76,12 +72,6 @@ function addReleaseOptions(command: Command): void {
       '--confirm <name>',
       "confirm without a prompt: give the lock's name or, with --from, the number of locks",
     )
-    .option(
-      '--pattern <glob>',
-      'treat keys whose names match this glob as locks (repeatable)',
-      listValue,
-    )
-    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
     .option('--holder <owner>', 'the holder to release, if there are several')
     .option(
       '--observe <duration>',
@@ -117,12 +107,6 @@ function addSideEffectOptions(command: Command): void {
     .option(
       '--notify <command>',
       'before releasing, run this command with the new minimum fencing token as JSON on stdin; cancel the release if it fails',
-      commandValue,
-    )
-    .option('--audit-log <file>', 'append a record of the release to this log file')
-    .option(
-      '--audit-copy <command>',
-      'also send each new release log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
     );
 }

@@ -15,7 +15,7 @@ import { planLines, type ShownGuard } from '../../../reports/locks/release-plan.
 import { hang, hangFields } from '../../../platform/terminal/width.ts';
 import type { Io } from '../../io.ts';
 import { endBlockerCommand, releaseCommand } from '../../next-command.ts';
-import { paintFor } from '../../output.ts';
+import { paintFor, asLines } from '../../output.ts';
 import type { ActOptions } from '../../release-consent.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 
@@ -48,7 +48,7 @@ export async function showPlan(
     },
     await paintFor(io),
   );
-  await io.out(lines.map((line) => `${line}\n`).join(''));
+  await io.out(asLines(lines));
 }
 
 /** The passed guards that describe the lock and its holder. */
@@ -194,11 +194,7 @@ export async function showOutcome(
     await io.tell(`${toJsonText(document)}\n`);
     return;
   }
-  await io.tell(
-    outcomeLines(plan, report, io.columns)
-      .map((line) => `${line}\n`)
-      .join(''),
-  );
+  await io.tell(asLines(outcomeLines(plan, report, io.columns)));
 }
 
 function outcomeLines(

@@ -1,12 +1,7 @@
 /** `fencepost run`: options and wiring of chaos scenarios. */
 import { Option, type Command } from 'commander';
-import {
-  countValue,
-  durationValue,
-  listValue,
-  shardValue,
-  wordsValue,
-} from '../../option-values.ts';
+import { addJobOptions } from '../../shared-options.ts';
+import { countValue, wordsValue } from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
 import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
@@ -29,15 +24,6 @@ and every control run (the scenario without one protection) fails as expected.
 Missing evidence makes a run inconclusive (exit code 3). The seed determines
 the plan, but not the timing of processes.`;
 
-function shardOption(): Option {
-  return new Option(
-    '--shard <shard>',
-    'split the scenarios into N parts and run part I; `report` merges the results',
-  )
-    .argParser(shardValue)
-    .conflicts(['plan', 'list']);
-}
-
 export const registerRun: RegisterCommand = (program, io, setExit) => {
   const command: Command = program
     .command('run')
@@ -46,6 +32,7 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
     )
     .argument('[scenario...]', 'scenario files (YAML), folders, or names from --list');
   addRunOptions(command);
+  addJobOptions(command, 'scenarios', 'plan');
   addOutputOption(command, runFormats);
   addTargetOptions(command)
     .addHelpText('after', examples)
@@ -75,7 +62,6 @@ function addRunOptions(command: Command): void {
     .option('--plan <file>', 'repeat the run described by a plan.json file')
     .option('--list', 'list the scenarios and their requirements (default: the built-in ones)')
     .option('--filter <glob>', 'run only the scenarios whose name matches')
-    .addOption(shardOption())
     .option('--seed <seed>', 'seed for random choices (default: from the scenario, or random)')
     .addOption(
       new Option('--repeat <n>', 'number of times to run each scenario')
@@ -84,11 +70,7 @@ function addRunOptions(command: Command): void {
     )
     .option('--vary-seed', 'use and print a different seed for each repetition')
     .option('--shrink', 'after a violation, find the fewest steps that reproduce it')
-    .option('--out <folder>', 'folder for results', 'fencepost-runs')
-    .option('--junit <file>', 'also write JUnit XML to this file')
-    .option('--summary <file>', 'also write a Markdown summary to this file')
     .option('--fail-fast', 'stop after the first scenario that fails')
-    .option('--deadline <duration>', 'stop and clean up after this time (exit 3)', durationValue)
     .option(
       '--resource <url>',
       "PostgreSQL database that the scenario's workers write to under the lock (also: FENCEPOST_RESOURCE; default: an embedded database)",
@@ -97,11 +79,6 @@ function addRunOptions(command: Command): void {
       '--allow <fault>',
       'allow this fault on the servers of --context; the context must have `chaos: allowed`',
       wordsValue,
-    )
-    .option(
-      '--override <guard=reason>',
-      'override a safety check of the target, with a reason',
-      listValue,
     )
     .option(
       '--no-controls',

@@ -1,6 +1,7 @@
 /** `fencepost show`: options and wiring. */
+import { patternOption, conventionOption } from '../../shared-options.ts';
 import type { RegisterCommand } from '../command.ts';
-import { observeValue, listValue } from '../../option-values.ts';
+import { observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { ShowOptions } from './run.ts';
@@ -25,12 +26,8 @@ export const registerShow: RegisterCommand = (program, io, setExit) => {
       'Show the details of one lock, and observe its lease to check whether the holder is alive.',
     )
     .argument('<name>', 'lock name as printed by `ls`, or CONTEXT/NAME')
-    .option(
-      '--pattern <glob>',
-      'treat records whose names match this glob as locks (repeatable)',
-      listValue,
-    )
-    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
+    .addOption(patternOption())
+    .addOption(conventionOption())
     .option('--holder <owner>', 'select one holder by owner token if the lock has several')
     .option(
       '--observe <duration>',

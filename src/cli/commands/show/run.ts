@@ -26,7 +26,7 @@ import { namedLock } from '../../lock-name.ts';
 import { lockRef, type LockRefOptions } from '../../lock-ref.ts';
 import { perhapsMeant } from '../../near-lock.ts';
 import { cleanCommand, planReleaseCommand, releaseCommand } from '../../next-command.ts';
-import { paintFor, withProgress } from '../../output.ts';
+import { paintFor, withProgress, asLines } from '../../output.ts';
 import { isReplica } from '../../../inspect/release/presence.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedSentences } from '../history/recorded.ts';
@@ -199,7 +199,7 @@ async function render(
   if (options.output === 'text') {
     const shown = { ...seen, liveness, ...nextCommands(lock, sample, options) };
     const lines = await showText(shown, await paintFor(io), io.columns);
-    await io.out(lines.map((line) => `${line}\n`).join(''));
+    await io.out(asLines(lines));
     return;
   }
   const grants = {

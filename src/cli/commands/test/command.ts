@@ -1,15 +1,9 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { addJobOptions } from '../../shared-options.ts';
 import { appFaultChoices, appFaultNames } from '../../../domain/run/app-faults.ts';
 import { trialVariants } from '../../../domain/run/app-report.ts';
-import {
-  choiceListValue,
-  countValue,
-  durationValue,
-  shardValue,
-  listValue,
-  wordsValue,
-} from '../../option-values.ts';
+import { choiceListValue, countValue, wordsValue } from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
 import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
@@ -67,15 +61,6 @@ function faultsValue(text: string, before: readonly string[] | undefined): reado
   return text.split(',').reduce((faults, name) => add(name.trim(), faults), before ?? []);
 }
 
-function shardOption(): Option {
-  return new Option(
-    '--shard <shard>',
-    'split the trials into N parts and run part I; `report` merges the results',
-  )
-    .argParser(shardValue)
-    .conflicts(['only', 'list']);
-}
-
 export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
@@ -85,6 +70,7 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     .argument('[file]', 'application file', defaultAppFile);
   addTestOptions(command);
   addRunOptions(command);
+  addJobOptions(command, 'trials', 'only');
   addTargetOptions(addOutputOption(command, runFormats))
     .addHelpText('after', details)
     .action(async (file: string, options: TestOptions) => {
@@ -132,7 +118,6 @@ function addTestOptions(command: Command): void {
         .argParser(trialValue)
         .conflicts('list'),
     )
-    .addOption(shardOption())
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
     .option(
       '--allow-writes <name>',
@@ -151,11 +136,6 @@ function addTestOptions(command: Command): void {
       '--allow <fault>',
       'allow this fault to be injected into the servers selected by --context',
       wordsValue,
-    )
-    .option(
-      '--override <guard=reason>',
-      'override a failed safety check of the target, with a reason',
-      listValue,
     );
 }
 
@@ -180,9 +160,5 @@ function addRunOptions(command: Command): void {
       1,
     )
     .option('--fail-fast', 'stop at the first confirmed violation')
-    .option('--deadline <duration>', 'stop and clean up after this time', durationValue)
-    .option('--dry-run', 'validate the file and print the plan without starting anything')
-    .option('--out <folder>', 'folder for results', 'fencepost-runs')
-    .option('--junit <file>', 'also write JUnit XML to this file')
-    .option('--summary <file>', 'also write a Markdown summary to this file');
+    .option('--dry-run', 'validate the file and print the plan without starting anything');
 }

@@ -1,5 +1,6 @@
 /** Looks for other clients' locks on a live lock service before `setup` can delete them. */
 import { resolve } from 'node:path';
+import { everyLock } from '../../../locks/backend.ts';
 import type { AppFile } from '../../../app-test/file/read.ts';
 import { allSteps } from '../../../app-test/file/schema.ts';
 import { scriptText } from '../../../chaos/store/fingerprint.ts';
@@ -24,7 +25,6 @@ export interface OtherLocks {
 
 const maxNames = 5;
 const maxSearchMs = 5000;
-const everyLock = { pattern: undefined, all: false, conventions: undefined };
 const maxRecordsPerSecond = 50_000;
 
 /** No instance has started yet, so every held lock belongs to another client. */

@@ -11,7 +11,7 @@ import {
   listValue,
   patternValue,
 } from '../../option-values.ts';
-import { addRecordOptions } from '../../record-options.ts';
+import { addRecordOptions } from '../../shared-options.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { WatchOptions } from './options.ts';
 

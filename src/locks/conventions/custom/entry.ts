@@ -64,7 +64,7 @@ export class FileEntry {
     this.#problems.push({
       path: [...this.#path, ...path],
       message,
-      ...(hint === undefined ? {} : { hint }),
+      hint,
     });
   }
 

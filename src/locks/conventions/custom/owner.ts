@@ -1,4 +1,5 @@
 /** Extracts the owner from a custom convention's record. Never throws on any input. */
+import { parseJson } from '../../../domain/json.ts';
 import type { Holder, OwnerPlace } from '../../../domain/lock/holder.ts';
 import { known, mapKnown, type Known } from '../../../domain/known.ts';
 import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
@@ -56,20 +57,11 @@ function placeIn(captures: Captures): Known<OwnerPlace> | undefined {
 }
 
 function atPath(value: Text, path: readonly string[]): Text | undefined {
-  let at: unknown = parseJson(value);
+  let at: unknown = parseJson(new TextDecoder().decode(textToBytes(value)));
   for (const step of path) {
     if (typeof at !== 'object' || at === null) return undefined;
     at = new Map<string, unknown>(Object.entries(at)).get(step);
   }
   if (typeof at === 'string') return stringToText(at);
   return typeof at === 'number' ? stringToText(String(at)) : undefined;
-}
-
-function parseJson(value: Text): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(textToBytes(value)));
-  } catch {
-    // Not JSON, so the convention does not match.
-    return undefined;
-  }
 }

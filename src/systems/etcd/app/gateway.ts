@@ -4,6 +4,7 @@
  * @see https://etcd.io/docs/v3.5/dev-guide/api_grpc_gateway/
  */
 import { z } from 'zod';
+import { parseJson } from '../../../domain/json.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type { ApiCall, DecodedReply } from '../../../proxy/http-proxy.ts';
 import { httpReply } from '../../../proxy/http-wire.ts';
@@ -29,7 +30,7 @@ export function decodeGatewayCall(path: string, body: Buffer, routes?: ProxyRout
 
 function keysOf(body: Buffer): readonly string[] {
   const keys: string[] = [];
-  parseJson(body, (field, value) => {
+  parseJson(body.toString(), (field, value) => {
     if (['key', 'name'].includes(field) && typeof value === 'string')
       keys.push(bytesToText(Buffer.from(value, 'base64')));
     return value;
@@ -38,30 +39,21 @@ function keysOf(body: Buffer): readonly string[] {
 }
 
 function decodeTxn(body: Buffer): DecodedReply {
-  const failed = txnReply.safeParse(parseJson(body)).data?.succeeded === false;
+  const failed = txnReply.safeParse(parseJson(body.toString())).data?.succeeded === false;
   return { body, reply: failed ? comparisonFailed : accepted };
 }
 
 function decodeGrant(body: Buffer): DecodedReply {
-  const { data } = grantReply.safeParse(parseJson(body));
+  const { data } = grantReply.safeParse(parseJson(body.toString()));
   const session = data && { id: data.ID, timeoutMs: data.TTL * 1000 };
   return { body, reply: { ...accepted, ...(session && { session }) } };
 }
 
 function rewriteMembers(body: Buffer, routes: ProxyRoutes): DecodedReply {
-  const list = parseJson(body, (field, value) =>
+  const list = parseJson(body.toString(), (field, value) =>
     field === 'clientURLs' && Array.isArray(value)
       ? value.map((url) => proxyUrl(String(url), routes))
       : value,
   );
   return { body: list === undefined ? body : Buffer.from(JSON.stringify(list)), reply: accepted };
-}
-
-/** @returns undefined for invalid JSON, which the server rejects, and for a stream of messages */
-function parseJson(body: Buffer, reviver?: (field: string, value: unknown) => unknown): unknown {
-  try {
-    return JSON.parse(body.toString(), reviver);
-  } catch {
-    return undefined;
-  }
 }

@@ -48,10 +48,10 @@ async function complete({ session }: FindContext, found: Found): Promise<Found> 
 
 function checkedPath(name: Text): string {
   const path = rawPath(name);
-  if (/^\/(?:[^/]+(?:\/[^/]+)*)?$/.test(path)) return path;
+  if (path === '/' || /^(?:\/(?!\.\.?(?:\/|$))[^/]+)+$/.test(path)) return path;
   throw new UsageError(`"${name}" is not a node path`, {
     code: 'bad-path',
-    hint: 'paths begin with / and do not end with it, such as /locks/orders',
+    hint: 'paths begin with /, do not end with it, and have no . or .. element, such as /locks/orders',
   });
 }
 

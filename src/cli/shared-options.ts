@@ -1,0 +1,67 @@
+/** Options that several commands have with the same meaning. */
+import { Option, type Command } from 'commander';
+import { commandValue, durationValue, listValue, shardValue, wordsValue } from './option-values.ts';
+
+export function patternOption(): Option {
+  const about = 'treat records whose names match this glob as locks (repeatable)';
+  return new Option('--pattern <glob>', about).argParser(listValue);
+}
+
+export function conventionOption(): Option {
+  const about = 'lock format, from `fencepost conventions` (default: detect)';
+  return new Option('--convention <id>', about);
+}
+
+/** For `ls` and `watch`. */
+export function addRecordOptions(command: Command): Command {
+  return command
+    .option('--all', 'include records that are not recognized as locks')
+    .addOption(patternOption().default(undefined, 'the words lock, mutex, lease, leader'))
+    .addOption(
+      new Option(
+        '--convention <ids>',
+        'include only locks in these formats, from `fencepost conventions` (comma-separated or repeatable)',
+      ).argParser(wordsValue),
+    );
+}
+
+/** For `release` and `clean`. */
+export function addGuardedActOptions(command: Command): Command {
+  return command
+    .option(
+      '--override <guard=reason>',
+      'override a failed guard (safety check) and log the reason',
+      listValue,
+    )
+    .option('--reason <text>', 'reason or ticket for the release log')
+    .addOption(patternOption())
+    .addOption(conventionOption())
+    .option('--audit-log <file>', 'release log file to append to')
+    .option(
+      '--audit-copy <command>',
+      'also send each new release log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
+      commandValue,
+    );
+}
+
+/**
+ * For `run` and `test`.
+ * @param parts what a shard is made of
+ * @param selector the option that selects parts in another way
+ */
+export function addJobOptions(command: Command, parts: string, selector: string): Command {
+  const aboutShard = `split the ${parts} into N parts and run part I; \`report\` merges the results`;
+  return command
+    .addOption(
+      new Option('--shard <shard>', aboutShard).argParser(shardValue).conflicts([selector, 'list']),
+    )
+    .option('--deadline <duration>', 'stop and clean up after this time (exit 3)', durationValue)
+    .option('--out <folder>', 'folder for results', 'fencepost-runs')
+    .option('--junit <file>', 'also write JUnit XML to this file')
+    .option('--summary <file>', 'also write a Markdown summary to this file')
+    .option(
+      '--override <guard=reason>',
+      'override a failed safety check of the target, with a reason',
+      listValue,
+    );
+}
