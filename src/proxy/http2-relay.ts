@@ -30,7 +30,7 @@ import type { Direction, RequestAction, TcpProxyOptions, WorkerProxy } from './p
 
 export interface Http2RelayOptions extends Pick<
   TcpProxyOptions,
-  'name' | 'upstream' | 'tls' | 'workerTls' | 'originNs'
+  'name' | 'upstream' | 'tls' | 'workerTls'
 > {
   /** Classifies a request. Returns undefined for handshakes, watches and reads. */
   readonly requestAction: (request: RequestFrame) => RequestAction | undefined;
@@ -41,7 +41,7 @@ export interface Http2RelayOptions extends Pick<
 /** Listens on a free port of 127.0.0.1. */
 export async function startHttp2Relay(
   options: Http2RelayOptions,
-  faults = new ProxyFaults(options.name, options.originNs),
+  faults = new ProxyFaults(),
 ): Promise<WorkerProxy> {
   const sessions = new Set<RelaySession>();
   const halves = new Halves(sessions);
@@ -82,7 +82,6 @@ export async function startHttp2Relay(
     },
     counters: (direction) => faults.counters(direction),
     upstreamAddresses: () => [...sessions].flatMap((session) => session.upstreamAddress ?? []),
-    evidence: () => faults.evidence(),
     async close() {
       faults.close();
       for (const session of sessions) session.destroy();

@@ -1,8 +1,7 @@
 /**
  * The drops, cuts, delays and counters of a proxy. They are independent of the transport, so that
- * all proxies apply and prove faults in the same way.
+ * all proxies apply and count faults in the same way.
  */
-import type { Evidence } from '../domain/lock/evidence.ts';
 import type {
   ArmedDrop,
   Direction,
@@ -30,33 +29,22 @@ interface Armed {
 
 type Counters = { -readonly [Name in keyof DirectionCounters]: DirectionCounters[Name] };
 
-interface Cut {
-  readonly direction: Direction | 'both';
-  readonly before: Readonly<Record<Direction, Counters>>;
-  readonly sinceNs: bigint;
-}
-
 interface State {
   readonly counters: Record<Direction, Counters>;
   readonly delayMs: Record<Direction, number>;
   readonly armed: Armed[];
-  readonly past: Evidence[];
-  cut: Cut | undefined;
+  cut: Direction | 'both' | undefined;
 }
 
 const directions = ['to-server', 'to-worker'] as const;
 
 export class ProxyFaults {
-  readonly #name: string;
-  readonly #originNs: bigint;
   readonly #state: State;
   /** Bytes received by this listener alone. */
   readonly listenerBytes: Record<Direction, number> = { 'to-server': 0, 'to-worker': 0 };
 
   /** @param shared another listener of the same proxy, with the same faults and counters */
-  constructor(name: string, originNs: bigint, shared?: ProxyFaults) {
-    this.#name = name;
-    this.#originNs = originNs;
+  constructor(shared?: ProxyFaults) {
     this.#state = shared === undefined ? initialState() : shared.#state;
   }
 
@@ -76,19 +64,11 @@ export class ProxyFaults {
   }
 
   cut(direction: Direction | 'both'): void {
-    this.#endCut();
-    const before = {
-      'to-server': { ...this.#state.counters['to-server'] },
-      'to-worker': { ...this.#state.counters['to-worker'] },
-    };
-    this.#state.cut = { direction, before, sinceNs: process.hrtime.bigint() };
+    this.#state.cut = direction;
   }
 
   delay(direction: Direction, delayMs: number): void {
     this.#state.delayMs[direction] = delayMs;
-    if (delayMs > 0) {
-      this.#note(`every frame ${direction} waits ${delayMs} ms`, 'a delay was active', true);
-    }
   }
 
   delayMs(direction: Direction): number {
@@ -96,15 +76,12 @@ export class ProxyFaults {
   }
 
   heal(): void {
-    this.#endCut();
+    this.#state.cut = undefined;
     for (const direction of directions) this.#state.delayMs[direction] = 0;
   }
 
   isCut(direction: Direction): boolean {
-    return (
-      this.#state.cut !== undefined &&
-      (this.#state.cut.direction === 'both' || this.#state.cut.direction === direction)
-    );
+    return this.#state.cut === 'both' || this.#state.cut === direction;
   }
 
   counters(direction: Direction): DirectionCounters {
@@ -133,7 +110,7 @@ export class ProxyFaults {
   request(action: RequestAction | undefined): ProxiedExchange | undefined {
     const hit = this.#match(action);
     if (hit?.rule.what !== 'request') return { requestBytesForwarded: 0, drop: hit };
-    this.#dropped(hit, {
+    hit.settle({
       rule: hit.rule,
       requestBytesForwarded: 0,
       replyBytesReceived: 0,
@@ -149,7 +126,7 @@ export class ProxyFaults {
    */
   reply(bytes: number, exchange: ProxiedExchange | undefined): boolean {
     if (exchange?.drop === undefined) return true;
-    this.#dropped(exchange.drop, {
+    exchange.drop.settle({
       rule: exchange.drop.rule,
       requestBytesForwarded: exchange.requestBytesForwarded,
       replyBytesReceived: bytes,
@@ -168,16 +145,9 @@ export class ProxyFaults {
     return true;
   }
 
-  /** Evidence of past faults, and of the active cut so far. */
-  evidence(): readonly Evidence[] {
-    return this.#state.cut === undefined
-      ? [...this.#state.past]
-      : [...this.#state.past, this.#cutEvidence(this.#state.cut)];
-  }
-
   /** Ends the cut and disarms all rules. */
   close(): void {
-    this.#endCut();
+    this.#state.cut = undefined;
     for (const armed of [...this.#state.armed]) this.#disarm(armed);
   }
 
@@ -200,69 +170,6 @@ export class ProxyFaults {
     armed.over = true;
     armed.settle(undefined);
   }
-
-  #dropped(armed: Armed, hit: Dropped): void {
-    const { rule, requestBytesForwarded: request, replyBytesReceived: reply } = hit;
-    const what = rule.action ?? 'any';
-    if (rule.what === 'request') {
-      this.#note(`one ${what} request dropped`, 'the server never received the request', true);
-    } else {
-      const fact = `one ${what} exchange: ${request} request bytes forwarded, ${reply} reply bytes received, 0 forwarded`;
-      this.#note(fact, 'the request arrived and its reply was lost', request > 0 && reply > 0);
-    }
-    armed.settle(hit);
-  }
-
-  #endCut(): void {
-    if (this.#state.cut === undefined) return;
-    this.#state.past.push(this.#cutEvidence(this.#state.cut));
-    this.#state.cut = undefined;
-  }
-
-  /**
-   * A cut is proven only if it dropped traffic and the open direction lost none. If only replies
-   * are cut, requests must have passed. The reverse is not required, because dropped requests get
-   * no reply.
-   */
-  #cutEvidence(cut: Cut): Evidence {
-    const since = (direction: Direction): { forwarded: number; dropped: number } => ({
-      forwarded:
-        this.#state.counters[direction].bytesForwarded - cut.before[direction].bytesForwarded,
-      dropped: this.#state.counters[direction].bytesDropped - cut.before[direction].bytesDropped,
-    });
-    const cutDirections = cut.direction === 'both' ? directions : [cut.direction];
-    const openDirections = directions.filter(
-      (direction) => !cutDirections.some((other) => other === direction),
-    );
-    const stopped = cutDirections.every((direction) => since(direction).forwarded === 0);
-    const tried = cutDirections.some((direction) => since(direction).dropped > 0);
-    const passed = openDirections.every(
-      (direction) =>
-        since(direction).dropped === 0 &&
-        (direction === 'to-worker' || since(direction).forwarded > 0),
-    );
-    const fact = directions
-      .map(
-        (direction) =>
-          `${direction}: ${since(direction).forwarded} bytes forwarded, ${since(direction).dropped} dropped`,
-      )
-      .join('; ');
-    return {
-      source: `proxy ${this.#name}`,
-      atNs: cut.sinceNs - this.#originNs,
-      fact,
-      proves:
-        cut.direction === 'both'
-          ? 'nothing passed'
-          : `nothing passed ${cut.direction}, the other direction was open`,
-      holds: stopped && tried && passed,
-    };
-  }
-
-  #note(fact: string, proves: string, holds: boolean): void {
-    const atNs = process.hrtime.bigint() - this.#originNs;
-    this.#state.past.push({ source: `proxy ${this.#name}`, atNs, fact, proves, holds });
-  }
 }
 
 function initialState(): State {
@@ -270,7 +177,6 @@ function initialState(): State {
     counters: { 'to-server': noBytes(), 'to-worker': noBytes() },
     delayMs: { 'to-server': 0, 'to-worker': 0 },
     armed: [],
-    past: [],
     cut: undefined,
   };
 }

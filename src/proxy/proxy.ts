@@ -4,7 +4,6 @@
  * for byte streams split by a `Framing`.
  */
 import type { ConnectionOptions } from 'node:tls';
-import type { Evidence } from '../domain/lock/evidence.ts';
 import type { Endpoint } from '../domain/target.ts';
 import type { Tap, TapOutput } from './tap.ts';
 import type { Framing } from './framing.ts';
@@ -80,8 +79,6 @@ export interface WorkerProxy {
   counters(direction: Direction): DirectionCounters;
   /** Local addresses of the upstream connections, which the server should list as its clients. */
   upstreamAddresses(): readonly string[];
-  /** The evidence so far: one entry per dropped frame, cut and delay. */
-  evidence(): readonly Evidence[];
   close(): Promise<void>;
 }
 
@@ -105,6 +102,4 @@ export interface TcpProxyOptions {
   readonly tap?: (output: TapOutput) => Tap;
   /** Classifies a request. Returns undefined for handshakes, pings and reads. */
   readonly requestAction: (frame: Uint8Array) => RequestAction | undefined;
-  /** Start of the run in monotonic ns. Evidence times are relative to it. */
-  readonly originNs: bigint;
 }

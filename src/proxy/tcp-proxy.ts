@@ -4,7 +4,6 @@
  */
 import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import type { Evidence } from '../domain/lock/evidence.ts';
 import { displayEndpoint } from '../domain/target.ts';
 import { listenOnLoopback } from './listen.ts';
 import { rawFraming } from './framing.ts';
@@ -18,7 +17,7 @@ import type { ArmedDrop, Direction, DropRule, TcpProxyOptions, WorkerProxy } fro
 /** Listens on a free port of 127.0.0.1. */
 export async function startTcpProxy(
   options: TcpProxyOptions,
-  faults = new ProxyFaults(options.name, options.originNs),
+  faults = new ProxyFaults(),
 ): Promise<WorkerProxy> {
   const connections = new Set<ProxyConnection>();
   const halves = new Halves(connections);
@@ -56,7 +55,6 @@ export async function startTcpProxy(
       [...connections].flatMap(({ upstreamAddress }) =>
         upstreamAddress === undefined ? [] : [displayEndpoint(upstreamAddress)],
       ),
-    evidence: (): readonly Evidence[] => faults.evidence(),
     async close() {
       faults.close();
       for (const connection of connections) connection.destroy();
@@ -74,7 +72,6 @@ export function tcpWireProxy(newCodec: (routes?: ProxyRoutes) => WireCodec): Ope
       tls,
       framing: rawFraming,
       requestAction: () => undefined,
-      originNs: process.hrtime.bigint(),
       tap: (output) => new Tap(newCodec(routes), gate, output),
     });
 }

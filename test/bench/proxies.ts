@@ -25,7 +25,7 @@ export const proxies: Bench = {
         const protocol = await openProtocol('unfenced', parseTarget(lab.target).kind);
         for (const share of shares) {
           const name = `${system}, p${share * 100}`;
-          const through = await openServiceProxies('A', parseTarget(lab.target), protocol.wire, 0n);
+          const through = await openServiceProxies('A', parseTarget(lab.target), protocol.wire);
           const direct = contestant('directly', protocol, lab.target, sizes.requests, share);
           const proxied = contestant('by its proxy', protocol, through.url, sizes.requests, share);
           const goal = system !== 'etcd' && share === 0.99 ? framedGoal : {};

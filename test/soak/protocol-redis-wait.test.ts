@@ -29,7 +29,7 @@ describe.each(['redis-wait-fenced', 'redis-wait'])('protocol %s without its repl
   beforeEach(async () => {
     const target = parseTarget(lab.target);
     const protocol = await openProtocol(id, target.kind);
-    const opened = await openServiceProxies('A', target, protocol.wire, 0n);
+    const opened = await openServiceProxies('A', target, protocol.wire);
     proxies = opened.proxies;
     const context = { requestTimeoutMs: 1000, clientName: 'fencepost-test', mutation: undefined };
     client = await protocol.connect({ ...context, target: parseTarget(opened.url) });

@@ -86,8 +86,7 @@ export async function prepareEnvironment(
   const observer = await openObserver(request, prefix, undoing);
   const notes = await steadyState(request, observer, `${prefix}/steady-state`);
   const resource = database ?? (await openResource(request, undoing));
-  const originNs = process.hrtime.bigint();
-  const recorder = new HistoryRecorder(headerOf(request), originNs);
+  const recorder = new HistoryRecorder(headerOf(request), process.hrtime.bigint());
   const watch = watchOf(request, { observer, lock, recorder });
   const others = watchOthers(request, { observer, prefix, recorder });
   // Workers are slow to start, so check for Ctrl-C first.
@@ -96,7 +95,7 @@ export async function prepareEnvironment(
   undoing.push('worker pool', () => pool.close());
   let attempts = 0;
   const nextAttempt = (): number => (attempts += 1);
-  const sharedContext = { ...execution, pool, resource, recorder, originNs, nextAttempt };
+  const sharedContext = { ...execution, pool, resource, recorder, nextAttempt };
   const started = await Promise.all(scenario.workers.map((id) => startActor(id, sharedContext)));
   const support = context.catalog.supportOf(request.target.kind);
   const bypass = new BypassCheck(started, [watch, ...others.values()], support);

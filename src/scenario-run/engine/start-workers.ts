@@ -55,8 +55,7 @@ export async function queryWorker(execution: WorkersOfExecution): Promise<void> 
   const { scenario, protocol, target } = request;
   if (scenario.worker === undefined) return;
   const id = scenario.workers[0] ?? 'worker';
-  const origin = process.hrtime.bigint();
-  const proxies = await startWorkerProxies(id, target, protocol, noResource, origin, route);
+  const proxies = await startWorkerProxies(id, target, protocol, noResource, route);
   undoing.push('proxies of the validation worker', () => proxies.close());
   const pool = createWorkerPool();
   const init = initMessage(id, execution, proxies);
@@ -96,18 +95,17 @@ interface Context extends WorkersOfExecution {
   readonly pool: WorkerPool;
   readonly resource: ResourceServer;
   readonly recorder: HistoryRecorder;
-  readonly originNs: bigint;
   /** Returns the next attempt number, across all workers of the execution. */
   readonly nextAttempt: () => number;
 }
 
 /** @throws {TargetError} when the worker does not come up */
 export async function startActor(id: string, sharedContext: Context): Promise<Actor> {
-  const { request, context, undoing, pool, resource, recorder, originNs, route } = sharedContext;
+  const { request, context, undoing, pool, resource, recorder, route } = sharedContext;
   const { lock, prefix } = sharedContext;
   const { scenario, protocol, target } = request;
   const { endpoint } = resource;
-  const proxies = await startWorkerProxies(id, target, protocol, endpoint, originNs, route);
+  const proxies = await startWorkerProxies(id, target, protocol, endpoint, route);
   undoing.push(`proxies of ${id}`, () => proxies.close());
   const init = initMessage(id, sharedContext, proxies);
   const handle = await pool

@@ -38,7 +38,6 @@ export async function openServiceProxies(
   worker: string,
   target: Target,
   wire: WireFormat | undefined,
-  originNs: bigint,
   { servers = [], workerTls }: ServiceRoute = {},
 ): Promise<ServiceProxies> {
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
@@ -46,7 +45,7 @@ export async function openServiceProxies(
   const open = (upstream: Endpoint, index: number): Promise<ServiceProxy> => {
     const name =
       target.endpoints.length === 1 ? `${worker} to service` : `${worker} to service ${index + 1}`;
-    return openServiceProxy({ name, upstream, tls, workerTls, originNs }, wire, traffic);
+    return openServiceProxy({ name, upstream, tls, workerTls }, wire, traffic);
   };
   const proxies = new Map<string, ServiceProxy>();
   for (const upstream of [...target.endpoints, ...servers.map(({ reachable }) => reachable)]) {
@@ -92,9 +91,9 @@ async function openServiceProxy(
       faults,
     );
   };
-  const workerFaults = new ProxyFaults(options.name, options.originNs);
+  const workerFaults = new ProxyFaults();
   const worker = await listen(workerFaults, traffic);
-  const probe = await listen(new ProxyFaults(options.name, options.originNs, workerFaults));
+  const probe = await listen(new ProxyFaults(workerFaults));
   return {
     ...worker,
     probeEndpoint: probe.endpoint,
@@ -110,18 +109,13 @@ async function openServiceProxy(
 }
 
 /** A worker's proxy to the business resource. */
-export function openResourceProxy(
-  worker: string,
-  upstream: Endpoint,
-  originNs: bigint,
-): Promise<WorkerProxy> {
+export function openResourceProxy(worker: string, upstream: Endpoint): Promise<WorkerProxy> {
   return startTcpProxy({
     name: `${worker} to resource`,
     upstream,
     tls: undefined,
     framing: linesFraming,
     requestAction: (frame) => (Buffer.from(frame).includes('"kind":"write"') ? 'write' : undefined),
-    originNs,
   });
 }
 

@@ -17,17 +17,15 @@ export interface WorkerProxies {
   close(): Promise<void>;
 }
 
-/** @param originNs the start of the run on the monotonic clock */
 export async function startWorkerProxies(
   worker: string,
   target: Target,
   protocol: LockProtocol,
   resource: Endpoint,
-  originNs: bigint,
   route: ServiceRoute = {},
 ): Promise<WorkerProxies> {
-  const service = await openServiceProxies(worker, target, protocol.wire, originNs, route);
-  const toResource = await openResourceProxy(worker, resource, originNs);
+  const service = await openServiceProxies(worker, target, protocol.wire, route);
+  const toResource = await openResourceProxy(worker, resource);
   return {
     serviceUrl: service.url,
     probeTarget: service.probeTarget,

@@ -4,7 +4,7 @@ import type { WorkerProxy } from '../../../src/proxy/proxy.ts';
 /** The proxy methods that tests use. */
 export type ProxyGroup = Pick<
   WorkerProxy,
-  'arm' | 'cut' | 'delay' | 'heal' | 'upstreamAddresses' | 'evidence'
+  'arm' | 'cut' | 'delay' | 'heal' | 'upstreamAddresses'
 > & {
   readonly framesToServer: () => number;
 };
@@ -63,7 +63,6 @@ export function groupOf(
       });
     },
     upstreamAddresses: () => proxies.flatMap((proxy) => [...proxy.upstreamAddresses()]),
-    evidence: () => proxies.flatMap((proxy) => [...proxy.evidence()]),
     framesToServer: () =>
       proxies.reduce((total, proxy) => total + proxy.counters('to-server').framesIn, 0),
   };

@@ -46,8 +46,8 @@ describe('the default worker', () => {
 
   const play = async (id: string, more: Partial<InitMessage> = {}): Promise<Player> => {
     const target = parseTarget(lab.target);
-    const service = await openServiceProxies(id, target, redisFenced.wire, 0n);
-    const resourceProxy = await openResourceProxy(id, resource.endpoint, 0n);
+    const service = await openServiceProxies(id, target, redisFenced.wire);
+    const resourceProxy = await openResourceProxy(id, resource.endpoint);
     proxies.push(...service.proxies, resourceProxy);
     const init: InitMessage = {
       type: 'init',

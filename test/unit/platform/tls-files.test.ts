@@ -93,7 +93,7 @@ describe.each(schemes)('%s', (scheme) => {
     await expect(protocol.observe(context)).rejects.toMatchObject(told);
     const worker = protocol.connect({ ...context, mutation: undefined });
     await expect(worker).rejects.toMatchObject(told);
-    const proxies = openServiceProxies('A', target, protocol.wire, 0n);
+    const proxies = openServiceProxies('A', target, protocol.wire);
     await expect(proxies).rejects.toMatchObject(told);
   });
 });

@@ -57,7 +57,6 @@ async function proxyTo(
     tls: undefined,
     framing: { ...linesFraming, ...more, inOrder },
     requestAction: (frame) => (Buffer.from(frame).includes('write') ? 'write' : undefined),
-    originNs: 0n,
   });
   open.push(proxy);
   return proxy;
@@ -129,7 +128,6 @@ describe('a worker proxy', () => {
       replyBytesReceived: 11,
       replyBytesForwarded: 0,
     });
-    expect(proxy.evidence()).toMatchObject([{ source: 'proxy A to lines', holds: true }]);
   });
 
   test('also drops later replies on the connection if the protocol is ordered', async () => {
@@ -173,20 +171,11 @@ describe('a worker proxy', () => {
     await until('a frame was dropped', () => proxy.counters(direction).framesDropped === 1);
     expect(server.got.slice(1)).toEqual(atServer);
     expect(worker.got.slice(1)).toEqual(atWorker);
-    expect(proxy.evidence()).toMatchObject([{ holds: true }]);
     proxy.heal();
     await until('the torn connection was closed', () => worker.closed);
     const next = dial(proxy);
     next.send('after');
     await until('a new connection works', () => next.got.length === 1);
-  });
-
-  test('reports a cut without traffic as unproven', async () => {
-    const server = await lineServer();
-    const proxy = await proxyTo(server.port, false);
-    proxy.cut('both');
-    proxy.heal();
-    expect(proxy.evidence()).toMatchObject([{ holds: false }]);
   });
 
   test('delays frames and keeps their order', async () => {

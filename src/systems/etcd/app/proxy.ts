@@ -14,7 +14,6 @@ export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate, routes) 
       name: 'application',
       upstream: endpoint,
       tls,
-      originNs: process.hrtime.bigint(),
       requestAction: () => undefined,
       tap: (output, path) => new Tap(new EtcdCodec(path, routes), gate, output),
     }),

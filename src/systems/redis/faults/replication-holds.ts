@@ -66,7 +66,7 @@ async function byProxies(
     await Promise.all(proxies.map((proxy) => proxy.close()));
   };
   try {
-    for (const replica of cutOff) proxies.push(await followByProxy(nodes, replica, context));
+    for (const replica of cutOff) proxies.push(await followByProxy(nodes, replica));
     await allFollow(nodes, context);
   } catch (error) {
     await lift();
@@ -95,18 +95,13 @@ async function byProxies(
   };
 }
 
-async function followByProxy(
-  { primary }: Replicated,
-  replica: DataServer,
-  { nowNs }: ServerFaultContext,
-): Promise<WorkerProxy> {
+async function followByProxy({ primary }: Replicated, replica: DataServer): Promise<WorkerProxy> {
   const proxy = await startTcpProxy({
     name: `${replica.name} to ${primary.name}`,
     upstream: primary.endpoint,
     tls: undefined,
     framing: rawFraming,
     requestAction: () => undefined,
-    originNs: process.hrtime.bigint() - nowNs(),
   });
   await order(replica, 'REPLICAOF', proxy.endpoint.host, String(proxy.endpoint.port));
   return proxy;

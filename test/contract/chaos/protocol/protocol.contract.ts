@@ -42,7 +42,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       const target = parseTarget(facts.lab.target);
       const asking = { target, requestTimeoutMs, clientName: 'fencepost-test' };
       const servers = await protocol.servers?.(asking);
-      const opening = openServiceProxies('A', target, protocol.wire, 0n, { servers });
+      const opening = openServiceProxies('A', target, protocol.wire, { servers });
       const { proxies, url } = await opening;
       const client = await protocol.connect({
         ...asking,
@@ -278,7 +278,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       const hit = await lost.hit;
       expect(hit?.requestBytesForwarded).toBeGreaterThan(0);
       expect(hit).toMatchObject({ replyBytesForwarded: 0 });
-      expect(new Set(a.proxy.evidence().map(({ holds }) => holds))).toEqual(new Set([true]));
+      expect(hit?.replyBytesReceived).toBeGreaterThan(0);
       if (takesBack) {
         expect(await observer.state(lock)).toEqual({ kind: 'absent' });
         return;

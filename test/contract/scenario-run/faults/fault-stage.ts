@@ -48,7 +48,7 @@ export async function openFaultStage(
   const asking = { target, requestTimeoutMs: 2000, clientName: 'stage' };
   // Include redirect targets so that the worker cannot bypass its proxies.
   const servers = await protocol.servers?.(asking);
-  const proxies = await startWorkerProxies('A', target, protocol, nowhere, originNs, { servers });
+  const proxies = await startWorkerProxies('A', target, protocol, nowhere, { servers });
   const pool = createWorkerPool();
   const clientName = `${prefix}-A`;
   // Server faults are slow, and the lease must outlast them.

@@ -55,7 +55,6 @@ export async function countingRelay(url: string): Promise<CountingRelay> {
     name: 'test to etcd',
     upstream: target.endpoints[0],
     tls: undefined,
-    originNs: 0n,
     tap: (output, path) => new Tap(methodCodec(path), gate, output),
     requestAction(request) {
       const method = methodOf(request.path);

@@ -63,7 +63,7 @@ describe('over TLS with a client certificate', () => {
     expect(url).toMatch(/^etcds:\/\//);
     const protocol = await openProtocol('etcd-lease', 'etcd');
     const way = { workerTls: await issueWorkerTls(parseTarget(url), join(folder, 'run')) };
-    const opening = openServiceProxies('A', parseTarget(url), protocol.wire, 0n, way);
+    const opening = openServiceProxies('A', parseTarget(url), protocol.wire, way);
     const { proxies, url: proxied } = await opening;
     // The worker trusts the run's CA and has no client certificate.
     expect(proxied).toMatch(/^etcds:\/\/127\.0\.0\.1:\d+\?ca=[^&]+$/);

@@ -21,7 +21,7 @@ let proxies: readonly WorkerProxy[];
 beforeEach(async () => {
   const target = parseTarget(lab.target);
   const protocol = await openProtocol('redlock-fenced', target.kind);
-  const opened = await openServiceProxies('A', target, protocol.wire, 0n);
+  const opened = await openServiceProxies('A', target, protocol.wire);
   proxies = opened.proxies;
   const context = { requestTimeoutMs: 1500, clientName: 'fencepost-test', mutation: undefined };
   client = await protocol.connect({ ...context, target: parseTarget(opened.url) });

@@ -54,7 +54,7 @@ describe('the ZooKeeper queue', () => {
   const proxied = async (requestTimeoutMs: number) => {
     const { target } = context();
     const { wire } = zooKeeperSequential;
-    const { proxies, url } = await openServiceProxies('A', target, wire, 0n);
+    const { proxies, url } = await openServiceProxies('A', target, wire);
     const one = await zooKeeperSequential.connect({
       ...context(),
       target: parseTarget(url),
