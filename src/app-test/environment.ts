@@ -9,9 +9,9 @@ import { startLab } from '../lab/start-lab.ts';
 import type { DeploymentServers } from '../chaos/drivers/driver.ts';
 import { labServers as controlServers } from '../chaos/drivers/lab.ts';
 import type { LivePermissions } from '../chaos/drivers/live-permissions.ts';
-import type { MovedAddress } from '../chaos/drivers/moved-address.ts';
 import type { ChaosSystems } from '../chaos/protocol/systems.ts';
 import type { Undoing } from '../chaos/recovery/undoing.ts';
+import type { Listener } from '../proxy/listen.ts';
 import { inheritedEnv, type AppFile } from './file/read.ts';
 import type { Dependency } from './file/schema.ts';
 import {
@@ -111,7 +111,7 @@ async function connect(
     add(name, await openDependency(dependency, url, systems));
   }
   const temporary = [...labs.keys()].flatMap((name) => services.get(name) ?? []);
-  const moved: MovedAddress[] = [];
+  const moved: Listener[] = [];
   undoing.push('moved addresses', async () => {
     await Promise.all(moved.map((address) => address.close()));
   });

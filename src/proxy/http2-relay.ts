@@ -24,9 +24,9 @@ import { injectedMessage } from './injected-error.ts';
 import { listenOnLoopback } from './listen.ts';
 import type { Tap, TapOutput } from './tap.ts';
 import { grpcSplitter, type RequestFrame } from './framing.ts';
-import { Halves } from './half-open.ts';
 import { ProxyFaults, type ProxiedExchange } from './proxy-faults.ts';
 import type { Direction, RequestAction, TcpProxyOptions, WorkerProxy } from './proxy.ts';
+import { workerProxy } from './worker-proxy.ts';
 
 export interface Http2RelayOptions extends Pick<
   TcpProxyOptions,
@@ -44,7 +44,6 @@ export async function startHttp2Relay(
   faults = new ProxyFaults(),
 ): Promise<WorkerProxy> {
   const sessions = new Set<RelaySession>();
-  const halves = new Halves(sessions);
   const { workerTls } = options;
   const server = workerTls === undefined ? createServer() : createSecureServer({ ...workerTls });
   // `session.socket` cannot be destroyed, so keep the raw socket. Its session starts in the same
@@ -59,35 +58,7 @@ export async function startHttp2Relay(
     sessions.add(session);
     worker.once('close', () => sessions.delete(session));
   });
-  const listener = await listenOnLoopback(server);
-  return {
-    name: options.name,
-    endpoint: listener.endpoint,
-    upstream: options.upstream,
-    arm: (rule) => faults.arm(rule),
-    cut(direction) {
-      faults.cut(direction);
-    },
-    delay(direction, delayMs) {
-      faults.delay(direction, delayMs);
-    },
-    halve: () => halves.make(),
-    halves: () => halves.count(),
-    closeHalves() {
-      halves.close();
-    },
-    heal() {
-      faults.heal();
-      for (const session of sessions) if (session.outOfStep) session.destroy();
-    },
-    counters: (direction) => faults.counters(direction),
-    upstreamAddresses: () => [...sessions].flatMap((session) => session.upstreamAddress ?? []),
-    async close() {
-      faults.close();
-      for (const session of sessions) session.destroy();
-      await listener.close();
-    },
-  };
+  return workerProxy(options, await listenOnLoopback(server), faults, sessions);
 }
 
 /** A worker connection and its upstream connection. */

@@ -13,14 +13,14 @@ export function listenOnLoopback(server: Server): Promise<Listener> {
   return listenOn(server, '127.0.0.1');
 }
 
-/** Listens on a free port. */
-export async function listenOn(server: Server, host: string): Promise<Listener> {
+/** Listens on `port`, or on a free one. */
+export async function listenOn(server: Server, host: string, port = 0): Promise<Listener> {
   const sockets = new Set<Socket>();
   server.on('connection', (socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
-  await once(server.listen(0, host), 'listening');
+  await once(server.listen(port, host), 'listening');
   const address = server.address();
   if (address === null || typeof address === 'string') throw new Error('a TCP server has a port');
   return {

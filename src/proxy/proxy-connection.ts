@@ -2,7 +2,7 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import type { Endpoint } from '../domain/target.ts';
+import { displayEndpoint } from '../domain/target.ts';
 import type { Tap } from './tap.ts';
 import type { ProxiedExchange, ProxyFaults } from './proxy-faults.ts';
 import type { Direction, TcpProxyOptions } from './proxy.ts';
@@ -74,9 +74,9 @@ export class ProxyConnection {
   }
 
   /** The local address of the upstream connection. */
-  get upstreamAddress(): Endpoint | undefined {
+  get upstreamAddress(): string | undefined {
     const { localAddress: host, localPort: port } = this.#server;
-    return host === undefined || port === undefined ? undefined : { host, port };
+    return host === undefined || port === undefined ? undefined : displayEndpoint({ host, port });
   }
 
   /** Calls `listener` once both sides are closed. */

@@ -4,15 +4,14 @@
  */
 import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { displayEndpoint } from '../domain/target.ts';
 import { listenOnLoopback } from './listen.ts';
 import { rawFraming } from './framing.ts';
 import { Tap } from './tap.ts';
 import type { WireCodec, OpenWireProxy, ProxyRoutes } from './wire.ts';
-import { Halves } from './half-open.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { ProxyFaults } from './proxy-faults.ts';
-import type { ArmedDrop, Direction, DropRule, TcpProxyOptions, WorkerProxy } from './proxy.ts';
+import type { TcpProxyOptions, WorkerProxy } from './proxy.ts';
+import { workerProxy } from './worker-proxy.ts';
 
 /** Listens on a free port of 127.0.0.1. */
 export async function startTcpProxy(
@@ -20,7 +19,6 @@ export async function startTcpProxy(
   faults = new ProxyFaults(),
 ): Promise<WorkerProxy> {
   const connections = new Set<ProxyConnection>();
-  const halves = new Halves(connections);
   const take = (worker: Socket): void => {
     const connection = new ProxyConnection(worker, options, faults);
     connections.add(connection);
@@ -29,38 +27,7 @@ export async function startTcpProxy(
   const { workerTls } = options;
   const server =
     workerTls === undefined ? createServer(take) : createTlsServer({ ...workerTls }, take);
-  const listener = await listenOnLoopback(server);
-  return {
-    name: options.name,
-    endpoint: listener.endpoint,
-    upstream: options.upstream,
-    arm: (rule: DropRule): ArmedDrop => faults.arm(rule),
-    cut(direction: Direction | 'both') {
-      faults.cut(direction);
-    },
-    delay(direction: Direction, delayMs: number) {
-      faults.delay(direction, delayMs);
-    },
-    halve: () => halves.make(),
-    halves: () => halves.count(),
-    closeHalves() {
-      halves.close();
-    },
-    heal() {
-      faults.heal();
-      for (const connection of connections) if (connection.outOfStep) connection.destroy();
-    },
-    counters: (direction: Direction) => faults.counters(direction),
-    upstreamAddresses: () =>
-      [...connections].flatMap(({ upstreamAddress }) =>
-        upstreamAddress === undefined ? [] : [displayEndpoint(upstreamAddress)],
-      ),
-    async close() {
-      faults.close();
-      for (const connection of connections) connection.destroy();
-      await listener.close();
-    },
-  };
+  return workerProxy(options, await listenOnLoopback(server), faults, connections);
 }
 
 /** The wire proxy of a TCP protocol. Each connection gets a new codec. */

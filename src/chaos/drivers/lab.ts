@@ -3,8 +3,9 @@ import type { Lab } from '../../lab/lab.ts';
 import { advanceClock, withMovableClocks } from '../../lab/server-clock.ts';
 import { installServers } from '../../lab/install/install.ts';
 import { startLab } from '../../lab/start-lab.ts';
+import type { Listener } from '../../proxy/listen.ts';
 import type { DeploymentDriver, DeploymentServers } from './driver.ts';
-import { moveAddress, type MovedAddress } from './moved-address.ts';
+import { moveAddress } from './moved-address.ts';
 import { topologyOf } from '../../lab/lab-spec.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';
@@ -31,7 +32,7 @@ export function labDriver(
         { system: kind, members, tls: false, options: {} },
         { env, signal },
       );
-      const moved: MovedAddress[] = [];
+      const moved: Listener[] = [];
       return {
         target: parseTarget(lab.target),
         throwaway: true,
@@ -53,7 +54,7 @@ export function labDriver(
  * Exposes a lab's servers to faults.
  * @param moved collects the redirected addresses
  */
-export function labServers(lab: Lab, moved: MovedAddress[]): DeploymentServers {
+export function labServers(lab: Lab, moved: Listener[]): DeploymentServers {
   return {
     all: lab.servers.map(({ name, host, port }) => ({ name, endpoint: { host, port } })),
     shared: false,

@@ -1,7 +1,7 @@
 /** Contract for losing a Redis primary: an unreplicated grant is lost with it. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { labServers } from '../../../../src/chaos/drivers/lab.ts';
-import type { MovedAddress } from '../../../../src/chaos/drivers/moved-address.ts';
+import type { Listener } from '../../../../src/proxy/listen.ts';
 import { holdReplication } from '../../../../src/systems/redis/faults/hold-replication.ts';
 import { losePrimary } from '../../../../src/systems/redis/faults/lose-primary.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
@@ -14,7 +14,7 @@ export function describeLostPrimary(lab: LabHandle): void {
   describeServerFault(lab, redisFenced, { fault: holdReplication, mutants: {} });
 
   describe(`lose-primary on ${lab.system}`, () => {
-    const moved: MovedAddress[] = [];
+    const moved: Listener[] = [];
     let stage: FaultStage;
     beforeEach(async () => {
       stage = await openFaultStage(redisFenced, lab.target, {}, labServers(lab.lab, moved));
