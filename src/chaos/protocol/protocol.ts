@@ -44,7 +44,7 @@ export const everyVariant = {
   'expiry-in-a-second-request': 'variant',
 } as const;
 
-/** The outcome of a request. An error is `fail` only if its code is in `definiteCodes`. */
+/** The outcome of a request. It is `fail` only if the request certainly had no effect. */
 export type Reply<T> =
   | ({ readonly outcome: 'ok' } & T)
   | { readonly outcome: 'fail'; readonly code: string; readonly detail?: string }
@@ -216,8 +216,6 @@ export interface LockProtocol {
   readonly fenceSource: string | undefined;
   /** How late the server may expire a lease. It is added to time bounds. */
   readonly expiryGranularityMs: number;
-  /** Error codes that guarantee that the request had no effect. */
-  readonly definiteCodes: readonly string[];
   /** The number of replicas that the protocol requires. */
   readonly replicas?: number;
   /** Error codes for too few replica acknowledgements. Reports count them. */

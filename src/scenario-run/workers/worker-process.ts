@@ -207,10 +207,6 @@ export class WorkerProcess implements WorkerHandle {
     return signalGroup(this.group, name);
   }
 
-  stderrTail(): readonly string[] {
-    return [...this.#stderr];
-  }
-
   problems(): readonly FencepostError[] {
     return [...this.#problems];
   }

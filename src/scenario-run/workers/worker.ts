@@ -76,8 +76,6 @@ export interface WorkerHandle {
   signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): Promise<boolean>;
   /** Settles when the process has ended. */
   readonly exit: Promise<WorkerExit>;
-  /** Last lines of stderr, escaped. */
-  stderrTail(): readonly string[];
   /** Worker protocol violations, escaped. Any violation makes the run inconclusive. */
   problems(): readonly FencepostError[];
   /** Closes stdin, waits `graceMs`, then kills the group, even if it is paused. Idempotent. */

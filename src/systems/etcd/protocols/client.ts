@@ -24,14 +24,6 @@ import { neverAborted } from '../../../domain/waiting.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { grantCall } from '../client/reads.ts';
 
-/** Client and etcd error codes that guarantee that the request had no effect. */
-export const etcdDefiniteCodes: readonly string[] = [
-  'busy',
-  'not-owner',
-  'place-given-up',
-  ...definiteCodes,
-];
-
 /** Encodes a scenario's lock name. */
 export function nameBytes(name: string): Buffer {
   return Buffer.from(name, 'utf8');

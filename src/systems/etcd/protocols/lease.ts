@@ -8,7 +8,6 @@ import type { ICompare, IRequestOp } from 'etcd3';
 import { bytesToText } from '../../../domain/text.ts';
 import { openWatch } from '../client/watch.ts';
 import {
-  etcdDefiniteCodes,
   etcdWire,
   failure,
   grantLease,
@@ -44,7 +43,6 @@ export const etcdLease: LockProtocol = {
   fenceSource: "create revision of the holder's key",
   // The server grants at least two seconds, counts whole seconds, and checks expiry twice a second.
   expiryGranularityMs: 2000,
-  definiteCodes: etcdDefiniteCodes,
   mutations: {
     ...leaseMutations,
     'fence-does-not-grow': 'variant',

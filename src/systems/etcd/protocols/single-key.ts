@@ -4,7 +4,7 @@
  * late.
  */
 import type { ICompare } from 'etcd3';
-import { etcdDefiniteCodes, etcdWire, grantLease, nameBytes, transact } from './client.ts';
+import { etcdWire, grantLease, nameBytes, transact } from './client.ts';
 import { openEtcdConnection } from '../client/connection.ts';
 import { etcdInterventions } from './interventions.ts';
 import { observeEtcdLocks } from './observer.ts';
@@ -27,7 +27,6 @@ export const etcdSingleKey: LockProtocol = {
   fenced: false,
   fenceSource: undefined,
   expiryGranularityMs: 2000,
-  definiteCodes: etcdDefiniteCodes,
   mutations: {
     ...leaseMutations,
     'fence-does-not-grow': noFence,

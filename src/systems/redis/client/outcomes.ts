@@ -64,7 +64,7 @@ export interface ClientOptions {
  * Error codes that rule out any effect, because the server raises them before the first write.
  * WRONGTYPE qualifies because our scripts read every key before they write.
  */
-export const redisDefiniteCodes = [
+const redisDefiniteCodes = [
   'connect-failed',
   'NOSCRIPT',
   'READONLY',

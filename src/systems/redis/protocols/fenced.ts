@@ -17,7 +17,6 @@ import {
 import { redisWire, runScript, ttlOf } from './client.ts';
 import * as scripts from './fenced-scripts.ts';
 import { toFence, fencedLayout } from '../lock-reader.ts';
-import { redisDefiniteCodes } from '../client/outcomes.ts';
 import { connectToTarget, redisServers } from '../client/routing.ts';
 import { granted, ScriptClient, type LockScripts } from './script-client.ts';
 import { observeRecords } from './observer.ts';
@@ -29,7 +28,6 @@ export const redisFenced: LockProtocol = {
   fenced: true,
   fenceSource: 'a counter that the acquire script increments',
   expiryGranularityMs: 1,
-  definiteCodes: ['busy', 'not-owner', 'foreign-record', ...redisDefiniteCodes],
   mutations: everyVariant,
   wire: redisWire,
   interventions: { 'remove-record': removeRecord(fencedLayout) },

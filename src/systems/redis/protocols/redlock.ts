@@ -26,20 +26,11 @@ import * as record from './string-scripts.ts';
 import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
 import { observeRedlock } from './redlock-observer.ts';
 import * as scripts from './redlock-scripts.ts';
-import { redisDefiniteCodes } from '../client/outcomes.ts';
 import { renewScript } from './script-client.ts';
 
 const common = {
   family: 'redis',
   expiryGranularityMs: 1,
-  definiteCodes: [
-    'busy',
-    'not-owner',
-    'no-majority',
-    'no-validity',
-    'no-fence',
-    ...redisDefiniteCodes,
-  ],
   wire: redisWire,
 } as const;
 

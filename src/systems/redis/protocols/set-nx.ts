@@ -15,7 +15,6 @@ import { removeRecord } from './interventions.ts';
 import * as scripts from './string-scripts.ts';
 import { redisWire, ttlOf } from './client.ts';
 import { observeRecords } from './observer.ts';
-import { redisDefiniteCodes } from '../client/outcomes.ts';
 import { connectToTarget, redisServers } from '../client/routing.ts';
 import { granted, ScriptClient, type LockScripts } from './script-client.ts';
 import { stringLayout } from '../lock-reader.ts';
@@ -27,7 +26,6 @@ export const redisSetNx: LockProtocol = {
   fenced: false,
   fenceSource: undefined,
   expiryGranularityMs: 1,
-  definiteCodes: ['busy', 'not-owner', ...redisDefiniteCodes],
   mutations: {
     ...everyVariant,
     'fence-does-not-grow': noFence,

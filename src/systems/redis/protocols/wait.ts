@@ -53,7 +53,6 @@ function waiting(id: string, base: Base): LockProtocol {
     title: `${protocol.title}; the grant counts when ${confirmations} replica has confirmed it (WAIT)`,
     replicas: confirmations,
     shortfallCodes: [tooFewReplicas, tooFewAndUnknown, tooFewForRenewal],
-    definiteCodes: [...protocol.definiteCodes, tooFewReplicas],
     async connect(context) {
       return new WaitingClient(await connectToTarget(context), context, base);
     },

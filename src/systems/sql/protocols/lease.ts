@@ -28,7 +28,6 @@ const common = {
   family: 'sql',
   fenced: true,
   expiryGranularityMs: 1,
-  definiteCodes: ['busy', 'not-owner', 'sql-error', 'connect-failed'],
 } as const;
 
 export const sqlLease: LockProtocol = {

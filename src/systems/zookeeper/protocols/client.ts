@@ -21,9 +21,6 @@ import { requireChroot } from '../client/chroot.ts';
 /** The default tick. Sessions expire at the first tick after their timeout. */
 export const tickMs = 2000;
 
-/** Client and server error codes that guarantee that the request had no effect. */
-export const zooKeeperDefiniteCodes: readonly string[] = ['busy', 'not-owner', ...definiteCodes];
-
 /** The node path for a scenario's lock name. */
 export function lockPath(lock: string): string {
   return `/${lock}`;
@@ -31,7 +28,7 @@ export function lockPath(lock: string): string {
 
 /** @throws `error` if it is not a FencepostError */
 export function failure(error: unknown): Reply<never> {
-  return failureOf(error, zooKeeperDefiniteCodes);
+  return failureOf(error, definiteCodes);
 }
 
 /** Whether the grant's node or session is gone. */

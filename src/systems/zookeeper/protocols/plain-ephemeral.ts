@@ -15,15 +15,7 @@ import {
   type Reply,
   type GrantReply,
 } from '../../../chaos/protocol/protocol.ts';
-import {
-  failure,
-  lockPath,
-  makeNodes,
-  reachZooKeeper,
-  tickMs,
-  zooKeeperDefiniteCodes,
-  zooKeeperWire,
-} from './client.ts';
+import { failure, lockPath, makeNodes, reachZooKeeper, tickMs, zooKeeperWire } from './client.ts';
 import { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
@@ -38,7 +30,6 @@ export const zooKeeperPlainEphemeral: LockProtocol = {
   fenced: false,
   fenceSource: undefined,
   expiryGranularityMs: tickMs,
-  definiteCodes: zooKeeperDefiniteCodes,
   mutations: {
     ...preventedBySessions,
     'release-without-owner-check': 'variant',

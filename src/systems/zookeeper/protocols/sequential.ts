@@ -23,7 +23,6 @@ import {
   makeNodes,
   reachZooKeeper,
   tickMs,
-  zooKeeperDefiniteCodes,
   zooKeeperWire,
 } from './client.ts';
 import { contendersOf, isOf, namePrefix, type QueueNode } from './contenders.ts';
@@ -42,7 +41,6 @@ export const zooKeeperSequential: LockProtocol = {
   fenced: true,
   fenceSource: "czxid of the holder's node",
   expiryGranularityMs: tickMs,
-  definiteCodes: zooKeeperDefiniteCodes,
   mutations: {
     ...preventedBySessions,
     'release-without-owner-check': { prevented: ownNode },

@@ -116,7 +116,6 @@ export function describeProtocol(facts: ProtocolFacts): void {
       await take(a, lock, owner('a'));
       const request = { lock, owner: owner('b'), leaseMs: longLeaseMs, waitMs: 0 };
       expect(await b.client.acquire(request)).toMatchObject({ outcome: 'fail', code: 'busy' });
-      expect(protocol.definiteCodes).toContain('busy');
     });
 
     test('a waiter acquires the released lock with a larger fencing token', async () => {
