@@ -9,7 +9,7 @@ import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { TargetError } from '../domain/errors.ts';
 import { portsFolder } from './folders.ts';
-import { readIfPresent } from './read-file.ts';
+import { readIfPresent } from '../platform/files/read-file.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 
 const lowest = 12_000;

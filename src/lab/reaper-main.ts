@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import { isRunning } from './kill.ts';
-import { readIfPresent } from './read-file.ts';
+import { readIfPresent } from '../platform/files/read-file.ts';
 
 /** The pipe closes when the owner exits. Polling covers a pipe held open by another process. */
 const pollIntervalMs = 2000;

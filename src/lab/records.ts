@@ -13,7 +13,7 @@ import type { Environment } from '../domain/env.ts';
 import { isRunning, killLabProcesses } from './kill.ts';
 import type { LabInfo } from './lab.ts';
 import { releasePorts } from './ports.ts';
-import { readIfPresent } from './read-file.ts';
+import { readIfPresent } from '../platform/files/read-file.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 
 export const identityShape = z.object({ pid: z.int().positive(), startTime: z.string() });

@@ -10,7 +10,7 @@ import type {
   WireReply,
   WireRequest,
 } from '../../proxy/wire.ts';
-import { deferred } from '../deferred.ts';
+import { deferred } from '../../domain/deferred.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { Partition } from '../instance/partition.ts';
 import { isAtPoint, Trace, type Exchange } from '../instance/trace.ts';

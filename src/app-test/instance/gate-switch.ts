@@ -1,7 +1,7 @@
 /** Connects the proxies of a process to the gate of its current run. Between runs, its requests wait. */
 import type { Socket } from 'node:net';
 import type { CompleteRequest, RequestGate } from '../../proxy/wire.ts';
-import { deferred } from '../deferred.ts';
+import { deferred } from '../../domain/deferred.ts';
 import type { InstanceGate } from '../engine/gate.ts';
 
 const ignoreReply: CompleteRequest = () => Promise.resolve(undefined);

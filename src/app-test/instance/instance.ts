@@ -5,7 +5,7 @@ import { untilTrue } from '../../platform/until-true.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import type { TestContext } from '../context.ts';
 import type { Variables } from '../file/templates.ts';
-import { deferred } from '../deferred.ts';
+import { deferred } from '../../domain/deferred.ts';
 import type { InstanceGate } from '../engine/gate.ts';
 import type { AppAction } from '../file/schema.ts';
 import { canConnect, runAction, type ActionResult } from './actions.ts';
