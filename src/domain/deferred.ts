@@ -1,9 +1,22 @@
-/** `Promise.withResolvers`, which Node 20 lacks. */
-export function deferred<T>(): {
+/** Promises that are settled from outside, or awaited for a limited time. */
+
+export interface Deferred<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T) => void;
-} {
+}
+
+/** `Promise.withResolvers`, which Node 20 lacks. */
+export function deferred<T>(): Deferred<T> {
   let resolve: (value: T) => void = () => undefined;
   const promise = new Promise<T>((settle) => (resolve = settle));
   return { promise, resolve };
+}
+
+/** Resolves with the value, or undefined after `timeoutMs`. */
+export function within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
+  const timeout = deferred<undefined>();
+  const timer = setTimeout(timeout.resolve, timeoutMs, undefined);
+  return Promise.race([promise, timeout.promise]).finally(() => {
+    clearTimeout(timer);
+  });
 }

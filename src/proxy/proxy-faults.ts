@@ -2,6 +2,7 @@
  * The drops, cuts, delays and counters of a proxy. They are independent of the transport, so that
  * all proxies apply and count faults in the same way.
  */
+import { deferred } from '../domain/deferred.ts';
 import type {
   ArmedDrop,
   Direction,
@@ -49,10 +50,7 @@ export class ProxyFaults {
   }
 
   arm(rule: DropRule): ArmedDrop {
-    let settle: (hit: Dropped | undefined) => void = () => undefined;
-    const hit = new Promise<Dropped | undefined>((resolve) => {
-      settle = resolve;
-    });
+    const { promise: hit, resolve: settle } = deferred<Dropped | undefined>();
     const armed: Armed = { rule, left: rule.nth, over: false, settle };
     this.#state.armed.push(armed);
     return {

@@ -8,6 +8,7 @@ import type { Scenario, Step, StepExpectation } from '../../domain/run/scenario.
 import { formatSpan, spanMs } from '../../domain/run/span.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { ObservedState } from '../../chaos/protocol/protocol.ts';
+import { untilAborted } from '../../domain/waiting.ts';
 import type { Actor, Order, Sent } from '../workers/actor.ts';
 import type { FaultLog } from './fault-log.ts';
 import { expiryEvidence } from './expiry.ts';
@@ -156,7 +157,7 @@ class Script {
       return { status: 'done', note: 'not waited for' };
     }
     if (park === undefined) return this.#finish(step, step.expect, actor, sent);
-    const parked = await this.#orAbort(actor.parked(sent));
+    const parked = await untilAborted(actor.parked(sent), this.#context.signal);
     if (parked === undefined) return this.#finish(step, step.expect, actor, sent);
     this.#parked.set(step.worker, { sent, step });
     return { status: 'done', note: '' };
@@ -202,7 +203,7 @@ class Script {
     actor: Actor,
     sent: Sent,
   ): Promise<Outcome> {
-    const result = await this.#orAbort(sent.result);
+    const result = await untilAborted(sent.result, this.#context.signal);
     this.performed.push({ step, op: sent.op, result });
     if (step.kind === 'acquire' && result.outcome === 'ok') {
       this.leaseMs = (result.grantedTtlMs ?? this.leaseMs) + this.#context.granularityMs;
@@ -279,19 +280,6 @@ class Script {
     const actor = this.#context.actors.get(id);
     if (actor !== undefined) return actor;
     throw new FencepostError(`there is no worker "${id}"`, { code: 'unknown-worker' });
-  }
-
-  #orAbort<T>(promise: Promise<T>): Promise<T> {
-    const { signal } = this.#context;
-    return new Promise((resolve, reject) => {
-      const abort = (): void => {
-        reject(new FencepostError('the run was stopped', { code: 'aborted' }));
-      };
-      signal.addEventListener('abort', abort, { once: true });
-      promise.then(resolve, reject).finally(() => {
-        signal.removeEventListener('abort', abort);
-      });
-    });
   }
 }
 

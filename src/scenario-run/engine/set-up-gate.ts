@@ -5,7 +5,7 @@
 
 export class SetUpGate {
   #settingUp = 0;
-  #waiting: (() => void)[] = [];
+  readonly #waiting: (() => void)[] = [];
 
   /** Registers a setup. Call `leave` exactly once, even if the setup fails. */
   enter(): void {
@@ -15,9 +15,7 @@ export class SetUpGate {
   leave(): void {
     this.#settingUp -= 1;
     if (this.#settingUp > 0) return;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
+    for (const resolve of this.#waiting.splice(0)) resolve();
   }
 
   /** Resolves when no setup is in progress. */

@@ -1,6 +1,6 @@
 /** Crashes a worker by sending SIGKILL to its process group. There is nothing to undo. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
+import { within } from '../../domain/deferred.ts';
 import { notApplied } from '../../domain/errors.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
 import type { Fault, FaultContext } from './fault.ts';
@@ -44,12 +44,7 @@ async function beginCrash(
   if (!(await kill(worker))) {
     throw notApplied(`worker ${worker.id} exited before it could be killed`);
   }
-  const waited = new AbortController();
-  const exit = await Promise.race([
-    worker.exit,
-    delay(withinMs, undefined, { signal: waited.signal }).catch(() => undefined),
-  ]);
-  waited.abort();
+  const exit = await within(worker.exit, withinMs);
   const reader = openProcessReader();
   const left = await reader.readGroup(worker.group.pid);
   const evidence = [

@@ -34,11 +34,7 @@ const stopTimeoutMs = 5000;
 export async function startResourceServer(options: ResourceOptions): Promise<ResourceServer> {
   // A separate process group avoids Ctrl-C and can be killed without affecting the run.
   const child = spawn(process.execPath, [serverMain], { stdio: 'pipe', detached: true });
-  const exited = new Promise<void>((resolve) => {
-    child.once('exit', () => {
-      resolve();
-    });
-  });
+  const exited = new Promise((resolve) => child.once('exit', resolve));
   const { pid } = child;
   if (pid === undefined) throw new InternalError('the resource did not start', { code: 'no-pid' });
   await options.onSpawn?.(pid);

@@ -1,5 +1,6 @@
 /** Manages one worker process: its messages, operations, signals and exit. */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { deferred, within, type Deferred } from '../../domain/deferred.ts';
 import { FencepostError, TargetError, UsageError } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -325,16 +326,13 @@ export class WorkerProcess implements WorkerHandle {
   }
 
   async #watchExit(): Promise<WorkerExit> {
-    const closed = deferred<undefined>();
-    this.#child.once('close', () => {
-      closed.resolve(undefined);
-    });
+    const closed = new Promise((resolve) => this.#child.once('close', resolve));
     const exit = await new Promise<WorkerExit>((resolve) => {
       this.#child.once('exit', (code, signal) => {
         resolve({ code, signal, atNs: process.hrtime.bigint() });
       });
     });
-    await within(closed.promise, drainMs);
+    await within(closed, drainMs);
     this.#ended = exit;
     this.#ready.resolve(undefined);
     await killRest(this.#child.pid);
@@ -359,30 +357,4 @@ async function killRest(pgid: number | undefined): Promise<void> {
     if (error instanceof Error && 'code' in error && error.code === 'ESRCH') return;
     throw error;
   }
-}
-
-interface Deferred<T> {
-  readonly promise: Promise<T>;
-  readonly resolve: (value: T) => void;
-}
-
-/** A promise with its resolve function outside. */
-function deferred<T>(): Deferred<T> {
-  let settle: (value: T) => void = () => undefined;
-  const promise = new Promise<T>((resolve) => {
-    settle = resolve;
-  });
-  return { promise, resolve: settle };
-}
-
-/** Resolves with the value, or undefined after `timeoutMs`. */
-function within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => {
-      resolve(undefined);
-    }, timeoutMs);
-    promise.then(resolve, reject).finally(() => {
-      clearTimeout(timer);
-    });
-  });
 }
