@@ -10,10 +10,14 @@ export function cacheFolder(env: Environment): string {
   return join(absolute(env['XDG_CACHE_HOME']) ?? join(homedir(), '.cache'), 'fencepost');
 }
 
+/** Files that must outlive a command: undo journals and the records of labs. */
+export function stateFolder(env: Environment): string {
+  return join(absolute(env['XDG_STATE_HOME']) ?? join(homedir(), '.local', 'state'), 'fencepost');
+}
+
 /** Records of labs, one JSON file each. */
 export function recordsFolder(env: Environment): string {
-  const state = absolute(env['XDG_STATE_HOME']) ?? join(homedir(), '.local', 'state');
-  return join(state, 'fencepost', 'labs');
+  return join(stateFolder(env), 'labs');
 }
 
 /** Port reservations, one file each. Shared by all of this user's state folders. */

@@ -1,7 +1,8 @@
 /** Kills only a lab's own processes, found by identity or by the folder they write to. */
-import { readFileSync, readlinkSync, readdirSync } from 'node:fs';
+import { readlinkSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { readIfPresent } from '../platform/files/read-file.ts';
 import {
   openProcessReader,
   signalGroup,
@@ -9,6 +10,7 @@ import {
   type ProcessIdentity,
 } from '../platform/processes/process-evidence.ts';
 import { InternalError } from '../domain/errors.ts';
+import { sendSignal } from '../platform/processes/tagged-processes.ts';
 import { removeSharedMemory } from './shared-memory.ts';
 
 const reader = openProcessReader();
@@ -36,7 +38,7 @@ export async function killGroup(leader: ProcessIdentity): Promise<void> {
   await signalGroup(leader, 'SIGKILL', reader);
   const leaderNow = await reader.read(leader.pid);
   if (leaderNow !== undefined && leaderNow.startTime !== leader.startTime) return;
-  for (const member of await reader.readGroup(leader.pid)) killNow(member);
+  for (const { pid } of await reader.readGroup(leader.pid)) sendSignal(pid, 'SIGKILL');
 }
 
 /** Kills every group and every server of the folder; resolves when all have ended. */
@@ -56,7 +58,7 @@ export async function killLabProcesses(
         },
       );
     }
-    for (const found of await processesOf(folder)) killNow(found);
+    for (const { pid } of await processesOf(folder)) sendSignal(pid, 'SIGKILL');
     await delay(20);
   }
   await removeSharedMemory(folder);
@@ -86,15 +88,9 @@ export async function processesOf(folder: string): Promise<readonly ProcessFacts
 function belongsTo(folder: string, pid: string): boolean {
   const output = standardOutput(pid);
   if (output !== undefined) return output.startsWith(`${folder}/`);
-  try {
-    // In a container, even root cannot inspect the open files of a server that runs as `nobody`.
-    return readFileSync(`/proc/${pid}/cmdline`, 'latin1').startsWith(
-      `postgres: ${basename(folder)}: `,
-    );
-  } catch {
-    // The process has exited.
-    return false;
-  }
+  // In a container, even root cannot inspect the open files of a server that runs as `nobody`.
+  const title = readIfPresent(`/proc/${pid}/cmdline`) ?? '';
+  return title.startsWith(`postgres: ${basename(folder)}: `);
 }
 
 function standardOutput(pid: string): string | undefined {
@@ -103,13 +99,5 @@ function standardOutput(pid: string): string | undefined {
   } catch {
     // The process has exited, is a zombie, or belongs to another user.
     return undefined;
-  }
-}
-
-function killNow(facts: ProcessFacts): void {
-  try {
-    process.kill(facts.pid, 'SIGKILL');
-  } catch {
-    // ESRCH: the process has already exited. EPERM: it belongs to another user.
   }
 }

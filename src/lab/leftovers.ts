@@ -2,17 +2,12 @@
  * Removes lab folders that have no known record: the starter was killed before writing it, or its
  * state folder is different or deleted. A note in each folder identifies the starter.
  */
-import {
-  existsSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { parseJson } from '../domain/json.ts';
+import { readIfPresent } from '../platform/files/read-file.ts';
 import { labFolderParents, labFolderPrefix, removeLabFolder } from './folders.ts';
 import type { Environment } from '../domain/env.ts';
 import { isRunning, killLabProcesses, processesOf } from './kill.ts';
@@ -132,13 +127,9 @@ function madeAtMs(folder: string): number | undefined {
   }
 }
 
+/** Undefined if the note is not written yet, or was truncated by the kill. */
 function readNote(folder: string): Note | undefined {
-  try {
-    return noteShape.safeParse(JSON.parse(readFileSync(noteFile(folder), 'utf8'))).data;
-  } catch {
-    // The note is not written yet, or was truncated by the kill.
-    return undefined;
-  }
+  return noteShape.safeParse(parseJson(readIfPresent(noteFile(folder)) ?? '')).data;
 }
 
 function noteFile(folder: string): string {

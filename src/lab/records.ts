@@ -68,8 +68,7 @@ export function writeRecord(file: string, record: LabRecord): void {
 
 /** Returns undefined if the file is missing or invalid. */
 export function readRecord(file: string): LabRecord | undefined {
-  const text = readIfPresent(file);
-  return text === undefined ? undefined : parseRecord(text);
+  return parseRecord(readIfPresent(file) ?? '');
 }
 
 /** Returns undefined if the text is not a valid record. */

@@ -5,6 +5,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { systemReason } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { stringToText } from '../../domain/text.ts';
+import { identify } from '../../lab/kill.ts';
 import {
   idleEvidence,
   readProcesses,
@@ -204,10 +205,9 @@ export class Program {
   /** The run's `kill-tagged` entry covers Linux. This entry covers systems without /proc. */
   async #journal(): Promise<number | undefined> {
     const { pid } = this.#child;
-    const facts = pid === undefined ? undefined : await openProcessReader().read(pid);
-    if (facts === undefined) return undefined;
-    const group = { pid: facts.pid, startTime: facts.startTime };
-    return this.#context.journal.will(`process group ${facts.pid}`, { type: 'kill-group', group });
+    const group = pid === undefined ? undefined : await identify(pid);
+    if (group === undefined) return undefined;
+    return this.#context.journal.will(`process group ${group.pid}`, { type: 'kill-group', group });
   }
 
   #lastLines(): readonly string[] {

@@ -3,21 +3,13 @@
  * undo action. `heal` and the next run read the copy in the user's state folder. That copy is
  * removed when nothing is left to undo.
  */
-import {
-  closeSync,
-  fstatSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  readSync,
-  rmSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, fstatSync, openSync, readdirSync, readSync, rmSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { dirname, isAbsolute, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../domain/json.ts';
+import { stateFolder } from '../../lab/folders.ts';
+import { readIfPresent } from '../../platform/files/read-file.ts';
 import {
   openProcessReader,
   type ProcessIdentity,
@@ -232,10 +224,7 @@ export function markDone(file: string, id: number): void {
 }
 
 function journalsFolder(env: Environment): string {
-  const given = env['XDG_STATE_HOME'];
-  const state =
-    given !== undefined && isAbsolute(given) ? given : join(homedir(), '.local', 'state');
-  return join(state, 'fencepost', 'journals');
+  return join(stateFolder(env), 'journals');
 }
 
 function journalFile(env: Environment, runId: string): string {
@@ -251,7 +240,7 @@ export function listJournals(env: Environment): readonly JournalState[] {
 export function unknownJournals(env: Environment): readonly string[] {
   // A file without a complete line records no action.
   return journalFiles(env).filter(
-    (file) => readJournal(file) === undefined && textOf(file)?.includes('\n') === true,
+    (file) => readJournal(file) === undefined && readIfPresent(file)?.includes('\n') === true,
   );
 }
 
@@ -266,22 +255,16 @@ function journalFiles(env: Environment): readonly string[] {
   }
 }
 
-function textOf(file: string): string | undefined {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    // The run closed its journal in the meantime.
-    return undefined;
-  }
-}
-
 /** Returns undefined if the file or its header is missing. Ignores a truncated last line. */
 export function readJournal(file: string): JournalState | undefined {
-  const text = textOf(file);
+  const text = readIfPresent(file);
   if (text === undefined) return undefined;
   const pending = new Map<number, PendingUndo>();
   let head: Extract<Line, { kind: 'run' }> | undefined;
-  for (const line of text.split('\n').flatMap(parseLine)) {
+  for (const json of text.split('\n')) {
+    const line = lineShape.safeParse(parseJson(json)).data;
+    // The line is empty or was truncated by a crash, so no action was taken.
+    if (line === undefined) continue;
     if (line.kind === 'run') head = line;
     else if (line.kind === 'will') pending.set(line.id, line);
     else pending.delete(line.id);
@@ -289,12 +272,6 @@ export function readJournal(file: string): JournalState | undefined {
   if (head === undefined) return undefined;
   const { runId, owner } = head;
   return { file, runId, owner, pending: [...pending.values()].reverse() };
-}
-
-function parseLine(text: string): readonly Line[] {
-  // An invalid line is empty or was truncated by a crash, so no action was taken.
-  const { data } = lineShape.safeParse(parseJson(text));
-  return data === undefined ? [] : [data];
 }
 
 /** Returns the state of the journal's process. A stopped run cannot end its faults on time. */

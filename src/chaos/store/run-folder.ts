@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
+import { parseJson } from '../../domain/json.ts';
 import { writeLine } from '../../history/format/write-history.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import type { History } from '../../domain/run/event.ts';
@@ -178,11 +179,7 @@ function readText(file: string): string | undefined {
   }
 }
 
+/** Undefined if the report is missing or is not JSON. */
 function readReportJson(folder: string): unknown {
-  try {
-    return JSON.parse(readText(join(folder, 'run.json')) ?? '');
-  } catch {
-    // The caller reports the error with the file name.
-    return undefined;
-  }
+  return parseJson(readText(join(folder, 'run.json')) ?? '');
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buildIndex } from '../../history/model/build-index.ts';
 import { parseHistory } from '../../history/format/parse-history.ts';
 import { drawPicture } from '../../history/timeline/picture.ts';
-import { FencepostError } from '../../domain/errors.ts';
+import { FencepostError, systemCode } from '../../domain/errors.ts';
 import type { RunPicture } from '../../domain/run/run-picture.ts';
 import type { ExecutionReport } from '../../domain/run/run-report.ts';
 
@@ -22,11 +22,7 @@ export function pictureOfExecution(
     return drawPicture(buildIndex(history), violations);
   } catch (error) {
     // An old folder may have lost its histories; the report says which timeline is missing.
-    if (error instanceof FencepostError || isMissingFile(error)) return undefined;
+    if (error instanceof FencepostError || systemCode(error, '') !== '') return undefined;
     throw error;
   }
-}
-
-function isMissingFile(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string';
 }

@@ -8,7 +8,7 @@ import { redactUrl } from '../../domain/redact.ts';
 import { displayTarget } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { LockObserver } from '../../chaos/protocol/protocol.ts';
-import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+import { identify } from '../../lab/kill.ts';
 import { startResourceServer } from '../resource/resource-server.ts';
 import { withoutPassword } from '../../chaos/recovery/resource-url.ts';
 import { stockRun, type LedgerRow, type ResourceServer } from '../resource/resource.ts';
@@ -338,7 +338,6 @@ async function openResource(request: ExecutionRequest, undoing: Undoing): Promis
       await undoing.announceDurably(what, { type: 'drop-schema', url, run: name }, stop);
     }
   }
-  const reader = openProcessReader();
   const server = await startResourceServer({
     accept: brokenRule(mutation) ?? accept,
     stockApart,
@@ -346,9 +345,8 @@ async function openResource(request: ExecutionRequest, undoing: Undoing): Promis
     folder,
     run,
     onSpawn: async (pid) => {
-      const facts = await reader.read(pid);
-      if (facts === undefined) return;
-      const group = { pid, startTime: facts.startTime };
+      const group = await identify(pid);
+      if (group === undefined) return;
       undoing.announce(`resource (pid ${pid})`, { type: 'end-resource', group }, stop);
     },
   });

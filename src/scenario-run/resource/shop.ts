@@ -7,6 +7,7 @@ import type { AcceptRule } from '../../domain/run/scenario.ts';
 import { admit } from './admission.ts';
 import {
   CommitUnknown,
+  rowAsText,
   type ResourceDatabase,
   type DatabaseRow,
   type SqlSession,
@@ -186,11 +187,7 @@ export async function readSubject(
   const [row = {}] = await database.transaction((session) =>
     session.all(`SELECT * FROM ${table} WHERE id = ?`, [request.subject]),
   );
-  const texts = Object.entries(row).map(([name, value]): [string, string | null] => [
-    name,
-    value === null ? null : String(value),
-  ]);
-  return { requestId: request.requestId, row: Object.fromEntries(texts) };
+  return { requestId: request.requestId, row: rowAsText(row) };
 }
 
 /** Increments the token in one statement, so a rolled-back transaction consumes no token. */

@@ -9,6 +9,7 @@ import {
   signalGroup,
   type ProcessIdentity,
 } from '../../platform/processes/process-evidence.ts';
+import { sendSignal } from '../../platform/processes/tagged-processes.ts';
 import {
   encodeMessage,
   type ControllerMessage,
@@ -350,11 +351,5 @@ function endText({ code, signal }: WorkerExit): string {
 async function killRest(pgid: number | undefined): Promise<void> {
   if (pgid === undefined) return;
   const rest = await openProcessReader().readGroup(pgid);
-  if (rest.length === 0) return;
-  try {
-    process.kill(-pgid, 'SIGKILL');
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ESRCH') return;
-    throw error;
-  }
+  if (rest.length > 0) sendSignal(-pgid, 'SIGKILL');
 }
