@@ -12,6 +12,7 @@ import {
   type ProcessIdentity,
 } from '../platform/processes/process-evidence.ts';
 import { signalTagged } from '../platform/processes/tagged-processes.ts';
+import { withObserver } from './protocol/observation.ts';
 import { withoutPassword } from './recovery/resource-url.ts';
 import { settledWithinMs, startServer, untilDown } from './drivers/server-command.ts';
 import { removeMarker } from './live/run-marker.ts';
@@ -303,13 +304,8 @@ async function removeKeys(
   const target = fullTarget(systems, undo.target, password);
   const protocol = await systems.openProtocol(undo.protocol, target.kind);
   try {
-    const clientName = 'fencepost-heal';
-    const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
-    try {
-      await observer.cleanUp(undo.prefix);
-    } finally {
-      await observer.close();
-    }
+    const options = { target, requestTimeoutMs, clientName: 'fencepost-heal' };
+    await withObserver(protocol, options, (observer) => observer.cleanUp(undo.prefix));
   } catch (error) {
     if (undo.throwaway && error instanceof TargetError) return;
     throw error;

@@ -4,6 +4,7 @@
  */
 import { FencepostError } from '../../domain/errors.ts';
 import { displayEndpoint, type Target } from '../../domain/target.ts';
+import { withObserver } from '../protocol/observation.ts';
 import type { LockObserver, Surroundings } from '../protocol/protocol.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { ChaosSupport } from '../protocol/support.ts';
@@ -79,13 +80,9 @@ async function observed<T>(
   request: (observer: LockObserver, support: ChaosSupport) => Promise<T>,
 ): Promise<T> {
   const protocol = await systems.openProtocol('unfenced', target.kind);
-  const clientName = 'fencepost-permission';
-  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
-  try {
-    return await request(observer, systems.supportOf(target.kind));
-  } finally {
-    await observer.close();
-  }
+  const options = { target, requestTimeoutMs, clientName: 'fencepost-permission' };
+  const support = systems.supportOf(target.kind);
+  return withObserver(protocol, options, (observer) => request(observer, support));
 }
 
 interface PermissionKey {

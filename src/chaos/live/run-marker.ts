@@ -9,6 +9,7 @@ import type { OwnerToken } from '../../domain/lock/holder.ts';
 import { urlWithoutPassword } from '../../domain/full-url.ts';
 import { displayTarget, type Target } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
+import { withObserver } from '../protocol/observation.ts';
 import type { Grant, LockClient, LockProtocol } from '../protocol/protocol.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
@@ -88,12 +89,8 @@ export async function removeMarker(
 /** Deletes the records that releasing the marker left for observers. */
 async function forgetRelease(protocol: LockProtocol, target: Target): Promise<void> {
   try {
-    const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
-    try {
-      await observer.cleanUp(`${markerName}.`);
-    } finally {
-      await observer.close();
-    }
+    const options = { target, requestTimeoutMs, clientName };
+    await withObserver(protocol, options, (observer) => observer.cleanUp(`${markerName}.`));
   } catch (error) {
     // A leftover record is harmless and must not fail the run.
     if (!(error instanceof FencepostError)) throw error;
@@ -106,18 +103,14 @@ function unmarked(why: string): RunMarker {
 }
 
 async function inUse(protocol: LockProtocol, target: Target): Promise<TargetError> {
-  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
-  try {
-    const state = await observer.state(markerName);
-    const who = state.kind === 'held' ? `run ${state.owner}` : 'another run, which is just ending,';
-    return new TargetError(`${who} is active on ${displayTarget(target)}`, {
-      code: 'target-in-use',
-      hint: `wait for that run to finish; if it was killed, try again after ${leaseMs / 1000} s`,
-      definite: true,
-    });
-  } finally {
-    await observer.close();
-  }
+  const options = { target, requestTimeoutMs, clientName };
+  const state = await withObserver(protocol, options, (observer) => observer.state(markerName));
+  const who = state.kind === 'held' ? `run ${state.owner}` : 'another run, which is just ending,';
+  return new TargetError(`${who} is active on ${displayTarget(target)}`, {
+    code: 'target-in-use',
+    hint: `wait for that run to finish; if it was killed, try again after ${leaseMs / 1000} s`,
+    definite: true,
+  });
 }
 
 class HeldMarker implements RunMarker {

@@ -1,5 +1,6 @@
 /** What the observers of all systems share. */
 import { InternalError, TargetError } from '../../domain/errors.ts';
+import type { LockObserver, LockProtocol, ProtocolContext } from './protocol.ts';
 
 export function observationFailed(
   message: string,
@@ -16,4 +17,18 @@ export function requireRunPrefix(prefix: string): void {
   throw new InternalError(`refusing to clean up under the short prefix "${prefix}"`, {
     code: 'short-prefix',
   });
+}
+
+/** Opens an observer for the duration of `work`. */
+export async function withObserver<T>(
+  protocol: LockProtocol,
+  options: Omit<ProtocolContext, 'mutation'>,
+  work: (observer: LockObserver) => Promise<T>,
+): Promise<T> {
+  const observer = await protocol.observe(options);
+  try {
+    return await work(observer);
+  } finally {
+    await observer.close();
+  }
 }

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { withObserver } from '../../chaos/protocol/observation.ts';
 import { displayTarget, type Target } from '../../domain/target.ts';
 import { chooseCells, type Cell } from '../plan/cells.ts';
 import { newRunId } from '../../chaos/store/run-folder.ts';
@@ -32,23 +33,14 @@ export async function rehearse(
   const { cells } = await chooseCells({ ...request, repeat: 1 });
   for (const cell of cells) {
     const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
-    await readTarget(cell, target, `${prefix}/nothing`);
+    const options = { target, requestTimeoutMs, clientName: 'fencepost-dry-run' };
+    await withObserver(cell.protocol, options, (observer) => observer.state(`${prefix}/nothing`));
     const hasCustomWorker = cell.scenario.worker !== undefined;
     if (hasCustomWorker) await queryOnce(cell, request, target, prefix, env, signal);
     const worker = hasCustomWorker ? ', and the worker supports the required features' : '';
     found.push(`${cell.scenario.name}: ${displayTarget(target)} can be read${worker}`);
   }
   return found;
-}
-
-async function readTarget({ protocol }: Cell, target: Target, lock: string): Promise<void> {
-  const clientName = 'fencepost-dry-run';
-  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
-  try {
-    await observer.state(lock);
-  } finally {
-    await observer.close();
-  }
 }
 
 async function queryOnce(
