@@ -12,6 +12,7 @@ import {
   type ProcessIdentity,
 } from '../platform/processes/process-evidence.ts';
 import { signalTagged } from '../platform/processes/tagged-processes.ts';
+import { untilTrue } from '../platform/until-true.ts';
 import { withObserver } from './protocol/observation.ts';
 import { withoutPassword } from './recovery/resource-url.ts';
 import { settledWithinMs, startServer, untilDown } from './drivers/server-command.ts';
@@ -78,18 +79,12 @@ const endsWithinMs = 5000;
 export async function endStopped(journal: JournalState): Promise<string> {
   const { pid } = journal.owner;
   if ((await journalProcessState(journal)) === 'stopped') process.kill(pid, 'SIGKILL');
-  const deadline = performance.now() + endsWithinMs;
-  while ((await journalProcessState(journal)) !== 'gone') {
-    if (performance.now() > deadline) {
-      throw new UndoFailed(
-        `run ${journal.runId} (pid ${pid}) is stopped and cannot be terminated`,
-        {
-          code: 'run-not-ended',
-          hint: `terminate it: kill -KILL ${pid}`,
-        },
-      );
-    }
-    await delay(pollIntervalMs);
+  const isGone = async (): Promise<boolean> => (await journalProcessState(journal)) === 'gone';
+  if (!(await untilTrue(isGone, endsWithinMs))) {
+    throw new UndoFailed(`run ${journal.runId} (pid ${pid}) is stopped and cannot be terminated`, {
+      code: 'run-not-ended',
+      hint: `terminate it: kill -KILL ${pid}`,
+    });
   }
   return `the run itself, which was stopped (pid ${pid})`;
 }

@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 export async function untilTrue(
   request: () => boolean | Promise<boolean>,
   withinMs: number,
-  signal: AbortSignal,
+  signal?: AbortSignal,
   requestIntervalMs = 20,
 ): Promise<boolean> {
   const deadline = performance.now() + withinMs;
@@ -18,4 +18,15 @@ export async function untilTrue(
     if (performance.now() > deadline) return false;
     await delay(requestIntervalMs, undefined, { signal });
   }
+}
+
+/** Like `untilTrue`, but polls until `request` returns a value. Undefined after the deadline. */
+export async function untilFound<T>(
+  request: () => Promise<T | undefined>,
+  withinMs: number,
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  let found: T | undefined;
+  await untilTrue(async () => (found = await request()) !== undefined, withinMs, signal);
+  return found;
 }

@@ -21,7 +21,6 @@ type Verb = 'pause' | 'resume' | 'stop';
 /** Bytes sent just before a pause may still be in the engine's network stack. */
 const settleMs = 100;
 const stopsWithinMs = 3000;
-const unabortable = new AbortController().signal;
 
 export class Container {
   readonly name = `fencepost-${randomBytes(6).toString('hex')}`;
@@ -122,16 +121,11 @@ export class Container {
    */
   async stop(launcher: { hasExited(): boolean; kill(): void }): Promise<void> {
     await this.#run('stop');
-    if (
-      !(await untilTrue(() => launcher.hasExited() && !this.#connected, stopsWithinMs, unabortable))
-    ) {
+    if (!(await untilTrue(() => launcher.hasExited() && !this.#connected, stopsWithinMs))) {
       // The launcher may have created the container after the first attempt.
       launcher.kill();
       const failure = await this.#run('stop');
-      if (
-        failure !== undefined ||
-        !(await untilTrue(() => !this.#connected, stopsWithinMs, unabortable))
-      ) {
+      if (failure !== undefined || !(await untilTrue(() => !this.#connected, stopsWithinMs))) {
         throw new UndoFailed(
           `cannot stop container ${this.name}: ${failure ?? 'it is still connected after app.container.stop'}`,
           {

@@ -26,7 +26,6 @@ const downAfterFailureMs = 10_000;
 export const settledWithinMs = commandWithinMs + downWithinMs;
 const servesWithinMs = 60_000;
 const answerWithinMs = 1000;
-const unabortable = new AbortController().signal;
 
 /**
  * Runs `command` with `sh -c`, with FENCEPOST_SERVER and FENCEPOST_ADDRESS set. Ctrl-C does not
@@ -52,7 +51,7 @@ export async function endServer(command: string, server: CommandedServer): Promi
 
 /** Waits up to `withinMs` for a server to stop accepting connections. */
 export async function untilDown(endpoint: Endpoint, withinMs: number): Promise<void> {
-  await untilTrue(async () => !(await letsIn(endpoint)), withinMs, unabortable);
+  await untilTrue(async () => !(await letsIn(endpoint)), withinMs);
 }
 
 function requireDone(failure: string | undefined, server: CommandedServer): void {
@@ -78,7 +77,7 @@ export async function startServer(
   const failure = await run(command, server, { folder, killLate: false });
   const { name, endpoint } = server;
   const timeoutMs = failure === undefined ? servesWithinMs : 0;
-  if (await untilTrue(() => letsIn(endpoint), timeoutMs, unabortable, 100)) return;
+  if (await untilTrue(() => letsIn(endpoint), timeoutMs, undefined, 100)) return;
   const why = failure === undefined ? '' : `: its command failed: ${failure}`;
   throw new UndoFailed(`server ${name} at ${displayEndpoint(endpoint)} has not recovered${why}`, {
     code: 'server-not-back',

@@ -157,7 +157,7 @@ async function restoreServers(
       () => true,
       () => false,
     );
-  await untilTrue(answers, readyWithinMs, new AbortController().signal);
+  await untilTrue(answers, readyWithinMs);
 }
 
 function routesOf(

@@ -2,11 +2,11 @@
  * The shared implementation of lose-request and lose-reply. The worker cannot distinguish the two
  * faults, so the evidence uses the server's state.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { FencepostError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { ObservedState } from '../../chaos/protocol/protocol.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import type { ArmedDrop, Dropped, DropRule, WorkerProxy } from '../../proxy/proxy.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 import type { Fault, FaultContext } from './fault.ts';
@@ -32,7 +32,6 @@ type Operation = (typeof operations)[number];
 
 /** Longer than a worker waits for a reply. */
 const answerWithinMs = 8000;
-const pollIntervalMs = 10;
 const probeTimeoutMs = 2000;
 
 /** @param broken overrides parts of the default injector */
@@ -262,10 +261,8 @@ class Answers {
   }
 
   async evidence({ nowNs }: FaultContext): Promise<Evidence> {
-    const deadline = performance.now() + answerWithinMs;
-    while (this.#unknown === undefined && !this.#exited && performance.now() < deadline) {
-      await delay(pollIntervalMs);
-    }
+    const isKnown = (): boolean => this.#unknown !== undefined || this.#exited;
+    await untilTrue(isKnown, answerWithinMs);
     this.close();
     const ended = this.#exited ? `worker ${this.#worker.id} exited before it replied` : undefined;
     const reported = this.#outcomes.length === 0 ? 'no answer' : this.#outcomes.join(', ');

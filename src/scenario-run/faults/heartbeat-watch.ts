@@ -1,6 +1,6 @@
 /** Proves that a worker was silent by finding a gap in its heartbeats. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Evidence } from '../../domain/lock/evidence.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 
 const deadlineMs = 2000;
@@ -26,10 +26,9 @@ export class HeartbeatWatch {
    * @param endingNs monotonic ns just before the fault was undone
    */
   async evidence(fault: string, endingNs: bigint, nowNs: () => bigint): Promise<Evidence> {
-    const deadline = performance.now() + deadlineMs;
     // Heartbeats sent before the silence can arrive late, so use the worker's timestamps.
     const first = (): bigint | undefined => this.#beatsNs.find((at) => at > this.#beganNs);
-    while (first() === undefined && performance.now() < deadline) await delay(pollIntervalMs);
+    await untilTrue(() => first() !== undefined, deadlineMs, undefined, pollIntervalMs);
     this.#unsubscribe();
     const next = first();
     const ms = (ns: bigint): string => (Number(ns) / 1e6).toFixed(0);

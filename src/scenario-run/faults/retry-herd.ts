@@ -168,7 +168,7 @@ class Herd {
   /** @returns the number of clients that ignored the stop signal and were aborted */
   async stop(withinMs: number): Promise<number> {
     this.#stopped.abort();
-    await untilTrue(() => this.#there === 0, withinMs, new AbortController().signal);
+    await untilTrue(() => this.#there === 0, withinMs);
     const left = this.#there;
     this.#over.abort();
     await Promise.allSettled(this.#members);

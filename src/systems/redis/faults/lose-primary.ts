@@ -30,7 +30,7 @@ import {
   sharedOffset,
   observeAgain,
 } from './redis-servers.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { untilTrue, untilFound } from '../../../platform/until-true.ts';
 
 const promotedWithinMs = 20_000;
 const confirmedWithinMs = 200;
@@ -108,12 +108,7 @@ async function loseAndPromote(
   if (target.kind === 'redis-cluster') {
     await order(replicas[0], 'CLUSTER', 'FAILOVER', 'TAKEOVER');
   }
-  let promoted: DataServer | undefined;
-  await untilTrue(
-    async () => (promoted = await findPrimary(replicas)) !== undefined,
-    promotedWithinMs,
-    signal,
-  );
+  const promoted = await untilFound(() => findPrimary(replicas), promotedWithinMs, signal);
   if (promoted === undefined) {
     throw notApplied(`no replica was promoted within ${promotedWithinMs} ms`);
   }

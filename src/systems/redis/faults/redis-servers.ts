@@ -12,7 +12,7 @@ import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { ServerFaultContext, FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { untilFound } from '../../../platform/until-true.ts';
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 
@@ -263,13 +263,9 @@ export function sharedOffset(
 }
 
 /** The lock's state once the observer, whose server went away, can read it again. Undefined: never. */
-export async function observeAgain(
+export function observeAgain(
   { observer, lock, signal }: ServerFaultContext,
   withinMs: number,
 ): Promise<ObservedState | undefined> {
-  let state: ObservedState | undefined;
-  const seen = async (): Promise<boolean> =>
-    (state = await observer.state(lock).catch(() => undefined)) !== undefined;
-  await untilTrue(seen, withinMs, signal);
-  return state;
+  return untilFound(() => observer.state(lock).catch(() => undefined), withinMs, signal);
 }

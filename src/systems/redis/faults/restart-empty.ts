@@ -10,7 +10,7 @@ import { waitShape } from '../../../platform/files/shapes.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
 import { keyExists, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { untilFound } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { observeAgain } from './redis-servers.ts';
 
@@ -68,12 +68,9 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
     const killedNs = nowNs();
     await restart(one, downMs, signal);
     const awayMs = Number((nowNs() - killedNs) / 1_000_000n);
-    let after: string | undefined;
-    await untilTrue(async () => (after = await runId()) !== undefined, answersWithinMs, signal);
-    let has: boolean | undefined;
-    const reported = async (): Promise<boolean> =>
-      (has = await request((connection) => keyExists(connection, held.key))) !== undefined;
-    await untilTrue(reported, answersWithinMs, signal);
+    const after = await untilFound(runId, answersWithinMs, signal);
+    const hasRecord = () => request((connection) => keyExists(connection, held.key));
+    const has = await untilFound(hasRecord, answersWithinMs, signal);
     const sees = (await observeAgain(context, answersWithinMs)) !== undefined;
     const another = before !== undefined && after !== undefined && after !== before;
     const evidence: readonly Evidence[] = [

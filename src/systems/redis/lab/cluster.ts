@@ -1,9 +1,9 @@
 /** Builds a Redis Cluster of three primaries with one replica each. */
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
+import { untilTrue } from '../../../platform/until-true.ts';
 import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
 
 const primaries = 3;
@@ -73,14 +73,13 @@ async function idOf(deployment: LabDeployment, port: number): Promise<string> {
 
 /** Retries until the node has learned the primary's ID through gossip. */
 async function replicate(deployment: LabDeployment, port: number, primary: string): Promise<void> {
-  const deadline = Date.now() + joinDeadlineMs;
-  for (;;) {
-    const answer = await request(deployment, port, [['CLUSTER', 'REPLICATE', primary]]);
+  let answer = '';
+  const isAccepted = async (): Promise<boolean> => {
+    answer = await request(deployment, port, [['CLUSTER', 'REPLICATE', primary]]);
     // Check for errors, because an OK may be the reply to AUTH.
-    if (!/^-/m.test(answer)) return;
-    if (Date.now() > deadline) throw notJoined(answer);
-    await delay(25);
-  }
+    return !/^-/m.test(answer);
+  };
+  if (!(await untilTrue(isAccepted, joinDeadlineMs))) throw notJoined(answer);
 }
 
 async function isTogether(deployment: LabDeployment, ports: readonly number[]): Promise<boolean> {
