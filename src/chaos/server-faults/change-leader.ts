@@ -48,7 +48,6 @@ export function createChangeLeader(
     title: 'stop the leader, wait for an election, and restart it as a follower',
     options: z.strictObject({}),
     kind: 'instant',
-    silences: false,
     needsServers: minMembers,
     unavailable: withoutMembers,
     live: ({ support }) => (support.members?.moveLeader === undefined ? ['kill', 'start'] : []),

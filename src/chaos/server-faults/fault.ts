@@ -76,7 +76,7 @@ export interface FaultOn<Context> {
   /** A `lasting` fault stays active until a step or the runner ends it. */
   readonly kind: 'lasting' | 'instant';
   /** The worker cannot respond, so no step may address it until the fault ends. */
-  readonly silences: boolean;
+  readonly silences?: boolean;
   /** Its effect or its evidence depends on the worker using its proxies to the lock service. */
   readonly needsProxies?: boolean;
   /** Describes the undo action in plans. */

@@ -4,12 +4,11 @@ import { clockJump } from './clock-jump.ts';
 import { crash } from './crash.ts';
 import { cut } from './cut.ts';
 import { delay } from './delay.ts';
+import { createDrop } from './drop.ts';
 import { exhaustPool } from './exhaust-pool.ts';
 import type { Fault } from './fault.ts';
 import { halfOpen } from './half-open.ts';
 import { loseQuorum } from './lose-quorum.ts';
-import { loseReply } from './lose-reply.ts';
-import { loseRequest } from './lose-request.ts';
 import { pause } from './pause.ts';
 import { removeRecord } from './remove-record.ts';
 import { retryHerd } from './retry-herd.ts';
@@ -31,7 +30,7 @@ export interface ChaosCatalog extends ChaosSystems {
 }
 
 const processFaults = [pause, crash, starve, exhaustPool, retryHerd, clockJump];
-const networkFaults = [cut, delay, halfOpen, loseRequest, loseReply];
+const networkFaults = [cut, delay, halfOpen, createDrop('request'), createDrop('reply')];
 
 export async function loadCatalog(systems: ChaosSystems<ScenarioSupport>): Promise<ChaosCatalog> {
   const supports = new Set(systems.kinds.map((kind) => systems.supportOf(kind)));

@@ -44,7 +44,6 @@ export function createClockJump(setter: ClockSetter = byMessage, withinMs = 5000
       way: z.enum(['forward', 'back']),
     }),
     kind: 'lasting',
-    silences: false,
     undo: 'restore the clock; if fencepost crashes, kill the worker',
     capability: 'clock-jump',
     begin: (context) => beginJump(context, setter, withinMs),

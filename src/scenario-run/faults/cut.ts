@@ -55,7 +55,6 @@ export function createCut(
     title: 'drop the bytes between a worker and the lock service, one way or both',
     options: z.strictObject({ way: z.enum([...directions, 'both']).optional(), ...serversOption }),
     kind: 'lasting',
-    silences: false,
     needsProxies: true,
     unavailable: cannotAim,
     undo: 'resume forwarding and close connections that lost data; if fencepost crashes, kill the worker',

@@ -54,7 +54,6 @@ export function createDelay(delayer: Delayer = byProxy, timeouts = byDefault): F
       ...serversOption,
     }),
     kind: 'lasting',
-    silences: false,
     needsProxies: true,
     unavailable: cannotAim,
     undo: 'remove the delay; if fencepost crashes, kill the worker',

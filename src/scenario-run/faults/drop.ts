@@ -1,6 +1,6 @@
 /**
- * The shared implementation of lose-request and lose-reply. The worker cannot distinguish the two
- * faults, so the evidence uses the server's state.
+ * lose-request drops one request before it reaches the server, and lose-reply drops the reply to one
+ * that the server has executed. The worker cannot distinguish them, so the evidence uses the server's state.
  */
 import { z } from 'zod';
 import { FencepostError } from '../../domain/errors.ts';
@@ -34,18 +34,19 @@ type Operation = (typeof operations)[number];
 const answerWithinMs = 8000;
 const probeTimeoutMs = 2000;
 
+const titles: Readonly<Record<What, string>> = {
+  request: 'lose exactly one request of a worker on its way to the server',
+  reply: 'lose exactly one reply to a worker whose request arrived',
+};
+
 /** @param broken overrides parts of the default injector */
-export function createDrop(
-  { name, title, what }: Pick<Fault, 'name' | 'title'> & { readonly what: What },
-  broken: Partial<Dropper> = {},
-): Fault {
+export function createDrop(what: What, broken: Partial<Dropper> = {}): Fault {
   const dropper = { ...byProxy, ...broken };
   return {
-    name,
-    title,
+    name: `lose-${what}`,
+    title: titles[what],
     options: z.strictObject({ of: z.enum(operations), nth: z.int().min(1).max(1000).optional() }),
     kind: 'lasting',
-    silences: false,
     needsProxies: true,
     undo: 'forward later messages; if fencepost crashes, kill the worker',
     unavailable: notAimed,

@@ -30,7 +30,6 @@ export function createExhaustPool(setExhausted: PoolExhauster = byMessage): Faul
     title: "exhaust a worker's connection pool, so that its lock requests queue",
     options: z.strictObject({}),
     kind: 'lasting',
-    silences: false,
     needsProxies: true,
     undo: 'free the connections; if fencepost crashes, kill the worker',
     capability: 'exhaust-pool',

@@ -32,7 +32,6 @@ export function createHalfOpen(broken: Partial<HalfOpenInjector> = {}): Fault {
     title: "silently break a worker's connections to the lock service",
     options: z.strictObject({}),
     kind: 'lasting',
-    silences: false,
     needsProxies: true,
     undo: 'close the remaining connections; if fencepost crashes, kill the worker',
     begin: (context) => beginHalfOpen(context, { ...byProxy, ...broken }),

@@ -28,7 +28,6 @@ export function createIntervention(kind: InterventionKind, broken?: Intervention
     title,
     options: z.strictObject({}),
     kind: 'instant',
-    silences: false,
     undo: 'nothing to undo: the lock record was removed',
     // Affects only the run's own grant, through the service's API.
     live: () => [],

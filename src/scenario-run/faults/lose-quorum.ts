@@ -52,7 +52,6 @@ export function createLoseQuorum(
         .transform((span) => `${span}ms`),
     }),
     kind: 'instant',
-    silences: false,
     needsServers: minMembers,
     unavailable: withoutMembers,
     live: () => ['kill', 'start'],

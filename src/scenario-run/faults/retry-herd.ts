@@ -74,7 +74,6 @@ export function createRetryHerd(insist = again, withinMs = withinMsByDefault): F
         .optional(),
     }),
     kind: 'lasting',
-    silences: false,
     // The fault does not modify the servers, but it adds load.
     live: () => [],
     undo: 'stop the clients and release their locks; if fencepost crashes, they exit with it',

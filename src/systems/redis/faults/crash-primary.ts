@@ -4,7 +4,7 @@
  * invariants check the result.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { displayEndpoint } from '../../../domain/target.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
@@ -54,7 +54,6 @@ export function createCrashPrimary(
     title: 'kill the primary, wait for a failover, and restart it as a replica',
     options: z.strictObject({}),
     kind: 'instant',
-    silences: false,
     needsServers: 3,
     unavailable,
     live: ({ kind }) => (kind === 'redis' ? ['kill', 'start', 'promote'] : ['kill', 'start']),
@@ -185,10 +184,6 @@ async function promotedOf(
   await untilTrue(found, withinMs, context.signal);
   if (promoted !== undefined) return promoted;
   throw notApplied(`no replica was promoted within ${withinMs} ms`);
-}
-
-function notApplied(message: string): FaultNotApplied {
-  return new FaultNotApplied(message, { code: 'fault-not-applied' });
 }
 
 function goneEvidence(

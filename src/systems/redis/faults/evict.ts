@@ -45,7 +45,6 @@ export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evicte
     title: "make a full server evict the lock's key before its lease ends",
     options: z.strictObject({ policy: z.enum(policies).optional() }),
     kind: 'instant',
-    silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
     live: () => "on a live server, this fault would also evict other clients' locks",

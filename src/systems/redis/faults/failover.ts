@@ -82,7 +82,6 @@ export function createFailover(start = byCommand, withinMs = withinMsByDefault):
     title: 'fail over to a fully synchronized replica',
     options: z.strictObject({}),
     kind: 'instant',
-    silences: false,
     needsServers: 3,
     unavailable: (place) =>
       place.kind === 'redis'

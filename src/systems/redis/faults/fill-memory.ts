@@ -46,7 +46,6 @@ export function createFillMemory(
     title: "fill a server's memory, so that it rejects writes",
     options: z.strictObject({}),
     kind: 'lasting',
-    silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
     live: () => "on a live server, this fault would also reject other clients' writes",

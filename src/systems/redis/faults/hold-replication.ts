@@ -31,7 +31,6 @@ export function createHoldReplication(broken: Partial<ReplicationBlocker> = {}):
     title: 'block replication to all replicas, or to the one selected by `replica`',
     options: z.strictObject(replicaOption),
     kind: 'lasting',
-    silences: false,
     needsServers: 3,
     unavailable: (place, options) => withoutReplicas(place) ?? cannotChoose(place, options),
     live: () => 'this fault requires --lab, which has proxies between the servers',

@@ -3,15 +3,15 @@ import { z } from 'zod';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
-import { dataFolder, keepData } from './kept-data.ts';
+import { keepData } from './kept-data.ts';
 import { infoOf, reachOneRedis, withoutDecidingRedis } from './one-redis.ts';
+import { settingOf } from './redis-servers.ts';
 
 export const keepDataFault: Fault = {
   name: 'keep-data',
   title: "save a copy of a server's data files for restart-older",
   options: z.strictObject({}),
   kind: 'instant',
-  silences: false,
   needsServers: 1,
   unavailable: withoutDecidingRedis,
   live: () =>
@@ -25,7 +25,7 @@ async function beginKeep(context: FaultContext): Promise<ActiveFault> {
   const { name, connect } = await reachOneRedis(context);
   const connection = connect();
   try {
-    const data = await dataFolder(connection);
+    const data = await settingOf(connection, 'dir');
     if (data === undefined) {
       throw notApplied(`${name} does not report its data directory`);
     }

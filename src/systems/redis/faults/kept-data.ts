@@ -4,15 +4,6 @@
  */
 import { cpSync, existsSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { items } from '../client/replies.ts';
-import type { ServerConnection } from '../client/outcomes.ts';
-
-/** The server's data directory, or undefined if it is not reported. */
-export async function dataFolder(connection: ServerConnection): Promise<string | undefined> {
-  const reply = await connection.send('CONFIG', 'GET', 'dir');
-  const [, dir] = reply.outcome === 'ok' ? items(reply.value) : [];
-  return typeof dir === 'string' ? dir : undefined;
-}
 
 function keptFolder(data: string): string {
   return join(dirname(data), 'kept-data');

@@ -31,7 +31,6 @@ export function createKillConnections(kill: ConnectionKiller = byCommand): Fault
     title: 'make the Redis servers close the connections of a worker',
     options: z.strictObject({}),
     kind: 'instant',
-    silences: false,
     needsProxies: true,
     unavailable: ({ protocol }: FaultPlace) =>
       protocol.family === 'redis'

@@ -47,7 +47,6 @@ export function createLosePrimary(
     title: 'kill the primary and promote a replica',
     options: z.strictObject(replicaOption),
     kind: 'instant',
-    silences: false,
     needsServers: 3,
     unavailable: (place, options) =>
       place.kind === 'redis-sentinel' && options['replica'] !== undefined

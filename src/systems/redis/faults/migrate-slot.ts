@@ -7,7 +7,7 @@ import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import { endOnce, type ActiveFault, type FaultPlace } from '../../../chaos/server-faults/fault.ts';
-import { openReplicated, order, type DataServer } from './redis-servers.ts';
+import { openReplicated, order, replyText, type DataServer } from './redis-servers.ts';
 import { items } from '../client/replies.ts';
 
 /** Sends CLUSTER SETSLOT. Tests replace it to verify the evidence checks. */
@@ -24,7 +24,6 @@ export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
     title: "move the lock's slot to another node of a Cluster",
     options: z.strictObject({}),
     kind: 'lasting',
-    silences: false,
     needsServers: 3,
     unavailable,
     live: () => "on a live server, this fault would also move other clients' keys",
@@ -81,20 +80,15 @@ async function planMigration(
   if (to === undefined) {
     throw notApplied('there is no other primary to take the slot');
   }
-  const slot = await from.connection.send('CLUSTER', 'KEYSLOT', lock);
-  const ids = await Promise.all(
-    [from, to].map(async (node) => {
-      const id = await node.connection.send('CLUSTER', 'MYID');
-      return [node, id.outcome === 'ok' ? String(id.value) : ''] as const;
-    }),
-  );
-  return { slot: slot.outcome === 'ok' ? String(slot.value) : '', from, to, ids: new Map(ids) };
+  const slot = await replyText(from.connection, 'CLUSTER', 'KEYSLOT', lock);
+  const ids = new Map<DataServer, string>();
+  for (const node of [from, to]) ids.set(node, await replyText(node.connection, 'CLUSTER', 'MYID'));
+  return { slot, from, to, ids };
 }
 
 /** The number of ASK redirections that the node has sent. */
 async function answeredQuery({ connection }: DataServer): Promise<number> {
-  const reply = await connection.send('INFO', 'errorstats');
-  const text = reply.outcome === 'ok' ? String(reply.value) : '';
+  const text = await replyText(connection, 'INFO', 'errorstats');
   return Number(/errorstat_ASK:count=(\d+)/.exec(text)?.[1] ?? '0');
 }
 
@@ -140,9 +134,8 @@ async function ownerEvidence(
   };
 }
 
-async function mapOf({ connection }: DataServer): Promise<string> {
-  const reply = await connection.send('CLUSTER', 'NODES');
-  return reply.outcome === 'ok' ? String(reply.value) : '';
+function mapOf({ connection }: DataServer): Promise<string> {
+  return replyText(connection, 'CLUSTER', 'NODES');
 }
 
 async function moveKeys({ slot, from, to }: Migration): Promise<void> {

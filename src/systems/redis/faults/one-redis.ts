@@ -5,7 +5,7 @@ import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import type { FaultContext } from '../../../scenario-run/faults/fault.ts';
 import type { FaultPlace } from '../../../chaos/server-faults/fault.ts';
-import { openReplicated, connectionTo } from './redis-servers.ts';
+import { openReplicated, connectionTo, replyText } from './redis-servers.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { stringLayout, fencedLayout, pollRecord } from '../lock-reader.ts';
 
@@ -118,8 +118,7 @@ export async function keyExists(
 export type Info = (name: string) => string | undefined;
 
 export async function infoOf(connection: ServerConnection): Promise<Info> {
-  const reply = await connection.send('INFO');
-  const text = reply.outcome === 'ok' ? String(reply.value) : '';
+  const text = await replyText(connection, 'INFO');
   // Line endings are escaped, as in all server text.
   return (name) => new RegExp(`${name}:([\\w-]+)`).exec(text)?.[1];
 }

@@ -40,7 +40,6 @@ export function createPauseWrites(pause: WritePauser = byCommand): Fault {
         .transform((span) => `${span}ms`),
     }),
     kind: 'instant',
-    silences: false,
     needsServers: 1,
     unavailable: withoutOneRedis,
     live: ({ kind }) => (kind === 'redis-sentinel' ? deposed : []),

@@ -13,8 +13,8 @@ import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { ServerFaultContext, FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
 import { untilFound } from '../../../platform/until-true.ts';
-import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
-import type { RedisValue } from '../client/replies.ts';
+import { serverConnection, type ServerConnection, type RedisCommand } from '../client/outcomes.ts';
+import { items, type RedisValue } from '../client/replies.ts';
 
 /** Replication state from INFO. Unreported fields are undefined. */
 export interface ReplicationFacts {
@@ -153,6 +153,25 @@ export function connectionTo(
   return serverConnection(options, endpoint);
 }
 
+/** The reply as text, or an empty string if the command fails. */
+export async function replyText(
+  connection: ServerConnection,
+  ...command: RedisCommand
+): Promise<string> {
+  const reply = await connection.send(...command);
+  return reply.outcome === 'ok' ? String(reply.value) : '';
+}
+
+/** The value of a server setting, or undefined if it is not reported. */
+export async function settingOf(
+  connection: ServerConnection,
+  name: string,
+): Promise<string | undefined> {
+  const reply = await connection.send('CONFIG', 'GET', name);
+  const [, value] = reply.outcome === 'ok' ? items(reply.value) : [];
+  return typeof value === 'string' ? value : undefined;
+}
+
 /** Whether the server replicates from `endpoint`, after NAT mapping. */
 export function isFollowing(
   { follows }: Pick<ReplicationFacts, 'follows'>,
@@ -164,13 +183,8 @@ export function isFollowing(
 
 /** Queries the replication state. Fields are undefined if the server does not respond. */
 export async function factsOf(connection: ServerConnection): Promise<ReplicationFacts> {
-  const [server, replication] = [
-    await connection.send('INFO', 'server'),
-    await connection.send('INFO', 'replication'),
-  ];
-  const text = [server, replication]
-    .map((reply) => (reply.outcome === 'ok' ? String(reply.value) : ''))
-    .join('');
+  const server = await replyText(connection, 'INFO', 'server');
+  const text = server + (await replyText(connection, 'INFO', 'replication'));
   const field = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1];
   const role = field(/role:([a-z]+)/);
   const offset = field(role === 'slave' ? /slave_repl_offset:(\d+)/ : /master_repl_offset:(\d+)/);

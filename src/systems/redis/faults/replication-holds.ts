@@ -8,9 +8,8 @@ import { rawFraming } from '../../../proxy/framing.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import { startTcpProxy } from '../../../proxy/tcp-proxy.ts';
 import type { ServerFaultContext } from '../../../chaos/server-faults/fault.ts';
-import { factsOf, order, type DataServer, type Replicated } from './redis-servers.ts';
+import { factsOf, order, settingOf, type DataServer, type Replicated } from './redis-servers.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
-import { items } from '../client/replies.ts';
 
 /** Blocks replication. Tests replace it to verify the evidence checks. */
 export interface ReplicationBlocker {
@@ -143,7 +142,8 @@ async function byRefusal(
 ): Promise<PreparedHold> {
   await allFollow(nodes, context);
   const before = new Map<DataServer, string>();
-  for (const replica of cutOff) before.set(replica, await passwordOf(replica));
+  for (const replica of cutOff)
+    before.set(replica, (await settingOf(replica.connection, 'masterauth')) ?? '');
   return {
     async hold() {
       for (const replica of cutOff) await how.refuse(replica, nodes.primary);
@@ -164,11 +164,4 @@ async function byRefusal(
       }
     },
   };
-}
-
-/** The replica's password for its primary, or an empty string. */
-async function passwordOf({ connection }: DataServer): Promise<string> {
-  const reply = await connection.send('CONFIG', 'GET', 'masterauth');
-  const [, value] = reply.outcome === 'ok' ? items(reply.value) : [];
-  return typeof value === 'string' ? value : '';
 }

@@ -38,7 +38,6 @@ export function createRestartEmpty(restart: Restarter = byKilling): Fault {
         .optional(),
     }),
     kind: 'instant',
-    silences: false,
     needsServers: 1,
     unavailable: withoutOneRedis,
     live: () => "on a live server, this fault would also delete other clients' data",

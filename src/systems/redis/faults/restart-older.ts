@@ -9,11 +9,11 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
 import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
-import { cutTail, dataFolder, isDataKept, putBack } from './kept-data.ts';
+import { cutTail, isDataKept, putBack } from './kept-data.ts';
 import { keyExists, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
-import { observeAgain } from './redis-servers.ts';
+import { observeAgain, settingOf } from './redis-servers.ts';
 
 /**
  * Rolls back a stopped server's data. Tests replace it.
@@ -32,7 +32,6 @@ export function createRestartOlder(age: Ager = byFiles): Fault {
     title: 'kill a server and restart it with the data that keep-data saved',
     options: z.strictObject({ from: z.enum(routes) }),
     kind: 'instant',
-    silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
     live: () => "on a live server, this fault would also lose other clients' writes",
@@ -56,7 +55,7 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
   const one = await openOneRedis(context);
   const { name, servers, held } = one;
   const first = one.connect();
-  const data = await dataFolder(first);
+  const data = await settingOf(first, 'dir');
   const before = await tellsOf(first, held.key, lock);
   first.close();
   if (data === undefined || !isDataKept(data)) {

@@ -34,7 +34,6 @@ export function createServerClockJump(move: ClockMover = byLab): Fault {
       server: z.int().min(1).max(99).optional(),
     }),
     kind: 'instant',
-    silences: false,
     needsServers: 1,
     needsMovableClocks: true,
     unavailable: (place, options) => withoutOneRedis(place, options) ?? withoutClock(place),

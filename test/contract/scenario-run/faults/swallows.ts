@@ -1,15 +1,12 @@
 /** Contract for dropping exactly one request or reply, proven by proxy, server and worker. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Fault, FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
-import { createLoseReply } from '../../../../src/scenario-run/faults/lose-reply.ts';
-import { createLoseRequest } from '../../../../src/scenario-run/faults/lose-request.ts';
-import type { Dropper } from '../../../../src/scenario-run/faults/drop.ts';
+import { createDrop, type Dropper } from '../../../../src/scenario-run/faults/drop.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
 
 type Operation = 'acquire' | 'release';
-const create = { request: createLoseRequest, reply: createLoseReply };
 
 const mutants: Readonly<Record<string, Partial<Dropper>>> = {
   'does nothing': {
@@ -67,7 +64,7 @@ export function describeSwallows(
       'affects exactly one %s, whose outcome is unknown to the worker',
       async (of) => {
         if (of === 'release') expect(await operate('acquire')).toMatchObject({ outcome: 'ok' });
-        const active = await begin(create[what](), of);
+        const active = await begin(createDrop(what), of);
         expect(await operate(of)).toMatchObject({ outcome: 'unknown' });
         const ended = await active.end();
         expect(unproven(ended)).toEqual([]);
@@ -83,8 +80,8 @@ export function describeSwallows(
 
     test('does nothing if the undo cannot be journaled or no request matches', async () => {
       const full = () => Promise.reject(new Error('the disk is full'));
-      await expect(begin(create[what](), 'acquire', full)).rejects.toThrow('the disk is full');
-      const active = await begin(create[what](), 'acquire');
+      await expect(begin(createDrop(what), 'acquire', full)).rejects.toThrow('the disk is full');
+      const active = await begin(createDrop(what), 'acquire');
       expect(unproven(await active.end())).toEqual([
         'proxies of A: worker A sent no matching acquire',
       ]);
@@ -94,7 +91,7 @@ export function describeSwallows(
     if (!withMutants) return;
     for (const [wrong, mutant] of Object.entries(mutants)) {
       test(`is not proven when its injector ${wrong}`, async () => {
-        const active = await begin(create[what](mutant), 'acquire');
+        const active = await begin(createDrop(what, mutant), 'acquire');
         await operate('acquire');
         expect(unproven(await active.end())).not.toEqual([]);
       });
