@@ -46,10 +46,6 @@ export class HistoryRecorder {
     return this.#events[0]?.atNs ?? this.nowNs();
   }
 
-  get events(): readonly HistoryEvent[] {
-    return this.#events;
-  }
-
   history(): History {
     return { header: this.#header, events: [...this.#events] };
   }

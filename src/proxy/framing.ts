@@ -17,7 +17,6 @@ export interface FrameSplitter {
 }
 
 export interface Framing {
-  readonly id: string;
   splitter(): FrameSplitter;
   /**
    * The key that matches a reply to its request. Equal keys pair in order. Undefined for an
@@ -97,7 +96,6 @@ function lineFrameEnd(bytes: Buffer): number | undefined {
 
 /** JSON lines of the business resource: replies in order, and matched by their id. */
 export const linesFraming: Framing = {
-  id: 'lines',
   splitter: () => splitterBy(lineFrameEnd),
   pairKey: () => '',
   inOrder: false,
@@ -105,7 +103,6 @@ export const linesFraming: Framing = {
 
 /** Treats each chunk as a frame, for opaque protocols. Supports only cuts and delays. */
 export const rawFraming: Framing = {
-  id: 'raw',
   splitter: () => ({ push: (chunk) => [asBuffer(chunk)] }),
   pairKey: () => undefined,
   inOrder: true,

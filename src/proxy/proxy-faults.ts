@@ -109,11 +109,9 @@ export class ProxyFaults {
     const hit = this.#match(action);
     if (hit?.rule.what !== 'request') return { requestBytesForwarded: 0, drop: hit };
     hit.settle({
-      rule: hit.rule,
       requestBytesForwarded: 0,
       replyBytesReceived: 0,
       replyBytesForwarded: 0,
-      atNs: process.hrtime.bigint(),
     });
     return undefined;
   }
@@ -125,11 +123,9 @@ export class ProxyFaults {
   reply(bytes: number, exchange: ProxiedExchange | undefined): boolean {
     if (exchange?.drop === undefined) return true;
     exchange.drop.settle({
-      rule: exchange.drop.rule,
       requestBytesForwarded: exchange.requestBytesForwarded,
       replyBytesReceived: bytes,
       replyBytesForwarded: 0,
-      atNs: process.hrtime.bigint(),
     });
     return false;
   }

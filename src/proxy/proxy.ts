@@ -41,12 +41,9 @@ export type RequestAction = NonNullable<DropRule['action']>;
 
 /** The exchange that a rule hit. */
 export interface Dropped {
-  readonly rule: DropRule;
   readonly requestBytesForwarded: number;
   readonly replyBytesReceived: number;
   readonly replyBytesForwarded: number;
-  /** Monotonic ns when the frame was dropped. */
-  readonly atNs: bigint;
 }
 
 export interface ArmedDrop {

@@ -54,9 +54,7 @@ export interface InstanceState {
 export interface WorldState extends Readonly<Record<InstanceName, InstanceState>> {
   /** The latest wait reached its limit. */
   readonly timedOut: boolean;
-  /** The records that A held when the fault began. */
-  readonly contested: readonly string[];
-  /** B had acquired one of them at the `during` check. */
+  /** At the `during` check, B had acquired a record that A held when the fault began. */
   readonly takeover: boolean;
   readonly takeoverMs?: number | undefined;
   /** B is polling for the work that A has lost, and a timer of its own may yet recover it. */

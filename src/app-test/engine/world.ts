@@ -242,7 +242,6 @@ export class World {
       A: this.#instanceState('A', requests),
       B: this.#instanceState('B', requests),
       timedOut: this.#timedOut,
-      contested: scene.contested,
       takeover: this.takeoverMs !== undefined,
       takeoverMs: this.takeoverMs,
       recovering: isRecovering(scene, this.#obstacles.get('B')),

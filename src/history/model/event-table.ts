@@ -132,10 +132,6 @@ export class EventTable {
     return isNumber ? idOfNumber(Number(text)) : this.texts.idOf(text);
   }
 
-  formOf(row: number): number {
-    return this.cells[this.starts[row] ?? 0] ?? 0;
-  }
-
   #placeOf(field: number, begin: number): number {
     return this.forms.places[(this.cells[begin] ?? 0) * formWidth + field] ?? 0;
   }

@@ -156,7 +156,7 @@ export async function checkClocks(actors: readonly Actor[]): Promise<readonly st
   const checks = await Promise.all(
     actors.map(async ({ id, handle }) => {
       try {
-        const { shared } = await handle.checkClock(pingTimeoutMs);
+        const shared = await handle.checkClock(pingTimeoutMs);
         return shared ? [] : [`worker ${id} does not read this machine's monotonic clock`];
       } catch (error) {
         if (error instanceof FencepostError) return [error.message];

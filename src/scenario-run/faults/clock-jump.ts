@@ -7,7 +7,7 @@ import { formatDuration, parseDuration } from '../../domain/duration.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { durationShape } from '../../platform/files/shapes.ts';
-import type { ClockCheck, Received, WorkerHandle } from '../workers/worker.ts';
+import type { Received, WorkerHandle } from '../workers/worker.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { untilTrue } from '../../platform/until-true.ts';
@@ -147,7 +147,7 @@ function exactText(byMs: number): string {
 }
 
 /** Returns undefined if the worker does not reply. */
-async function queryClock(worker: WorkerHandle): Promise<ClockCheck | undefined> {
+async function queryClock(worker: WorkerHandle): Promise<boolean | undefined> {
   try {
     return await worker.checkClock(pingWithinMs);
   } catch (error) {
@@ -157,17 +157,17 @@ async function queryClock(worker: WorkerHandle): Promise<ClockCheck | undefined>
 }
 
 async function monotonicEvidence({ worker, nowNs }: FaultContext): Promise<Evidence> {
-  const check = await queryClock(channelOf(worker));
+  const shared = await queryClock(channelOf(worker));
   return {
     source: 'ping',
     atNs: nowNs(),
     fact:
-      check === undefined
+      shared === undefined
         ? 'not answered'
-        : check.shared
+        : shared
           ? 'replied with the same monotonic clock'
           : 'replied with a different monotonic clock',
     proves: `the monotonic clock of worker ${worker.id} did not jump`,
-    holds: check?.shared === true,
+    holds: shared === true,
   };
 }

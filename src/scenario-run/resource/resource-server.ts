@@ -53,7 +53,6 @@ export async function startResourceServer(options: ResourceOptions): Promise<Res
   return {
     endpoint,
     pid,
-    accept: options.accept,
     ledger: async () => {
       const rows = await readLedger(client, false);
       return settings.stockApart ? [...rows, ...(await readLedger(client, true))] : rows;

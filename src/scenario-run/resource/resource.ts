@@ -206,7 +206,6 @@ export interface ResourceOptions {
 export interface ResourceServer {
   readonly endpoint: Endpoint;
   readonly pid: number;
-  readonly accept: AcceptRule;
   /** Every attempt so far, by sequence number. */
   ledger(): Promise<readonly LedgerRow[]>;
   /**

@@ -21,7 +21,7 @@ import {
   type WorkerMessage,
 } from './worker-protocol.ts';
 import { readMessage } from './worker-lines.ts';
-import type { ClockCheck, Received, WorkerExit, WorkerHandle } from './worker.ts';
+import type { Received, WorkerExit, WorkerHandle } from './worker.ts';
 
 interface PendingOperation {
   readonly op: OpMessage;
@@ -29,6 +29,11 @@ interface PendingOperation {
   invokedAtNs: string | undefined;
   readonly result: Deferred<ResultMessage>;
   readonly parked: Deferred<ParkedMessage | undefined>;
+}
+
+interface Pong {
+  readonly workerNs: bigint;
+  readonly receivedNs: bigint;
 }
 
 const stderrLinesKept = 40;
@@ -46,7 +51,7 @@ export class WorkerProcess implements WorkerHandle {
   #group: ProcessIdentity = { pid: 0, startTime: 'unknown' };
   readonly #ready = deferred<ReadyMessage | undefined>();
   readonly #operations = new Map<string, PendingOperation>();
-  readonly #pings = new Map<number, Deferred<ClockCheck>>();
+  readonly #pings = new Map<number, Deferred<Pong>>();
   readonly #listeners = new Set<(received: Received) => void>();
   readonly #problems: FencepostError[] = [];
   readonly #stderr: string[] = [];
@@ -178,10 +183,10 @@ export class WorkerProcess implements WorkerHandle {
     this.#send({ type: 'set-clock', byMs });
   }
 
-  async checkClock(timeoutMs: number): Promise<ClockCheck> {
+  async checkClock(timeoutMs: number): Promise<boolean> {
     this.#nonce += 1;
     const nonce = this.#nonce;
-    const pong = deferred<ClockCheck>();
+    const pong = deferred<Pong>();
     this.#pings.set(nonce, pong);
     const sentNs = process.hrtime.bigint();
     this.#send({ type: 'ping', nonce });
@@ -193,8 +198,7 @@ export class WorkerProcess implements WorkerHandle {
         hint: 'check that the worker answers ping messages, and that the machine is not overloaded',
       });
     }
-    const { workerNs, receivedNs } = check;
-    return { sentNs, workerNs, receivedNs, shared: sentNs <= workerNs && workerNs <= receivedNs };
+    return sentNs <= check.workerNs && check.workerNs <= check.receivedNs;
   }
 
   onMessage(listener: (received: Received) => void): () => void {
@@ -264,10 +268,8 @@ export class WorkerProcess implements WorkerHandle {
         return;
       case 'pong':
         this.#pings.get(message.nonce)?.resolve({
-          sentNs: 0n,
           workerNs: BigInt(message.atNs),
           receivedNs: receivedAtNs,
-          shared: false,
         });
         return;
       case 'invoked':
@@ -330,7 +332,7 @@ export class WorkerProcess implements WorkerHandle {
     const closed = new Promise((resolve) => this.#child.once('close', resolve));
     const exit = await new Promise<WorkerExit>((resolve) => {
       this.#child.once('exit', (code, signal) => {
-        resolve({ code, signal, atNs: process.hrtime.bigint() });
+        resolve({ code, signal });
       });
     });
     await within(closed, drainMs);

@@ -26,23 +26,12 @@ export interface WorkerCommand {
 export interface WorkerExit {
   readonly code: number | null;
   readonly signal: string | null;
-  /** Monotonic ns when the controller noticed. */
-  readonly atNs: bigint;
 }
 
 /** A message with its arrival time at the controller. */
 export interface Received {
   readonly message: WorkerMessage;
   readonly receivedAtNs: bigint;
-}
-
-/** One round trip that shows whether the worker shares the controller's monotonic clock. */
-export interface ClockCheck {
-  readonly sentNs: bigint;
-  readonly workerNs: bigint;
-  readonly receivedNs: bigint;
-  /** sentNs ≤ workerNs ≤ receivedNs. If false, the worker's timestamps are not comparable. */
-  readonly shared: boolean;
 }
 
 export interface WorkerHandle {
@@ -66,8 +55,12 @@ export interface WorkerHandle {
   exhaustPool(exhausted: boolean): void;
   /** Lets a parked operation continue. Its result arrives on the promise that `send` returned. */
   go(id: string): void;
-  /** @throws {FencepostError} `worker-silent` when no pong comes within `timeoutMs` */
-  checkClock(timeoutMs: number): Promise<ClockCheck>;
+  /**
+   * Makes one round trip. If the worker's time is not within it, its timestamps are not comparable.
+   * @returns whether the worker shares the controller's monotonic clock
+   * @throws {FencepostError} `worker-silent` when no pong comes within `timeoutMs`
+   */
+  checkClock(timeoutMs: number): Promise<boolean>;
   /** Every message in order of arrival, from the first on. Returns the unsubscribe function. */
   onMessage(listener: (received: Received) => void): () => void;
   readonly lastHeartbeat:

@@ -41,7 +41,6 @@ function respEnd(): (bytes: Buffer) => number | undefined {
 }
 
 export const respFraming: Framing = {
-  id: 'resp',
   splitter: () => splitterBy(respEnd()),
   pairKey: (frame) => (frame.toString('latin1', 0, 1) === '>' ? undefined : ''),
   sendsElsewhere: (reply) => /^-(?:MOVED|ASK) /.test(reply.toString('latin1', 0, 8)),

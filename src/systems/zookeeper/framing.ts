@@ -10,7 +10,6 @@ function prefixedEnd(bytes: Buffer): number | undefined {
 const watchEventXid = -1;
 
 export const zooKeeperFraming: Framing = {
-  id: 'zookeeper',
   splitter: () => splitterBy(prefixedEnd),
   /** The connect request and response both start with protocol version 0, so they also pair. */
   pairKey(frame) {

@@ -104,7 +104,7 @@ export function play(
   const idle = { started: false, held: false, finished: false, exited: false, answered: false };
   const instance = { ...idle, failed: false, locks: [], requests: [], summary: '' };
   let state: WorldState = {
-    ...{ A: instance, B: instance, timedOut: false, contested: [], takeover: false },
+    ...{ A: instance, B: instance, timedOut: false, takeover: false },
     ...{ deadlocked: false, hasSessions: false, evidence: [], violated: [] },
   };
   const schedule: string[] = [];

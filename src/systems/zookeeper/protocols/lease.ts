@@ -78,11 +78,6 @@ export class LeaseSession {
     return this.#heardNs + BigInt(this.timeoutMs) * 1_000_000n;
   }
 
-  /** Whether the server has reported the session as expired. */
-  get expired(): boolean {
-    return this.#expired;
-  }
-
   /** Once the lease has run out locally, reconnects if necessary to check for expiry. */
   async hasRunOut(): Promise<boolean> {
     if (process.hrtime.bigint() < this.validUntilNs) return false;
