@@ -123,35 +123,15 @@ function keyFinding(key: PermissionKey, support: ChaosSupport): LiveFinding {
   const write =
     support.permissionCommand?.(permissionKey, inAnHour) ?? `write ${inAnHour} to ${permissionKey}`;
   const remedy = `the target's administrator can allow faults for an hour with: ${write}`;
-  if (value === undefined) {
-    return {
-      guard,
-      state: 'refused',
-      text: `the permission key ${permissionKey} does not exist on the target`,
-      remedy,
-    };
-  }
-  if (until === undefined) {
-    return {
-      guard,
-      state: 'refused',
-      text: `the permission key ${permissionKey} does not contain an expiry time: "${value}"`,
-      remedy,
-    };
-  }
+  const refused = (why: string): LiveFinding => {
+    return { guard, state: 'refused', text: `the permission key ${permissionKey} ${why}`, remedy };
+  };
+  if (value === undefined) return refused('does not exist on the target');
+  if (until === undefined) return refused(`does not contain an expiry time: "${value}"`);
   const leftMs = leftMsOf(key);
-  if (leftMs <= 0) {
-    return {
-      guard,
-      state: 'refused',
-      text: `the permission key ${permissionKey} expired at ${value}`,
-      remedy,
-    };
-  }
-  if (leftMs > longestMs) {
-    const text = `the permission key ${permissionKey} allows faults until ${value}, which exceeds the limit of one day`;
-    return { guard, state: 'refused', text, remedy };
-  }
+  if (leftMs <= 0) return refused(`expired at ${value}`);
+  if (leftMs > longestMs)
+    return refused(`allows faults until ${value}, which exceeds the limit of one day`);
   return { guard, state: 'ok', text: `the permission key allows faults until ${value}` };
 }
 

@@ -84,7 +84,10 @@ export async function prepareEnvironment(
   const execution = { request, context, undoing, lock, prefix, route };
   await queryWorker(execution);
   const observer = await openObserver(request, prefix, undoing);
-  const notes = await steadyState(request, observer, `${prefix}/steady-state`);
+  const failures = await steadyState(request, observer, `${prefix}/steady-state`);
+  const notes = failures.map(
+    (why) => `the lock did not work before any fault was injected: ${why}`,
+  );
   const resource = database ?? (await openResource(request, undoing));
   const recorder = new HistoryRecorder(headerOf(request), process.hrtime.bigint());
   const watch = watchOf(request, { observer, lock, recorder });
@@ -299,25 +302,14 @@ async function steadyState(
     const owner = stringToText(`probe.${randomBytes(6).toString('hex')}`);
     const leaseMs = Math.max(scenario.lock.leaseMs, minSteadyStateLeaseMs);
     const taken = await client.acquire({ lock, owner, leaseMs, waitMs: 0 });
-    if (taken.outcome !== 'ok')
-      return [
-        `the lock did not work before any fault was injected: the acquire result was ${taken.code}`,
-      ];
+    if (taken.outcome !== 'ok') return [`the acquire result was ${taken.code}`];
     const held = await observer.state(lock);
     const released = await client.release(lock, taken.grant);
     const after = await observer.state(lock);
-    if (held.kind !== 'held' || held.owner !== owner) {
-      return [
-        'the lock did not work before any fault was injected: a granted lock was not visible on the server',
-      ];
-    }
-    if (released.outcome !== 'ok')
-      return [
-        `the lock did not work before any fault was injected: the release result was ${released.code}`,
-      ];
-    return after.kind === 'absent'
-      ? []
-      : ['the lock did not work before any fault was injected: a released lock is still held'];
+    if (held.kind !== 'held' || held.owner !== owner)
+      return ['a granted lock was not visible on the server'];
+    if (released.outcome !== 'ok') return [`the release result was ${released.code}`];
+    return after.kind === 'absent' ? [] : ['a released lock is still held'];
   } finally {
     await client.close();
   }

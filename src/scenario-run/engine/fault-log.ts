@@ -242,19 +242,9 @@ class Beginning {
   }
 }
 
-function eventOf(
-  step: FaultStep,
-  { target }: ActiveFault,
-): {
-  readonly kind: 'fault';
-  readonly process: 'nemesis';
-  readonly source: 'driver';
-  readonly fault: string;
-  readonly faultId: string;
-  readonly target: string;
-} {
+function eventOf(step: FaultStep, { target }: ActiveFault) {
   const { fault, id: faultId } = step;
-  return { kind: 'fault', process: 'nemesis', source: 'driver', fault, faultId, target };
+  return { kind: 'fault', process: 'nemesis', source: 'driver', fault, faultId, target } as const;
 }
 
 function isProven(evidence: readonly EvidenceReport[]): boolean {

@@ -10,12 +10,6 @@ export interface SilentTime {
   readonly toNs: bigint;
 }
 
-interface Gap {
-  readonly worker: string;
-  readonly fromNs: bigint;
-  readonly toNs: bigint;
-}
-
 interface Stall {
   readonly atMs: number;
   readonly lateMs: number;
@@ -32,7 +26,7 @@ export class LagMeter {
   #maxMs = 0;
   readonly #stalls: Stall[] = [];
   readonly #heartbeatEveryMs: number;
-  readonly #gaps: Gap[] = [];
+  readonly #gaps: SilentTime[] = [];
 
   constructor(actors: Iterable<Actor>, heartbeatEveryMs: number) {
     this.#heartbeatEveryMs = heartbeatEveryMs;
@@ -84,7 +78,7 @@ export class LagMeter {
   }
 
   /** Keeps the longest gaps only. */
-  #keep(gap: Gap): void {
+  #keep(gap: SilentTime): void {
     this.#gaps.push(gap);
     if (this.#gaps.length <= 2 * gapsKept) return;
     this.#gaps.sort((a, b) => Number(b.toNs - b.fromNs - (a.toNs - a.fromNs)));
@@ -92,6 +86,6 @@ export class LagMeter {
   }
 }
 
-function overlaps(gap: Gap, time: SilentTime): boolean {
+function overlaps(gap: SilentTime, time: SilentTime): boolean {
   return gap.worker === time.worker && gap.fromNs < time.toNs && gap.toNs > time.fromNs;
 }

@@ -198,7 +198,7 @@ describe('the default worker', () => {
   test("reports when it parks, shares the caller's clock, and completes after go", async () => {
     const a = await play('A');
     const clock = await a.worker.checkClock(2000);
-    expect(clock.shared).toBe(true);
+    expect(clock).toBe(true);
     const op = acquire('owner-a', { park: 'after-acquire' });
     const sentNs = process.hrtime.bigint();
     const result = a.worker.send(op);

@@ -12,6 +12,7 @@ import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import {
   betweenRequestsOf,
   noFence,
+  everyVariant,
   type AcquireRequest,
   type Grant,
   type LockClient,
@@ -19,6 +20,7 @@ import {
   type MutationRole,
   type ProtocolContext,
   type Reply,
+  type GrantReply,
 } from '../../../chaos/protocol/protocol.ts';
 import { redisWire, runScript, ttlOf, type ScriptReply } from './client.ts';
 import { toFence } from '../lock-reader.ts';
@@ -34,12 +36,8 @@ const common = {
   wire: redisWire,
 } as const;
 
-const ownerMutations = {
-  'release-without-owner-check': 'variant',
-  'renew-without-owner-check': 'variant',
-  'renew-drops-ttl': 'variant',
-  'renew-re-creates': 'variant',
-  'check-then-delete': 'variant',
+const mutations = {
+  ...everyVariant,
   'expiry-in-a-second-request': {
     prevented: 'validity is calculated from the TTL that the acquire request sets',
   },
@@ -52,7 +50,7 @@ export const redlockPlain: LockProtocol = {
   fenced: false,
   fenceSource: undefined,
   mutations: {
-    ...ownerMutations,
+    ...mutations,
     'fence-does-not-grow': noFence,
     'fence-outside-the-atomic-step': noFence,
   },
@@ -68,11 +66,7 @@ export const redlockFenced: LockProtocol = {
   title: 'Redlock with a fencing counter on the first server',
   fenced: true,
   fenceSource: 'counter on the first server, raised once a majority has granted',
-  mutations: {
-    ...ownerMutations,
-    'fence-does-not-grow': 'variant',
-    'fence-outside-the-atomic-step': 'variant',
-  },
+  mutations,
   async connect(context) {
     return new RedlockClient(await openRedlockNodes(context), context, true);
   },
@@ -123,7 +117,7 @@ class RedlockClient implements LockClient {
     this.#fenced = fenced;
   }
 
-  async acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
+  async acquire(request: AcquireRequest): Promise<GrantReply> {
     let given: string | undefined;
     if (this.#mutation === 'fence-outside-the-atomic-step') {
       const { fence } = fencedKeys(request.lock);
@@ -135,7 +129,7 @@ class RedlockClient implements LockClient {
     return pollWhileBusy(() => this.#try(request, given), request.waitMs, this.#random);
   }
 
-  async #try(request: AcquireRequest, given: string | undefined): Promise<Reply<{ grant: Grant }>> {
+  async #try(request: AcquireRequest, given: string | undefined): Promise<GrantReply> {
     const { lock, owner, leaseMs } = request;
     const startNs = process.hrtime.bigint();
     const args = [textToBytes(owner), leaseMs];
@@ -215,7 +209,7 @@ class RedlockClient implements LockClient {
     };
   }
 
-  async confirm(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
+  async confirm(request: AcquireRequest): Promise<GrantReply> {
     const startNs = process.hrtime.bigint();
     const { lock, owner } = request;
     const count = countOf(await this.#nodes.script(record.confirm, [lock], [textToBytes(owner)]));

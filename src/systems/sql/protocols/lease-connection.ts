@@ -1,6 +1,6 @@
 /** The lease table of the business database over one connection: what client and observer share. */
 import { randomBytes } from 'node:crypto';
-import { TargetError } from '../../../domain/errors.ts';
+import { observationFailed } from '../../../chaos/protocol/observation.ts';
 import {
   leaseReply,
   type LeaseRequest,
@@ -60,9 +60,8 @@ export async function read(
 ): Promise<readonly ResourceLeaseRow[]> {
   const reply = await requested;
   if (reply.outcome === 'ok') return reply.rows;
-  throw new TargetError(`the lease table could not be read: ${reply.detail ?? reply.code}`, {
-    code: 'observation-failed',
-    hint: 'check that the database is running and reachable, then repeat the run',
-    definite: true,
-  });
+  throw observationFailed(
+    `the lease table could not be read: ${reply.detail ?? reply.code}`,
+    'check that the database is running and reachable, then repeat the run',
+  );
 }

@@ -3,6 +3,7 @@
  * raises its fence, and ended by the database's clock. And no lock at all: the same row, but whoever
  * asks gets the next number at once, so that conditional writes alone decide whose result counts.
  */
+import { notOwner } from '../../../chaos/protocol/failure.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { LeaseStep } from '../../../scenario-run/resource/lease-request.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
@@ -133,7 +134,7 @@ class LeaseClient implements LockClient {
     const reply = await this.#table.request('confirm', { name: lock, owner });
     if (reply.outcome !== 'ok') return reply;
     const [row] = reply.rows;
-    if (row === undefined) return notOwner;
+    if (row === undefined) return notOwner();
     return { outcome: 'ok', grant: grantOf(lock, owner, row, Number(row['ttl_ms']), sentNs) };
   }
 
@@ -149,7 +150,7 @@ class LeaseClient implements LockClient {
     if (mutation === 'renew-re-creates') step = 'renew-or-take';
     const reply = await this.#table.request(step, { name: lock, owner, leaseMs });
     if (reply.outcome !== 'ok') return reply;
-    return reply.rows.length === 0 ? notOwner : { outcome: 'ok', grantedTtlMs: leaseMs };
+    return reply.rows.length === 0 ? notOwner() : { outcome: 'ok', grantedTtlMs: leaseMs };
   }
 
   async release(lock: string, { owner }: Grant): Promise<Reply<object>> {
@@ -158,13 +159,13 @@ class LeaseClient implements LockClient {
     if (mutation === 'check-then-delete') {
       const seen = await this.#table.request('confirm', { name: lock, owner });
       if (seen.outcome !== 'ok') return seen;
-      if (seen.rows.length === 0) return notOwner;
+      if (seen.rows.length === 0) return notOwner();
       await betweenRequestsOf(this.#context)();
       step = 'release-anyone';
     }
     const reply = await this.#table.request(step, { name: lock, owner });
     if (reply.outcome !== 'ok') return reply;
-    return reply.rows.length === 0 ? notOwner : { outcome: 'ok' };
+    return reply.rows.length === 0 ? notOwner() : { outcome: 'ok' };
   }
 
   /** A database tells nobody that a lease ended: a failing renewal is how a holder finds out. */
@@ -177,8 +178,6 @@ class LeaseClient implements LockClient {
     return Promise.resolve();
   }
 }
-
-const notOwner = { outcome: 'fail', code: 'not-owner' } as const;
 
 function grantOf(
   lock: string,
