@@ -1,6 +1,7 @@
 /**
- * lose-request drops one request before it reaches the server, and lose-reply drops the reply to one
- * that the server has executed. The worker cannot distinguish them, so the evidence uses the server's state.
+ * lose-request drops one request before it reaches the server. lose-reply drops its reply after the
+ * server has executed it. The worker cannot distinguish the two faults, so the evidence uses the
+ * server's state.
  */
 import { z } from 'zod';
 import { FencepostError } from '../../domain/errors.ts';
