@@ -1,6 +1,6 @@
 /** Reads the TTL of one Redis grant for the lease sampler. */
 import { unknown, valueOf } from '../../../domain/known.ts';
-import type { Lease, RenewalSample } from '../../../domain/lock/lease.ts';
+import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { watchedLease } from '../../../domain/lock/lock-now.ts';
@@ -14,6 +14,7 @@ import {
 } from '../../../locks/lease-sampler.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { unreadable } from '../client/errors.ts';
+import { ttlLease } from '../conventions/parts.ts';
 import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
 import { sleep } from '../../../domain/waiting.ts';
@@ -130,18 +131,8 @@ function leftFor(record: RedisRecord, { convention, holder }: StoredRecord): num
   if (convention.grantOf === undefined) return record.ttlMs;
   const { holders, lease } = convention.decode(record);
   const ref = { name: record.key, ...(holder === undefined ? {} : { holder }) };
-  const watched = watchedLease({
-    ref,
-    holders,
-    lease: lease ?? keyLease(record),
-  });
+  const watched = watchedLease({ ref, holders, lease: lease ?? ttlLease(record.ttlMs) });
   return watched.kind === 'ttl' ? watched.ttlMs : undefined;
-}
-
-function keyLease({ ttlMs }: RedisRecord): Lease {
-  return ttlMs === undefined
-    ? { kind: 'never' }
-    : { kind: 'ttl', ttlMs, grantedMs: unknown('not recorded') };
 }
 
 /** Returns the key's type if it exists but is not a grant of this convention. */

@@ -11,6 +11,7 @@ import type {
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
+import { hasRunOut } from '../conventions/parts.ts';
 import { toIdentity, type GrantSource } from './release/identity.ts';
 import type { Recognized } from './recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
@@ -98,7 +99,7 @@ function refOf(
 function onlyExpired({ holders }: Decoded): Text | undefined {
   const all = valueOf(holders) ?? [];
   if (all.length < 2) return undefined;
-  const expired = all.filter(({ lease }) => lease?.kind === 'ttl' && lease.ttlMs <= 0);
+  const expired = all.filter(({ lease }) => hasRunOut(lease));
   return expired.length === 1 ? expired[0]?.owner : undefined;
 }
 

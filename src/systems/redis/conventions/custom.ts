@@ -1,10 +1,11 @@
 /** Builds a custom Redis convention: a string or hash, its fencing counter and notifications. */
-import type { Fence, FencingToken } from '../../../domain/lock/fence.ts';
+import type { Fence } from '../../../domain/lock/fence.ts';
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';
+import { parseToken } from './parts.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
 import { wholeKey } from '../../../locks/conventions/custom/description.ts';
 import { readOwner } from '../../../locks/conventions/custom/owner.ts';
@@ -178,10 +179,6 @@ function fenceOf(
         reason: `the fencing counter ${key ?? fence.source} does not contain a number`,
       }
     : { kind: 'token', token, source: 'counter' };
-}
-
-function parseToken(value: Text | undefined): FencingToken | undefined {
-  return value !== undefined && /^\d{1,19}$/.test(value) ? BigInt(value) : undefined;
 }
 
 function release(description: CustomRedis, record: RedisRecord): RedisRelease {

@@ -10,9 +10,8 @@ import { parseText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { handlePlace, isHandle } from './distributed-lock-mutex.ts';
 import { memberGrant } from './members.ts';
+import { bareRelease, pollingWaiters, ttlLease } from './parts.ts';
 import { heldForUnknown } from './string-lock.ts';
-import { unknown } from '../../../domain/known.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
 import type { RedisConvention, RedisGrant, RedisRecord, RedisSibling } from './types.ts';
 
@@ -46,11 +45,7 @@ export const distributedLockReadWrite: RedisConvention = {
   decode,
   grantOf,
   release: () => ({
-    alsoDelete: [],
-    fenceKey: undefined,
-    publish: [],
-    push: [],
-    warnings: [],
+    ...bareRelease,
     hold: { as: 'nothing', reason: '--hold cannot take over a read/write lock atomically' },
   }),
 };
@@ -110,7 +105,7 @@ function decode(record: RedisRecord): Decoded {
     waiters: waitersOf(writer),
     fence: { kind: 'none' },
     heldForMs: heldForUnknown,
-    ...(holders.length === 0 ? {} : { lease: leaseOf(bounds) }),
+    ...(holders.length === 0 ? {} : { lease: ttlLease(bounds?.ttlMs) }),
     helpers: [...record.siblings.keys()].filter((key) => key !== record.key),
     notes:
       holders.length > 1
@@ -134,16 +129,9 @@ function toHolder(handle: Text, mode: 'read' | 'write'): Holder {
   return { owner: handle, place: handlePlace(handle), holds: 1, mode };
 }
 
-function leaseOf(record: RedisSibling | undefined): Lease {
-  return record?.ttlMs === undefined
-    ? { kind: 'never' }
-    : { kind: 'ttl', ttlMs: record.ttlMs, grantedMs: unknown('not recorded') };
-}
-
 /** Only a waiting writer is recorded. */
 function waitersOf(writer: Writer | undefined): Decoded['waiters'] {
-  if (writer?.waiting !== true)
-    return { kind: 'unknown', reason: 'waiters poll, so Redis has no list of them' };
+  if (writer?.waiting !== true) return pollingWaiters;
   return {
     kind: 'exact',
     list: [
@@ -152,7 +140,7 @@ function waitersOf(writer: Writer | undefined): Decoded['waiters'] {
         owner: writer.handle,
         mode: 'write',
         place: handlePlace(writer.handle),
-        lease: leaseOf(writer.record),
+        lease: ttlLease(writer.record.ttlMs),
         note: 'only this waiting writer is stored in Redis; other waiting clients poll and cannot be listed',
       },
     ],

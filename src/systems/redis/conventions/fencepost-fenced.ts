@@ -17,6 +17,7 @@ import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue } from '../../../locks/conventions/owner-shape.ts';
+import { bareRelease, pollingWaiters, parseToken } from './parts.ts';
 import type { RedisConvention, RedisRecord, RedisRelease, Word, WordPair } from './types.ts';
 
 const field = {
@@ -37,7 +38,7 @@ export const fencepostFenced: RedisConvention = {
   matches(record) {
     if (parseFencedKey(record.key)?.part !== 'lock') return undefined;
     if (record.type === 'none')
-      return keysOf(record.key).some((key) => hasSibling(record, key)) ? 'high' : undefined;
+      return keysOf(record.key).some((key) => record.siblings.has(key)) ? 'high' : undefined;
     return record.fields?.has(field.owner) === true && fenceField(record) !== undefined
       ? 'high'
       : undefined;
@@ -69,10 +70,6 @@ function fencedKeysOf(lockKey: Text): FencedKeys | undefined {
   return parsed === undefined ? undefined : fencedKeys(parsed.name);
 }
 
-function hasSibling(record: RedisRecord, key: Text): boolean {
-  return record.siblings.has(key);
-}
-
 function decode(record: RedisRecord): Decoded {
   const owner = record.fields?.get(field.owner);
   const fence = fenceField(record);
@@ -82,13 +79,10 @@ function decode(record: RedisRecord): Decoded {
     state: !held ? 'free' : record.ttlMs === undefined ? 'no-ttl' : 'held',
     mode: 'exclusive',
     holders: holdersOf(record, owner),
-    waiters: {
-      kind: 'unknown',
-      reason: 'waiters poll, so Redis has no list of them',
-    },
+    waiters: pollingWaiters,
     fence: fenceOf(fence ?? counter),
     heldForMs: held ? heldFor(record) : unknown('the lock is not held'),
-    helpers: keysOf(record.key).filter((key) => hasSibling(record, key)),
+    helpers: keysOf(record.key).filter((key) => record.siblings.has(key)),
     notes: notesOf(fence, counter),
     weakOwner: false,
   };
@@ -145,17 +139,11 @@ function counterOf(record: RedisRecord): bigint | undefined {
     : parseToken(record.siblings.get(parseText(keys.fence))?.value);
 }
 
-function parseToken(text: Text | undefined): bigint | undefined {
-  return text !== undefined && /^\d{1,19}$/.test(text) ? BigInt(text) : undefined;
-}
-
 function release(record: RedisRecord): RedisRelease {
   const keys = fencedKeysOf(record.key);
   return {
-    alsoDelete: [],
+    ...bareRelease,
     fenceKey: keys === undefined ? undefined : parseText(keys.fence),
-    publish: [],
-    push: [],
     warnings:
       record.fields?.has(field.grantedAt) === true
         ? []

@@ -3,11 +3,12 @@
  * holder, but remains until the next acquire removes it.
  */
 import type { Holder, OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import { known, valueOf, type Known } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { ttlLease, hasRunOut, entryOf } from './parts.ts';
 import type { RedisGrant, RedisLeftover, RedisRecord, RedisSibling } from './types.ts';
 
 export interface ScoredHolders {
@@ -38,7 +39,7 @@ export function scoredHolders(
       ...(owner === member ? {} : { record: member }),
     };
   });
-  const holders = all.filter(({ lease }) => lease?.kind !== 'ttl' || lease.ttlMs > 0);
+  const holders = all.filter(({ lease }) => !hasRunOut(lease));
   return {
     holders,
     expired: all.length - holders.length,
@@ -60,11 +61,7 @@ export function knownHolders({ holders, capped }: ScoredHolders): Decoded['holde
 function leaseUntil(score: number | undefined, now: number | undefined): Lease {
   if (score === undefined || score >= neverScore) return { kind: 'never' };
   if (now === undefined) return { kind: 'unknown', reason: 'the server’s clock was not read' };
-  return {
-    kind: 'ttl',
-    ttlMs: Math.max(0, Math.round(score - now)),
-    grantedMs: unknown('not recorded'),
-  };
+  return ttlLease(Math.max(0, Math.round(score - now)));
 }
 
 /** The lease that ends last; undefined without holders. */
@@ -85,12 +82,7 @@ export function memberGrant(
   holder: Text | undefined,
 ): RedisGrant | undefined {
   if (type !== 'zset' && type !== 'set') return undefined;
-  const found =
-    holder === undefined
-      ? members.length === 1
-        ? members[0]
-        : undefined
-      : members.find(({ member }) => shownMember(member) === holder);
+  const found = entryOf(members, holder, ({ member }) => shownMember(member));
   if (found === undefined) return undefined;
   const want = [found.member];
   return { key, type, want, exact: false, part: { remove: want, idle: [] } };
@@ -130,11 +122,15 @@ export function expiredMembers(record: RedisRecord): readonly RedisLeftover[] {
   );
 }
 
+/** The number of subscribers of a channel, or 0 if unknown. */
+export function subscribersOf({ siblings }: RedisRecord, channel: Text): number {
+  const subscribers = siblings.get(channel)?.subscribers;
+  return (subscribers && valueOf(subscribers)) ?? 0;
+}
+
 /** The number of subscribers waiting for a lock that has no record, or 0 if unknown. */
 export function orphansOn(record: RedisRecord, channel: Text): number {
-  if (record.type !== 'none') return 0;
-  const subscribers = record.siblings.get(channel)?.subscribers;
-  return (subscribers && valueOf(subscribers)) ?? 0;
+  return record.type === 'none' ? subscribersOf(record, channel) : 0;
 }
 
 /** Subscribers of a channel as waiters. The threads of one client share a subscription. */

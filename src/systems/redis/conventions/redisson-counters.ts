@@ -7,7 +7,8 @@ import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import { orphansOn, subscribedWaiters } from './members.ts';
+import { orphansOn, subscribedWaiters, subscribersOf } from './members.ts';
+import { bareRelease, orphanNote } from './parts.ts';
 import { prefixed } from './redisson-names.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
 import type { RedisConvention, RedisRecord, RedisRelease, RedisSibling } from './types.ts';
@@ -99,8 +100,7 @@ function sureOfWaiters(record: RedisRecord, channelOf: (name: Text) => Text): 'h
   // A listing calls this for every string, before any sibling is read.
   if (record.siblings.size === 0 || !(record.type === 'none' || isCounter(record)))
     return undefined;
-  const waiters = subscribedWaiters(record, channelOf(record.key));
-  return waiters.kind === 'count' && waiters.count > 0 ? 'high' : undefined;
+  return subscribersOf(record, channelOf(record.key)) > 0 ? 'high' : undefined;
 }
 
 function absentState(record: RedisRecord, channel: Text): Decoded['state'] {
@@ -110,13 +110,7 @@ function absentState(record: RedisRecord, channel: Text): Decoded['state'] {
 function orphanNotes(record: RedisRecord, channel: Text, remedy: string): LockNote[] {
   return orphansOn(record, channel) === 0
     ? []
-    : [
-        {
-          code: 'orphan-waiters',
-          severity: 'warn',
-          text: `clients are still waiting, and ${remedy}`,
-        },
-      ];
+    : [orphanNote(`clients are still waiting, and ${remedy}`)];
 }
 
 /** A crashed holder never returns its permit, so the note explains how to add one. */
@@ -142,22 +136,17 @@ function countIn({ value }: RedisSibling): number | undefined {
 function counter(
   record: RedisRecord,
   channel: Text,
-): Pick<Decoded, 'waiters' | 'fence' | 'heldForMs' | 'helpers'> & { notes: LockNote[] } {
+): Pick<Decoded, 'waiters' | 'fence' | 'heldForMs' | 'helpers'> {
   return {
     waiters: subscribedWaiters(record, channel),
     fence: { kind: 'none' },
     heldForMs: heldForUnknown,
     helpers: [],
-    notes: [],
   };
 }
 
 const noRelease: RedisRelease = {
-  alsoDelete: [],
-  fenceKey: undefined,
-  publish: [],
-  push: [],
-  warnings: [],
+  ...bareRelease,
   hold: {
     as: 'nothing',
     reason: '--hold cannot take over this lock, because it is a counter with no holder',

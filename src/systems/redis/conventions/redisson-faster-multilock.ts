@@ -11,6 +11,7 @@ import { type Text, parseText } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import { subscribedWaiters } from './members.ts';
+import { bareRelease, ttlLease, hasRunOut } from './parts.ts';
 import { parseHoldCount, prefixed } from './redisson-names.ts';
 import { heldForUnknown } from './string-lock.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
@@ -31,10 +32,8 @@ export const redissonFasterMultiLock: RedisConvention = {
   decode,
   grantOf,
   release: ({ key }) => ({
-    alsoDelete: [],
-    fenceKey: undefined,
+    ...bareRelease,
     publish: [{ channel: channelOf(key), message: '0', sharded: true }],
-    push: [],
     warnings: [
       'the release frees every item that this holder has locked in the Redisson multilock',
     ],
@@ -84,7 +83,7 @@ function decode(record: RedisRecord): Decoded {
 }
 
 function expiredNotes(holders: readonly Holder[]): LockNote[] {
-  const expired = holders.filter(({ lease }) => lease?.kind === 'ttl' && lease.ttlMs <= 0);
+  const expired = holders.filter(({ lease }) => hasRunOut(lease));
   return [...new Set(expired.map(({ owner }) => owner))].map((owner) => ({
     code: 'holder-expired',
     severity: 'warn',
@@ -103,7 +102,7 @@ function toHolder(record: RedisRecord, one: LockedValue): Holder {
     lease:
       now === undefined || !Number.isFinite(endsAt)
         ? { kind: 'unknown', reason: 'the expiry time of this holder cannot be determined' }
-        : { kind: 'ttl', ttlMs: Math.max(0, endsAt - now), grantedMs: unknown('not recorded') },
+        : ttlLease(Math.max(0, endsAt - now)),
   };
 }
 

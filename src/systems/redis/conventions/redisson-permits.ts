@@ -17,6 +17,7 @@ import {
   scoredHolders,
   subscribedWaiters,
 } from './members.ts';
+import { bareRelease, orphanNote } from './parts.ts';
 import { prefixed, suffixed } from './redisson-names.ts';
 import { heldForUnknown } from './string-lock.ts';
 import type { RedisConvention, RedisRecord, RedisRelease } from './types.ts';
@@ -85,6 +86,7 @@ function decode(record: RedisRecord): Decoded {
   const lease = longestLease(scored.holders);
   const waiters = subscribedWaiters(record, channelOf(name));
   const orphaned = scored.holders.length === 0 && waiters.kind === 'count' && waiters.count > 0;
+  const remedy = `clients are waiting although no permit is held; to notify them, run PUBLISH ${channelOf(name)} 1 (the next acquire reclaims expired permits)`;
   return {
     state:
       scored.holders.length > 0
@@ -104,7 +106,7 @@ function decode(record: RedisRecord): Decoded {
     notes: [
       ...countNotes(record, name),
       ...expiredNote(scored.expired),
-      ...(orphaned ? [orphanNote(name)] : []),
+      ...(orphaned ? [orphanNote(remedy)] : []),
     ],
     weakOwner: false,
   };
@@ -124,24 +126,13 @@ function countNotes({ siblings }: RedisRecord, name: Text): LockNote[] {
   ];
 }
 
-function orphanNote(name: Text): LockNote {
-  return {
-    code: 'orphan-waiters',
-    severity: 'warn',
-    text: `clients are waiting although no permit is held; to notify them, run PUBLISH ${channelOf(name)} 1 (the next acquire reclaims expired permits)`,
-  };
-}
-
 /** Returns the permit to the counter and publishes the new count. */
 function release({ key }: RedisRecord): RedisRelease {
   const name = nameOf(key) ?? key;
   return {
-    alsoDelete: [],
-    fenceKey: undefined,
+    ...bareRelease,
     tidy: [{ command: 'INCRBY', key: name, argument: stringToText('1') }],
     publish: [{ channel: channelOf(name), message: { put: 'count' }, sharded: true }],
-    push: [],
-    warnings: [],
     hold: { as: 'nothing', reason: '--hold cannot take over a semaphore permit atomically' },
   };
 }

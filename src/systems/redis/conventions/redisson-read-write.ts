@@ -10,8 +10,10 @@ import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters } from './members.ts';
+import { bareRelease, ttlLease, hasRunOut, orphanNote, entryOf } from './parts.ts';
 import { parseHoldCount, prefixed, suffixed } from './redisson-names.ts';
 import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
+import { heldForUnknown } from './string-lock.ts';
 import type {
   RedisConvention,
   RedisGrant,
@@ -105,20 +107,18 @@ function decode(record: RedisRecord): Decoded {
   // Redisson 3 does not renew the read hold of a writer.
   const writer = holders.find(({ mode }) => mode === 'write')?.owner;
   const expired = holders.filter((one) => one.owner !== writer && hasRunOut(leaseOf(record, one)));
+  const remedy = `the lock is free but has waiters; to notify them, run PUBLISH ${channelOf(record.key)} 1`;
   return {
     state: stateOf(record),
     mode: record.fields?.get(modeField) === 'read' ? 'shared' : 'exclusive',
     holders: known(holders.map((one) => toHolder(record, one))),
     waiters: subscribedWaiters(record, channelOf(record.key)),
     fence: { kind: 'none' },
-    heldForMs: unknown(
-      'the record does not store the acquire time',
-      'have the application store the acquire time in the owner value',
-    ),
+    heldForMs: heldForUnknown,
     helpers: [...record.siblings.values()]
       .filter((one) => one.subscribers === undefined)
       .map((one) => one.key),
-    notes: isOrphaned(record) ? [orphanNote(record.key)] : expired.map(expiredNote),
+    notes: isOrphaned(record) ? [orphanNote(remedy)] : expired.map(expiredNote),
     weakOwner: false,
   };
 }
@@ -126,14 +126,6 @@ function decode(record: RedisRecord): Decoded {
 function stateOf(record: RedisRecord): Decoded['state'] {
   if (record.type === 'none') return isOrphaned(record) ? 'orphan-waiters' : 'free';
   return record.ttlMs === undefined ? 'no-ttl' : 'held';
-}
-
-function orphanNote(name: Text): LockNote {
-  return {
-    code: 'orphan-waiters',
-    severity: 'warn',
-    text: `the lock is free but has waiters; to notify them, run PUBLISH ${channelOf(name)} 1`,
-  };
 }
 
 function expiredNote(one: Hold): LockNote {
@@ -166,11 +158,7 @@ function leaseOf(record: RedisRecord, one: Hold): Lease | undefined {
   const ttlMs = Math.max(...left);
   if (ttlMs <= 0 && one.holds > maxHolds)
     return { kind: 'unknown', reason: 'this reader has too many holds to read all their leases' };
-  return { kind: 'ttl', ttlMs, grantedMs: unknown('not recorded') };
-}
-
-function hasRunOut(lease: Lease | undefined): boolean {
-  return lease?.kind === 'ttl' && lease.ttlMs <= 0;
+  return ttlLease(ttlMs);
 }
 
 function ownersOf(record: RedisSibling): readonly Text[] {
@@ -180,8 +168,8 @@ function ownersOf(record: RedisSibling): readonly Text[] {
 /** The grant is the whole record for a sole owner, and otherwise only the owner's fields. */
 function grantOf(record: RedisRecord, holder: Text | undefined): RedisGrant | undefined {
   const owners = ownersOf(record);
-  const owner = holder ?? (owners.length === 1 ? owners[0] : undefined);
-  if (owner === undefined || !owners.includes(owner)) return undefined;
+  const owner = entryOf(owners, holder, (one) => one);
+  if (owner === undefined) return undefined;
   const whole = owners.length === 1;
   const pairs = [...(record.fields ?? [])]
     .filter(([name]) => whole || name === owner || name === `${owner}${writeSuffix}`)
@@ -194,7 +182,7 @@ function grantOf(record: RedisRecord, holder: Text | undefined): RedisGrant | un
 
 function release(record: RedisRecord, _: Decoded, holder?: Text): RedisRelease {
   const all = holdersOf(record);
-  const alone = new Set(all.map((one) => one.owner)).size === 1;
+  const alone = ownersOf(record).length === 1;
   const mine = all.filter((one) => alone || one.owner === holder);
   const alsoDelete = mine
     .flatMap((one) => timeoutKeys(record.key, one))
@@ -202,8 +190,8 @@ function release(record: RedisRecord, _: Decoded, holder?: Text): RedisRelease {
   // Old library versions have no reader timeout keys. Do not treat their readers as expired.
   const timed = alsoDelete.length > 0 && all.every((one) => one.mode === 'read');
   return {
+    ...bareRelease,
     alsoDelete,
-    fenceKey: undefined,
     publish: [
       {
         channel: channelOf(record.key),
@@ -213,7 +201,6 @@ function release(record: RedisRecord, _: Decoded, holder?: Text): RedisRelease {
       },
     ],
     tidy: timed && !alone ? [remainingLease(record.key)] : [],
-    push: [],
     warnings: alone
       ? []
       : ['the other holders keep the lock; writers wait until all of them have released it'],

@@ -10,7 +10,8 @@ import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import { subscribedWaiters } from './members.ts';
+import { subscribedWaiters, subscribersOf } from './members.ts';
+import { bareRelease, ttlLease, parseToken, orphanNote } from './parts.ts';
 import {
   exactOwner,
   parseHoldCount,
@@ -20,6 +21,7 @@ import {
   prefixed,
 } from './redisson-names.ts';
 import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
+import { heldForUnknown } from './string-lock.ts';
 import type {
   RedisConvention,
   RedisLeftover,
@@ -105,13 +107,7 @@ function isOrphaned(record: RedisRecord): boolean {
   const left = [queuePrefix, timeoutPrefix].some((prefix) =>
     record.siblings.has(prefixed(prefix, record.key)),
   );
-  return left || sleepers(record) > 0;
-}
-
-/** The number of subscribers of the lock's channel, or 0 if unknown. */
-function sleepers({ key, siblings }: RedisRecord): number {
-  const subscribers = siblings.get(prefixed(channelPrefix, key))?.subscribers;
-  return (subscribers && valueOf(subscribers)) ?? 0;
+  return left || subscribersOf(record, prefixed(channelPrefix, record.key)) > 0;
 }
 
 function queueOf(record: RedisRecord): readonly { readonly member: Text }[] {
@@ -141,10 +137,7 @@ function decode(record: RedisRecord): Decoded {
     ),
     waiters,
     fence: fenceOf(token),
-    heldForMs: unknown(
-      'the record does not store the acquire time',
-      'have the application store the acquire time in the owner value',
-    ),
+    heldForMs: heldForUnknown,
     helpers: [...record.siblings.values()]
       .filter((one) => one.subscribers === undefined)
       .map((one) => one.key),
@@ -163,11 +156,12 @@ function stateOf(record: RedisRecord): Decoded['state'] {
   return isOrphaned(record) ? 'orphan-waiters' : 'free';
 }
 
-function fenceOf(token: Text | undefined): Fence {
-  if (token === undefined) return { kind: 'none' };
-  return /^\d{1,19}$/.test(token)
-    ? { kind: 'token', token: BigInt(token), source: 'counter' }
-    : { kind: 'unknown', reason: 'the fencing token key does not contain a number' };
+function fenceOf(counter: Text | undefined): Fence {
+  if (counter === undefined) return { kind: 'none' };
+  const token = parseToken(counter);
+  return token === undefined
+    ? { kind: 'unknown', reason: 'the fencing token key does not contain a number' }
+    : { kind: 'token', token, source: 'counter' };
 }
 
 /** Each queued waiter subscribes to its own channel. */
@@ -192,11 +186,7 @@ function fairWaiters(record: RedisRecord): Waiters {
     return {
       position: index + 1,
       owner: member,
-      ...(leftMs === undefined
-        ? {}
-        : {
-            lease: { kind: 'ttl', ttlMs: Math.max(0, leftMs), grantedMs: unknown('not recorded') },
-          }),
+      ...(leftMs === undefined ? {} : { lease: ttlLease(Math.max(0, leftMs)) }),
       ...(note === undefined ? {} : { note }),
     };
   });
@@ -230,7 +220,7 @@ function notesOf(record: RedisRecord, waiters: Waiters): LockNote[] {
   }
   return [
     ...(head?.note === unsubscribedNote ? [unsubscribedHeadNote(record, head)] : []),
-    ...(held || !isOrphaned(record) ? [] : [orphanNote(record, head)]),
+    ...(held || !isOrphaned(record) ? [] : [wakeNote(record, head)]),
   ];
 }
 
@@ -244,14 +234,12 @@ function unsubscribedHeadNote({ key }: RedisRecord, { owner }: Waiter): LockNote
 }
 
 /** Explains how to notify the waiters of a free lock. */
-function orphanNote({ key }: RedisRecord, head: Waiter | undefined): LockNote {
+function wakeNote({ key }: RedisRecord, head: Waiter | undefined): LockNote {
   const channel = prefixed(channelPrefix, key);
   const wake = head === undefined ? channel : `${channel}:${head.owner ?? ''}`;
-  return {
-    code: 'orphan-waiters',
-    severity: 'warn',
-    text: `the lock is free but has waiters; to notify ${head === undefined ? 'them' : 'the first waiter'}, run PUBLISH ${wake} 0, or wait for the next acquire`,
-  };
+  return orphanNote(
+    `the lock is free but has waiters; to notify ${head === undefined ? 'them' : 'the first waiter'}, run PUBLISH ${wake} 0, or wait for the nextacquire`,
+  );
 }
 
 function release(record: RedisRecord): RedisRelease {
@@ -260,7 +248,7 @@ function release(record: RedisRecord): RedisRelease {
   const token = prefixed(tokenPrefix, record.key);
   const fair = record.siblings.has(list);
   return {
-    alsoDelete: [],
+    ...bareRelease,
     fenceKey: record.siblings.has(token) ? token : undefined,
     // Each waiter of a fair lock has its own channel.
     publish: fair ? [] : [{ channel, message: '0', sharded: true }],
@@ -274,7 +262,6 @@ function release(record: RedisRecord): RedisRelease {
           },
         }
       : {}),
-    push: [],
     warnings: [
       ...(fair
         ? [
@@ -297,7 +284,7 @@ function leftovers(record: RedisRecord): RedisLeftovers | undefined {
   const channel = prefixed(channelPrefix, key);
   const entries = staleEntries(record, list, times);
   const queued = siblings.has(list);
-  const asleep = record.type === 'none' && (queued || sleepers(record) > 0);
+  const asleep = record.type === 'none' && (queued || subscribersOf(record, channel) > 0);
   if (entries.length === 0 && !asleep) return undefined;
   return { entries, wake: { channel, message: '0', ...(queued ? { list } : {}) } };
 }

@@ -7,6 +7,7 @@ import type { Lease } from '../../../domain/lock/lease.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { bareRelease, ttlLease } from './parts.ts';
 import { heldForUnknown } from './string-lock.ts';
 import { everyHalf } from '../../../locks/conventions/renewal.ts';
 import type { RedisConvention, RedisGrant, RedisRecord, RedisSibling } from './types.ts';
@@ -61,14 +62,10 @@ export const rueidislock: RedisConvention = {
   release(record) {
     const [, ...others] = winner(record).copies;
     return {
-      alsoDelete: [],
-      fenceKey: undefined,
+      ...bareRelease,
       tidy: others.flatMap(({ key, value: argument }) =>
         argument === undefined ? [] : [{ command: 'DELIF' as const, key, argument }],
       ),
-      publish: [],
-      push: [],
-      warnings: [],
       hold: {
         as: 'nothing',
         reason: '--hold cannot atomically take over a lock with several keys',
@@ -156,9 +153,7 @@ function heldState(votes: Votes): Decoded['state'] {
 function leaseOf({ copies, majority }: Votes): Lease {
   const left = copies.map(({ ttlMs }) => ttlMs ?? Infinity).sort((a, b) => b - a);
   const ttlMs = left[Math.min(majority, left.length) - 1] ?? 0;
-  return ttlMs === Infinity
-    ? { kind: 'never' }
-    : { kind: 'ttl', ttlMs, grantedMs: unknown('not recorded') };
+  return ttlLease(ttlMs === Infinity ? undefined : ttlMs);
 }
 
 function minorityNote({ copies, majority }: Votes): Decoded['notes'][number] {

@@ -8,6 +8,7 @@ import { known, unknown } from '../../../domain/known.ts';
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { bareRelease, entryOf } from './parts.ts';
 import { heldForUnknown } from './string-lock.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 
@@ -38,11 +39,8 @@ export const sidekiqUniqueJobs: RedisConvention = {
   release(record) {
     const older = record.siblings.size > 0;
     return {
-      alsoDelete: [],
-      fenceKey: undefined,
+      ...bareRelease,
       tidy: [{ command: 'ZREM', key: digests, argument: digestOf(record.key), when: 'emptied' }],
-      publish: [],
-      push: [],
       warnings: [
         'the release does not stop the job, so a duplicate job may start while it is still running',
       ],
@@ -89,13 +87,7 @@ function decode(record: RedisRecord): Decoded {
 const olderNote = { code: 'older-version', severity: 'info', text: olderVersion } as const;
 
 function grantOf(record: RedisRecord, holder: Text | undefined): RedisGrant | undefined {
-  const jobs = [...(record.fields ?? [])];
-  const job =
-    holder === undefined
-      ? jobs.length === 1
-        ? jobs[0]
-        : undefined
-      : jobs.find(([name]) => name === holder);
+  const job = entryOf([...(record.fields ?? [])], holder, ([name]) => name);
   if (job === undefined) return undefined;
   return {
     key: record.key,

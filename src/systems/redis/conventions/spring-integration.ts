@@ -5,6 +5,7 @@
  */
 import { parseText, type Text } from '../../../domain/text.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
+import { bareRelease } from './parts.ts';
 import { stringLock } from './string-lock.ts';
 import type { RedisConvention, RedisMessage } from './types.ts';
 
@@ -22,11 +23,8 @@ export const springIntegration: RedisConvention = {
     },
   }),
   release: ({ key }) => ({
-    alsoDelete: [],
-    fenceKey: undefined,
+    ...bareRelease,
     publish: unlockMessages(key),
-    push: [],
-    warnings: [],
     hold: { as: 'string' },
   }),
 };

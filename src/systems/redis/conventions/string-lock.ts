@@ -9,6 +9,7 @@ import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import type { RenewalSchedule } from '../../../locks/conventions/renewal.ts';
+import { bareRelease } from './parts.ts';
 import type { RedisConvention, RedisHold, RedisRecord, ShapeOnly } from './types.ts';
 
 export interface StringLayout {
@@ -58,10 +59,7 @@ export function stringLock(layout: StringLayout): RedisConvention {
     helperOf: () => undefined,
     decode: (record) => decodeString(layout, record),
     release: () => ({
-      alsoDelete: [],
-      fenceKey: undefined,
-      publish: [],
-      push: [],
+      ...bareRelease,
       warnings: layout.warnings ?? [],
       hold: layout.hold ?? { as: 'string' },
     }),

@@ -1,4 +1,5 @@
 /** Decodes a sorted set whose members are owner tokens and whose scores are times. */
+import { groupBy } from '../../../domain/group-by.ts';
 import type { Holder, OwnerPlace } from '../../../domain/lock/holder.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { LockMode, LockNote } from '../../../domain/lock/lock.ts';
@@ -14,6 +15,7 @@ import {
   shownMember,
   type ScoredHolders,
 } from './members.ts';
+import { bareRelease, pollingWaiters } from './parts.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 
@@ -48,13 +50,9 @@ export function tokenSet(library: TokenSetLibrary): RedisConvention {
       const key = library.companionOf?.(record.key);
       const members = grantOf(library, record, holder)?.want ?? [];
       return {
-        alsoDelete: [],
-        fenceKey: undefined,
+        ...bareRelease,
         tidy:
           key === undefined ? [] : members.map((argument) => ({ command: 'ZREM', key, argument })),
-        publish: [],
-        push: [],
-        warnings: [],
         hold: {
           as: 'nothing',
           reason: '--hold cannot atomically take over a member of a sorted set',
@@ -73,14 +71,8 @@ function tokensOf(
 }
 
 function membersByOwner(library: TokenSetLibrary, record: RedisRecord): Map<Text, Text[]> {
-  const owners = new Map<Text, Text[]>();
-  for (const { member } of tokensOf(library, record)) {
-    const owner = (library.ownerOf ?? shownMember)(member);
-    const members = owners.get(owner) ?? [];
-    members.push(member);
-    owners.set(owner, members);
-  }
-  return owners;
+  const members = tokensOf(library, record).map(({ member }) => member);
+  return groupBy(members, library.ownerOf ?? shownMember);
 }
 
 function holdersOf(library: TokenSetLibrary, record: RedisRecord): ScoredHolders {
@@ -113,7 +105,7 @@ function decode(library: TokenSetLibrary, record: RedisRecord): Decoded {
     state: holders.length === 0 ? withoutHolders : endless ? 'no-ttl' : 'held',
     mode: modeOf(library, record),
     holders: knownHolders(scored),
-    waiters: { kind: 'unknown', reason: 'waiters poll, so Redis has no list of them' },
+    waiters: pollingWaiters,
     fence: { kind: 'none' },
     heldForMs: heldForUnknown,
     helpers: [],

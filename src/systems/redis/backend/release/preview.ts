@@ -7,7 +7,8 @@ import type {
   PreviewOptions,
   ReleasePreview,
 } from '../../../../domain/lock/release.ts';
-import { parseText } from '../../../../domain/text.ts';
+import { parseText, type Text } from '../../../../domain/text.ts';
+import { hasRunOut, parseToken } from '../../conventions/parts.ts';
 import { grantOf } from './grant.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
@@ -39,9 +40,8 @@ export function planFor(stored: StoredRecord, record: RedisRecord): RecordReleas
   };
 }
 
-function highestToken(record: RedisRecord, fenceKey: string, fence: LockSnapshot['fence']): bigint {
-  const counter = [...record.siblings.values()].find((one) => one.key === fenceKey)?.value ?? '0';
-  const seen = /^\d{1,19}$/.test(counter) ? BigInt(counter) : 0n;
+function highestToken(record: RedisRecord, fenceKey: Text, fence: LockSnapshot['fence']): bigint {
+  const seen = parseToken(record.siblings.get(fenceKey)?.value) ?? 0n;
   return fence.kind === 'token' && fence.token > seen ? fence.token : seen;
 }
 
@@ -271,5 +271,5 @@ function nextHolder({ waiters }: LockSnapshot): Known<Waiter | 'nobody'> {
 
 /** Skips expired waiters, which the next contender removes. */
 function firstAlive(queue: readonly Waiter[]): Waiter | undefined {
-  return queue.find((one) => one.lease?.kind !== 'ttl' || one.lease.ttlMs > 0);
+  return queue.find((one) => !hasRunOut(one.lease));
 }

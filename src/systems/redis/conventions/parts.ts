@@ -1,0 +1,52 @@
+/** Parts that several Redis conventions decode or release in the same way. */
+
+import { unknown } from '../../../domain/known.ts';
+import type { FencingToken } from '../../../domain/lock/fence.ts';
+import type { Waiters } from '../../../domain/lock/holder.ts';
+import type { Lease } from '../../../domain/lock/lease.ts';
+import type { LockNote } from '../../../domain/lock/lock.ts';
+import type { Text } from '../../../domain/text.ts';
+import type { RedisRelease } from './types.ts';
+
+/** A release that only removes the grant. A convention adds what its library also does. */
+export const bareRelease: Omit<RedisRelease, 'hold'> = {
+  alsoDelete: [],
+  fenceKey: undefined,
+  publish: [],
+  push: [],
+  warnings: [],
+};
+
+export const pollingWaiters: Waiters = {
+  kind: 'unknown',
+  reason: 'waiters poll, so Redis has no list of them',
+};
+
+/** A lease whose full length is not stored. Without a TTL, it never ends. */
+export function ttlLease(ttlMs: number | undefined): Lease {
+  if (ttlMs === undefined) return { kind: 'never' };
+  return { kind: 'ttl', ttlMs, grantedMs: unknown('not recorded') };
+}
+
+export function hasRunOut(lease: Lease | undefined): boolean {
+  return lease?.kind === 'ttl' && lease.ttlMs <= 0;
+}
+
+/** The fencing token in a counter or field, if it is a number. */
+export function parseToken(text: string | undefined): FencingToken | undefined {
+  return text !== undefined && /^\d{1,19}$/.test(text) ? BigInt(text) : undefined;
+}
+
+export function orphanNote(text: string): LockNote {
+  return { code: 'orphan-waiters', severity: 'warn', text };
+}
+
+/** The entry of `holder`, or the only entry if no holder is selected. */
+export function entryOf<T>(
+  entries: readonly T[],
+  holder: Text | undefined,
+  ownerOf: (entry: T) => Text,
+): T | undefined {
+  if (holder !== undefined) return entries.find((entry) => ownerOf(entry) === holder);
+  return entries.length === 1 ? entries[0] : undefined;
+}
