@@ -1,6 +1,7 @@
 /**
  * Steps shared by all actions that modify a server: rechecking it, and logging before and after.
  */
+import { valueOf } from '../../domain/known.ts';
 import type { Backend } from '../../locks/backend.ts';
 import {
   exitCodes,
@@ -13,6 +14,7 @@ import {
 import { isSameCluster } from '../../domain/lock/cluster-id.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { ReleaseResult } from '../../domain/lock/release.ts';
+import { refusedRelease, unknownRelease } from '../../locks/release-results.ts';
 import {
   CopyFailed,
   placeWord,
@@ -21,7 +23,7 @@ import {
   type AuditPlace,
 } from './audit-log.ts';
 import type { Guard } from './guard.ts';
-import { clusterIdOf, type ReleasePlan } from './plan.ts';
+import { clusterIdOf, type GuardedPlan } from './plan.ts';
 
 /** The exit code of each result before verification. */
 export const exitOfResult: Readonly<Record<ReleaseResult['outcome'], ExitCode>> = {
@@ -44,21 +46,33 @@ export type LogResult =
   | { readonly kind: 'not-begun' }
   | { readonly kind: 'failed'; readonly reason: string };
 
-/** Logs the intent durably and returns its position. Refuses the release if that fails. */
+/** An intent that is in the log. */
+export interface LoggedIntent {
+  /** Its position, as `placeWord` formats it. */
+  readonly intent: string;
+  readonly record: (outcome: string, more?: object) => Promise<LogResult>;
+}
+
+/** Logs the intent durably. Refuses the release if that fails. */
 export async function recordIntent(
   log: AuditLog,
   facts: Pick<AuditEntry, 'lock' | 'clusterId'>,
-): Promise<AuditPlace | ReleaseResult> {
+): Promise<LoggedIntent | ReleaseResult> {
+  const { lock, clusterId } = facts;
+  const loggedAt = (place: AuditPlace): LoggedIntent => {
+    const intent = placeWord(place);
+    const entry = { kind: 'outcome', lock, clusterId, intent } as const;
+    return {
+      intent,
+      record: (outcome, more) => recordOutcome(log, { ...entry, outcome, ...more }),
+    };
+  };
   try {
-    return await log.append({ kind: 'intent', ...facts });
+    return loggedAt(await log.append({ kind: 'intent', ...facts }));
   } catch (error) {
-    if (error instanceof CopyFailed) {
-      // The intent was written locally, so it requires an outcome.
-      const { lock, clusterId } = facts;
-      const intent = placeWord(error.place);
-      await recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome: 'refused' });
-    }
-    return refusal(
+    // The intent was written locally, so it requires an outcome.
+    if (error instanceof CopyFailed) await loggedAt(error.place).record('refused');
+    return refusedRelease(
       `the release log cannot be written: ${errorMessage(error)}`,
       'choose another file with --audit-log FILE, or fix the --audit-copy command',
     );
@@ -72,12 +86,6 @@ export async function recordOutcome(log: AuditLog, entry: AuditEntry): Promise<L
   } catch (error) {
     return { kind: 'failed', reason: errorMessage(error) };
   }
-}
-
-export const nothingSent = { reply: 'nothing was sent', fenceRaisedTo: undefined };
-
-export function refusal(reason: string, remedy: string): ReleaseResult {
-  return { ...nothingSent, outcome: 'refused', reason, remedy };
 }
 
 /** @throws {GuardRefused} for the first refusing guard */
@@ -99,7 +107,10 @@ export async function changedServer(
   const difference = serverDifference(planned, await backend.probe(signal));
   return difference === undefined
     ? undefined
-    : refusal(difference, 'the server changed after the plan was made; run the command again');
+    : refusedRelease(
+        difference,
+        'the server changed after the plan was made; run the command again',
+      );
 }
 
 /**
@@ -113,19 +124,13 @@ export async function queryOnce(step: () => Promise<ReleaseResult>): Promise<Rel
     if (error instanceof Interrupted) throw error;
     const reason = errorMessage(error);
     const definite = error instanceof FencepostError && error.definite;
-    return { ...nothingSent, reply: reason, reason, outcome: definite ? 'refused' : 'unknown' };
+    return definite ? refusedRelease(reason, undefined, reason) : unknownRelease(reason, reason);
   }
 }
 
 /** Returns the plan fields that every action logs. */
 export function actFacts(
-  {
-    request,
-    display,
-    probe,
-    detail,
-    guards,
-  }: Pick<ReleasePlan, 'request' | 'display' | 'probe' | 'detail' | 'guards'>,
+  { request, display, probe, detail, guards }: GuardedPlan,
   operator: Operator,
 ): Pick<AuditEntry, 'lock' | 'clusterId'> & Readonly<Record<string, unknown>> {
   return {
@@ -146,9 +151,7 @@ function serverDifference(planned: ServerInfo, now: ServerInfo): string | undefi
   if (!isSameCluster(clusterIdOf(planned), clusterIdOf(now))) {
     return `the server ID changed: ${clusterIdOf(planned) ?? '?'} → ${clusterIdOf(now) ?? '?'}`;
   }
-  const roles = [planned, now].map((one) =>
-    one.server.role.kind === 'unknown' ? '?' : one.server.role.value,
-  );
+  const roles = [planned, now].map(({ server }) => valueOf(server.role) ?? '?');
   if (roles[0] !== roles[1]) return `the server role changed: ${roles.join(' → ')}`;
   return now.writable.can ? undefined : now.writable.reason;
 }

@@ -2,6 +2,7 @@
  * Removes a lock's expired entries. After a guarded plan, follows the same steps as a release:
  * recheck, log the intent, remove atomically, verify, log the outcome.
  */
+import type { Obstacle } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { GuardRefused, LockChanged, type ExitCode, errorMessage } from '../../domain/errors.ts';
 import { known, unknown } from '../../domain/known.ts';
@@ -10,20 +11,23 @@ import type { Leftovers, LockDetail } from '../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { ReleasePreview, ReleaseResult } from '../../domain/lock/release.ts';
 import {
+  refusedRelease,
+  alreadyGone,
+  holderChanged,
+  noRequestSent,
+} from '../../locks/release-results.ts';
+import {
   actFacts,
   queryOnce,
   changedServer,
   exitOfResult,
-  nothingSent,
   recordIntent,
-  recordOutcome,
-  refusal,
   requireUnrefused,
   type LogResult,
   type Operator,
 } from './act.ts';
-import { placeWord, type AuditLog } from './audit-log.ts';
-import type { Guard, GuardInput } from './guard.ts';
+import type { AuditLog } from './audit-log.ts';
+import type { GuardInput } from './guard.ts';
 import { holderKept, sameLeftovers, timesPassed } from './guards/leftovers.ts';
 import { formatRecognized } from './guards/lock.ts';
 import { auditWritable, nameConfirmed, reasonGiven } from './guards/operator.ts';
@@ -35,19 +39,12 @@ import {
   writableSide,
 } from './guards/server.ts';
 import { checkOverrides, standing } from './overrides.ts';
-import type { PlanRequest, ReleaseMemory } from './plan.ts';
+import type { PlanRequest, ReleaseMemory, GuardedPlan } from './plan.ts';
 import { withPreflight } from './preflight.ts';
 import { inspectAgain, inspectNamed } from './presence.ts';
 
-export interface CleanPlan {
-  readonly request: PlanRequest;
-  readonly display: string;
-  readonly probe: ServerInfo;
-  readonly detail: LockDetail;
+export interface CleanPlan extends GuardedPlan {
   readonly leftovers: Leftovers;
-  readonly guards: readonly Guard[];
-  /** Guards that still refuse after overrides. The plan can be executed only if this is empty. */
-  readonly refusedBy: readonly Guard[];
 }
 
 export interface CleanReport {
@@ -113,7 +110,7 @@ export async function planClean(
   return { request, display, probe, detail, leftovers, guards, refusedBy };
 }
 
-function nothingKept({ reason, remedy }: { reason: string; remedy?: string }): GuardRefused {
+function nothingKept({ reason, remedy }: Obstacle): GuardRefused {
   return new GuardRefused(`cannot clean this lock: ${reason}`, {
     code: 'nothing-kept',
     ...(remedy === undefined ? {} : { hint: remedy }),
@@ -193,24 +190,14 @@ export async function executeClean(
   requireUnrefused(plan.refusedBy);
   const before = await pollAgain(backend, plan, signal);
   if (before !== undefined) return notBegun(before);
-  const facts = factsOf(plan, operator);
-  const begun = await recordIntent(log, facts);
+  const begun = await recordIntent(log, factsOf(plan, operator));
   if ('outcome' in begun) return notBegun(begun);
-  const { lock, clusterId } = facts;
-  const record = (outcome: string, more: object): Promise<LogResult> =>
-    recordOutcome(log, {
-      kind: 'outcome',
-      lock,
-      clusterId,
-      intent: placeWord(begun),
-      outcome,
-      ...more,
-    });
+  const { record } = begun;
   const { cleaning } = backend;
   const clean = async (): Promise<ReleaseResult> =>
     cleaning.can
       ? cleaning.clean(plan.detail, { timeoutMs }, signal)
-      : refusal(cleaning.reason, cleaning.remedy ?? 'do not clean this lock');
+      : refusedRelease(cleaning.reason, cleaning.remedy ?? 'do not clean this lock');
   let result: ReleaseResult;
   try {
     result = await queryOnce(clean);
@@ -249,14 +236,10 @@ async function pollAgain(
   const now = await inspectAgain(backend, detail, signal);
   // Entries that are no longer expired may still exist.
   if (now === undefined || (now.leftovers === undefined && now.state === 'free'))
-    return { ...nothingSent, outcome: 'already-gone' };
+    return alreadyGone(noRequestSent);
   const [was, is] = [leftovers.identity.expect, now.leftovers?.identity.expect ?? 'none'];
   if (was === is) return undefined;
-  return {
-    ...nothingSent,
-    outcome: 'changed-hands',
-    now: `the expired entries changed: ${was} → ${is}`,
-  };
+  return holderChanged(`the expired entries changed: ${was} → ${is}`, noRequestSent);
 }
 
 /** Rereads the lock to verify that the entries are gone. */

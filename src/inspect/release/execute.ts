@@ -9,19 +9,22 @@ import { judgeLiveness } from '../../domain/lock/liveness.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { ReleaseOutcome, ReleaseResult } from '../../domain/lock/release.ts';
 import {
+  refusedRelease,
+  alreadyGone,
+  holderChanged,
+  noRequestSent,
+} from '../../locks/release-results.ts';
+import {
   actFacts,
   queryOnce,
   changedServer,
   exitOfResult,
-  nothingSent,
   recordIntent,
-  recordOutcome,
-  refusal,
   requireUnrefused,
   type LogResult,
   type Operator,
 } from './act.ts';
-import { placeWord, type AuditLog } from './audit-log.ts';
+import type { AuditLog } from './audit-log.ts';
 import { outlivesDeadline } from './deadline.ts';
 import { noMigration, ownerGone } from './guards/owner.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
@@ -75,13 +78,9 @@ export async function executeRelease(
   requireUnrefused(plan.refusedBy);
   const notBegun = await pollAgain(backend, plan, signal);
   if (notBegun !== undefined) return withoutAct(notBegun);
-  const facts = auditFacts(plan, options.operator);
-  const begun = await recordIntent(log, facts);
+  const begun = await recordIntent(log, auditFacts(plan, options.operator));
   if ('outcome' in begun) return withoutAct(begun);
-  const { lock, clusterId } = facts;
-  const intent = placeWord(begun);
-  const record = (outcome: string, more: object): Promise<LogResult> =>
-    recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome, ...more });
+  const { intent, record } = begun;
   const release = (): Promise<ReleaseResult> =>
     backend.release(plan.detail, releaseOptions(plan.request, options.timeoutMs), signal);
   let notified: Notified | undefined;
@@ -90,7 +89,7 @@ export async function executeRelease(
     notified = await tellResource(plan, options, signal);
     result =
       notified?.told === false
-        ? refusal(`the --notify command failed: ${notified.reason}`, notReportedRemedy)
+        ? refusedRelease(`the --notify command failed: ${notified.reason}`, notReportedRemedy)
         : await inWords(backend, plan, await queryOnce(release), signal);
   } catch (error) {
     await record('interrupted', { reply: 'nothing was sent', notified });
@@ -145,18 +144,16 @@ async function pollAgain(
   if (otherServer !== undefined) return otherServer;
   const sentAtMs = performance.now();
   const now = await inspectAgain(backend, plan.detail, signal);
-  if (now === undefined || isAbsent(now, plan.detail.ref.holder))
-    return { ...nothingSent, outcome: 'already-gone' };
+  if (now === undefined || isAbsent(now, plan.detail.ref.holder)) return alreadyGone(noRequestSent);
   if (now.identity === undefined && now.holders.kind === 'partial') {
-    return refusal(
+    return refusedRelease(
       `cannot check that the holder is unchanged: ${now.holders.reason}`,
       'run the command again',
     );
   }
   if (now.identity?.expect === plan.detail.identity?.expect)
     return lateRenewal(plan, now, sentAtMs) ?? lateActivity(plan, now);
-  const what = changeWords(plan.detail, now);
-  return { ...nothingSent, outcome: 'changed-hands', now: what };
+  return holderChanged(changeWords(plan.detail, now), noRequestSent);
 }
 
 /** A holder that was idle during the plan may be working now. */
@@ -172,7 +169,8 @@ function lateActivity(
     (guard) => guard?.state === 'refused' && isNew(guard.name),
   );
   return (
-    objection && refusal(`after the plan was made: ${objection.text}`, 'run the command again')
+    objection &&
+    refusedRelease(`after the plan was made: ${objection.text}`, 'run the command again')
   );
 }
 
@@ -184,7 +182,7 @@ function lateRenewal(
 ): ReleaseResult | undefined {
   if (sample?.outcome !== 'not-renewed' || request.overrides.has('no-renewal')) return undefined;
   if (!outlivesDeadline(now, sentAtMs, deadlineMs)) return undefined;
-  return refusal(
+  return refusedRelease(
     'the lease was extended after the plan was made, so the holder may be alive',
     'let the holder finish, or stop its process and run the release again',
   );

@@ -44,17 +44,21 @@ export interface ReleaseMemory {
   releasesWithin(ms: number, clusterId: string | undefined): number;
 }
 
-export interface ReleasePlan {
+/** What the plans of a release and of a cleanup have in common. */
+export interface GuardedPlan {
   readonly request: PlanRequest;
   readonly display: string;
   readonly probe: ServerInfo;
   readonly detail: LockDetail;
-  readonly sample: RenewalSample | undefined;
-  readonly liveness: Liveness;
-  readonly preview: ReleasePreview;
   readonly guards: readonly Guard[];
   /** Guards that still refuse after overrides. The plan can be executed only if this is empty. */
   readonly refusedBy: readonly Guard[];
+}
+
+export interface ReleasePlan extends GuardedPlan {
+  readonly sample: RenewalSample | undefined;
+  readonly liveness: Liveness;
+  readonly preview: ReleasePreview;
   /** Guards that the dialogue's reason and confirmation cover. */
   readonly unverified: readonly Guard[];
   /** A lease that ends later than this monotonic time was renewed after it was read. */

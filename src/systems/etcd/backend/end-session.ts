@@ -42,6 +42,7 @@ export async function endSession(
   of: ReleasedGrant,
 ): Promise<ReleaseResult> {
   const { released } = of;
+  const { reply, fenceRaisedTo } = released;
   const watching = await watchAfter(connection, of);
   if (watching === undefined) {
     const text =
@@ -57,7 +58,7 @@ export async function endSession(
     const session = { ended, text: `${revoked.words}; this also deleted ${fell}` };
     const removed = fallen.filter((one) => one.newer === true).map(({ key }) => key);
     if (removed.length > 0)
-      return { ...base(released), outcome: 'foreign-removed', removed, session };
+      return { reply, fenceRaisedTo, outcome: 'foreign-removed', removed, session };
     const untold = fallen.filter((one) => one.newer === undefined).map(({ key }) => key);
     const gaps = [
       ...(gap === undefined ? [] : [gap]),
@@ -79,16 +80,10 @@ export async function endSession(
   }
 }
 
-function base({
-  reply,
-  fenceRaisedTo,
-}: ReleaseResult): Pick<ReleaseResult, 'reply' | 'fenceRaisedTo'> {
-  return { reply, fenceRaisedTo };
-}
-
 function unsure(released: ReleaseResult, session: EndedSession, gap: string): ReleaseResult {
   const reason = `the lock was released, but ${gap}`;
-  return { ...base(released), outcome: 'unknown', reason, session };
+  const { reply, fenceRaisedTo } = released;
+  return { reply, fenceRaisedTo, outcome: 'unknown', reason, session };
 }
 
 async function readFallen(

@@ -1,10 +1,10 @@
 /** Previews a release from the snapshot, without querying the server. */
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Waiter } from '../../../domain/lock/holder.ts';
 import type { PreviewOptions, ReleasePreview } from '../../../domain/lock/release.ts';
 import type { Text } from '../../../domain/text.ts';
-import { toAbility } from '../../../locks/ability.ts';
+import { toAbility, type Obstacle, unrecognizedFormat } from '../../../locks/ability.ts';
+import { firstWaiter } from '../../../locks/next-holder.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { previewFloor } from './fence-floor.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
@@ -15,8 +15,11 @@ export function impossible(
   conventions: EtcdConventions,
   seen: LockSnapshot,
   how: PreviewOptions,
-): { readonly reason: string; readonly remedy?: string } | undefined {
-  if (seen.identity === undefined) return nothingToRelease(seen);
+): Obstacle | undefined {
+  if (seen.identity === undefined) {
+    const isFree = seen.state === 'free' || seen.state === 'orphan-waiters';
+    return isFree ? { reason: 'the lock is free: there is no key to release' } : unrecognizedFormat;
+  }
   const grant = readIdentity(seen.identity.record);
   const { forbidden } = conventions.byId(grant.convention);
   if (forbidden !== undefined) return { reason: forbidden };
@@ -32,16 +35,6 @@ export function impossible(
   return undefined;
 }
 
-function nothingToRelease(seen: LockSnapshot): { reason: string; remedy?: string } {
-  if (seen.state === 'free' || seen.state === 'orphan-waiters') {
-    return { reason: 'the lock is free: there is no key to release' };
-  }
-  return {
-    reason: 'the lock format is not recognized',
-    remedy: 'if this is a lock, specify its format with --convention',
-  };
-}
-
 export function previewRelease(
   conventions: EtcdConventions,
   seen: LockSnapshot,
@@ -51,7 +44,7 @@ export function previewRelease(
   return {
     deletes: grant === undefined ? [] : [{ record: grant.key, condition: conditionOf(grant) }],
     wakes: [],
-    next: how.hold === undefined ? nextHolder(seen) : known('nobody'),
+    next: how.hold === undefined ? firstWaiter(seen.waiters) : known('nobody'),
     raisesFence: undefined,
     ...(grant === undefined || how.fenceFloor === undefined
       ? {}
@@ -79,13 +72,6 @@ function conditionOf(grant: StoredGrant): string {
   const since = changed === created ? 'unchanged since' : `last changed at ${changed}`;
   const lease = grant.lease === 0n ? 'without a lease' : `on lease ${leaseHex(grant.lease)}`;
   return `it is still the key created at revision ${created}, ${since}, ${lease}`;
-}
-
-function nextHolder({ waiters }: LockSnapshot): Known<Waiter | 'nobody'> {
-  if (waiters.kind === 'exact') return known(waiters.list[0] ?? 'nobody');
-  return waiters.kind === 'unknown'
-    ? waiters
-    : unknown(`${waiters.count} waiting; the next holder is unknown`);
 }
 
 /** The other keys on the lease. The transaction deletes the lock's own key. */

@@ -4,7 +4,13 @@ import { known, valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { sleep } from '../../../domain/waiting.ts';
+import { sleep, neverAborted } from '../../../domain/waiting.ts';
+import {
+  refusedRelease,
+  alreadyGone,
+  holderChanged,
+  unknownRelease,
+} from '../../../locks/release-results.ts';
 import { orUnknown } from '../client/connection.ts';
 import { blockerConvention } from '../conventions/built-in.ts';
 import { namingBlocker } from './blockers.ts';
@@ -18,24 +24,13 @@ import type { LeaseTable } from './tables.ts';
 
 const pollIntervalMs = 50;
 
-export function refused(
-  { reason, remedy }: { readonly reason: string; readonly remedy?: string | undefined },
-  reply = 'nothing was sent',
-): ReleaseResult {
-  return { outcome: 'refused', reason, ...(remedy && { remedy }), reply, fenceRaisedTo: undefined };
-}
-
-function undecided(reason: string, reply: string): ReleaseResult {
-  return { outcome: 'unknown', reason, reply, fenceRaisedTo: undefined };
-}
-
 /** The outcome of a write that failed. */
 function failed(error: unknown): ReleaseResult {
   if (!(error instanceof FencepostError) || error instanceof Interrupted) throw error;
   const { message, remedy, definite } = error;
   return definite
-    ? refused({ reason: message, remedy }, message)
-    : undecided(
+    ? refusedRelease(message, remedy, message)
+    : unknownRelease(
         `the reply was lost, and the statement may have taken effect: ${message}`,
         'no reply',
       );
@@ -43,29 +38,22 @@ function failed(error: unknown): ReleaseResult {
 
 /** Reads that follow a write are not interrupted: the outcome must still be recorded. */
 function uninterrupted(context: SqlContext): SqlContext {
-  return { ...context, signal: new AbortController().signal };
+  return { ...context, signal: neverAborted() };
 }
 
 /** Explains a statement that matched nothing, from a second read. */
 function unmatched(seen: LockSnapshot, now: LockSnapshot | undefined): ReleaseResult {
-  const result = { reply: 'the condition matched nothing', fenceRaisedTo: undefined };
+  const reply = 'the condition matched nothing';
   if (now === undefined || now.state === 'free' || now.state === 'orphan-waiters')
-    return { ...result, outcome: 'already-gone' };
+    return alreadyGone(reply);
   if (now.identity?.expect === seen.identity?.expect) {
-    return refused(
-      {
-        reason:
-          'the lock is still held by the same owner, who may have renewed it or acquired it again',
-        remedy: 'check the owner, then plan the release again',
-      },
-      result.reply,
+    return refusedRelease(
+      'the lock is still held by the same owner, who may have renewed it or acquired it again',
+      'check the owner, then plan the release again',
+      reply,
     );
   }
-  return {
-    ...result,
-    outcome: 'changed-hands',
-    now: `held by ${valueOf(now.holders)?.[0]?.owner ?? 'an unknown owner'}`,
-  };
+  return holderChanged(`held by ${valueOf(now.holders)?.[0]?.owner ?? 'an unknown owner'}`, reply);
 }
 
 /** EXPLAIN checks the privileges of the real statement without running it. */
@@ -132,7 +120,7 @@ export async function endSession(
   let lostReply: ReleaseResult | undefined;
   try {
     const allowed = await sessions.mayEnd(context, session);
-    if (allowed.result === 'denied') return refused(allowed);
+    if (allowed.result === 'denied') return refusedRelease(allowed.reason, allowed.remedy);
     const changed = await changedTransaction(context, seen, reread);
     if (changed !== undefined) return changed;
     if (!(await sessions.end(context, session, condition, generation)))
@@ -143,10 +131,10 @@ export async function endSession(
   }
   const reply = lostReply?.reply ?? `termination of session ${session.id} was requested`;
   const problem = await waitForEnd(reread, timeoutMs, after.signal);
-  if (problem !== undefined) return undecided(problem, reply);
+  if (problem !== undefined) return unknownRelease(problem, reply);
   // Through a pooler, the statement can end the session that runs it. Then no reply is possible.
   if (lostReply !== undefined && session.id !== context.database.sessionId) {
-    return undecided(
+    return unknownRelease(
       `the reply was lost; session ${session.id} no longer holds the lock, but it is unknown whether this release ended it`,
       reply,
     );

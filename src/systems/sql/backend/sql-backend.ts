@@ -26,6 +26,7 @@ import {
   selectConventions,
   type ConventionSet,
 } from '../../../locks/conventions/convention-set.ts';
+import { refusedRelease } from '../../../locks/release-results.ts';
 import { flatten } from '../../../locks/streams.ts';
 import { SqlConnection } from '../client/connection.ts';
 import { blockerConvention, builtInConventions, sessionLockId } from '../conventions/built-in.ts';
@@ -37,7 +38,7 @@ import { hashedNames } from './hashed-names.ts';
 import { inspectLock } from './inspect.ts';
 import { listPages } from './list.ts';
 import { noHold, previewRelease } from './preview.ts';
-import { endSession, preflightRow, refused, releaseRow } from './release.ts';
+import { endSession, preflightRow, releaseRow } from './release.ts';
 import { renewalColumn } from './row-statements.ts';
 import { sampleRow } from './sample.ts';
 import { everyTable, findTables, type Catalogue, type LeaseTable } from './tables.ts';
@@ -225,11 +226,13 @@ export class SqlBackend implements Backend {
   ): Promise<ReleaseResult> {
     const context = await this.#contextOfRead(signal);
     const { possible } = this.preview(seen, how);
-    if (!possible.can) return refused(possible);
+    if (!possible.can) return refusedRelease(possible.reason, possible.remedy);
     const [grant, table] = [GrantIdentity.of(seen), this.#tableOf(seen)];
     if (grant !== undefined && 'session' in grant)
       return endSession(context, seen, grant, how.timeoutMs);
-    return grant && table ? releaseRow(context, seen, table, grant) : refused(noGrant);
+    return grant && table
+      ? releaseRow(context, seen, table, grant)
+      : refusedRelease(noGrant.reason);
   }
 
   close(): Promise<void> {

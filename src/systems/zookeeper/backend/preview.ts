@@ -10,7 +10,8 @@ import type {
   ReleasePreview,
 } from '../../../domain/lock/release.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import { toAbility } from '../../../locks/ability.ts';
+import { toAbility, type Obstacle, unrecognizedFormat } from '../../../locks/ability.ts';
+import { firstWaiter } from '../../../locks/next-holder.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
 
@@ -40,8 +41,13 @@ export function impossible(
   conventions: ZooKeeperConventions,
   seen: LockSnapshot,
   how: PreviewOptions,
-): { readonly reason: string; readonly remedy?: string } | undefined {
-  if (seen.identity === undefined) return nothingToRelease(seen);
+): Obstacle | undefined {
+  if (seen.identity === undefined) {
+    const isRecognized = seen.recognition.convention !== unrecognized;
+    return isRecognized
+      ? { reason: 'the lock is free: there is no node to release' }
+      : unrecognizedFormat;
+  }
   if (how.hold !== undefined) return noHold;
   if (how.endSession === true) return noEndSession;
   const grant = readIdentity(seen.identity);
@@ -53,16 +59,6 @@ export function impossible(
   }
   const { forbidden } = conventions.byId(grant.convention);
   return forbidden === undefined ? undefined : { reason: forbidden };
-}
-
-function nothingToRelease(seen: LockSnapshot): { reason: string; remedy?: string } {
-  if (seen.recognition.convention === unrecognized) {
-    return {
-      reason: 'the lock format is not recognized',
-      remedy: 'if this is a lock, specify its format with --convention',
-    };
-  }
-  return { reason: 'the lock is free: there is no node to release' };
 }
 
 export function previewRelease(
@@ -124,13 +120,9 @@ function otherHolders(seen: LockSnapshot, grant: NodeIdentity | undefined): read
 }
 
 function nextHolder(seen: LockSnapshot, grant: NodeIdentity | undefined): Known<Waiter | 'nobody'> {
-  const { waiters } = seen;
   const others = otherHolders(seen, grant);
   if (others.length > 0 && seen.mode === 'shared') return known('nobody');
-  if (waiters.kind === 'exact') return known(waiters.list[0] ?? 'nobody');
-  return waiters.kind === 'unknown'
-    ? waiters
-    : unknown(`${waiters.count} waiting; the next holder is unknown`);
+  return firstWaiter(seen.waiters);
 }
 
 /** The session's other ephemeral nodes. */

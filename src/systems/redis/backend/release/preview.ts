@@ -8,6 +8,7 @@ import type {
   ReleasePreview,
 } from '../../../../domain/lock/release.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
+import { toAbility, type Obstacle, unrecognizedFormat } from '../../../../locks/ability.ts';
 import { hasRunOut, parseToken } from '../../conventions/parts.ts';
 import { grantOf } from './grant.ts';
 import { slotOf } from '../../client/hash-slot.ts';
@@ -45,17 +46,12 @@ function highestToken(record: RedisRecord, fenceKey: Text, fence: LockSnapshot['
   return fence.kind === 'token' && fence.token > seen ? fence.token : seen;
 }
 
-interface Refusal {
-  readonly reason: string;
-  readonly remedy?: string;
-}
-
 /** Returns the reason if a release is impossible. */
 export function impossible(
   conventions: RedisConventions,
   seen: LockSnapshot,
   how: PreviewOptions,
-): Refusal | undefined {
+): Obstacle | undefined {
   if (seen.identity === undefined) return nothingToRelease(seen);
   const { role, replicaOf } = seen.server;
   if (role.kind === 'known' && role.value === 'replica') {
@@ -80,7 +76,7 @@ export function impossible(
 }
 
 /** On a Cluster the script writes keys of one slot only. */
-function slotsApart({ grant, stored, release }: RecordRelease): Refusal | undefined {
+function slotsApart({ grant, stored, release }: RecordRelease): Obstacle | undefined {
   const { key } = grant ?? stored.record;
   const apart = writtenKeys(key, release).filter((other) => slotOf(other) !== slotOf(key));
   return apart.length === 0
@@ -91,7 +87,7 @@ function slotsApart({ grant, stored, release }: RecordRelease): Refusal | undefi
       };
 }
 
-function nothingToRelease(seen: LockSnapshot): Refusal {
+function nothingToRelease(seen: LockSnapshot): Obstacle {
   if (seen.state === 'free' || seen.state === 'orphan-waiters') {
     return { reason: 'the lock is free: there is no record to release' };
   }
@@ -109,10 +105,7 @@ function nothingToRelease(seen: LockSnapshot): Refusal {
     };
   }
   return seen.recognition.convention === 'none'
-    ? {
-        reason: 'the lock format is not recognized',
-        remedy: 'if this is a lock, specify its format with --convention',
-      }
+    ? unrecognizedFormat
     : {
         reason: `the record has no holder when read with the convention ${seen.recognition.convention}`,
       };
@@ -123,8 +116,7 @@ export function previewRelease(
   seen: LockSnapshot,
   how: PreviewOptions,
 ): ReleasePreview {
-  const no = impossible(conventions, seen, how);
-  const possible = no === undefined ? { can: true as const } : { can: false as const, ...no };
+  const possible = toAbility(impossible(conventions, seen, how));
   if (seen.identity === undefined) {
     return { ...nothing, next: known('nobody'), possible };
   }

@@ -11,7 +11,12 @@ import type { ReleaseOptions, ReleaseResult } from '../../../../domain/lock/rele
 import { bytesToText, stringToText } from '../../../../domain/text.ts';
 import { neverAborted } from '../../../../domain/waiting.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
-import { refusedRelease } from '../../../../locks/release-results.ts';
+import {
+  refusedRelease,
+  alreadyGone,
+  holderChanged,
+  noRequestSent,
+} from '../../../../locks/release-results.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
 import { redirection, unreadable } from '../../client/errors.ts';
 import { grantBytes } from './grant.ts';
@@ -196,16 +201,14 @@ async function poll(
 
 /** Returns undefined if the grant is unchanged. */
 function compare(stored: StoredRecord, now: RedisRecord): ReleaseResult | undefined {
-  const base = { reply: 'nothing was sent', fenceRaisedTo: undefined };
   const { convention, holder } = stored;
   const grant = grantBytes(now, convention, holder);
   // Unless holders have separate parts, an existing record without the grant has changed hands.
   const partRemoved = convention.grantOf !== undefined && convention.types.includes(now.type);
-  if (grant === undefined && (now.type === 'none' || partRemoved)) {
-    return { ...base, outcome: 'already-gone' };
-  }
+  if (grant === undefined && (now.type === 'none' || partRemoved))
+    return alreadyGone(noRequestSent);
   if (grant === grantBytes(stored.record, convention, holder)) return undefined;
-  return { ...base, outcome: 'changed-hands', now: describe(stored, now) };
+  return holderChanged(describe(stored, now), noRequestSent);
 }
 
 function describe(stored: StoredRecord, now: RedisRecord): string {
@@ -252,12 +255,12 @@ async function notDeleted(
   outcome: 'gone' | 'changed',
   reply: string,
 ): Promise<ReleaseResult> {
-  const gone = { outcome: 'already-gone', reply, fenceRaisedTo: undefined } as const;
+  const gone = alreadyGone(reply);
   if (outcome === 'gone' && stored.convention.grantOf === undefined) return gone;
   // The script stops at the first missing entry. The holder may have others.
   const now = await poll(readingOf(context), stored, neverAborted());
   if (outcome === 'gone' && compare(stored, now)?.outcome === 'already-gone') return gone;
-  return { ...gone, outcome: 'changed-hands', now: describe(stored, now) };
+  return holderChanged(describe(stored, now), reply);
 }
 
 function parseFence(text: string): bigint | undefined {
