@@ -12,12 +12,12 @@ export function toIdentityRecord(fields: object): IdentityRecord {
 
 /** @throws {InternalError} if the identity belongs to another backend than that of `system` */
 export function parseIdentityRecord<T>(
-  record: IdentityRecord,
+  record: IdentityRecord | undefined,
   schema: z.ZodType<T>,
   system: string,
 ): T {
   try {
-    return schema.parse(JSON.parse(record));
+    return schema.parse(JSON.parse(record ?? 'null'));
   } catch (cause) {
     throw new InternalError(`a lock identity of another backend was passed to ${system}`, {
       code: 'foreign-identity',

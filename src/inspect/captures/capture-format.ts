@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { CaptureEnd, CaptureFacts } from '../../domain/lock/capture.ts';
-import { knownShape, lockShape, text } from './lock-shape.ts';
+import { knownShape, lockShape, text, timestamp } from './lock-shape.ts';
 
 export const captureFormat = 'fencepost-capture';
 export const captureVersion = 1;
@@ -13,10 +13,7 @@ export const headerShape: z.ZodType<CaptureFacts> = z.object({
   kind: z.literal('header'),
   format: z.literal(captureFormat),
   schemaVersion: z.literal(captureVersion),
-  takenAt: z
-    .string()
-    .refine((at) => !Number.isNaN(Date.parse(at)), 'expected an RFC 3339 timestamp')
-    .transform((at) => new Date(at).toISOString()),
+  takenAt: timestamp,
   tool: text,
   query: z.object({
     pattern: text.exactOptional(),

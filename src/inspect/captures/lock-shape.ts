@@ -19,6 +19,19 @@ export const decimal = z
   .string()
   .regex(/^-?\d{1,20}$/, 'expected a decimal number in quotes')
   .transform(BigInt);
+export const timestamp = z
+  .string()
+  .refine((at) => !Number.isNaN(Date.parse(at)), 'expected an RFC 3339 timestamp')
+  .transform((at) => new Date(at).toISOString());
+export const lockState = z.enum([
+  'held',
+  'free',
+  'no-ttl',
+  'orphan-waiters',
+  'partial',
+  'split',
+  'unknown',
+]);
 const count = z.int().nonnegative();
 
 const reasons = { reason: text, remedy: text.exactOptional() };
@@ -150,7 +163,7 @@ export const lockShape: z.ZodType<LockSnapshot> = z
   .object({
     ref,
     partOf: ref.exactOptional(),
-    state: z.enum(['held', 'free', 'no-ttl', 'orphan-waiters', 'partial', 'split', 'unknown']),
+    state: lockState,
     recognition: z.object({
       convention: text,
       title: text,

@@ -3,7 +3,7 @@
  * recorder ID and sequence number, so files can be concatenated and duplicates ignored.
  */
 import { z } from 'zod';
-import { parseText } from '../../domain/text.ts';
+import { text, decimal, timestamp, lockState } from '../captures/lock-shape.ts';
 import type { Change, LockChange } from '../watch/changes.ts';
 
 export const recordingFormat = 'fencepost-recording';
@@ -25,20 +25,10 @@ export interface RecorderFacts {
 export type KeptChange = Exclude<Change, { readonly kind: 'queue-grew' | 'queue-shrank' }>;
 export type KeptLockChange = Exclude<KeptChange, { readonly kind: 'gap' }>;
 
-/** An untrusted string from the file, escaped for printing. */
-const text = z.string().transform(parseText);
-const at = z
-  .string()
-  .refine((value) => !Number.isNaN(Date.parse(value)), 'expected an RFC 3339 timestamp')
-  .transform((value) => new Date(value).toISOString());
-const decimal = z
-  .string()
-  .regex(/^-?\d{1,20}$/, 'expected a decimal number in quotes')
-  .transform(BigInt);
 const milliseconds = z.number();
 
 /** Fields common to all lines. `seq` is per recorder. */
-const line = { recorder: text, seq: z.int().nonnegative(), at };
+const line = { recorder: text, seq: z.int().nonnegative(), at: timestamp };
 
 const header = z.object({
   ...line,
@@ -72,7 +62,7 @@ const lock = {
   convention: text,
   afterGap: z.boolean(),
 };
-const state = z.enum(['held', 'free', 'no-ttl', 'orphan-waiters', 'partial', 'split', 'unknown']);
+const state = lockState;
 const ended = z.enum(['before-its-lease', 'lease-may-have-ended', 'unknown']);
 /** JSON omits undefined properties. */
 const maybe = <T>(value: z.ZodType<T>): z.ZodType<T | undefined> => value.optional();

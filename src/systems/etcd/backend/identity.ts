@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { ConventionId, IdentityRecord, LockIdentity } from '../../../domain/lock/lock.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText } from '../../../domain/text.ts';
 import { toIdentityRecord, parseIdentityRecord } from '../../../locks/identity-record.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
@@ -14,7 +14,9 @@ const number = z.string().regex(/^\d+$/).transform(BigInt);
 const stored = z.object({
   clusterId: z.string(),
   convention: z.string(),
+  /** The lock name. */
   name: text,
+  /** The holder's key. */
   key: text,
   createRevision: number,
   modRevision: number,
@@ -22,17 +24,7 @@ const stored = z.object({
 });
 
 /** One grant of one lock. */
-export interface StoredGrant {
-  readonly clusterId: string;
-  readonly convention: ConventionId;
-  /** The lock name. */
-  readonly name: Text;
-  /** The holder's key. */
-  readonly key: Text;
-  readonly createRevision: bigint;
-  readonly modRevision: bigint;
-  readonly lease: bigint;
-}
+export type StoredGrant = Readonly<z.output<typeof stored>>;
 
 /** Whether the key still matches the grant exactly. */
 export function isGrant(grant: StoredGrant, key: EtcdKey): boolean {
@@ -49,19 +41,19 @@ export function isGrant(grant: StoredGrant, key: EtcdKey): boolean {
  * snapshot would give each its own hidden class.
  */
 class EtcdIdentity implements LockIdentity {
-  readonly #make: () => LockIdentity;
+  readonly #grant: StoredGrant;
   #made: LockIdentity | undefined;
 
-  constructor(make: () => LockIdentity) {
-    this.#make = make;
+  constructor(grant: StoredGrant) {
+    this.#grant = grant;
   }
 
   get expect(): string {
-    return (this.#made ??= this.#make()).expect;
+    return (this.#made ??= makeIdentity(this.#grant)).expect;
   }
 
   get record(): IdentityRecord {
-    return (this.#made ??= this.#make()).record;
+    return (this.#made ??= makeIdentity(this.#grant)).record;
   }
 
   /** JSON.stringify would otherwise omit the accessors. */
@@ -74,37 +66,20 @@ class EtcdIdentity implements LockIdentity {
 export function toIdentity(
   clusterId: string,
   convention: ConventionId,
-  record: EtcdRecord,
-  holder: EtcdKey,
+  { name }: EtcdRecord,
+  { key, createRevision, modRevision, lease }: EtcdKey,
 ): LockIdentity {
-  return new EtcdIdentity(() => makeIdentity(clusterId, convention, record, holder));
+  return new EtcdIdentity({ clusterId, convention, name, key, createRevision, modRevision, lease });
 }
 
-function makeIdentity(
-  clusterId: string,
-  convention: ConventionId,
-  record: EtcdRecord,
-  holder: EtcdKey,
-): LockIdentity {
-  const { key, createRevision, modRevision, lease } = holder;
+function makeIdentity(grant: StoredGrant): LockIdentity {
+  const { clusterId, key, createRevision, modRevision, lease } = grant;
   const numbers = [createRevision, modRevision, lease].map(String);
   const hash = createHash('sha256')
     .update(JSON.stringify([clusterId, key, ...numbers]))
     .digest('hex')
     .slice(0, 8);
-  const { name } = record;
-  return {
-    expect: `e1.${createRevision}.${modRevision}.${hash}`,
-    record: toIdentityRecord({
-      clusterId,
-      convention,
-      name,
-      key,
-      createRevision,
-      modRevision,
-      lease,
-    }),
-  };
+  return { expect: `e1.${createRevision}.${modRevision}.${hash}`, record: toIdentityRecord(grant) };
 }
 
 /** @throws {InternalError} if the identity belongs to another backend */

@@ -1,8 +1,8 @@
 /** The leftover entries of a Redis lock, for display in a plan and comparison during cleanup. */
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
+import { parseIdentityRecord } from '../../../../locks/identity-record.ts';
 import { lazySchema } from '../../../../platform/lazy-schema.ts';
-import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, Leftovers, LockDetail } from '../../../../domain/lock/lock.ts';
 import type { ReleasedRecord } from '../../../../domain/lock/release.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
@@ -90,15 +90,7 @@ function wakes({ counter, entries, wake }: RedisLeftovers): readonly string[] {
 
 /** @throws {InternalError} if there are no leftovers, or they belong to another backend */
 export function readLeftovers({ leftovers }: LockDetail): StoredLeftovers {
-  const parsed = stored().safeParse(
-    leftovers === undefined ? undefined : (JSON.parse(leftovers.identity.record) as unknown),
-  );
-  if (parsed.success) return parsed.data;
-  throw new InternalError('leftovers of another backend were passed to Redis', {
-    code: 'foreign-identity',
-    cause: parsed.error,
-    definite: true,
-  });
+  return parseIdentityRecord(leftovers?.identity.record, stored(), 'Redis');
 }
 
 /** The key of the leftovers' lock. On a Cluster, it selects the node. */

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { FencepostError, InternalError, TargetError } from '../../../../domain/errors.ts';
+import { FencepostError, TargetError } from '../../../../domain/errors.ts';
 import type { FenceRecord } from '../../../../domain/lock/fence.ts';
 import { known, unknown, valueOf, type Known, partial } from '../../../../domain/known.ts';
 import type { Lease } from '../../../../domain/lock/lease.ts';
@@ -19,6 +19,7 @@ import type {
   LockRef,
 } from '../../../../domain/lock/lock.ts';
 import { formatDuration } from '../../../../domain/duration.ts';
+import { parseIdentityRecord } from '../../../../locks/identity-record.ts';
 import {
   countVotes,
   leaseOfVote,
@@ -199,7 +200,13 @@ function serverOf(views: readonly NodeView[]): ServerView {
 
 const shape = z.strictObject({
   nodes: z.number().int().positive(),
-  grants: z.array(z.strictObject({ endpoint: z.string(), expect: z.string(), record: z.string() })),
+  grants: z.array(
+    z.strictObject({
+      endpoint: z.string(),
+      expect: z.string(),
+      record: z.custom<IdentityRecord>((value) => typeof value === 'string'),
+    }),
+  ),
 });
 
 /** The grants of the selected owner, one for each server that has it. */
@@ -229,19 +236,7 @@ function identityOf(
 
 /** @throws {InternalError} if the identity belongs to another backend */
 export function readRedlockIdentity(identity: IdentityRecord): RedlockIdentity {
-  const parsed = shape.safeParse(JSON.parse(identity));
-  if (!parsed.success) {
-    throw new InternalError('a lock identity of another backend was passed to Redlock', {
-      code: 'foreign-identity',
-      cause: parsed.error,
-      definite: true,
-    });
-  }
-  const { nodes, grants } = parsed.data;
-  return {
-    nodes,
-    grants: grants.map((grant) => ({ ...grant, record: grant.record as IdentityRecord })),
-  };
+  return parseIdentityRecord(identity, shape, 'Redlock');
 }
 
 /** A history that contains only the current holders. */
