@@ -14,7 +14,7 @@ import type { LockHistory } from '../../../locks/backend.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { Sender } from '../client/connection.ts';
 import { findLock, type Found, type InspectContext } from './inspect.ts';
-import { asArray, toValue } from '../client/replies.ts';
+import { asArray, toValue, pairsOf } from '../client/replies.ts';
 import { toSnapshot } from './snapshot.ts';
 import { parseStreamEntry, type StreamEntry } from './stream-entry.ts';
 
@@ -132,7 +132,7 @@ class StreamReading {
     const [reply] = await this.#sender.sendAll([['XINFO', 'STREAM', this.#stream]], {
       signal: this.#signal,
     });
-    const info = reply instanceof Error ? new Map<string, string>() : pairsOf(reply);
+    const info = pairsOf(reply instanceof Error ? [] : asArray(reply, 'XINFO'));
     const added = info.get('entries-added');
     const untrimmed = added === undefined ? this.#first.fence === 1n : added === info.get('length');
     return untrimmed
@@ -164,11 +164,4 @@ function toRecord(entry: StreamEntry, ended: FenceRecord['ended']): FenceRecord 
     ended,
     source: streamSource,
   };
-}
-
-function pairsOf(reply: unknown): Map<string, string> {
-  const flat = asArray(reply, 'XINFO');
-  const pairs = new Map<string, string>();
-  for (let at = 0; at + 1 < flat.length; at += 2) pairs.set(String(flat[at]), String(flat[at + 1]));
-  return pairs;
 }

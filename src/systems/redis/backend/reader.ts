@@ -2,6 +2,7 @@
  * Reads raw records, by keyspace page or by name. Uses EVAL_RO, and falls back to EVAL and then to
  * pipelines. It tries each, because the command table does not show an account's permissions.
  */
+import { groupBy } from '../../../domain/group-by.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import {
@@ -110,14 +111,7 @@ export class RecordReader {
 
   #groups(keys: readonly Text[]): readonly (readonly Text[])[] {
     if (this.#together === undefined || keys.length === 0) return [keys];
-    const groups = new Map<number, Text[]>();
-    for (const key of keys) {
-      const number = this.#together(key);
-      const group = groups.get(number);
-      if (group === undefined) groups.set(number, [key]);
-      else group.push(key);
-    }
-    return [...groups.values()];
+    return [...groupBy(keys, this.#together).values()];
   }
 
   /** A script requires all keys on one node, so read them singly if a migration splits the slot. */

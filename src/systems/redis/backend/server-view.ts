@@ -2,13 +2,14 @@
  * Identifies the server and its role with ROLE and INFO, or with HELLO if they are denied. A
  * failover can change the role at any time.
  */
-import { known, unknown, type Known } from '../../../domain/known.ts';
+import { known, unknown, type Known, valueOf } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { RedisConnection, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
-import { asBuffer, parsePairs } from '../client/replies.ts';
+import { asBuffer, parsePairs, pairsOf } from '../client/replies.ts';
 import { serverMode } from '../audit/facts.ts';
+import type { SnapshotContext } from './snapshot.ts';
 
 export interface ServerFacts {
   readonly role: Known<'primary' | 'replica'>;
@@ -68,6 +69,16 @@ function toRole(word: string | undefined, isProxy: boolean): ServerFacts['role']
 
 export function oneNode(endpoint: string): string {
   return `this is one node of a cluster, so locks on other nodes are not shown: use redis+cluster://${endpoint}`;
+}
+
+/** Reads which database, server process and role the records of a connection come from. */
+export async function contextOf(
+  { connection }: { readonly connection: RedisConnection },
+  signal: AbortSignal,
+): Promise<SnapshotContext> {
+  const facts = await readServerFacts(connection, { signal });
+  const server = toServerView(connection, facts);
+  return { database: connection.database, runId: valueOf(facts.runId), server };
 }
 
 /** Builds the server view that accompanies each result. */
@@ -132,10 +143,7 @@ async function helloPairs(
 ): Promise<ReadonlyMap<string, string>> {
   const [reply] = await sender.sendAll([['HELLO']], how);
   if (reply instanceof Error) return tolerated(reply);
-  const pairs = new Map<string, string>();
-  const flat = Array.isArray(reply) ? reply : [];
-  for (let at = 0; at + 1 < flat.length; at += 2) pairs.set(String(flat[at]), String(flat[at + 1]));
-  return pairs;
+  return pairsOf(Array.isArray(reply) ? reply : []);
 }
 
 function firstWord(reply: unknown): string | undefined {

@@ -2,6 +2,7 @@
  * Pipelines the backend's commands to the nodes that serve their keys. Commands without a key go to
  * the home node. Reads follow MOVED and ASK. A write is never resent.
  */
+import { groupBy } from '../../../domain/group-by.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Cluster } from './cluster.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from './connection.ts';
@@ -39,29 +40,19 @@ export class ClusterSender implements Sender {
 
   async sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]> {
     const answers: unknown[] = new Array<unknown>(commands.length);
-    const groups = new Map<RedisConnection, number[]>();
+    const routed: { index: number; command: Command; node: RedisConnection }[] = [];
     for (const [index, command] of commands.entries()) {
       const node = await this.#nodeFor(command, how).catch(tolerated);
-      if (node instanceof Error) {
-        answers[index] = node;
-        continue;
-      }
-      const group = groups.get(node);
-      if (group === undefined) groups.set(node, [index]);
-      else group.push(index);
+      if (node instanceof Error) answers[index] = node;
+      else routed.push({ index, command, node });
     }
     await Promise.all(
-      [...groups].map(async ([node, indexes]) => {
-        const group = indexes.flatMap((index) => {
-          const command = commands[index];
-          return command === undefined ? [] : [command];
-        });
-        const replies = await this.#sendTo(node, group, how);
+      [...groupBy(routed, ({ node }) => node)].map(async ([node, group]) => {
+        const sent = group.map(({ command }) => command);
+        const replies = await this.#sendTo(node, sent, how);
         await Promise.all(
-          indexes.map(async (index, at) => {
-            const command = group[at];
-            if (command !== undefined)
-              answers[index] = await this.#settle(command, { node, reply: replies[at] }, how);
+          group.map(async ({ index, command }, at) => {
+            answers[index] = await this.#settle(command, { node, reply: replies[at] }, how);
           }),
         );
       }),

@@ -67,3 +67,10 @@ export function fieldsOf(value: RedisValue): ReadonlyMap<string, Text> {
   }
   return fields;
 }
+
+/** A raw reply in which names and values alternate, with each value as a string. */
+export function pairsOf(flat: readonly unknown[]): Map<string, string> {
+  const pairs = new Map<string, string>();
+  for (let at = 0; at + 1 < flat.length; at += 2) pairs.set(String(flat[at]), String(flat[at + 1]));
+  return pairs;
+}

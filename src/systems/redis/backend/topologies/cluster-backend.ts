@@ -6,7 +6,7 @@ import { Interrupted } from '../../../../domain/errors.ts';
 import { selectConventions } from '../../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../../conventions/built-in.ts';
 import { groupId } from '../../../../domain/lock/cluster-id.ts';
-import { known, unknown, valueOf } from '../../../../domain/known.ts';
+import { known, unknown } from '../../../../domain/known.ts';
 import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
@@ -29,6 +29,7 @@ import { inspectLock, type InspectContext, candidateKeys } from '../inspect.ts';
 import { locateSerialized } from '../locate.ts';
 import { leftoversKey } from '../release/leftovers.ts';
 import { listLocks, type ListContext } from '../list.ts';
+import { contextOf } from '../server-view.ts';
 import { mergePages } from './merge-pages.ts';
 import type { Page } from '../page.ts';
 import { previewRelease } from '../release/preview.ts';
@@ -37,7 +38,6 @@ import { RecordReader, type PageRequest } from '../reader.ts';
 import type { RedisConventions } from '../recognize.ts';
 import { releaseLock, type ReleaseContext } from '../release/release.ts';
 import { sampleLease } from '../sample.ts';
-import { readServerFacts, toServerView } from '../server-view.ts';
 import type { SnapshotContext } from '../snapshot.ts';
 import { preflightClean, preflightRelease } from '../release/preflight.ts';
 import { grantOf } from '../release/grant.ts';
@@ -281,14 +281,9 @@ class ClusterBackend implements Backend {
     };
   }
 
-  async #context({ connection }: Shard, signal: AbortSignal): Promise<SnapshotContext> {
-    const facts = await readServerFacts(connection, { signal });
-    return {
-      database: connection.database,
-      runId: valueOf(facts.runId),
-      server: { ...toServerView(connection, facts), doubts: this.#cluster.doubts },
-      slotOf,
-    };
+  async #context(shard: Shard, signal: AbortSignal): Promise<SnapshotContext> {
+    const context = await contextOf(shard, signal);
+    return { ...context, server: { ...context.server, doubts: this.#cluster.doubts }, slotOf };
   }
 }
 

@@ -27,6 +27,7 @@ import { listLocks } from '../list.ts';
 import { clockOffset, probeServer } from '../probe.ts';
 import { RecordReader } from '../reader.ts';
 import type { RedisConventions } from '../recognize.ts';
+import { contextOf } from '../server-view.ts';
 import {
   firstGrant,
   grantOn,
@@ -43,7 +44,6 @@ import {
   heldRecords,
   majorityUnread,
   readRedlockIdentity,
-  type NodeView,
 } from './redlock-view.ts';
 import { mergeServerInfo, refuseTwice, withUnproven, answering } from './redlock-servers.ts';
 import { releaseLock } from '../release/release.ts';
@@ -51,13 +51,7 @@ import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from '../sample.ts';
 import type { SnapshotContext } from '../snapshot.ts';
 import { majorityOf } from './redlock-votes.ts';
-import {
-  readCopies,
-  type Source,
-  contextOf,
-  hasOwner,
-  type RedlockMember,
-} from './redlock-read.ts';
+import { readCopies, type Source, hasOwner, type RedlockMember } from './redlock-read.ts';
 import type { Text } from '../../../../domain/text.ts';
 import { refusedRelease } from '../../../../locks/release-results.ts';
 import { preflightRelease } from '../release/preflight.ts';
@@ -269,51 +263,36 @@ class RedlockBackend implements Backend {
   }
 
   history(ref: LockRef, signal: AbortSignal): LockHistory {
-    const views = async (): Promise<readonly NodeView[]> => {
-      const sources = this.#sources(await this.#contexts(signal), { signal });
-      return (await readCopies(sources, ref)).map(({ view }) => view);
-    };
+    const readSources = async (): Promise<readonly Source[]> =>
+      this.#sources(await this.#contexts(signal), { signal });
+    async function* records(): AsyncGenerator<FenceRecord> {
+      yield* heldRecords((await readCopies(await readSources(), ref)).map(({ view }) => view));
+    }
     const none: Known<string> = unknown(
       'Redis stores no history for this kind of lock: only the current holder is known',
     );
-    return { records: presentHolders(views), completeness: () => none };
+    return { records: records(), completeness: () => none };
   }
 
   /** Observes every server that has a copy. */
-  async sample(...args: Parameters<Backend['sample']>): Promise<RenewalSample> {
-    const [seen, forMs, signal, onProgress] = args;
-    if (seen.identity === undefined) return this.#sampleOne(seen, args);
-    const { nodes, grants } = readRedlockIdentity(seen.identity.record);
-    const sample = await combineSamples(
-      grants.flatMap((grant) => {
-        const member = this.#memberAt(grant.endpoint);
-        return member === undefined
-          ? []
-          : [this.#sampleOn(member, grantOn(seen, grant), [forMs, signal, onProgress])];
-      }),
-      nodes,
-    );
-    return sample ?? this.#sampleOne(seen, args);
-  }
-
-  #sampleOne(seen: LockSnapshot, args: Parameters<Backend['sample']>): Promise<RenewalSample> {
-    const [member] = this.#members;
-    if (member === undefined) throw new Interrupted();
-    const [, forMs, signal, onProgress] = args;
-    return this.#sampleOn(member, { ...seen, identity: undefined }, [forMs, signal, onProgress]);
-  }
-
-  #sampleOn(
-    { connection, reader }: RedlockMember,
-    seen: LockSnapshot,
-    [forMs, signal, onProgress]: readonly [
-      number | 'auto',
-      AbortSignal,
-      Parameters<Backend['sample']>[3],
-    ],
+  async sample(
+    ...[seen, forMs, signal, onProgress]: Parameters<Backend['sample']>
   ): Promise<RenewalSample> {
     const conventions = this.#conventions;
-    return sampleLease({ connection, reader, conventions, signal }, seen, forMs, onProgress);
+    const sampleOn = ({ connection, reader }: RedlockMember, lock: LockSnapshot) =>
+      sampleLease({ connection, reader, conventions, signal }, lock, forMs, onProgress);
+    if (seen.identity !== undefined) {
+      const { nodes, grants } = readRedlockIdentity(seen.identity.record);
+      const samples = grants.flatMap((grant) => {
+        const member = this.#memberAt(grant.endpoint);
+        return member === undefined ? [] : [sampleOn(member, grantOn(seen, grant))];
+      });
+      const sample = await combineSamples(samples, nodes);
+      if (sample !== undefined) return sample;
+    }
+    const [first] = this.#members;
+    if (first === undefined) throw new Interrupted();
+    return sampleOn(first, { ...seen, identity: undefined });
   }
 
   preview(...[seen, how]: Parameters<Backend['preview']>): ReleasePreview {
@@ -384,10 +363,4 @@ class RedlockBackend implements Backend {
       this.#members.map((member, index) => request(member, index).catch(tolerated)),
     );
   }
-}
-
-async function* presentHolders(
-  views: () => Promise<readonly NodeView[]>,
-): AsyncGenerator<FenceRecord> {
-  yield* heldRecords(await views());
 }

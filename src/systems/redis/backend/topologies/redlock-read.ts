@@ -4,14 +4,14 @@ import { valueOf } from '../../../../domain/known.ts';
 import { markMaybeData, type LockRef, type LockSnapshot } from '../../../../domain/lock/lock.ts';
 import { tolerated } from '../../client/errors.ts';
 import { findLock, type Found, type InspectContext } from '../inspect.ts';
+import { contextOf } from '../server-view.ts';
 import type { NodeView } from './redlock-view.ts';
-import { toSnapshot, ownersOf, type SnapshotContext } from '../snapshot.ts';
+import { toSnapshot, ownersOf } from '../snapshot.ts';
 import type { RedisConnection } from '../../client/connection.ts';
 import type { RecordReader } from '../reader.ts';
 import { isLock, type RedisConventions } from '../recognize.ts';
 import { firstGrant } from './redlock-release.ts';
 import { readIdentity } from '../release/identity.ts';
-import { readServerFacts, toServerView } from '../server-view.ts';
 
 export interface RedlockMember {
   readonly endpoint: string;
@@ -91,16 +91,4 @@ export async function hasOwner(
   return owner === undefined
     ? view.lock.identity?.expect === planned.expect
     : ownersOf(view.lock).includes(owner);
-}
-
-export async function contextOf(
-  { connection }: RedlockMember,
-  signal: AbortSignal,
-): Promise<SnapshotContext> {
-  const facts = await readServerFacts(connection, { signal });
-  return {
-    database: connection.database,
-    runId: valueOf(facts.runId),
-    server: toServerView(connection, facts),
-  };
 }
