@@ -4,7 +4,7 @@ import type { EtcdConnection, MemberAnswer } from '../client/connection.ts';
 import { readMetrics } from '../client/metrics.ts';
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
 import { FencepostError } from '../../../domain/errors.ts';
-import { known, partial, unknown, type Known } from '../../../domain/known.ts';
+import { known, partial, unknown, type Known, mapKnown } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { displayEndpoint } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
@@ -44,16 +44,13 @@ export async function readAuditFacts(
     at,
     encrypted: target.tls !== undefined,
     certificate: target.tls?.certFile !== undefined,
-    peers:
-      peers.kind === 'unknown'
-        ? peers
-        : known(
-            peers.value.map(({ name, ID, isLearner }) => ({
-              name: stringToText(name),
-              id: BigInt(ID).toString(16),
-              learner: isLearner,
-            })),
-          ),
+    peers: mapKnown(peers, (all) =>
+      all.map(({ name, ID, isLearner }) => ({
+        name: stringToText(name),
+        id: BigInt(ID).toString(16),
+        learner: isLearner,
+      })),
+    ),
     members: await readEach(backend, signal),
     alarms: await orUnknown(readAlarms(connection, signal)),
     openToAll,

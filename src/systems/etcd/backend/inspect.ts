@@ -41,7 +41,7 @@ export async function inspectLock(
   ]);
   const holder = holderOf(record);
   return {
-    ...withNamedHolder(withoutGetters(snapshot), ref.holder),
+    ...withNamedHolder(snapshot, ref.holder),
     evidence: evidenceOf(snapshot, holder, states),
     facts: factsOf(found, holder),
   };
@@ -51,11 +51,6 @@ function ownerNotes({ record, recognized }: Found): readonly LockNote[] {
   return recognized?.convention.decode(record).weakOwner === true
     ? [sharedOwnerNote('the key’s unique revisions')]
     : [];
-}
-
-/** Copies the snapshot into a plain object. */
-function withoutGetters(snapshot: LockSnapshot): LockSnapshot {
-  return { ...snapshot };
 }
 
 /** Go's mutex waits for every older key under its prefix, even an unrelated one. */

@@ -5,7 +5,7 @@ import { valueOf } from '../../../domain/known.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import type { KeyEvent } from '../client/watch.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
-import { inQueueOrder, queueOf } from '../conventions/queue.ts';
+import { queueOf, firstInQueue } from '../conventions/queue.ts';
 import { toKey } from '../client/reads.ts';
 import { recognize, type EtcdConventions } from './recognize.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
@@ -53,7 +53,7 @@ export class Replay {
     const before = this.#holder;
     this.#keys.clear();
     for (const key of keys) this.#keys.set(key.key, key);
-    const now = this.#first();
+    const now = firstInQueue([...this.#keys.values()]);
     if (before !== undefined && (now === undefined || !isSameHold(before, now))) {
       const reason = `this holder lost or released the lock before revision ${revision}, and etcd has compacted that part of its history`;
       this.#past.push(this.#toHold(before, { how: 'unknown', reason }));
@@ -80,17 +80,13 @@ export class Replay {
 
   #settle(revision: bigint): void {
     const before = this.#holder;
-    const now = this.#first();
+    const now = firstInQueue([...this.#keys.values()]);
     this.#holder = now;
     if (before === undefined || (now !== undefined && isSameHold(before, now))) return;
     const there = this.#keys.get(before.key);
     const replaced = there?.createRevision === before.createRevision;
     const how = replaced ? 'replaced' : 'deleted';
     this.#past.push(this.#toHold(before, { how, revision }));
-  }
-
-  #first(): EtcdKey | undefined {
-    return inQueueOrder([...this.#keys.values()])[0];
   }
 
   #toHold(key: EtcdKey, ended: PastHold['ended']): PastHold {

@@ -1,4 +1,5 @@
 /** What one listing or inspection works with. */
+import { groupBy } from '../../../domain/group-by.ts';
 import { known } from '../../../domain/known.ts';
 import type { LockRef, ServerView } from '../../../domain/lock/lock.ts';
 import type { SqlConnection } from '../client/connection.ts';
@@ -39,8 +40,7 @@ export function sessionLocks(
   { dialect: { sessions }, database }: SqlContext,
   { claims, waitersGap }: Claims,
 ): readonly SessionLock[] {
-  const byName = new Map(claims.map(({ name }) => [name, [] as (typeof claims)[number][]]));
-  for (const claim of claims) byName.get(claim.name)?.push(claim);
+  const byName = groupBy(claims, ({ name }) => name);
   const tools = sessions.knownKeys(database);
   return [...byName].map(([name, group]) => {
     const tool = sessions.isFlywayKey(name) ? 'Flyway' : tools.get(name);

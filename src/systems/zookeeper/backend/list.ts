@@ -26,6 +26,7 @@ import {
   readLockRecord,
   toChild,
   type ReadChild,
+  type ReadRecord,
 } from './records.ts';
 import { childPath } from '../lock-reader.ts';
 import { toSnapshot, type Recognized } from './snapshot.ts';
@@ -191,17 +192,14 @@ async function readContenders(
   seen: Seen,
   recognized: Recognized,
   { withWaiterSessions = false }: LockQuery,
-): Promise<Omit<Seen, 'complete'>> {
+): Promise<ReadRecord> {
   const read = withWaiterSessions && seen.record.children.length > 1 ? readQueue : readHolders;
   const { record, hidden } = seen.complete ? seen : await read(session, seen.record, recognized);
   const addGate = withWaiterSessions ? withGate : withGateNames;
   return { record: await addGate(session, record, recognized.convention), hidden };
 }
 
-async function readQueue(
-  session: ZooKeeperSession,
-  bare: ZooKeeperRecord,
-): Promise<Omit<Seen, 'complete'>> {
+async function readQueue(session: ZooKeeperSession, bare: ZooKeeperRecord): Promise<ReadRecord> {
   const names = bare.children.map(({ name }) => rawPath(name));
   const read = await readChildren(session, rawPath(bare.path), names);
   const present = read.filter((one) => one !== 'gone');
@@ -220,9 +218,7 @@ function withWaiterCount(snapshot: LockSnapshot, query: LockQuery): LockSnapshot
   };
 }
 
-interface Seen {
-  readonly record: ZooKeeperRecord;
-  readonly hidden: number;
+interface Seen extends ReadRecord {
   /** The data of every child was read. */
   readonly complete: boolean;
 }
@@ -278,7 +274,7 @@ async function readHolders(
   session: ZooKeeperSession,
   bare: ZooKeeperRecord,
   { convention }: Recognized,
-): Promise<{ readonly record: ZooKeeperRecord; readonly hidden: number }> {
+): Promise<ReadRecord> {
   const parent = rawPath(bare.path);
   const read = new Map<Text, ReadChild | 'gone'>();
   let record = bare;

@@ -1,6 +1,6 @@
 /** Samples whether a grant's node persists and its session sends packets. */
 import { formatDuration } from '../../../domain/duration.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import { known, unknown, valueOf, type Known, mapKnown } from '../../../domain/known.ts';
 import type { LeaseObservation, RenewalSample } from '../../../domain/lock/lease.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { autoLimitMs } from '../../../locks/lease-sampler.ts';
@@ -22,7 +22,8 @@ export async function sampleSession(
     return ended('not-applicable', 0, [], 'the node has no session, so it is never renewed');
   }
   const identity = readIdentity(seen.identity);
-  const neededMs = twoThirds(seen.lease.timeoutMs);
+  // Clients ping at a third of the timeout: two thirds of silence is a missed ping.
+  const neededMs = mapKnown(seen.lease.timeoutMs, (ms) => Math.ceil((ms * 2) / 3));
   const totalMs = windowMs(forMs, neededMs);
   const startedAt = performance.now();
   const observations: LeaseObservation[] = [];
@@ -123,13 +124,6 @@ function counted(
 
 function note(packets: number, elapsedMs: number): string {
   return `the holder's session sent ${packets} packet${packets === 1 ? '' : 's'} in ${formatDuration(elapsedMs)}: the client is alive, but its work may be stuck`;
-}
-
-/** Clients ping at a third of the timeout: two thirds of silence is a missed ping. */
-function twoThirds(timeoutMs: Known<number>): Known<number> {
-  return timeoutMs.kind === 'unknown'
-    ? timeoutMs
-    : { ...timeoutMs, value: Math.ceil((timeoutMs.value * 2) / 3) };
 }
 
 function ended(
