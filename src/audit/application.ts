@@ -1,10 +1,10 @@
 /** Checks for `audit --as USER`: the account must be able to release the locks it acquires. */
 import type { Judgement } from '../domain/audit/audit-report.ts';
 import type { ApplicationRights } from '../domain/audit/application-rights.ts';
-import { mapKnown, valueOf } from '../domain/known.ts';
+import { valueOf } from '../domain/known.ts';
 import type { AuditFacts, Check, CommonFacts } from './check.ts';
 import { nothingSeen } from './locks.ts';
-import { judgeBy, notApplicable, reading } from './readings.ts';
+import { notApplicable, judgeFact } from './readings.ts';
 
 const steps = ['take', 'renew', 'release'] as const;
 
@@ -37,9 +37,10 @@ function judgeRights(
     const remedy = 'run the audit again while the application holds a lock';
     return nothingSeen(locks, { state: 'unknown', reason, remedy, evidence: [] });
   }
-  return judgeBy([reading(command, application, triedWords)], () => ({
+  return judgeFact(command, application, (rights) => ({
+    shown: triedWords(rights),
     ok: denied.length === 0 && harm.length === 0,
-    found: valueOf(mapKnown(application, rightsWords)) ?? '',
+    found: rightsWords(rights),
     wanted: 'permission to acquire, renew and release, and no destructive permissions',
   }));
 }

@@ -6,7 +6,7 @@ import { unknown, type Known } from '../domain/known.ts';
 export interface Reading {
   readonly command: string;
   readonly answer: Known<string>;
-  /** Why the value fails its check. `judgeAll` reads it. */
+  /** Why the value fails its check. `judgeReadings` reads it. */
   readonly problem?: string;
 }
 
@@ -76,6 +76,17 @@ export function judgeBy(
   return judged.state === 'pass' && gaps.length > 0 ? undecided(gaps, evidence) : judged;
 }
 
+/** Like `judgeBy`, for one fact. The evidence is `shown`, or else what was `found`. */
+export function judgeFact<T>(
+  command: string,
+  fact: Known<T>,
+  decide: (value: T) => Decision & { readonly shown?: string },
+): Judgement {
+  if (fact.kind === 'unknown') return undecided([fact], []);
+  const decision = decide(fact.value);
+  return judgeBy([reading(command, fact, () => decision.shown ?? decision.found)], () => decision);
+}
+
 /** Returns the values of the known and partial readings. */
 function valuesOf(readings: readonly Reading[]): readonly string[] {
   return readings.flatMap(({ answer }) => (answer.kind === 'unknown' ? [] : [answer.value]));
@@ -106,7 +117,7 @@ export function judgeReadings(readings: readonly Reading[], wanted: string): Jud
   return judgeBy(failed, () => ({ ok: false, found, wanted }));
 }
 
-/** Like `judgeAll`, for readings whose text is the server's own value, such as a setting. */
+/** Like `judgeReadings`, for readings whose text is the server's own value, such as a setting. */
 export function judgeEach(
   readings: readonly Reading[],
   findProblem: (value: string) => string | undefined,

@@ -1,7 +1,7 @@
 /** Checks of cluster access and user permissions. */
 import { valueOf } from '../../../domain/known.ts';
 import { judgeDeclaredFences } from '../../../audit/declared.ts';
-import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import { judgeBy, notApplicable, reading, judgeFact } from '../../../audit/readings.ts';
 import type { EtcdCheck } from './facts.ts';
 
 export const openCluster: EtcdCheck = {
@@ -53,14 +53,15 @@ export const wideRoles: EtcdCheck = {
     if (valueOf(server.openToAll) === true) {
       return notApplicable('authentication is disabled, so there are no roles: see E11');
     }
-    return judgeBy(
-      [reading('role get', server.wideRoles, (roles) => roles.join(', '))],
-      ([roles = '']) => ({
-        ok: roles === '',
-        found: roles === '' ? 'no role can write every key' : `${roles} may write every key`,
-        wanted: 'a key prefix for each role',
-      }),
-    );
+    return judgeFact('role get', server.wideRoles, (roles) => ({
+      ok: roles.length === 0,
+      shown: roles.join(', '),
+      found:
+        roles.length === 0
+          ? 'no role can write every key'
+          : `${roles.join(', ')} may write every key`,
+      wanted: 'a key prefix for each role',
+    }));
   },
 };
 

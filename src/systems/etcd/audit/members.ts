@@ -1,4 +1,5 @@
 /** Checks of the cluster: its size, its leader, its versions. */
+import { amount } from '../../../domain/amount.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { versionNumber, versionWord, type Threshold } from '../../../domain/audit/profile.ts';
 import { limit } from '../../../audit/check.ts';
@@ -6,10 +7,10 @@ import {
   failIf,
   inForm,
   judgeReadings,
-  judgeBy,
   judgeTogether,
   notApplicable,
   reading,
+  judgeFact,
 } from '../../../audit/readings.ts';
 import { everyMember, metrics, statuses } from './readings.ts';
 import type { EtcdCheck } from './facts.ts';
@@ -22,18 +23,16 @@ export const clusterSize: EtcdCheck = {
   why: 'locks require a majority: fewer than three members tolerate no failure, and an even number adds no tolerance',
   fix: 'run three or five voting members: `etcdctl member add`, and promote learners',
   judge: ({ server }) =>
-    judgeBy(
-      [
-        reading('member list', server.peers, (peers) =>
-          String(peers.filter(({ learner }) => !learner).length),
-        ),
-      ],
-      ([voters = '']) => ({
-        ok: Number(voters) >= 3 && Number(voters) % 2 === 1,
-        found: `${voters} voting ${voters === '1' ? 'member' : 'members'}`,
+    judgeFact('member list', server.peers, (peers) => {
+      const voters = peers.filter(({ learner }) => !learner).length;
+      const found = amount(voters, 'voting member');
+      return {
+        ok: voters >= 3 && voters % 2 === 1,
+        shown: String(voters),
+        found,
         wanted: '3 or 5',
-      }),
-    ),
+      };
+    }),
 };
 
 export const oneLeader: EtcdCheck = {

@@ -2,7 +2,7 @@
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { limit } from '../../../audit/check.ts';
-import { failIf, judgeReadings, judgeBy, reading } from '../../../audit/readings.ts';
+import { failIf, judgeReadings, judgeBy, judgeFact } from '../../../audit/readings.ts';
 import { metrics, statuses } from './readings.ts';
 import type { EtcdCheck } from './facts.ts';
 
@@ -105,10 +105,11 @@ export const alarms: EtcdCheck = {
   why: 'an alarm means that the database is full or corrupt: writes fail, or reads are wrong',
   fix: 'NOSPACE: compact, defrag, `etcdctl alarm disarm`. CORRUPT: replace that member from the others',
   judge: ({ server }) =>
-    judgeBy(
-      [reading('alarm list', server.alarms, (names) => names.join(', ') || 'none')],
-      ([found = '']) => ({ ok: found === 'none', found, wanted: 'none' }),
-    ),
+    judgeFact('alarm list', server.alarms, (names) => ({
+      ok: names.length === 0,
+      found: names.join(', ') || 'none',
+      wanted: 'none',
+    })),
 };
 
 const maxBehind: Threshold = {

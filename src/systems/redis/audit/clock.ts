@@ -3,7 +3,7 @@ import { valueOf } from '../../../domain/known.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { leaseSource, limit } from '../../../audit/check.ts';
-import { judgeBy, reading } from '../../../audit/readings.ts';
+import { judgeBy, reading, judgeFact } from '../../../audit/readings.ts';
 import type { RedisCheck } from './facts.ts';
 
 const minTtl: Threshold = {
@@ -75,24 +75,14 @@ export const steadyClock: RedisCheck = {
   fix: 'slew the clock instead of stepping it (chrony: makestep only at boot); also check this machine’s clock',
   thresholds: [maxOffset],
   judge: ({ server: { clock } }, limits) =>
-    judgeBy(
-      [
-        reading(
-          'TIME',
-          clock,
-          ({ offsetMs, stepMs, windowMs, samples }) =>
-            `offset ${offsetMs} ms, step ${stepMs} ms, ${samples} samples in ${formatDuration(windowMs)}`,
-        ),
-      ],
-      ([found = '']) => {
-        const max = limit(limits, maxOffset);
-        const measured = valueOf(clock);
-        return {
-          ok:
-            measured !== undefined && Math.abs(measured.offsetMs) <= max && measured.stepMs <= max,
-          found: `${found}, relative to this machine`,
-          wanted: `an offset and step of at most ${formatDuration(max)}`,
-        };
-      },
-    ),
+    judgeFact('TIME', clock, ({ offsetMs, stepMs, windowMs, samples }) => {
+      const max = limit(limits, maxOffset);
+      const shown = `offset ${offsetMs} ms, step ${stepMs} ms, ${samples} samples in ${formatDuration(windowMs)}`;
+      return {
+        ok: Math.abs(offsetMs) <= max && stepMs <= max,
+        shown,
+        found: `${shown}, relative to this machine`,
+        wanted: `an offset and step of at most ${formatDuration(max)}`,
+      };
+    }),
 };

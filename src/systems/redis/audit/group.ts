@@ -1,5 +1,6 @@
 /** Applies checks to the Redis topologies, and combines the results of several servers. */
 import type { Judgement } from '../../../domain/audit/audit-report.ts';
+import { groupBy } from '../../../domain/group-by.ts';
 import { serverMode, type RedisFacts } from './facts.ts';
 import type { RedisGroupFacts, TopologyFacts } from './group-facts.ts';
 import type { AuditFacts, Check, Limits } from '../../../audit/check.ts';
@@ -103,14 +104,10 @@ function joined(nodes: readonly OnNode[]): Judgement {
 
 /** `10.0.0.1:6379 and 2 more: appendfsync no; 10.0.0.4:6379: no append-only file`. */
 function byServers(nodes: readonly OnNode[], of: (one: Judgement) => string): string {
-  const servers = new Map<string, string[]>();
-  for (const { endpoint, judgement } of nodes) {
-    const words = of(judgement);
-    servers.set(words, [...(servers.get(words) ?? []), endpoint]);
-  }
-  return [...servers]
-    .map(([words, [first = '', ...more]]) =>
-      more.length === 0 ? `${first}: ${words}` : `${first} and ${more.length} more: ${words}`,
+  return [...groupBy(nodes, ({ judgement }) => of(judgement))]
+    .map(
+      ([words, [first, ...more]]) =>
+        `${first?.endpoint ?? ''}${more.length === 0 ? '' : ` and ${more.length} more`}: ${words}`,
     )
     .join('; ');
 }

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit, type Limits } from '../../../audit/check.ts';
-import { judgeBy, notApplicable, reading, whole } from '../../../audit/readings.ts';
+import { judgeBy, notApplicable, reading, whole, judgeFact } from '../../../audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 
@@ -38,11 +38,7 @@ export const slowCommands: RedisCheck = {
     if (slowest.kind !== 'unknown' && slowest.value !== 'none' && slowest.value.tookMs > wantedMs) {
       const { name, tookMs, among } = slowest.value;
       const found = `${name} took ${formatDuration(tookMs)}, slowest of the last ${among} logged`;
-      return judgeBy([reading('SLOWLOG GET 128', slowest, () => found)], () => ({
-        ok: false,
-        found,
-        wanted,
-      }));
+      return judgeFact('SLOWLOG GET 128', slowest, () => ({ ok: false, found, wanted }));
     }
     return judgeBy(
       [

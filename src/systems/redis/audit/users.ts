@@ -1,5 +1,5 @@
 /** Checks whether users can run dangerous commands. */
-import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import { notApplicable, judgeFact } from '../../../audit/readings.ts';
 import type { RedisCheck } from './facts.ts';
 
 export const dangerousRights: RedisCheck = {
@@ -13,20 +13,18 @@ export const dangerousRights: RedisCheck = {
     if (users.kind === 'known' && users.value.length === 0) {
       return notApplicable('no other user is enabled');
     }
-    return judgeBy(
-      [
-        reading('ACL DRYRUN', users, (all) =>
-          all
-            .filter(({ may }) => may.length > 0)
-            .map(({ user, may }) => `${user} can run ${may.join(', ')}`)
-            .join('; '),
-        ),
-      ],
-      ([found = '']) => ({
-        ok: found === '',
-        found: found === '' ? 'no user can run FLUSHALL, KEYS, CONFIG SET or DEBUG' : found,
+    return judgeFact('ACL DRYRUN', users, (all) => {
+      const shown = all
+        .filter(({ may }) => may.length > 0)
+        .map(({ user, may }) => `${user} can run ${may.join(', ')}`)
+        .join('; ');
+      const found = shown || 'no user can run FLUSHALL, KEYS, CONFIG SET or DEBUG';
+      return {
+        ok: shown === '',
+        shown,
+        found,
         wanted: 'no application account with these permissions',
-      }),
-    );
+      };
+    });
   },
 };

@@ -1,6 +1,6 @@
 /** Checks of sessions, poolers and replication. */
 import { limit, type Check } from '../../../audit/check.ts';
-import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import { judgeBy, notApplicable, reading, judgeFact } from '../../../audit/readings.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
@@ -38,7 +38,7 @@ export const pooledLocks: Check<SqlFacts> = {
       : known('this URL is a direct connection');
     const finding =
       stranded === undefined ? route : known(`a pooled session holds ${stranded.ref.name}`);
-    return judgeBy([reading('session ID', finding, String)], ([found = '']) => ({
+    return judgeFact('session ID', finding, (found) => ({
       ok: stranded === undefined,
       found,
       wanted: 'no session lock on a shared session',
@@ -57,20 +57,12 @@ export const oldWaiters: Check<SqlFacts> = {
   judge({ server: { oldestWaiterMs } }, limits) {
     if (oldestWaiterMs === undefined) return notApplicable('this database has no vacuum');
     const maxMs = limit(limits, maxWait);
-    return judgeBy(
-      [
-        reading('pg_stat_activity', oldestWaiterMs, (ms) =>
-          ms === 0
-            ? 'no waiters'
-            : `the oldest waiter's transaction began ${formatDuration(ms)} ago`,
-        ),
-      ],
-      ([found = '']) => ({
-        ok: (valueOf(oldestWaiterMs) ?? 0) <= maxMs,
-        found,
-        wanted: `at most ${formatDuration(maxMs)}`,
-      }),
-    );
+    return judgeFact('pg_stat_activity', oldestWaiterMs, (ms) => ({
+      ok: ms <= maxMs,
+      found:
+        ms === 0 ? 'no waiters' : `the oldest waiter's transaction began ${formatDuration(ms)} ago`,
+      wanted: `at most ${formatDuration(maxMs)}`,
+    }));
   },
 };
 
@@ -84,13 +76,11 @@ export const deadSessions: Check<SqlFacts> = {
   fix: 'set each listed timeout to a value above zero and within the limit',
   judge({ server: { timeoutsMs } }, limits) {
     const maxMs = limit(limits, maxIdle);
-    const settings = Object.entries(valueOf(timeoutsMs) ?? {});
-    const found = settings
-      .map(([name, ms]) => `${name} is ${ms === 0 ? 'off' : formatDuration(ms)}`)
-      .join(', ');
-    return judgeBy([reading('settings', timeoutsMs, () => found)], () => ({
-      ok: settings.every(([, ms]) => ms > 0 && ms <= maxMs),
-      found,
+    return judgeFact('settings', timeoutsMs, (settings) => ({
+      ok: Object.values(settings).every((ms) => ms > 0 && ms <= maxMs),
+      found: Object.entries(settings)
+        .map(([name, ms]) => `${name} is ${ms === 0 ? 'off' : formatDuration(ms)}`)
+        .join(', '),
       wanted: `at most ${formatDuration(maxMs)}`,
     }));
   },

@@ -5,12 +5,12 @@ import { limit } from '../../../audit/check.ts';
 import {
   failIf,
   judgeReadings,
-  judgeBy,
   judgeEach,
   judgeTogether,
   notApplicable,
   reading,
   type Reading,
+  judgeFact,
 } from '../../../audit/readings.ts';
 import { everyVoter, numbers, properties, settings } from './readings.ts';
 import type { ZooKeeperCheck } from './facts.ts';
@@ -23,14 +23,12 @@ export const ensembleSize: ZooKeeperCheck = {
   why: 'locks require a majority: fewer than three members tolerate no failure, and an even number adds no tolerance',
   fix: 'run three or five voting members on separate machines (`server.N=` lines in zoo.cfg)',
   judge: ({ server }) =>
-    judgeBy(
-      [reading('/zookeeper/config', server.voters, (voters) => String(voters.length))],
-      ([voters = '']) => ({
-        ok: Number(voters) >= 3 && Number(voters) % 2 === 1,
-        found: voters === '0' ? 'a standalone server' : `${voters} voting members`,
-        wanted: '3 or 5',
-      }),
-    ),
+    judgeFact('/zookeeper/config', server.voters, ({ length }) => ({
+      ok: length >= 3 && length % 2 === 1,
+      shown: String(length),
+      found: length === 0 ? 'a standalone server' : `${length} voting members`,
+      wanted: '3 or 5',
+    })),
 };
 
 export const everyMemberServes: ZooKeeperCheck = {
