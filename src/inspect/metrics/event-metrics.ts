@@ -4,6 +4,7 @@
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { parseJson } from '../../domain/json.ts';
+import { remember } from '../../domain/remember.ts';
 import { lossCodes } from '../../history/model/build-grants.ts';
 import { lineSchemas, type RawEvent } from '../../history/format/history-schema.ts';
 import { parseText } from '../../domain/text.ts';
@@ -30,8 +31,8 @@ const reasons: ReadonlySet<string> = new Set([...lossCodes, 'timeout', 'unreacha
 
 export class EventMetrics {
   readonly #groups: LockGroups;
-  readonly #counters: Readonly<Record<CounterName, Counter>>;
-  readonly #histograms: Readonly<Record<HistogramName, Histogram>>;
+  readonly #counters: ReturnType<typeof countersIn>;
+  readonly #histograms: ReturnType<typeof histogramsIn>;
   readonly #concurrent: Gauge;
   readonly #hot: HotResources;
   readonly #open = new Map<string, Invoke>();
@@ -83,7 +84,7 @@ export class EventMetrics {
   }
 
   #invoke(event: Invoke): void {
-    remember(this.#open, event.op, event);
+    remember(this.#open, event.op, event, maxRemembered);
     const labels = { group: this.#groups.of(parseText(event.lock)) };
     const key = beliefKey(event);
     if (event.action === 'acquire') {
@@ -129,7 +130,7 @@ export class EventMetrics {
     this.#histograms.wait.observe(labels, waitedS);
     this.#hot.acquired(invoke.lock, waitedS, event.outcome === 'ok');
     if (event.outcome !== 'ok') {
-      remember(this.#failedAcquire, key, true);
+      remember(this.#failedAcquire, key, true, maxRemembered);
       return;
     }
     this.#failedAcquire.delete(key);
@@ -151,7 +152,7 @@ export class EventMetrics {
   #lose(event: Pick<Notice, 'lock' | 'worker' | 'atNs'>): void {
     const key = beliefKey(event);
     this.#end(key, event.atNs);
-    remember(this.#lost, key, true);
+    remember(this.#lost, key, true, maxRemembered);
   }
 
   #forget(key: string): void {
@@ -207,26 +208,7 @@ function secondsBetween(fromNs: bigint, toNs: bigint): number {
   return Math.max(0, Number(toNs - fromNs) / 1e9);
 }
 
-function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  map.delete(key);
-  map.set(key, value);
-  for (const oldest of map.keys()) {
-    if (map.size <= maxRemembered) return;
-    map.delete(oldest);
-  }
-}
-
-type CounterName =
-  | 'acquires'
-  | 'retries'
-  | 'renewalFailures'
-  | 'mismatches'
-  | 'staleRefused'
-  | 'afterLoss'
-  | 'overlaps'
-  | 'rejected';
-
-function countersIn(registry: Registry): Readonly<Record<CounterName, Counter>> {
+function countersIn(registry: Registry) {
   const counter = (name: string, help: string, ...more: readonly string[]): Counter =>
     new Counter({
       name: `fencepost_${name}_total`,
@@ -263,9 +245,7 @@ function countersIn(registry: Registry): Readonly<Record<CounterName, Counter>> 
   };
 }
 
-type HistogramName = 'wait' | 'hold' | 'work';
-
-function histogramsIn(registry: Registry): Readonly<Record<HistogramName, Histogram>> {
+function histogramsIn(registry: Registry) {
   const histogram = (name: string, help: string): Histogram =>
     new Histogram({
       name: `fencepost_${name}_seconds`,

@@ -2,6 +2,7 @@
  * Exports the locks with the most wait time by name, because group metrics hide a single busy lock.
  */
 import { Gauge, type Registry } from 'prom-client';
+import { remember } from '../../domain/remember.ts';
 import { parseText } from '../../domain/text.ts';
 
 interface Heat {
@@ -43,10 +44,7 @@ export class HotResources {
     heat.acquires += 1;
     heat.failed += granted ? 0 : 1;
     heat.waitedS += waitedS;
-    this.#heats.delete(lock);
-    this.#heats.set(lock, heat);
-    const [oldest] = this.#heats.keys();
-    if (this.#heats.size > maxCounted && oldest !== undefined) this.#heats.delete(oldest);
+    remember(this.#heats, lock, heat, maxCounted);
   }
 
   held(lock: string, seconds: number): void {

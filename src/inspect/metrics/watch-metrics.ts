@@ -7,7 +7,6 @@ import { groupBy } from '../../domain/group-by.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type Change, type ChangeKind, waiterCount } from '../watch/changes.ts';
-import { tokenOf } from '../watch/fence-track.ts';
 import type { Memory, Track } from '../watch/observation.ts';
 import type { LockGroups } from './lock-groups.ts';
 
@@ -122,14 +121,33 @@ export class WatchMetrics {
     locks.set(labels, tracks.length);
     noTtl.set(labels, states.filter((state) => state === 'no-ttl').length);
     orphans.set(labels, states.filter((state) => state === 'orphan-waiters').length);
-    setIf(held, labels, max(tracks.map((track) => heldMs(track, nowMs))), seconds);
-    setIf(ttlLeft, labels, min(tracks.map((track) => ttlLeftMs(track, nowMs))), seconds);
-    setIf(lowest, labels, min(tracks.map(lowestShare)), (share) => share);
-    const counts = tracks.map(({ snapshot }) => waiterCount(snapshot.waiters)).filter(isGiven);
-    setIf(waiters, labels, counts.length === 0 ? undefined : sum(counts), (count) => count);
+    const set = (
+      gauge: Gauge,
+      valueOfTrack: (track: Track) => number | undefined,
+      combine: (a: number, b: number) => number,
+    ): void => {
+      const values = tracks.flatMap((track) => valueOfTrack(track) ?? []);
+      if (values.length > 0)
+        gauge.set(
+          labels,
+          values.reduce((a, b) => combine(a, b)),
+        );
+    };
+    set(held, (track) => heldS(track, nowMs), Math.max);
+    set(ttlLeft, (track) => ttlLeftS(track, nowMs), Math.min);
+    set(lowest, lowestShare, Math.min);
+    set(
+      waiters,
+      ({ snapshot }) => waiterCount(snapshot.waiters),
+      (a, b) => a + b,
+    );
     // A float is exact up to 2^53, and alert rules use only the direction of change.
-    const tokens = tracks.map(({ snapshot }) => tokenOf(snapshot)).filter(isGiven);
-    setIf(fence, labels, max(tokens.map(Number)), (token) => token);
+    set(
+      fence,
+      ({ snapshot }) =>
+        snapshot.fence.kind === 'token' ? Number(snapshot.fence.token) : undefined,
+      Math.max,
+    );
   }
 
   /** Ranks locks by waiters, then by handovers. Omits locks with neither. */
@@ -165,7 +183,7 @@ const anomalies: Partial<Readonly<Record<ChangeKind, string>>> = {
   'fence-jumped': 'jumped',
 };
 
-function gaugesIn(registry: Registry): Readonly<Record<GaugeName, Gauge>> {
+function gaugesIn(registry: Registry) {
   const registers = [registry];
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
     new Gauge({ name: `fencepost_${name}`, help, labelNames: [...labelNames], registers });
@@ -201,21 +219,7 @@ function gaugesIn(registry: Registry): Readonly<Record<GaugeName, Gauge>> {
   };
 }
 
-type GaugeName =
-  | 'up'
-  | 'pollAge'
-  | 'locks'
-  | 'held'
-  | 'ttlLeft'
-  | 'lowest'
-  | 'waiters'
-  | 'fence'
-  | 'noTtl'
-  | 'orphans'
-  | 'hotWaiters'
-  | 'hotHandOvers';
-
-function countersIn(registry: Registry): Readonly<Record<CounterName, Counter>> {
+function countersIn(registry: Registry) {
   const registers = [registry];
   const counter = (name: string, help: string, labelNames: readonly string[]): Counter =>
     new Counter({ name: `fencepost_${name}`, help, labelNames: [...labelNames], registers });
@@ -240,16 +244,14 @@ function countersIn(registry: Registry): Readonly<Record<CounterName, Counter>> 
   };
 }
 
-type CounterName = 'renewals' | 'missed' | 'handOvers' | 'anomalies' | 'forced';
-
-function heldMs({ snapshot, heldSinceMs }: Track, nowMs: number): number | undefined {
+function heldS({ snapshot, heldSinceMs }: Track, nowMs: number): number | undefined {
   if ((valueOf(snapshot.holders)?.length ?? 0) === 0) return undefined;
-  return Math.max(nowMs - heldSinceMs, valueOf(snapshot.heldForMs) ?? 0);
+  return seconds(Math.max(nowMs - heldSinceMs, valueOf(snapshot.heldForMs) ?? 0));
 }
 
-function ttlLeftMs({ snapshot, endedMs }: Track, nowMs: number): number | undefined {
+function ttlLeftS({ snapshot, endedMs }: Track, nowMs: number): number | undefined {
   if (snapshot.lease.kind !== 'ttl') return undefined;
-  return Math.max(0, snapshot.lease.ttlMs - (nowMs - endedMs));
+  return seconds(Math.max(0, snapshot.lease.ttlMs - (nowMs - endedMs)));
 }
 
 function lowestShare({ lease }: Track): number | undefined {
@@ -257,41 +259,6 @@ function lowestShare({ lease }: Track): number | undefined {
   return lease === undefined || lowestMs === undefined ? undefined : lowestMs / lease.fullMs;
 }
 
-function setIf(
-  gauge: Gauge,
-  labels: Record<string, string>,
-  value: number | undefined,
-  unit: (value: number) => number,
-): void {
-  if (value !== undefined) gauge.set(labels, unit(value));
-}
-
 function seconds(ms: number): number {
   return ms / 1000;
-}
-
-function isGiven<T>(value: T | undefined): value is T {
-  return value !== undefined;
-}
-
-function max(values: readonly (number | undefined)[]): number | undefined {
-  return values
-    .filter(isGiven)
-    .reduce<number | undefined>(
-      (best, value) => (best === undefined || value > best ? value : best),
-      undefined,
-    );
-}
-
-function min(values: readonly (number | undefined)[]): number | undefined {
-  return values
-    .filter(isGiven)
-    .reduce<number | undefined>(
-      (best, value) => (best === undefined || value < best ? value : best),
-      undefined,
-    );
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

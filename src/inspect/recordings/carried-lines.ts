@@ -2,6 +2,7 @@
  * Selects the lines that a recorder writes and those it repeats at the top of a new file, so that
  * each lock's latest state survives rotation.
  */
+import { remember } from '../../domain/remember.ts';
 import type { ChangeKind } from '../watch/changes.ts';
 import { recordedKey, type KeptChange, type KeptLockChange } from './recording-format.ts';
 
@@ -43,16 +44,12 @@ export class CarriedLines {
     const isGrant = lastWords.has(change.kind);
     if (!isGrant && change.kind !== 'renewed') return;
     const before = this.#locks.get(key);
-    this.#locks.delete(key);
-    this.#locks.set(key, {
+    const carried = {
       grant: isGrant ? line : before?.grant,
       renewal: change.kind === 'renewed' ? line : undefined,
       lowestTtlMs: change.kind === 'renewed' ? change.lowestTtlMs : Infinity,
-    });
-    for (const oldest of this.#locks.keys()) {
-      if (this.#locks.size <= maxLocks) return;
-      this.#locks.delete(oldest);
-    }
+    };
+    remember(this.#locks, key, carried, maxLocks);
   }
 
   /** Returns the lines to repeat, least recently changed lock first. */
