@@ -1,8 +1,8 @@
 /** Checks the names and scope of the sampled locks, for `audit --keys`. */
 import { formatDuration } from '../domain/duration.ts';
 import { valueOf } from '../domain/known.ts';
-import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { Threshold } from '../domain/audit/profile.ts';
+import { waiterCount } from '../domain/lock/diagnosis.ts';
 import { limit, type Check } from './check.ts';
 import { judgeLocks, sampleReads } from './locks.ts';
 
@@ -77,7 +77,7 @@ const fineLocks: Check = {
       locks,
       `at most ${max} waiters for a lock without an ID in its name`,
       (lock) => {
-        const waiting = waitersOf(lock);
+        const waiting = waiterCount(lock);
         return waiting > max && !/\d/.test(lock.ref.name)
           ? `${waiting} waiters, and no ID in the name`
           : undefined;
@@ -85,11 +85,6 @@ const fineLocks: Check = {
     );
   },
 };
-
-function waitersOf({ waiters }: LockSnapshot): number {
-  if (waiters.kind === 'exact') return waiters.list.length;
-  return waiters.kind === 'count' ? waiters.count : 0;
-}
 
 const maxLeases: Threshold = {
   name: 'maxLeasesHeld',

@@ -60,11 +60,7 @@ function worstGroup(
   const rank = (severity: Severity): number => severities.indexOf(severity);
   return groups
     .map((group) => ({ group, severity: weights[group.purpose] ?? otherwise }))
-    .reduce<WeighedGroup | undefined>(
-      (worst, next) =>
-        worst === undefined || rank(next.severity) > rank(worst.severity) ? next : worst,
-      undefined,
-    );
+    .sort((a, b) => rank(b.severity) - rank(a.severity))[0];
 }
 
 /** The locks that have no declared purpose. */

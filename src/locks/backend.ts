@@ -108,6 +108,13 @@ export interface LockHistory {
 /** The changes that a server sends notifications for. `writes` excludes lease renewals. */
 export type ReportedByServer = 'everything' | 'writes' | 'nothing';
 
+export interface FollowerEvents {
+  /** The lock may have been created, changed or deleted. Duplicate calls are possible. */
+  readonly touched: (ref: LockRef) => void;
+  /** The subscription has ended. Called at most once. */
+  readonly lost: () => void;
+}
+
 /** Tracks the locks of one query at a lower cost than repeated listings. */
 export interface LockFollower {
   /** The maximum number of locks to pass to `reread` per second. */
@@ -116,15 +123,7 @@ export interface LockFollower {
    * Subscribes to change notifications, without changing the server configuration. Once the promise
    * resolves, every change of the returned kind is reported until `lost` is called.
    */
-  listen(
-    on: {
-      /** The lock may have been created, changed or deleted. Duplicate calls are possible. */
-      readonly touched: (ref: LockRef) => void;
-      /** The subscription has ended. Called at most once. */
-      readonly lost: () => void;
-    },
-    signal: AbortSignal,
-  ): Promise<ReportedByServer>;
+  listen(on: FollowerEvents, signal: AbortSignal): Promise<ReportedByServer>;
   /** Reads locks in batches. Omits those that no longer exist or do not match the query. */
   reread(refs: readonly LockRef[], signal: AbortSignal): Promise<readonly LockSnapshot[]>;
 }

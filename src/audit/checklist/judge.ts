@@ -65,14 +65,10 @@ function sourcesOf(
   given: PointSources,
   evidence: SavedEvidence,
 ): readonly SourceResult[] {
-  const tests = appResults(point.id, evidence.tests ?? [], {
-    maxAgeMs: given.maxAgeMs,
-    nowMs: evidence.nowMs,
-    changeSince: evidence.changeSince,
-  });
+  const { answer, maxAgeMs } = given;
+  const tests = appResults(point.id, evidence.tests ?? [], { ...evidence, maxAgeMs });
   const isTested = tests.length > 0;
   const coverage = point.id === 'fault-tests' ? coverageResult(given, evidence) : undefined;
-  const { answer } = given;
   return [
     ...given.checks.flatMap((check) => checkResults(check, given, evidence)),
     ...given.scenarios.map((scenario) => scenarioResult(scenario, given, evidence)),

@@ -5,7 +5,7 @@ import type { Text } from '../../domain/text.ts';
 import type { Ended } from '../watch/changes.ts';
 import { nearEndShare } from '../watch/lease-track.ts';
 import type { RecorderLines, Recording } from './read-recording.ts';
-import { isSameTarget, type RecordedLockLine } from './recording-format.ts';
+import { isSameTarget, type RecordedLockLine, recordedKey } from './recording-format.ts';
 
 /** The renewal of a grant with the least TTL remaining. */
 export interface LowestTtl {
@@ -75,6 +75,7 @@ function distinct(anomalies: readonly RecordedAnomaly[]): readonly RecordedAnoma
   return [...first.values()];
 }
 
+type Renewal = Extract<RecordedLockLine, { readonly kind: 'renewed' }>;
 type OpenHold = { -readonly [Key in keyof RecordedHold]: RecordedHold[Key] };
 
 /** The holds of one recorder, in the order of its lines. */
@@ -110,7 +111,7 @@ class Holds {
   }
 
   /** Ignores shared locks, where the record's lease belongs to no single holder. */
-  renewed(line: Extract<RecordedLockLine, { readonly kind: 'renewed' }>): void {
+  renewed(line: Renewal): void {
     const holding = [...this.#open].filter(([of]) => of.startsWith(key(line, '')));
     const [only] = holding;
     if (holding.length !== 1 || only === undefined) return;
@@ -121,15 +122,11 @@ class Holds {
   }
 }
 
-function key({ target, convention, lock }: RecordedLockLine, owner: string): string {
-  return `${target}\n${convention}\n${lock}\n${owner}`;
+function key(line: RecordedLockLine, owner: string): string {
+  return `${recordedKey(line)}\n${owner}`;
 }
 
-function lowestOf({
-  at,
-  lowestTtlMs,
-  ttlMs,
-}: Extract<RecordedLockLine, { readonly kind: 'renewed' }>): LowestTtl {
+function lowestOf({ at, lowestTtlMs, ttlMs }: Renewal): LowestTtl {
   return { at, ttlMs: lowestTtlMs, fullMs: ttlMs, late: lowestTtlMs < ttlMs * nearEndShare };
 }
 

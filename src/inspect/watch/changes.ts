@@ -9,7 +9,13 @@ import { hasLapsed } from '../../domain/lock/lock-now.ts';
 import type { ConventionId, LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import { fenceAnomalies, tokenOf, lastFence, type FenceNews } from './fence-track.ts';
-import { acrossGap, firstReading, nextReading, type LeaseNews } from './lease-track.ts';
+import {
+  acrossGap,
+  firstReading,
+  nextReading,
+  type LeaseNews,
+  type LeaseStep,
+} from './lease-track.ts';
 import {
   lockKey,
   type LastFence,
@@ -309,7 +315,7 @@ function leaseOf(
   lock: LockSnapshot,
   poll: Observation,
   before: Track['lease'],
-): { readonly track: Track['lease']; readonly news: readonly LeaseNews[] } {
+): LeaseStep<Track['lease']> {
   // This poll did not read the lease, so keep the previous state.
   if (lock.lease.kind === 'unknown') return { track: before, news: [] };
   if (lock.lease.kind !== 'ttl' || holdersOf(lock).length === 0) {

@@ -2,6 +2,8 @@
  * Follows a target's locks with an initial listing, server notifications and rate-limited rereads.
  * Waits for an unreachable target to return, and reports the gap with the next poll.
  */
+import { setTimeout as delay } from 'node:timers/promises';
+
 import type { Backend, LockFollower, LockQuery } from '../../locks/backend.ts';
 import { FencepostError, PermissionError, TargetError } from '../../domain/errors.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
@@ -159,7 +161,7 @@ class Pursuit {
     const timely = whole || this.#listener.follower === undefined;
     const first = timely
       ? await listing
-      : await Promise.race([listing, later(this.#options.everyMs)]);
+      : await Promise.race([listing, delay(this.#options.everyMs)]);
     if (first === undefined) {
       listing
         .then((listed) => {
@@ -206,12 +208,7 @@ class Pursuit {
   }
 }
 
-interface Listed {
-  readonly startedMs: number;
-  readonly endedMs: number;
-  readonly locks: readonly LockSnapshot[];
-  readonly complete: boolean;
-}
+type Listed = Pick<Observation, 'startedMs' | 'endedMs' | 'locks' | 'complete'>;
 
 /** Returns target errors instead of rejecting. */
 async function listOnce(
@@ -236,10 +233,4 @@ async function listOnce(
   if (cut) onLimit?.();
   const complete = !cut && tally.holes.length === 0;
   return { startedMs, endedMs: performance.now(), locks, complete };
-}
-
-function later(ms: number): Promise<undefined> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms, undefined);
-  });
 }

@@ -52,11 +52,14 @@ export type LeaseNews =
     }
   | { readonly kind: 'ttl-near-end'; readonly ttlMs: number; readonly fullMs: number };
 
-/** Starts tracking a lease. Reports immediately if it is already near expiry. */
-export function firstReading(reading: TtlReading): {
-  readonly track: LeaseTrack;
+/** The state after a reading, and what the reading showed. */
+export interface LeaseStep<Track = LeaseTrack> {
+  readonly track: Track;
   readonly news: readonly LeaseNews[];
-} {
+}
+
+/** Starts tracking a lease. Reports immediately if it is already near expiry. */
+export function firstReading(reading: TtlReading): LeaseStep {
   const track: LeaseTrack = {
     epoch: reading.epoch,
     deadlineMs: reading.endedMs + reading.ttlMs,
@@ -72,10 +75,7 @@ export function firstReading(reading: TtlReading): {
 }
 
 /** Processes another reading of the same grant. */
-export function nextReading(
-  before: LeaseTrack,
-  reading: TtlReading,
-): { readonly track: LeaseTrack; readonly news: readonly LeaseNews[] } {
+export function nextReading(before: LeaseTrack, reading: TtlReading): LeaseStep {
   if (reading.epoch !== before.epoch) return firstReading(reading);
   const deadlineMs = reading.endedMs + reading.ttlMs;
   const fullMs = Math.max(before.fullMs, reading.ttlMs, reading.grantedMs ?? 0);
@@ -124,10 +124,7 @@ const shortenedShare = 1 / 4;
 const overdueFactor = 1.5;
 const cadenceNeeds = 2;
 
-function warned(
-  track: LeaseTrack,
-  reading: TtlReading,
-): { readonly track: LeaseTrack; readonly news: readonly LeaseNews[] } {
+function warned(track: LeaseTrack, reading: TtlReading): LeaseStep {
   const { ttlMs } = reading;
   const news: LeaseNews[] = [];
   const everyMs = Math.max(...track.everyMs);

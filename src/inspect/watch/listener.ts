@@ -1,21 +1,17 @@
 /** Maintains a backend's change subscription. Subscribes before a full listing and after a loss. */
-import type { LockFollower, ReportedByServer } from '../../locks/backend.ts';
-import type { LockRef } from '../../domain/lock/lock.ts';
+import type { LockFollower, ReportedByServer, FollowerEvents } from '../../locks/backend.ts';
 
 /** The minimum time between subscription attempts. */
 const againMs = 1000;
 
 export class ChangeListener {
   readonly #follower: LockFollower | undefined;
-  readonly #on: { readonly touched: (ref: LockRef) => void; readonly lost: () => void };
+  readonly #on: FollowerEvents;
   #reported: ReportedByServer = 'nothing';
   #end: AbortController | undefined;
   #againAtMs = 0;
 
-  constructor(
-    follower: LockFollower | undefined,
-    on: { readonly touched: (ref: LockRef) => void; readonly lost: () => void },
-  ) {
+  constructor(follower: LockFollower | undefined, on: FollowerEvents) {
     this.#follower = follower;
     this.#on = on;
   }

@@ -17,16 +17,15 @@ import type { Column } from '../../platform/terminal/table.ts';
 import { fitCells } from '../../platform/terminal/width.ts';
 import { changeSentence } from './change-words.ts';
 import {
-  alarmOf,
   hottest,
   isSame,
   leftMs,
-  markedForMs,
   waitersOf,
   type Alarm,
   type LiveEvent,
   type LiveLock,
   type SortOrder,
+  recentAlarm,
 } from './live-locks.ts';
 import { needsAttention } from '../../domain/lock/diagnosis.ts';
 import { fitTable } from '../../reports/locks/fitted-table.ts';
@@ -201,10 +200,6 @@ function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
 }
 
 const marks: Readonly<Record<Alarm, string>> = { bad: '!', notable: '*', quiet: ' ' };
-
-function recentAlarm({ last }: LiveLock, nowMs: number): Alarm {
-  return last === undefined || nowMs - last.atMs >= markedForMs ? 'quiet' : alarmOf(last);
-}
 
 /** Whole seconds, counted down between polls. */
 function ttlCell(lock: LiveLock, nowMs: number): string {

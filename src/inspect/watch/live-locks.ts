@@ -108,14 +108,8 @@ function keyOf(change: LockChange): string {
   return `${change.convention}\n${change.lock}`;
 }
 
-export type SortOrder = 'attention' | 'name' | 'ttl' | 'waiters' | 'hand-overs';
-export const sortOrders: readonly SortOrder[] = [
-  'attention',
-  'name',
-  'ttl',
-  'waiters',
-  'hand-overs',
-];
+export const sortOrders = ['attention', 'name', 'ttl', 'waiters', 'hand-overs'] as const;
+export type SortOrder = (typeof sortOrders)[number];
 
 /** Estimates the remaining TTL from the last poll. Returns Infinity if there is no TTL. */
 export function leftMs({ track }: LiveLock, nowMs: number): number {
@@ -128,11 +122,15 @@ export function waitersOf({ track }: LiveLock): number {
 }
 
 /** Ranks recent warnings first, then locks that need attention, then notable changes. */
-function urgency({ track, last }: LiveLock, nowMs: number): number {
-  const recent = last !== undefined && nowMs - last.atMs < markedForMs ? alarmOf(last) : 'quiet';
+function urgency(lock: LiveLock, nowMs: number): number {
+  const recent = recentAlarm(lock, nowMs);
   if (recent === 'bad') return 3;
-  if (needsAttention(track.snapshot)) return 2;
+  if (needsAttention(lock.track.snapshot)) return 2;
   return recent === 'notable' ? 1 : 0;
+}
+
+export function recentAlarm({ last }: LiveLock, nowMs: number): Alarm {
+  return last === undefined || nowMs - last.atMs >= markedForMs ? 'quiet' : alarmOf(last);
 }
 
 /** Returns the locks whose name contains `filter`, sorted. */

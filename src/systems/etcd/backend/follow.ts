@@ -7,7 +7,7 @@ import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, type KeyEvent, type Watch } from '../client/watch.ts';
 import { possibleQueueOf, queueOf } from '../conventions/queue.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
-import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
+import type { LockFollower, LockQuery, FollowerEvents } from '../../../locks/backend.ts';
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
 import { literalHead, rereadLocks } from './list.ts';
 import type { EtcdContext } from './context.ts';
@@ -57,11 +57,7 @@ async function open(
   return undefined;
 }
 
-async function pump(
-  watch: Watch,
-  on: Parameters<LockFollower['listen']>[0],
-  signal: AbortSignal,
-): Promise<void> {
+async function pump(watch: Watch, on: FollowerEvents, signal: AbortSignal): Promise<void> {
   try {
     for (;;) {
       const message = await watch.next(waitMs);

@@ -1,4 +1,5 @@
 /** Reads the ACLs, folders, sessions and stranded waiters of the sampled locks. */
+import { waiterCount } from '../../../domain/lock/diagnosis.ts';
 import { readWatches } from '../client/members.ts';
 import { withCoverage } from '../backend/coverage.ts';
 import { isRefused, isNoNode } from '../client/errors.ts';
@@ -128,7 +129,7 @@ export async function readQueues(
   connections: Connections,
   signal: AbortSignal,
 ): Promise<Known<readonly LockQueue[]>> {
-  const queues = locks.filter(hasWaiters);
+  const queues = locks.filter((lock) => waiterCount(lock) > 0);
   if (queues.length === 0) return known([]);
   const selected = queues.slice(0, maxQueues);
   const seen = await pollTwice(context, selected, connections, signal);
@@ -181,13 +182,6 @@ function unseenWatch({ waiters }: LockSnapshot): string | undefined {
     .find((watches) => watches.kind !== 'known')?.reason;
 }
 
-function hasWaiters({ waiters }: LockSnapshot): boolean {
-  return (
-    (waiters.kind === 'count' && waiters.count > 0) ||
-    (waiters.kind === 'exact' && waiters.list.length > 0)
-  );
-}
-
 async function poll(
   context: InspectContext,
   locks: readonly LockSnapshot[],
@@ -218,7 +212,7 @@ async function poll(
     const stranded = watched.notes.flatMap(({ code, text }) =>
       code === 'stranded-waiter' ? [text.split(' ')[0] ?? text] : [],
     );
-    if (hasWaiters(watched))
+    if (waiterCount(watched) > 0)
       queues.push({ lock: ref.name, stranded, unseen: unseenWatch(watched) });
   }
   return withoutUnproven(context, { ...watches, value: queues });
