@@ -2,7 +2,7 @@
 import { waiterCount } from '../../../domain/lock/diagnosis.ts';
 import { readWatches } from '../client/members.ts';
 import { withCoverage } from '../backend/coverage.ts';
-import { isRefused, isNoNode } from '../client/errors.ts';
+import { isRefused, isNoNode, ifReadable } from '../client/errors.ts';
 import type { AclEntry, ZooKeeperSession } from '../client/session.ts';
 import { chrootOf } from '../client/chroot.ts';
 import { known, mapKnown, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -89,15 +89,12 @@ async function someChildren(
   session: ZooKeeperSession,
   path: string,
 ): Promise<readonly (NodeStat | undefined)[]> {
-  try {
-    const { children } = await session.getChildren(path);
-    const step = Math.max(1, Math.floor(children.length / sampledChildren));
-    const some = children.filter((_, index) => index % step === 0).slice(0, sampledChildren);
-    return await Promise.all(some.map((name) => session.exists(childPath(path, name))));
-  } catch (error) {
-    if (isRefused(error) || isNoNode(error)) return [];
-    throw error;
-  }
+  const { children = [] } = (await ifReadable(session.getChildren(path))) ?? {};
+  const step = Math.max(1, Math.floor(children.length / sampledChildren));
+  const some = children.filter((_, index) => index % step === 0).slice(0, sampledChildren);
+  return (
+    (await ifReadable(Promise.all(some.map((name) => session.exists(childPath(path, name)))))) ?? []
+  );
 }
 
 /** The holders' sessions and their timeouts. */

@@ -2,7 +2,7 @@
 import { valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { isRefused, isNoNode } from '../client/errors.ts';
+import { isRefused, isNoNode, ifReadable } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
@@ -87,22 +87,17 @@ async function afterGone(
   seen: LockSnapshot,
 ): Promise<GrantState> {
   if (grant.parentCzxid === undefined || seen.mode !== 'exclusive') return { kind: 'gone' };
-  try {
-    const read = await readLockRecord(session, parentOf(grant.path) ?? '/');
-    if (read === undefined) return { kind: 'gone' };
-    const decoded = conventions.byId(grant.convention).decode(read.record);
-    const [next] = valueOf(decoded.holders) ?? [];
-    if (next === undefined) return { kind: 'gone' };
-    const czxid = decoded.fence.kind === 'token' ? `, czxid ${decoded.fence.token}` : '';
-    return {
-      kind: 'changed',
-      now: `${namesBefore({ grant, seen })} → gone; ${next.record ?? ''} (${next.owner}${czxid}) holds it`,
-    };
-  } catch (error) {
-    // The parent is missing or unreadable, but the node is known to be gone.
-    if (isNoNode(error) || isRefused(error)) return { kind: 'gone' };
-    throw error;
-  }
+  // If the parent is missing or unreadable, the node is still known to be gone.
+  const read = await ifReadable(readLockRecord(session, parentOf(grant.path) ?? '/'));
+  if (read === undefined) return { kind: 'gone' };
+  const decoded = conventions.byId(grant.convention).decode(read.record);
+  const [next] = valueOf(decoded.holders) ?? [];
+  if (next === undefined) return { kind: 'gone' };
+  const czxid = decoded.fence.kind === 'token' ? `, czxid ${decoded.fence.token}` : '';
+  return {
+    kind: 'changed',
+    now: `${namesBefore({ grant, seen })} → gone; ${next.record ?? ''} (${next.owner}${czxid}) holds it`,
+  };
 }
 
 /** A short description of the inspected grant. */

@@ -9,6 +9,11 @@ export function chrootOf({ path }: Target): string {
   return inner === '' ? '' : `/${inner}`;
 }
 
+/** The path that the server knows. */
+export function fullPath(chroot: string, path: string): string {
+  return path === '/' && chroot !== '' ? chroot : chroot + path;
+}
+
 /** @throws {TargetError} `no-chroot` */
 export async function requireChroot(
   connection: { exists(path: string): Promise<NodeStat | undefined> },

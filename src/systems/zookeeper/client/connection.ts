@@ -4,11 +4,11 @@
  * ordered, so a missing one closes the connection.
  */
 import type { Socket } from 'node:net';
-import { chrootOf } from './chroot.ts';
+import { chrootOf, fullPath } from './chroot.ts';
 import type { Target } from '../../../domain/target.ts';
 import { usesSasl } from '../target.ts';
 import { answerError } from './answers.ts';
-import { isNodeError, toFencepostError, zooKeeperCodes } from './errors.ts';
+import { toFencepostError, ifPresent } from './errors.ts';
 import { JuteReader, JuteWriter } from './jute.ts';
 import { saslLogin } from './sasl.ts';
 import type { NodeStat } from './node-stat.ts';
@@ -141,12 +141,8 @@ export class LeanConnection {
 
   /** Returns undefined if the node does not exist. A watch then reports its creation. */
   async exists(path: string, watch = false): Promise<NodeStat | undefined> {
-    try {
-      return (await this.#request(operations.exists, path, (body) => body.bool(watch))).stat();
-    } catch (error) {
-      if (isNodeError(error, zooKeeperCodes.noNode)) return undefined;
-      throw error;
-    }
+    const reply = this.#request(operations.exists, path, (body) => body.bool(watch));
+    return (await ifPresent(reply))?.stat();
   }
 
   async getData(path: string, watch = false): Promise<{ data: Buffer; stat: NodeStat }> {
@@ -266,7 +262,7 @@ export class LeanConnection {
   ): Promise<JuteReader> {
     const xid = this.#nextXid();
     const frame = frameOf(xid, operation, (body) => {
-      body.string(this.#full(path));
+      body.string(fullPath(this.#chroot, path));
       fill?.(body);
     });
     return this.#exchange(frame, xid, path);
@@ -285,10 +281,6 @@ export class LeanConnection {
       this.#pending.push({ xid, path, timer, resolve, reject });
       this.#socket.write(frame);
     });
-  }
-
-  #full(path: string): string {
-    return path === '/' && this.#chroot !== '' ? this.#chroot : this.#chroot + path;
   }
 
   #below(path: string): string {

@@ -99,7 +99,7 @@ export class JuteReader {
   }
 
   stat(): NodeStat {
-    const [czxid, mzxid, ctime] = [this.long(), this.long(), this.long()];
+    const [czxid, , ctime] = [this.long(), this.long(), this.long()]; // the second is mzxid
     this.long(); // time of the last change
     const [version, cversion] = [this.int(), this.int()];
     this.int(); // version of the ACL
@@ -108,7 +108,6 @@ export class JuteReader {
     const pzxid = this.long();
     return {
       czxid,
-      mzxid,
       pzxid,
       ctimeMs: Number(ctime),
       version,

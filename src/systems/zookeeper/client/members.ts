@@ -17,11 +17,11 @@ export async function readConnections(
   target: Target,
   timeoutMs: number,
 ): Promise<Known<ReadonlyMap<bigint, MemberConnection>>> {
-  const answers = await queryEveryMember(target, async (index) => {
+  const answers = target.endpoints.map(async (_, index) => {
     const admin = await queryAdminServer(target, index, 'connections', timeoutMs);
     if (admin.kind !== 'unknown') return known(fromAdmin(admin.value, memberName(target, index)));
     const cons = await fourLetterWord(target, index, 'cons', timeoutMs);
-    if (cons.kind === 'unknown') return unknown(`${reasonOf(admin)}; ${reasonOf(cons)}`, remedy);
+    if (cons.kind === 'unknown') return unknown(`${admin.reason}; ${cons.reason}`, remedy);
     const connections = parseConnections(cons.value, memberName(target, index));
     return (await mayHaveSecondPort(target, index, timeoutMs))
       ? partial(
@@ -31,7 +31,10 @@ export async function readConnections(
         )
       : known(connections);
   });
-  return join(answers, (lists) => new Map(lists.flat().map((one) => [one.sessionId, one])));
+  return join(
+    await Promise.all(answers),
+    (lists) => new Map(lists.flat().map((one) => [one.sessionId, one])),
+  );
 }
 
 /** Without `conf`, a server that is reached in plaintext is assumed to have no TLS port. */
@@ -47,14 +50,14 @@ async function mayHaveSecondPort(
 
 /** Which session watches which path, over all members. */
 export async function readWatches(target: Target, timeoutMs: number): Promise<Known<Watches>> {
-  const answers = await queryEveryMember(target, async (index) => {
+  const answers = target.endpoints.map(async (_, index) => {
     const admin = await queryAdminServer(target, index, 'watches_by_path', timeoutMs);
     if (admin.kind !== 'unknown') return known(watchesFromAdmin(admin.value));
     const words = await fourLetterWord(target, index, 'wchp', timeoutMs);
-    if (words.kind === 'unknown') return unknown(`${reasonOf(admin)}; ${reasonOf(words)}`, remedy);
+    if (words.kind === 'unknown') return unknown(`${admin.reason}; ${words.reason}`, remedy);
     return known(parseWatches(words.value));
   });
-  return join(answers, (lists) => {
+  return join(await Promise.all(answers), (lists) => {
     const all = new Map<bigint, Set<string>>();
     for (const { sessionId, path } of lists.flat()) {
       const paths = all.get(sessionId) ?? new Set();
@@ -67,20 +70,9 @@ export async function readWatches(target: Target, timeoutMs: number): Promise<Kn
 const remedy =
   'enable the AdminServer (admin=PORT in the target) or allow four-letter words: 4lw.commands.whitelist=cons,wchp,srvr';
 
-function reasonOf(fact: Known<unknown>): string {
-  return fact.kind === 'unknown' ? fact.reason : '';
-}
-
 export function memberName(target: Target, index: number): string {
   const endpoint = target.endpoints[index];
   return endpoint === undefined ? '?' : displayEndpoint(endpoint);
-}
-
-async function queryEveryMember<T>(
-  target: Target,
-  request: (index: number) => Promise<Known<T>>,
-): Promise<readonly Known<T>[]> {
-  return Promise.all(target.endpoints.map((_, index) => request(index)));
 }
 
 /** Merges the replies. The result is partial if some members failed, and unknown if all did. */
@@ -101,10 +93,7 @@ function join<T, R>(answers: readonly Known<T>[], merge: (values: T[]) => R): Kn
 
 function fromAdmin(body: Readonly<Record<string, unknown>>, member: string): MemberConnection[] {
   const lists = [body['connections'], body['secure_connections']];
-  return lists.flatMap(rows).flatMap((row) => {
-    const connection = adminConnection(row, member);
-    return connection === undefined ? [] : [connection];
-  });
+  return lists.flatMap(rows).flatMap((row) => adminConnection(row, member) ?? []);
 }
 
 function adminConnection(row: unknown, member: string): MemberConnection | undefined {

@@ -1,7 +1,6 @@
 /** Node metadata, 64-bit fields as bigint. */
 export interface NodeStat {
   readonly czxid: bigint;
-  readonly mzxid: bigint;
   readonly pzxid: bigint;
   readonly ctimeMs: number;
   readonly version: number;

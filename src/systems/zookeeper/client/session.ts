@@ -3,7 +3,7 @@
  * lost connection ends the session. Otherwise, the library would send queued requests after a
  * reconnect, including deletes that have timed out.
  */
-import { chrootOf, requireChroot } from './chroot.ts';
+import { chrootOf, requireChroot, fullPath } from './chroot.ts';
 import { PermissionError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
 import { usesSasl } from '../target.ts';
@@ -22,7 +22,6 @@ import type { NodeStat } from './node-stat.ts';
 
 interface RawStat {
   readonly czxid: Buffer;
-  readonly mzxid: Buffer;
   readonly pzxid: Buffer;
   readonly ctime: Buffer;
   readonly version: number;
@@ -268,7 +267,7 @@ export class ZooKeeperSession {
         // eslint-disable-next-line no-restricted-syntax -- addOperation preserves version 0
         const transaction = this.#raw.transaction();
         for (const one of operations)
-          addOperation(transaction, { ...one, path: this.#full(one.path) });
+          addOperation(transaction, { ...one, path: fullPath(this.#chroot, one.path) });
         transaction.commit((error, results) => {
           done(error, () => {
             const stat = results.at(-1)?.stat;
@@ -297,17 +296,12 @@ export class ZooKeeperSession {
         if (kind === 'write') this.end('request timed out');
         reject(toFencepostError('request timed out', path, target, 'sent'));
       }, timeoutMs);
-      send(this.#full(path), (error, value) => {
+      send(fullPath(this.#chroot, path), (error, value) => {
         clearTimeout(timer);
         if (error === null || error === undefined) resolve(value());
         else reject(toFencepostError(error, path, target, 'sent'));
       });
     });
-  }
-
-  #full(path: string): string {
-    if (this.#chroot === '') return path;
-    return path === '/' ? this.#chroot : this.#chroot + path;
   }
 
   /** Ends the session locally and discards queued requests. Idempotent. */
@@ -356,7 +350,6 @@ function authRefused(target: Target): PermissionError {
 function toStat(raw: RawStat): NodeStat {
   return {
     czxid: raw.czxid.readBigInt64BE(),
-    mzxid: raw.mzxid.readBigInt64BE(),
     pzxid: raw.pzxid.readBigInt64BE(),
     ctimeMs: Number(raw.ctime.readBigInt64BE()),
     version: raw.version,

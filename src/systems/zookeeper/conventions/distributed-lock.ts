@@ -7,8 +7,8 @@ import { unknown } from '../../../domain/known.ts';
 import { sequenceSuffix } from './sequence.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
-import { capacityNote, fenceOf } from './permits.ts';
-import { orderContenders, queueNotes, queueState, toHolder, toWaiter } from './queue.ts';
+import { capacityNote } from './permits.ts';
+import { orderContenders, queueNotes, queueState, toHolder, toWaiter, fenceOf } from './queue.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 export const distributedLockMutex = queueConvention({

@@ -5,16 +5,13 @@ import { parseSequence } from './sequence.ts';
 import { decodeQueue } from './queue.ts';
 import type { ContenderName, ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
-export interface QueueLayout {
-  readonly id: string;
-  readonly title: string;
-  readonly recognises: string;
+type Description = 'id' | 'title' | 'recognises' | 'uniqueNames';
+
+export interface QueueLayout extends Pick<ZooKeeperConvention, Description> {
   /** Captures `sequence` and, for read/write locks, `kind`, which is a key of `kinds`. */
   readonly child: RegExp;
   readonly kinds?: Readonly<Record<string, ContenderName['kind']>>;
   readonly confidence: Confidence;
-  /** Whether names contain a GUID and are therefore never reused. */
-  readonly uniqueNames: boolean;
 }
 
 /** A convention whose contenders are the children that match `layout.child`. */

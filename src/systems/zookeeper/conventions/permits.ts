@@ -15,6 +15,7 @@ import {
   toHolder,
   toWaiter,
   type Contender,
+  fenceOf,
 } from './queue.ts';
 import type { ContenderName, ZooKeeperRecord } from './types.ts';
 
@@ -91,13 +92,6 @@ function waitersAt(
           ...rest,
         ],
       };
-}
-
-export function fenceOf(holding: readonly Contender[]): Decoded['fence'] {
-  const [first] = holding;
-  return first === undefined
-    ? { kind: 'none' }
-    : { kind: 'token', token: first.node.czxid, source: 'czxid' };
 }
 
 export function capacityNote(taken: number, capacity: string): LockNote {

@@ -77,17 +77,13 @@ export function decodeQueue(
 ): Decoded {
   const ordered = orderContenders(record, read);
   const { holding, waiting } = splitHolders(ordered);
-  const [first] = holding;
-  const shared = first?.kind === 'read';
+  const shared = holding[0]?.kind === 'read';
   return {
     state: queueState(holding),
     mode: shared ? 'shared' : ('exclusive' satisfies LockMode),
     holders: known(holding.map(toHolder)),
     waiters: { kind: 'exact', list: waiting.map((one, index) => toWaiter(one, index + 1)) },
-    fence:
-      first === undefined
-        ? { kind: 'none' }
-        : { kind: 'token', token: first.node.czxid, source: 'czxid' },
+    fence: fenceOf(holding),
     heldForMs: unknown(
       'ZooKeeper does not record when a waiter became the holder',
       'have the application store the acquire time in the owner value',
@@ -96,6 +92,12 @@ export function decodeQueue(
     notes: queueNotes(ordered),
     weakOwner: holding.some(({ node }) => isWeakOwner(node)),
   };
+}
+
+export function fenceOf([first]: readonly Contender[]): Decoded['fence'] {
+  return first === undefined
+    ? { kind: 'none' }
+    : { kind: 'token', token: first.node.czxid, source: 'czxid' };
 }
 
 /** A persistent contender outlives its session and must be deleted explicitly. */
