@@ -7,7 +7,7 @@ import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { shownUser, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
-import { permissionsOf, writes } from './read-application.ts';
+import { permissionsOf, writes, rolesOf } from './read-application.ts';
 
 /** Used as a key and as a user name that do not exist. */
 const probeName = 'fencepost:audit';
@@ -55,9 +55,7 @@ async function rolesMayWrite(
   const name = connection.username;
   if (name === undefined) return known(false);
   try {
-    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), {
-      signal,
-    });
+    const roles = await rolesOf(connection, name, signal);
     for (const role of roles) {
       if (role === 'root' || (await permissionsOf(connection, role, signal)).some(writes))
         return known(true);

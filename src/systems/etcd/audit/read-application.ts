@@ -12,10 +12,10 @@ import {
 import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { readIdentity } from '../backend/identity.ts';
-import { covers, everyKey, keyRange, prefixRange, type KeyRange } from '../client/key-range.ts';
+import { covers, everyKey, keyRange, type KeyRange, queueRange } from '../client/key-range.ts';
 
 /** A user has either the root role or permissions on key ranges. */
 interface Rights {
@@ -54,9 +54,7 @@ async function readRights(
 ): Promise<Known<Rights>> {
   try {
     const name = textToBuffer(user).toString();
-    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), {
-      signal,
-    });
+    const roles = await rolesOf(connection, name, signal);
     const permissions: IPermission[] = [];
     for (const role of roles) permissions.push(...(await permissionsOf(connection, role, signal)));
     return known({ root: roles.includes('root'), permissions });
@@ -72,6 +70,14 @@ async function readRights(
     if (error.code !== 'password-needed') throw error;
     return unknown(`there is no user ${user}`, '`etcdctl user list` lists the users');
   }
+}
+
+export async function rolesOf(
+  connection: EtcdConnection,
+  name: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  return (await connection.read((api, how) => api.auth.userGet({ name }, how), { signal })).roles;
 }
 
 export async function permissionsOf(
@@ -107,9 +113,7 @@ function tryLock(
   if (identity === undefined) return [];
   const { name, key } = readIdentity(identity.record);
   const [wanted, words] =
-    key === name
-      ? [keyRange(key), key]
-      : [prefixRange(textToBytes(`${name}/`)), `${name}/ --prefix`];
+    key === name ? [keyRange(key), key] : [queueRange(name), `${name}/ --prefix`];
   const mayRead = covers(permissions.filter(reads).map(rangeOf), wanted);
   const mayWrite = covers(permissions.filter(writes).map(rangeOf), wanted);
   const refused = (step: DeniedStep['step'], command: string, right: string): DeniedStep => ({

@@ -6,13 +6,13 @@
 import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { EndedSession, ReleaseResult } from '../../../domain/lock/release.ts';
-import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { bytesToText, type Text } from '../../../domain/text.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, readUntil, type KeyEvent, type Watch } from '../client/watch.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';
-import { everyKey, prefixRange, type KeyRange } from '../client/key-range.ts';
+import { everyKey, type KeyRange, queueRange } from '../client/key-range.ts';
 import { endLease } from '../lock-reader.ts';
 import { readKey } from './range.ts';
 
@@ -106,7 +106,7 @@ async function watchAfter(
 ): Promise<{ readonly watch: Watch; readonly gap: string | undefined } | undefined> {
   const all = await tryWatch(connection, everyKey, of);
   if (all !== undefined) return { watch: all, gap: undefined };
-  const beside = prefixRange(textToBytes(`${of.grant.name}/`));
+  const beside = queueRange(of.grant.name);
   const some = await tryWatch(connection, beside, of);
   return some && { watch: some, gap: `only keys under ${of.grant.name}/ could be watched` };
 }

@@ -37,22 +37,8 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
   }
   const conventions = selectConventions(etcdConventions, options);
   const connection = new EtcdConnection(target, options);
+  const context: EtcdContext = { connection, conventions };
   return Promise.resolve({
-    ...etcdBackend({ connection, conventions }),
-    // If a client without a user or a certificate can read, authentication is disabled.
-    preflight: (...args: Parameters<Backend['preflight']>) =>
-      target.username === undefined && target.tls === undefined
-        ? Promise.resolve({ result: 'ok' } as const)
-        : preflightRelease({ connection, conventions }, ...args),
-    connection,
-    target,
-    options,
-  });
-}
-
-function etcdBackend(context: EtcdContext): Omit<Backend, 'preflight'> {
-  const { connection, conventions } = context;
-  return {
     kind: 'etcd',
     columns: etcdColumns,
     cleaning: {
@@ -72,10 +58,17 @@ function etcdBackend(context: EtcdContext): Omit<Backend, 'preflight'> {
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease(context, seen, forMs, signal, onProgress),
     preview: (seen, how) => previewRelease(conventions, seen, how),
-    release: (seen, how, signal) => releaseLock(context, seen, how, signal),
+    release: (seen, how, signal) => releaseLock(context, seen, how, signal), // If a client without a user or a certificate can read, authentication is disabled.
+    preflight: (...args) =>
+      target.username === undefined && target.tls === undefined
+        ? Promise.resolve({ result: 'ok' } as const)
+        : preflightRelease(context, ...args),
     close() {
       connection.close();
       return Promise.resolve();
     },
-  };
+    connection,
+    target,
+    options,
+  });
 }

@@ -1,12 +1,12 @@
 /** Finds the record behind a name: a queue of keys under `name/`, or the key `name` itself. */
 import { FencepostError, UsageError } from '../../../domain/errors.ts';
 import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
 import { confidenceRank, forcedMatch } from '../../../locks/conventions/recognition.ts';
+import { queueRange } from '../client/key-range.ts';
 import { statusCall, type ReplyHeader } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
-import { prefixRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { recognize, type EtcdConventions, type Recognized } from './recognize.ts';
 import { explainRefusal } from './refusal.ts';
@@ -124,7 +124,7 @@ async function readQueue(
   revision: bigint | undefined,
   signal: AbortSignal,
 ): Promise<readonly EtcdKey[]> {
-  const range = prefixRange(textToBytes(`${name}/`));
+  const range = queueRange(name);
   const queue: EtcdKey[] = [];
   const how = { signal, ...(revision === undefined ? {} : { revision }) };
   for await (const page of readRange(connection, range, how)) {

@@ -7,14 +7,14 @@ import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
 import { replayEvents } from '../client/watch.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import { findLock } from './find.ts';
 import { readLeases } from './leases.ts';
-import { keyRange, prefixRange, type KeyRange } from '../client/key-range.ts';
+import { keyRange, type KeyRange, queueRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { explainRefusal } from './refusal.ts';
 import { Replay, type PastHold } from './replay.ts';
@@ -65,7 +65,7 @@ class HistoryReader {
   }
 
   async #replay(name: Text, layout: EtcdConvention['layout']): Promise<Replay> {
-    const range = layout === 'key' ? keyRange(name) : prefixRange(textToBytes(`${name}/`));
+    const range = layout === 'key' ? keyRange(name) : queueRange(name);
     const { revision: present } = await readKey(this.#connection, name, this.#signal);
     const replay = new Replay(this.#context.conventions, name, layout);
     this.complete = known('since revision 1 (never compacted)');

@@ -7,13 +7,13 @@ import type {
   OwnerEvidence,
 } from '../../../domain/lock/lock.ts';
 import { known, unknown } from '../../../domain/known.ts';
-import { bytesToText, textToBytes } from '../../../domain/text.ts';
+import { bytesToText } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
+import { rangeFields, queueRange } from '../client/key-range.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';
 import { readLeases, type LeaseState } from './leases.ts';
-import { prefixRange } from '../client/key-range.ts';
 import { readServerView } from './server-view.ts';
 import { holderOf, toSnapshot } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
@@ -61,10 +61,8 @@ async function olderKeyNotes(
 ): Promise<readonly LockNote[]> {
   const holder = holderOf(record);
   if (holder === undefined || recognized?.convention.layout !== 'prefix') return [];
-  const { from, end } = prefixRange(textToBytes(`${record.name}/`));
   const request = {
-    key: Buffer.from(from),
-    ...(end === undefined ? {} : { range_end: Buffer.from(end) }),
+    ...rangeFields(queueRange(record.name)),
     revision: String(revision),
     max_create_revision: String(holder.createRevision - 1n),
     limit: 1,

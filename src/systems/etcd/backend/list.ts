@@ -14,7 +14,14 @@ import { findLock } from './find.ts';
 import { Grouper } from './groups.ts';
 import { LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from '../../../locks/pacer.ts';
-import { prefixRange, type KeyRange, covers, keyRange, within } from '../client/key-range.ts';
+import {
+  prefixRange,
+  type KeyRange,
+  covers,
+  keyRange,
+  within,
+  queueRange,
+} from '../client/key-range.ts';
 import { readRange, type RangePage } from './range.ts';
 import { isLock, recognize, type EtcdConventions, type Recognized } from './recognize.ts';
 import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
@@ -85,10 +92,6 @@ async function* listReadable(
     record.keys[0]?.key === record.name || covers(readable, queueRange(record.name));
   yield* listRanges(scan, parts, isWhole);
   return query.readableOnly === true || wanted.some((one) => covers(readable, one));
-}
-
-function queueRange(name: Text): KeyRange {
-  return prefixRange(textToBytes(`${name}/`));
 }
 
 async function* listRanges(

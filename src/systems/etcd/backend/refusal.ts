@@ -3,7 +3,7 @@ import { FencepostError, PermissionError } from '../../../domain/errors.ts';
 import { bytesToText, type Text } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
-import { permissionsOf, rangeOf, reads } from '../audit/read-application.ts';
+import { permissionsOf, rangeOf, reads, rolesOf } from '../audit/read-application.ts';
 
 /**
  * @param what the range that was requested, e.g. `every key` or `keys that begin with /locks`
@@ -40,9 +40,7 @@ export async function readableRanges(
 ): Promise<readonly KeyRange[] | undefined> {
   const name = connection.username ?? '';
   try {
-    const { roles } = await connection.read((api, options) => api.auth.userGet({ name }, options), {
-      signal,
-    });
+    const roles = await rolesOf(connection, name, signal);
     const found = await Promise.all(roles.map((role) => permissionsOf(connection, role, signal)));
     return found.flat().filter(reads).map(rangeOf);
   } catch (error) {

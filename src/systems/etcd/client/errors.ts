@@ -10,6 +10,7 @@ import {
   PermissionError,
   TargetError,
   type ErrorDetails,
+  errorMessage,
 } from '../../../domain/errors.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 
@@ -28,7 +29,8 @@ export interface ErrorContext {
 interface Rule {
   readonly sign: RegExp;
   readonly code: string;
-  readonly kind: new (message: string, details: ErrorDetails) => FencepostError;
+  /** Default: `TargetError`. */
+  readonly kind?: new (message: string, details: ErrorDetails) => FencepostError;
   /** The request had no effect: it was never sent, or was rejected before it was proposed. */
   readonly definite: boolean;
   readonly message: (at: ErrorContext, text: Text) => string;
@@ -78,7 +80,6 @@ const rules: readonly Rule[] = [
   {
     sign: /etcdserver: no leader/,
     code: 'no-leader',
-    kind: TargetError,
     definite: true,
     message: (at) => `${at.member} of ${at.display} has no leader`,
     hint: 'a majority of the members must be running and connected; check with etcdctl endpoint status --cluster',
@@ -86,7 +87,6 @@ const rules: readonly Rule[] = [
   {
     sign: /etcdserver: (?:request timed out|leader changed|server stopped|not capable)/,
     code: 'no-quorum',
-    kind: TargetError,
     definite: false,
     message: (at, text) =>
       `${at.member} of ${at.display} could not reach a quorum: ${quoted(text)}`,
@@ -95,7 +95,6 @@ const rules: readonly Rule[] = [
   {
     sign: /database space exceeded/,
     code: 'writes-refused',
-    kind: TargetError,
     definite: true,
     message: (at) => `${at.display} refuses writes: its database is full (alarm NOSPACE)`,
     hint: 'compact, defragment and disarm the alarm first',
@@ -103,7 +102,6 @@ const rules: readonly Rule[] = [
   {
     sign: /too many requests/,
     code: 'target-busy',
-    kind: TargetError,
     definite: true,
     message: (at) => `${at.display} has too many requests waiting`,
     hint: 'try again later',
@@ -111,7 +109,6 @@ const rules: readonly Rule[] = [
   {
     sign: /required revision has been compacted/,
     code: 'compacted',
-    kind: TargetError,
     definite: true,
     message: (at) => `${at.display} has compacted the requested revision`,
     hint: 'run the command again',
@@ -119,7 +116,6 @@ const rules: readonly Rule[] = [
   {
     sign: /requested lease not found/,
     code: 'lease-not-found',
-    kind: TargetError,
     definite: true,
     message: (at) => `${at.display} has no such lease`,
     hint: 'it expired or was revoked',
@@ -127,7 +123,6 @@ const rules: readonly Rule[] = [
   {
     sign: /message larger than max/i,
     code: 'reply-too-big',
-    kind: TargetError,
     definite: false,
     message: (at) => `the response from ${at.member} is too large`,
     hint: 'use a narrower pattern',
@@ -135,7 +130,6 @@ const rules: readonly Rule[] = [
   {
     sign: /self.signed|certificate|unable to verify|altnames|wrong version number|ssl|tls/i,
     code: 'tls-failed',
-    kind: TargetError,
     definite: true,
     message: (at, text) => `no TLS connection to ${at.member}: ${quoted(text)}`,
     hint: 'check ca=, cert=, key= and servername= in the URL, and whether this port uses TLS',
@@ -143,7 +137,6 @@ const rules: readonly Rule[] = [
   {
     sign: /Failed to connect/,
     code: 'target-unreachable',
-    kind: TargetError,
     definite: true,
     message: (at) =>
       `${at.member} of ${at.display} closes every connection: it is not a plaintext etcd endpoint`,
@@ -152,7 +145,6 @@ const rules: readonly Rule[] = [
   {
     sign: /No connection established|Name resolution failed|ECONNREFUSED|EHOSTUNREACH|ENOTFOUND/,
     code: 'target-unreachable',
-    kind: TargetError,
     definite: true,
     message: (at, text) => `cannot reach ${at.member} of ${at.display}: ${connectReason(text)}`,
     hint: 'check that the server is running on this port; `fencepost lab up etcd` starts a temporary one',
@@ -160,7 +152,6 @@ const rules: readonly Rule[] = [
   {
     sign: /^12 |404|415|Protocol error|http2/i,
     code: 'not-etcd',
-    kind: TargetError,
     definite: true,
     message: (at, text) => `${at.member} did not reply with the etcd protocol: ${quoted(text)}`,
     hint: 'check host and port of the target',
@@ -182,7 +173,7 @@ export function toFencepostError(cause: unknown, at: ErrorContext): FencepostErr
   const rule = rules.find(({ sign }) => sign.test(`${number} ${text}`));
   const harmless = at.doing !== 'write';
   if (rule !== undefined) {
-    return new rule.kind(rule.message(at, text), {
+    return new (rule.kind ?? TargetError)(rule.message(at, text), {
       code: rule.code,
       hint: rule.hint,
       cause,
@@ -202,7 +193,7 @@ export function toFencepostError(cause: unknown, at: ErrorContext): FencepostErr
 
 /** etcd3 keeps the status only in the message, as `14 UNAVAILABLE: …`, sometimes after a prefix. */
 function readStatus(cause: unknown): { readonly number: number; readonly text: Text } {
-  const raw = cause instanceof Error ? cause.message : String(cause);
+  const raw = errorMessage(cause);
   const [, number = '-1', text = raw] = /(\d{1,2}) [A-Z_]+: ([^]*)/.exec(raw) ?? [];
   return { number: Number(number), text: stringToText(shorten(text)) };
 }

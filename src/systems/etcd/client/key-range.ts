@@ -29,6 +29,11 @@ export function prefixRange(prefix: Uint8Array): KeyRange {
   return { from: prefix, end: Uint8Array.of(0) };
 }
 
+/** Every key under `name/`, where the contenders of the lock `name` are. */
+export function queueRange(name: Text): KeyRange {
+  return prefixRange(textToBytes(`${name}/`));
+}
+
 /** The range as fields of an etcd request. */
 export function rangeFields({ from, end }: KeyRange): { key: Buffer; range_end?: Buffer } {
   return { key: Buffer.from(from), ...(end === undefined ? {} : { range_end: Buffer.from(end) }) };
