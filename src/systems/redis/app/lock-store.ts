@@ -61,7 +61,7 @@ export class RedisLockStore implements LockStore {
   /** A format that ordinary data can have too does not count. */
   kindOf(record: string, { value, ttlMs }: LockEntry): RecordKind {
     const key = parseText(this.nameOf(record));
-    if (isMaintenanceLock(key) || redisConventions.some((one) => one.helperOf(key) !== undefined))
+    if (isMaintenanceLock(key) || redisConventions.some((one) => one.helperOf?.(key) !== undefined))
       return 'auxiliary';
     if (value === undefined) return undefined;
     const read: RedisRecord = {

@@ -172,7 +172,7 @@ export function ownerOfHelper(
   conventions: RedisConventions,
 ): { readonly lock: Text; readonly convention: RedisConvention } | undefined {
   for (const convention of conventions.every) {
-    const lock = convention.helperOf(key);
+    const lock = convention.helperOf?.(key);
     if (lock !== undefined) return { lock, convention };
   }
   return undefined;

@@ -43,10 +43,7 @@ import { locate } from './locate.ts';
  */
 export function openRedisBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   const connection = new RedisConnection(target, options);
-  return Promise.resolve({
-    ...redisBackend(target, connection, options, undefined),
-    servers: { connection, encrypted: target.tls !== undefined },
-  });
+  return Promise.resolve(redisBackend(target, connection, options));
 }
 
 /**
@@ -61,18 +58,15 @@ export function openSentinelBackend(
   const located = async (signal: AbortSignal): Promise<Endpoint> =>
     (await sentinels.view(signal)).primary;
   const connection = new RedisConnection(target, options, located);
-  return Promise.resolve({
-    ...redisBackend(target, connection, options, sentinels),
-    servers: { connection, sentinels, encrypted: target.tls !== undefined },
-  });
+  return Promise.resolve(redisBackend(target, connection, options, sentinels));
 }
 
 function redisBackend(
   target: Target,
   connection: RedisConnection,
   options: BackendOptions,
-  sentinels: Sentinels | undefined,
-): Backend {
+  sentinels?: Sentinels,
+): RedisBackend {
   const conventions = selectConventions(redisConventions, options);
   const reader = new RecordReader(connection);
   const context = (signal: AbortSignal): Promise<SnapshotContext> =>
@@ -81,9 +75,7 @@ function redisBackend(
     return { sender: connection, reader, conventions, context: () => context(signal) };
   };
   const backendContext = async (signal: AbortSignal): Promise<InspectContext> => ({
-    sender: connection,
-    reader,
-    conventions,
+    ...listContext(signal),
     context: await context(signal),
     signal,
   });
@@ -91,6 +83,7 @@ function redisBackend(
     kind: 'redis',
     display: connection.display,
     columns: redisColumns,
+    servers: { connection, ...(sentinels && { sentinels }), encrypted: target.tls !== undefined },
     list(query, signal) {
       const tally = { read: 0, others: 0, hidden: 0, holes: [] };
       const locks = listLocks(listContext(signal), query, tally, signal);

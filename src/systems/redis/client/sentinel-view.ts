@@ -12,7 +12,6 @@ export interface SentinelReport {
   /** `host:port` of the primary after NAT mapping. */
   readonly reached: string;
   readonly flags: readonly string[];
-  readonly replicas: number;
   /** Increases with each failover, so the highest epoch is the most recent configuration. */
   readonly configEpoch: number;
   /** How long this sentinel has seen that server as the primary. */

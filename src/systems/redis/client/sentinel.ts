@@ -247,7 +247,6 @@ function parseReport(target: Target, sentinel: string, reply: unknown): Sentinel
     primary: { host, port },
     reached: displayEndpoint(reachableAt(target, { host, port })),
     flags: (fields.get('flags') ?? '').split(','),
-    replicas: Number(fields.get('num-slaves') ?? 0),
     configEpoch: Number(fields.get('config-epoch') ?? 0),
     primaryForMs: Number(fields.get('role-reported-time') ?? Number.POSITIVE_INFINITY),
   };

@@ -35,7 +35,6 @@ export const distributedLockReadWrite: RedisConvention = {
       what: 'key' as const,
     }));
   },
-  helperOf: () => undefined,
   keyOf: (name) => parseText(name + writerSuffix),
   keysMatching: (pattern) => [
     parseText(pattern + writerSuffix),

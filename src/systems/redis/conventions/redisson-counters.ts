@@ -26,7 +26,6 @@ export const redissonSemaphore: RedisConvention = {
   isAmbiguous: isCounter,
   matches: (record) => sureOfWaiters(record, semaphoreChannel),
   siblings: ({ key }) => [{ key: semaphoreChannel(key), what: 'channel' }],
-  helperOf: () => undefined,
   decode(record) {
     const free = countIn(record);
     const channel = semaphoreChannel(record.key);
@@ -56,7 +55,6 @@ export const redissonLatch: RedisConvention = {
   isAmbiguous: isCounter,
   matches: (record) => sureOfWaiters(record, latchChannel),
   siblings: ({ key }) => [{ key: latchChannel(key), what: 'channel' }],
-  helperOf: () => undefined,
   decode(record) {
     const left = countIn(record);
     const channel = latchChannel(record.key);

@@ -28,7 +28,6 @@ export const redissonFasterMultiLock: RedisConvention = {
   types: ['hash'],
   matches: (record) => (valuesOf(record).length > 0 || sampleMatches(record) ? 'high' : undefined),
   siblings: ({ key }) => [{ key: channelOf(key), what: 'channel' }],
-  helperOf: () => undefined,
   decode,
   grantOf,
   release: ({ key }) => ({

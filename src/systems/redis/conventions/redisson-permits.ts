@@ -49,7 +49,6 @@ export const redissonPermits: RedisConvention = {
       { key: channelOf(name), what: 'channel' },
     ];
   },
-  helperOf: () => undefined,
   keysMatching: (pattern) => [suffixed(pattern, suffix)],
   keyOf: (name) => suffixed(name, suffix),
   isCounter: ({ value }) => value !== undefined && /^-?\d{1,10}$/.test(value),

@@ -30,7 +30,6 @@ export const sidekiqUniqueJobs: RedisConvention = {
     return [...fields.keys()].every((name) => jobId.test(name)) ? 'high' : 'medium';
   },
   siblings: ({ key }) => olderKeys(key).map((one) => ({ key: one, what: 'key' })),
-  helperOf: () => undefined,
   keyOf: (name) => parseText(name + suffix),
   keysMatching: (pattern) => [parseText(pattern + suffix)],
   nameOf: (key) => (key.endsWith(suffix) ? digestOf(key) : undefined),

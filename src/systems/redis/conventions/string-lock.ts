@@ -4,22 +4,16 @@
  */
 import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { Confidence, ConventionId, LockNote } from '../../../domain/lock/lock.ts';
+import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
-import type { RenewalSchedule } from '../../../locks/conventions/renewal.ts';
 import { bareRelease } from './parts.ts';
-import type { RedisConvention, RedisHold, RedisRecord, ShapeOnly } from './types.ts';
+import type { RedisConvention, RedisHold, RedisRecord } from './types.ts';
 
-export interface StringLayout {
-  readonly id: ConventionId;
-  readonly title: string;
-  /** See `RedisConvention` for this field and `wakes`. */
-  readonly recognises: string;
-  readonly wakes?: string;
-  readonly shapeOnly?: ShapeOnly;
-  readonly renewal?: RenewalSchedule;
+type Description = 'id' | 'title' | 'recognises' | 'wakes' | 'shapeOnly' | 'renewal';
+
+export interface StringLayout extends Pick<RedisConvention, Description> {
   matches(value: Text, key: Text): Confidence | undefined;
   /** Extracts the owner, or undefined if the value has none. Default: the whole value. */
   owner?(value: Text): Text | undefined;
@@ -56,7 +50,6 @@ export function stringLock(layout: StringLayout): RedisConvention {
     types: ['string'],
     matches: ({ value, key }) => (value === undefined ? undefined : layout.matches(value, key)),
     siblings: () => [],
-    helperOf: () => undefined,
     decode: (record) => decodeString(layout, record),
     release: () => ({
       ...bareRelease,

@@ -39,7 +39,6 @@ export function tokenSet(library: TokenSetLibrary): RedisConvention {
     system: 'redis',
     types: ['zset'],
     siblings: () => [],
-    helperOf: () => undefined,
     decode: (record) => decode(library, record),
     grantOf: (record, holder) => grantOf(library, record, holder),
     leftovers(record) {

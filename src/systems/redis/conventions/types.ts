@@ -188,7 +188,7 @@ export interface RedisConvention extends Convention<RedisRecord> {
   /** Whether ordinary data has this record's shape, so that `matches` needs its siblings. */
   isAmbiguous?(record: RedisSibling): boolean;
   /** If `key` is an auxiliary key, returns its lock's key. Auxiliary keys are never listed. */
-  helperOf(key: Text): Text | undefined;
+  helperOf?(key: Text): Text | undefined;
   /** Whether this auxiliary key, such as a waiter queue, keeps an absent lock in the listing. */
   outlives?(helper: Text): boolean;
   /** Additional key globs to scan for locks whose name matches `pattern`. */

@@ -101,9 +101,9 @@ describe('a custom Redis convention', () => {
   });
 
   test('maps auxiliary keys and short names to the lock key', () => {
-    expect(own?.helperOf(parseText('acme:a:fence'))).toBe('acme:a:lock');
-    expect(own?.helperOf(parseText('acme:a:lock:wait'))).toBe('acme:a:lock');
-    expect(own?.helperOf(parseText('other:wait'))).toBeUndefined();
+    expect(own?.helperOf?.(parseText('acme:a:fence'))).toBe('acme:a:lock');
+    expect(own?.helperOf?.(parseText('acme:a:lock:wait'))).toBe('acme:a:lock');
+    expect(own?.helperOf?.(parseText('other:wait'))).toBeUndefined();
     expect(own?.keyOf?.(parseText('a'))).toBe('acme:a:lock');
     expect(own?.keyOf?.(parseText('acme:a:lock'))).toBe('acme:a:lock');
   });
@@ -298,7 +298,7 @@ test('custom conventions never throw on arbitrary records', () => {
         };
         one.matches(record);
         one.release(record, one.decode(record));
-        one.helperOf(name);
+        one.helperOf?.(name);
       }
       const key = { key: name, value, createRevision: number, modRevision: number, version: 1n };
       for (const one of etcd) {

@@ -15,7 +15,6 @@ const names = (primary: typeof old, more: Partial<SentinelReport> = {}): Sentine
   primary,
   reached: `${primary.host}:${primary.port}`,
   flags: ['master'],
-  replicas: 2,
   configEpoch: 4,
   primaryForMs: 600_000,
   ...more,

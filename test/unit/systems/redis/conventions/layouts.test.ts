@@ -68,10 +68,12 @@ describe('Redisson', () => {
     const keys = (name: string) => redisson.siblings(hash(name, {})).map((one) => String(one.key));
     expect(keys('order:45')).toContain('redisson_lock_token:{order:45}');
     expect(keys('{tenant1}:job')).toContain('redisson_lock_token:{tenant1}:job');
-    expect(redisson.helperOf(parseText('redisson_lock_token:{tenant1}:job'))).toBe('{tenant1}:job');
-    expect(redisson.helperOf(parseText('redisson_lock_queue:{order:44}'))).toBe('order:44');
-    expect(redisson.helperOf(parseText('redisson_unlock_latch:{order:44}:abc'))).toBe('order:44');
-    expect(redisson.helperOf(parseText('order:44'))).toBeUndefined();
+    expect(redisson.helperOf?.(parseText('redisson_lock_token:{tenant1}:job'))).toBe(
+      '{tenant1}:job',
+    );
+    expect(redisson.helperOf?.(parseText('redisson_lock_queue:{order:44}'))).toBe('order:44');
+    expect(redisson.helperOf?.(parseText('redisson_unlock_latch:{order:44}:abc'))).toBe('order:44');
+    expect(redisson.helperOf?.(parseText('order:44'))).toBeUndefined();
   });
 
   test('detects a fenced lock by its counter, which a release increments and keeps', () => {
@@ -161,7 +163,7 @@ describe('Redisson', () => {
       alsoDelete: [timeout],
       publish: [{ channel: 'redisson_rwlock:{doc:3}', message: '1', sharded: true }],
     });
-    expect(redissonReadWrite.helperOf(timeout)).toBe('doc:3');
+    expect(redissonReadWrite.helperOf?.(timeout)).toBe('doc:3');
   });
 });
 
@@ -286,7 +288,7 @@ test('no convention throws on arbitrary records or returns control characters', 
     serverTimeMs: fc.constantFrom(known(now), unknown('not queried')),
   });
   const check = (convention: RedisConvention, one: RedisRecord): void => {
-    convention.helperOf(one.key);
+    convention.helperOf?.(one.key);
     convention.siblings(one);
     if (!convention.types.includes(one.type)) return;
     convention.matches(one);
