@@ -6,7 +6,6 @@ import {
   Interrupted,
   PermissionError,
   TargetError,
-  type ErrorDetails,
   systemCode,
 } from '../../../domain/errors.ts';
 import type { Endpoint } from '../../../domain/target.ts';
@@ -24,12 +23,15 @@ export interface ErrorContext {
   readonly hasPassword: boolean;
 }
 
+type Words = (at: ErrorContext, text: string) => string;
+
 interface Rule {
   readonly sign: RegExp;
-  readonly make: (
-    text: string,
-    at: ErrorContext,
-  ) => [new (m: string, d: ErrorDetails) => FencepostError, string, string, string];
+  /** Default: `TargetError`. */
+  readonly kind?: typeof PermissionError;
+  readonly code: string;
+  readonly message: Words;
+  readonly hint: string | Words;
 }
 
 /**
@@ -39,129 +41,92 @@ interface Rule {
 const replies: readonly Rule[] = [
   {
     sign: /^WRONGPASS|^ERR invalid password|^ERR AUTH .*wrong number/i,
-    make: (_text, at) => [
-      PermissionError,
-      'wrong-password',
-      `${loginOf(at)} refused the user name or password`,
-      'check FENCEPOST_PASSWORD or the password file, and the user name in the URL; for a password without a user name, use redis://:PASSWORD@HOST',
-    ],
+    kind: PermissionError,
+    code: 'wrong-password',
+    message: (at) => `${loginOf(at)} refused the user name or password`,
+    hint: 'check FENCEPOST_PASSWORD or the password file, and the user name in the URL; for a password without a user name, use redis://:PASSWORD@HOST',
   },
   {
     sign: /^NOAUTH|^ERR .*without any password configured/,
-    make: (_text, at) => [
-      PermissionError,
-      'password-needed',
-      `${at.display} requires a password and none was given`,
-      missingPasswordHint,
-    ],
+    kind: PermissionError,
+    code: 'password-needed',
+    message: (at) => `${at.display} requires a password and none was given`,
+    hint: missingPasswordHint,
   },
   {
     sign: /^(?:EXECABORT .*)?NOPERM|The user executing the script can't|ACL failure in script/i,
-    make: (text, at) => [
-      PermissionError,
-      'permission-denied',
+    kind: PermissionError,
+    code: 'permission-denied',
+    message: (at, text) =>
       `the account ${quoted(at.username ?? 'default')} cannot ${refusedAction(text)} on ${at.display}`,
-      permissionRemedy(text, at.doing),
-    ],
+    hint: (at, text) => permissionRemedy(text, at.doing),
   },
   {
     sign: /^LOADING/,
-    make: (_text, at) => [
-      TargetError,
-      'target-loading',
-      `${at.display} is still loading its data`,
-      'try again when it has finished',
-    ],
+    code: 'target-loading',
+    message: (at) => `${at.display} is still loading its data`,
+    hint: 'try again when it has finished',
   },
   {
     sign: /^READONLY/,
-    make: (_text, at) => [
-      TargetError,
-      'target-read-only',
-      `${at.display} is a read-only replica`,
-      'point fencepost at its primary',
-    ],
+    code: 'target-read-only',
+    message: (at) => `${at.display} is a read-only replica`,
+    hint: 'point fencepost at its primary',
   },
   {
     sign: /^TRYAGAIN/,
-    make: (_text, at) => [
-      TargetError,
-      'slot-moving',
-      `${at.display} is migrating this slot, and its keys are on two nodes`,
-      'try again after the migration; check its progress with CLUSTER NODES',
-    ],
+    code: 'slot-moving',
+    message: (at) => `${at.display} is migrating this slot, and its keys are on two nodes`,
+    hint: 'try again after the migration; check its progress with CLUSTER NODES',
   },
   {
     sign: /^CLUSTERDOWN/,
-    make: (text, at) => [
-      TargetError,
-      'cluster-down',
-      `${at.display} is not serving requests: ${quoted(text)}`,
-      'repair the cluster first: see CLUSTER INFO',
-    ],
+    code: 'cluster-down',
+    message: (at, text) => `${at.display} is not serving requests: ${quoted(text)}`,
+    hint: 'repair the cluster first: see CLUSTER INFO',
   },
   {
     sign: /^(?:MOVED|ASK|CROSSSLOT) /,
-    make: (_text, at) => [
-      TargetError,
-      'cluster-node',
-      `${at.display} is one node of a cluster, and this key is not on it`,
-      'use redis+cluster:// with the hosts of the cluster',
-    ],
+    code: 'cluster-node',
+    message: (at) => `${at.display} is one node of a cluster, and this key is not on it`,
+    hint: 'use redis+cluster:// with the hosts of the cluster',
   },
   {
     sign: /^ERR unknown command|^(?:ERR )?(?:unsupported command|(?:command|scripting|eval)\b.{0,40}(?:not (?:allowed|supported|available)|disabled))/i,
-    make: (text, at) => [
-      TargetError,
-      'unknown-command',
-      `${at.display} returned an error: ${quoted(text)}`,
-      'for a Sentinel, use redis+sentinel://HOST:PORT/PRIMARY_NAME; otherwise, a proxy or an old version may lack the command',
-    ],
+    code: 'unknown-command',
+    message: (at, text) => `${at.display} returned an error: ${quoted(text)}`,
+    hint: 'for a Sentinel, use redis+sentinel://HOST:PORT/PRIMARY_NAME; otherwise, a proxy or an old version may lack the command',
   },
   {
     sign: /^MASTERDOWN/,
-    make: (_text, at) => [
-      TargetError,
-      'replica-stale',
+    code: 'replica-stale',
+    message: (at) =>
       `${at.display} is a replica that lost its primary and refuses to serve stale data`,
-      'point fencepost at the primary, or set replica-serve-stale-data yes',
-    ],
+    hint: 'point fencepost at the primary, or set replica-serve-stale-data yes',
   },
   {
     sign: /^BUSY /,
-    make: (_text, at) => [
-      TargetError,
-      'target-busy',
-      `${at.display} is busy running a script`,
-      'try again later',
-    ],
+    code: 'target-busy',
+    message: (at) => `${at.display} is busy running a script`,
+    hint: 'try again later',
   },
   {
     sign: /^(?:OOM|NOREPLICAS|MISCONF|EXECABORT)/,
-    make: (text, at) => [
-      TargetError,
-      'writes-refused',
-      `${at.display} refuses writes: ${quoted(text)}`,
-      'fix the server error, then try again',
-    ],
+    code: 'writes-refused',
+    message: (at, text) => `${at.display} refuses writes: ${quoted(text)}`,
+    hint: 'fix the server error, then try again',
   },
   {
     sign: /^ERR DB index is out of range|^ERR invalid DB index/,
-    make: (_text, at) => [
-      TargetError,
-      'no-such-database',
-      `${at.display} has no database of that number`,
-      'check the number at the end of the URL',
-    ],
+    code: 'no-such-database',
+    message: (at) => `${at.display} has no database of that number`,
+    hint: 'check the number at the end of the URL',
   },
   {
     sign: /^DENIED|^ERR max number of clients/,
-    make: (text, at) => [
-      TargetError,
-      'connection-refused-by-server',
-      `${at.display} rejected the connection: ${quoted(text)}`,
-      'see the server’s protected-mode and maxclients settings',
-    ],
+    code: 'connection-refused-by-server',
+    message: (at, text) => `${at.display} rejected the connection: ${quoted(text)}`,
+    hint: 'see the server’s protected-mode and maxclients settings',
   },
 ];
 
@@ -184,8 +149,9 @@ export function toFencepostError(error: unknown, at: ErrorContext): FencepostErr
   }
   const rule = replies.find(({ sign }) => sign.test(error.message));
   if (rule !== undefined) {
-    const [Kind, code, message, hint] = rule.make(error.message, at);
-    return new Kind(message, { code, hint, definite: true, cause: bare(error) });
+    const { kind: Kind = TargetError, code, message } = rule;
+    const hint = typeof rule.hint === 'string' ? rule.hint : rule.hint(at, error.message);
+    return new Kind(message(at, error.message), { code, hint, definite: true, cause: bare(error) });
   }
   if (error.name === 'ReplyError') {
     return new TargetError(`${at.display} returned an error: ${quoted(error.message)}`, {
