@@ -67,7 +67,7 @@ async function* readLocks(
     last = number;
     const value = parseJson(text);
     if (value === undefined) throw bad(file, number, 'this line is not JSON');
-    if (kindOf(value) === 'end') {
+    if (fieldsOf(value)['kind'] === 'end') {
       const end = parse(endShape, value, file, number);
       if (end.locks !== locks) {
         throw bad(
@@ -148,10 +148,6 @@ function parse<T>(shape: z.ZodType<T>, value: unknown, file: string, line: numbe
     line,
     `${field === '' ? 'this line' : field}: ${issue?.message ?? 'invalid value'}`,
   );
-}
-
-function kindOf(value: unknown): unknown {
-  return fieldsOf(value)['kind'];
 }
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {

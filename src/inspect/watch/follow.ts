@@ -5,7 +5,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Backend, LockFollower, LockQuery } from '../../locks/backend.ts';
-import { FencepostError, PermissionError, TargetError } from '../../domain/errors.ts';
+import {
+  FencepostError,
+  PermissionError,
+  TargetError,
+  expectedError,
+} from '../../domain/errors.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
 import { sleep, Wakeable } from '../../domain/waiting.ts';
 import { FollowedLocks } from './followed-locks.ts';
@@ -227,8 +232,7 @@ async function listOnce(
       locks.push(lock);
     }
   } catch (error) {
-    if (!(error instanceof FencepostError)) throw error;
-    return error;
+    return expectedError(error);
   }
   if (cut) onLimit?.();
   const complete = !cut && tally.holes.length === 0;

@@ -91,12 +91,8 @@ function floorWords({ floor }: Step): string {
   return floor === undefined ? '' : `; ${floor.words}`;
 }
 
-function keyBytes(grant: StoredGrant): Buffer {
-  return textToBuffer(grant.key);
-}
-
 function deletion(grant: StoredGrant): Success {
-  return [{ request_delete_range: { key: keyBytes(grant) } }];
+  return [{ request_delete_range: { key: textToBuffer(grant.key) } }];
 }
 
 /** Sends the transaction once. Returns its revision if it was applied. */
@@ -122,7 +118,7 @@ async function transact(
 }
 
 function toRequest({ grant, floor }: Step, success: Success): ITxnRequest {
-  const key = keyBytes(grant);
+  const key = textToBuffer(grant.key);
   return {
     compare: [
       { key, target: 'Create', result: 'Equal', create_revision: String(grant.createRevision) },
@@ -162,7 +158,9 @@ async function replace(
   }
   const { lease } = granted;
   const value = textToBuffer(hold.owner);
-  const put: Success = [{ request_put: { key: keyBytes(grant), value, lease: String(lease) } }];
+  const put: Success = [
+    { request_put: { key: textToBuffer(grant.key), value, lease: String(lease) } },
+  ];
   const result = await transact(connection, step, put);
   const held = 'revision' in result || (await holdsKey(connection, grant, result, lease));
   if (held) {

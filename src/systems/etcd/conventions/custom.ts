@@ -1,5 +1,4 @@
 /** Builds an etcd convention from a custom description: one key, or a queue of leased keys. */
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, decodeQueue, queueOf } from './queue.ts';
@@ -38,13 +37,9 @@ function decode({ type, owner }: CustomEtcd, record: EtcdRecord): Decoded {
   const decoded =
     type === 'queue'
       ? decodeQueue(record)
-      : decodeKey(record, valueOf(record), {
+      : decodeKey(record, record.keys[0]?.value ?? record.name, {
           kind: 'unknown',
           reason: 'this lock format does not record waiters',
         });
   return withOwners(decoded, owner, valueAt);
-}
-
-function valueOf(record: EtcdRecord): OwnerToken {
-  return record.keys[0]?.value ?? record.name;
 }

@@ -1,5 +1,6 @@
 /** Checks that the servers of a Redlock form a valid quorum. */
 import { formatDuration } from '../../../domain/duration.ts';
+import { groupBy } from '../../../domain/group-by.ts';
 import { unknown, valueOf } from '../../../domain/known.ts';
 import type { RedisNode, RedlockCheck } from './group-facts.ts';
 import type { Text } from '../../../domain/text.ts';
@@ -93,15 +94,11 @@ export const spread: RedlockCheck = {
   why: 'when a majority shares a machine, one failure ends every lock',
   fix: 'run only a minority of the servers on any one machine or in any one zone',
   judge: ({ server: { nodes } }) => {
-    const counts = new Map<string, number>();
-    for (const { endpoint } of nodes) {
-      const host = endpoint.replace(/:\d+$/, '');
-      counts.set(host, (counts.get(host) ?? 0) + 1);
-    }
-    const [host = '', count = 0] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? [];
+    const hosts = groupBy(nodes, ({ endpoint }) => endpoint.replace(/:\d+$/, ''));
+    const [host = '', here = []] = [...hosts].sort(([, a], [, b]) => b.length - a.length)[0] ?? [];
     return {
-      state: count > nodes.length / 2 ? 'fail' : 'pass',
-      found: `${count} of ${nodes.length} on ${host}`,
+      state: here.length > nodes.length / 2 ? 'fail' : 'pass',
+      found: `${here.length} of ${nodes.length} on ${host}`,
       wanted: 'a minority on each machine',
       evidence: [
         { command: 'the target', value: nodes.map(({ endpoint }) => endpoint).join(', ') },

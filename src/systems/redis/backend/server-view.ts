@@ -147,10 +147,7 @@ async function helloPairs(
 }
 
 function firstWord(reply: unknown): string | undefined {
-  if (reply instanceof Error) {
-    tolerated(reply);
-    return undefined;
-  }
+  if (reply instanceof Error) tolerated(reply);
   return Array.isArray(reply) ? String(reply[0]) : undefined;
 }
 

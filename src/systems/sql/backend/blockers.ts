@@ -1,7 +1,7 @@
 /** A session that others wait for is a holder, whatever kind of lock it has. Its lock is `blocker:ID`. */
 import { amount } from '../../../domain/amount.ts';
 import { formatDuration } from '../../../domain/duration.ts';
-import { FencepostError } from '../../../domain/errors.ts';
+import { expectedError } from '../../../domain/errors.ts';
 import { partial, valueOf } from '../../../domain/known.ts';
 import { isElection, warning, withNotes } from '../../../domain/lock/diagnosis.ts';
 import type { ChainLink } from '../../../domain/lock/holder.ts';
@@ -213,9 +213,7 @@ export async function namingBlocker<T>(context: SqlContext, work: Promise<T>): P
       description = session === undefined ? preparedTransaction.label : describeSession(session);
     }
   };
-  const observed = observe().catch((error: unknown) => {
-    if (!(error instanceof FencepostError)) throw error;
-  });
+  const observed = observe().catch(expectedError);
   try {
     return await work;
   } catch (error) {

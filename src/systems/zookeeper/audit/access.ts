@@ -5,9 +5,9 @@ import {
   failIf,
   inForm,
   judgeReadings,
-  judgeBy,
   judgeEach,
   reading,
+  judgeFact,
 } from '../../../audit/readings.ts';
 import { settings } from './readings.ts';
 import type { ZooKeeperCheck } from './facts.ts';
@@ -23,18 +23,14 @@ export const openParents: ZooKeeperCheck = {
     if (server.parents.kind === 'known' && server.parents.value.length === 0) {
       return nothingSeen(locks, noLocks);
     }
-    const open = reading('getAcl', server.parents, (parents) => {
-      const wide = parents.filter(({ anyone }) => /[cdwa]/.test(anyone));
-      const [first] = wide;
-      if (first === undefined) return 'closed';
-      const more = wide.length > 1 ? ` and ${wide.length - 1} more` : '';
-      return `${first.path} (world:anyone ${first.anyone})${more}`;
+    const wanted = 'world:anyone with r at most';
+    return judgeFact('getAcl', server.parents, (parents) => {
+      const [first, ...others] = parents.filter(({ anyone }) => /[cdwa]/.test(anyone));
+      if (first === undefined)
+        return { ok: true, shown: 'closed', found: 'only named users may change locks', wanted };
+      const more = others.length > 0 ? ` and ${others.length} more` : '';
+      return { ok: false, found: `${first.path} (world:anyone ${first.anyone})${more}`, wanted };
     });
-    return judgeBy([open], ([found = '']) => ({
-      ok: found === 'closed',
-      found: found === 'closed' ? 'only named users may change locks' : found,
-      wanted: 'world:anyone with r at most',
-    }));
   },
 };
 

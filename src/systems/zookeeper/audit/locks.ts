@@ -4,7 +4,7 @@ import type { Threshold } from '../../../domain/audit/profile.ts';
 import type { LockFolder, ZooKeeperCheck } from './facts.ts';
 import { limit } from '../../../audit/check.ts';
 import { judgeLocks, noLocks, nothingSeen, sampleReads } from '../../../audit/locks.ts';
-import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import { notApplicable, judgeFact } from '../../../audit/readings.ts';
 
 export const ephemeralLocks: ZooKeeperCheck = {
   id: 'Z03',
@@ -32,17 +32,14 @@ export const strandedWaiters: ZooKeeperCheck = {
     if (queues.kind === 'known' && queues.value.length === 0) {
       return nothingSeen(locks, notApplicable('no waiters'));
     }
-    const words = reading('wchp', queues, (all) =>
-      all
+    return judgeFact('wchp', queues, (all) => {
+      const shown = all
         .filter(({ stranded }) => stranded.length > 0)
         .map(({ lock, stranded }) => `${lock} (${stranded.join(', ')})`)
-        .join('; '),
-    );
-    return judgeBy([words], ([found = '']) => ({
-      ok: found === '',
-      found: found === '' ? 'every waiter has a watch' : `without a watch: ${found}`,
-      wanted: 'each waiter watches the one before it',
-    }));
+        .join('; ');
+      const found = shown === '' ? 'every waiter has a watch' : `without a watch: ${shown}`;
+      return { ok: shown === '', shown, found, wanted: 'each waiter watches the one before it' };
+    });
   },
 };
 
@@ -66,11 +63,9 @@ export const emptyParents: ZooKeeperCheck = {
     if (server.folders.kind !== 'unknown' && server.folders.value.length === 0) {
       return nothingSeen(locks, noLocks);
     }
-    const folders = reading('children', server.folders, (all) => all.map(folderWords).join('; '));
-    const worst = Math.max(0, ...(valueOf(server.folders) ?? []).map(emptyOf));
-    return judgeBy([folders], ([found = '']) => ({
-      ok: worst <= allowedEmpty,
-      found,
+    return judgeFact('children', server.folders, (folders) => ({
+      ok: Math.max(0, ...folders.map(emptyOf)) <= allowedEmpty,
+      found: folders.map(folderWords).join('; '),
       wanted: `at most ${allowedEmpty} empty`,
     }));
   },

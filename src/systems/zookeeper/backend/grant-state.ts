@@ -4,8 +4,8 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { isRefused, isNoNode, ifReadable } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
+import type { FindContext } from './find.ts';
 import type { NodeIdentity } from './identity.ts';
-import type { ZooKeeperConventions } from './recognize.ts';
 import { parentOf, readLockRecord } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
@@ -15,17 +15,12 @@ export type GrantState =
   | { readonly kind: 'changed'; readonly now: string }
   | { readonly kind: 'refused'; readonly reason: string; readonly remedy?: string };
 
-export interface GrantContext {
-  readonly session: ZooKeeperSession;
-  readonly conventions: ZooKeeperConventions;
-}
-
 /**
  * Reads the parent, then the node.
  * @throws {TargetError} if a read fails
  */
 export async function readGrantState(
-  { session, conventions }: GrantContext,
+  { session, conventions }: FindContext,
   grant: NodeIdentity,
   seen: LockSnapshot,
 ): Promise<GrantState> {
@@ -82,7 +77,7 @@ function compare(
 
 /** For an exclusive lock, a new holder means `changed` rather than `gone`. */
 async function afterGone(
-  { session, conventions }: GrantContext,
+  { session, conventions }: FindContext,
   grant: NodeIdentity,
   seen: LockSnapshot,
 ): Promise<GrantState> {

@@ -34,10 +34,8 @@ export interface ReleaseContext {
   readonly conventions: ZooKeeperConventions;
 }
 
-interface Act {
-  readonly open: ReleaseContext['open'];
+interface Act extends ReleaseContext {
   readonly session: ZooKeeperSession;
-  readonly conventions: ZooKeeperConventions;
   readonly grant: NodeIdentity;
   readonly seen: LockSnapshot;
   readonly timeoutMs: number;

@@ -64,7 +64,7 @@ export async function releaseLock(
   const session = await connection.session(signal);
   const otherSide = await roleProblem(session, stored, signal);
   if (otherSide !== undefined) return otherSide;
-  const now = await poll(context.reading ?? readingBy(session), stored, signal);
+  const now = await poll(readingOf(context, session), stored, signal);
   const before = compare(stored, now);
   if (before !== undefined) return before;
   const plan = planFor(stored, now);
@@ -176,12 +176,8 @@ export async function roleProblem(
   return undefined;
 }
 
-function readingOf({ reading, connection }: ReleaseContext): Reading {
-  return reading ?? readingBy(connection);
-}
-
-function readingBy(sender: Sender): Reading {
-  return { sender, reader: new RecordReader(sender) };
+function readingOf({ reading, connection }: ReleaseContext, sender: Sender = connection): Reading {
+  return reading ?? { sender, reader: new RecordReader(sender) };
 }
 
 /** Rereads the record and its siblings, because the head of a queue may have changed. */
