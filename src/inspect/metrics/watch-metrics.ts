@@ -127,11 +127,9 @@ export class WatchMetrics {
       combine: (a: number, b: number) => number,
     ): void => {
       const values = tracks.flatMap((track) => valueOfTrack(track) ?? []);
-      if (values.length > 0)
-        gauge.set(
-          labels,
-          values.reduce((a, b) => combine(a, b)),
-        );
+      if (values.length === 0) return;
+      const combined = values.reduce((a, b) => combine(a, b));
+      gauge.set(labels, combined);
     };
     set(held, (track) => heldS(track, nowMs), Math.max);
     set(ttlLeft, (track) => ttlLeftS(track, nowMs), Math.min);

@@ -3,7 +3,7 @@
  * recorder ID and sequence number, so files can be concatenated and duplicates ignored.
  */
 import { z } from 'zod';
-import { text, decimal, timestamp, lockState } from '../captures/lock-shape.ts';
+import { decimal, lockState as state, text, timestamp } from '../captures/lock-shape.ts';
 import type { Change, LockChange } from '../watch/changes.ts';
 
 export const recordingFormat = 'fencepost-recording';
@@ -62,7 +62,6 @@ const lock = {
   convention: text,
   afterGap: z.boolean(),
 };
-const state = lockState;
 const ended = z.enum(['before-its-lease', 'lease-may-have-ended', 'unknown']);
 /** JSON omits undefined properties. */
 const maybe = <T>(value: z.ZodType<T>): z.ZodType<T | undefined> => value.optional();

@@ -58,7 +58,8 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease(context, seen, forMs, signal, onProgress),
     preview: (seen, how) => previewRelease(conventions, seen, how),
-    release: (seen, how, signal) => releaseLock(context, seen, how, signal), // If a client without a user or a certificate can read, authentication is disabled.
+    release: (seen, how, signal) => releaseLock(context, seen, how, signal),
+    // If a client without a user or a certificate can read, authentication is disabled.
     preflight: (...args) =>
       target.username === undefined && target.tls === undefined
         ? Promise.resolve({ result: 'ok' } as const)

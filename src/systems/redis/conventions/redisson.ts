@@ -238,7 +238,7 @@ function wakeNote({ key }: RedisRecord, head: Waiter | undefined): LockNote {
   const channel = prefixed(channelPrefix, key);
   const wake = head === undefined ? channel : `${channel}:${head.owner ?? ''}`;
   return orphanNote(
-    `the lock is free but has waiters; to notify ${head === undefined ? 'them' : 'the first waiter'}, run PUBLISH ${wake} 0, or wait for the nextacquire`,
+    `the lock is free but has waiters; to notify ${head === undefined ? 'them' : 'the first waiter'}, run PUBLISH ${wake} 0, or wait for the next acquire`,
   );
 }
 

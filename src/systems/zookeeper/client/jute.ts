@@ -99,7 +99,9 @@ export class JuteReader {
   }
 
   stat(): NodeStat {
-    const [czxid, , ctime] = [this.long(), this.long(), this.long()]; // the second is mzxid
+    const czxid = this.long();
+    this.long(); // zxid of the last change
+    const ctime = this.long();
     this.long(); // time of the last change
     const [version, cversion] = [this.int(), this.int()];
     this.int(); // version of the ACL

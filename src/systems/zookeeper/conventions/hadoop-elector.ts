@@ -8,7 +8,6 @@ import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import { childNamed } from './children.ts';
 import { ownerOf } from './queue.ts';
 import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
@@ -33,16 +32,17 @@ export const hadoopElector: ZooKeeperConvention = {
   decode,
 };
 
-function matches({ children }: ZooKeeperRecord): 'high' | undefined {
-  return (childNamed(children, lockName) ?? childNamed(children, breadcrumbName))
-    ? 'high'
-    : undefined;
+function matches(record: ZooKeeperRecord): 'high' | undefined {
+  return (childNamed(record, lockName) ?? childNamed(record, breadcrumbName)) ? 'high' : undefined;
+}
+
+function childNamed({ children }: ZooKeeperRecord, name: string): ZooKeeperChild | undefined {
+  return children.find((child) => child.name === name);
 }
 
 function decode(record: ZooKeeperRecord): Decoded {
-  const { children } = record;
-  const lock = childNamed(children, lockName);
-  const breadcrumb = childNamed(children, breadcrumbName);
+  const lock = childNamed(record, lockName);
+  const breadcrumb = childNamed(record, breadcrumbName);
   return {
     state: lock === undefined ? 'free' : lock.ephemeralOwner === 0n ? 'no-ttl' : 'held',
     mode: 'exclusive',
