@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { expectExit, fixture, mailer, pidLog, racer } from '../e2e/app/harness.ts';
+import { expectExit, fixture, mailer, pidLog, pointId, racer } from '../e2e/app/harness.ts';
 import { wallet } from '../e2e/app/wallet.ts';
 
 const invariants = [{ serial: { name: 'same-as-serial' } }];
@@ -73,6 +73,16 @@ it('is inconclusive if a later serial run shows that all the compared data varie
   const STEADY_STARTS = readFileSync(listed.file, 'utf8').trim().split('\n').length;
   const drifting = spec({ PID_FILE: pidLog().file, STEADY_STARTS });
   const { codes } = await expectExit(3, drifting, '--fault', 'overlap');
+  expect(codes).toEqual(['invariant-unchecked']);
+});
+
+it('is inconclusive if a write is lost and its instance reports a failure', async () => {
+  const invariants = [{ serial: { name: 'same-as-serial', under: ['pause'] } }];
+  const spec = (variants: string) =>
+    mailer(`sells no-mail ${variants}`, { invariants, dependencies: {}, env: { MAIL_URL: '' } });
+  const trial = `pause:${pointId('SET sold')}`;
+  await expectExit(1, spec(''), '--only', trial);
+  const { codes } = await expectExit(3, spec('throws-if-lost'), '--only', trial);
   expect(codes).toEqual(['invariant-unchecked']);
 });
 

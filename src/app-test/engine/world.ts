@@ -189,10 +189,10 @@ export class World {
     }
     // It shows how the instances ended before they are stopped.
     const state = this.#state();
-    this.#violations.after = [
-      ...(await checkFinalState(context, execution, baseline)),
-      ...(await serialViolations(this.#scene, state)),
-    ];
+    // These stay reported if `serial` is inconclusive.
+    const declared = await checkFinalState(context, execution, baseline);
+    this.#violations.after = declared;
+    this.#violations.after = [...declared, ...(await serialViolations(this.#scene, state))];
     this.#markChecked('after');
   }
 
