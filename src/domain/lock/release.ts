@@ -3,7 +3,6 @@ import type { FencingToken } from './fence.ts';
 import type { OwnerToken, Waiter } from './holder.ts';
 import type { Known } from '../known.ts';
 import type { Text } from '../text.ts';
-import type { Ability } from './server-info.ts';
 
 /** A record of the grant, and the condition checked atomically with its deletion. */
 export interface ReleasedRecord {
@@ -37,7 +36,9 @@ export interface ReleasePreview {
   /** Warnings specific to the convention, e.g. `its renewal re-creates a deleted key`. */
   readonly warnings: readonly string[];
   /** A hard refusal, with its reason, if this convention or server allows no safe release. */
-  readonly possible: Ability;
+  readonly possible:
+    | { readonly can: true }
+    | { readonly can: false; readonly reason: string; readonly remedy?: string };
 }
 
 /** The floor that would be written in the same step, or why it cannot be. */
