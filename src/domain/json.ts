@@ -1,5 +1,8 @@
 /** Returns undefined if the text is not valid JSON. */
-export function parseJson(text: string, reviver?: Parameters<typeof JSON.parse>[1]): unknown {
+export function parseJson(
+  text: string,
+  reviver?: (key: string, value: unknown) => unknown,
+): unknown {
   try {
     return JSON.parse(text, reviver);
   } catch {

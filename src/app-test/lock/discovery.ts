@@ -4,8 +4,7 @@ import { parseText, stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { LockStore, RecordKind } from '../services.ts';
-import type { InstanceGrant, LockScope } from './grant.ts';
-import { lockInUse } from './tracker.ts';
+import { type InstanceGrant, type LockScope, lockInUse } from './grant.ts';
 
 export interface IdentifiedLock {
   readonly scope: LockScope;

@@ -1,4 +1,5 @@
 /** A hold on a lock record, and the records that count as the lock. */
+import { GuardRefused } from '../../domain/errors.ts';
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { Exchange } from '../instance/trace.ts';
 import type { LockEntry } from '../services.ts';
@@ -59,4 +60,11 @@ function changesData({ channel, request, tableUse }: Exchange, lock: string): bo
 
 export function actorOf({ owner, acquiredBy }: InstanceGrant): InstanceName {
   return acquiredBy?.actor ?? owner;
+}
+
+export function lockInUse(name: string): GuardRefused {
+  return new GuardRefused(`the lock ${name} is in use by another client`, {
+    code: 'lock-in-use',
+    hint: 'Stop the other client or use --lab. If fencepost detected the wrong lock, set lock.name in the application file.',
+  });
 }

@@ -9,7 +9,6 @@ import type {
   ViolationCause,
   InstanceName,
 } from '../../domain/run/app-report.ts';
-import { GuardRefused } from '../../domain/errors.ts';
 import type { RecordedViolation } from '../engine/record.ts';
 import type { Exchange } from '../instance/trace.ts';
 import type { LockEntry, LockStore } from '../services.ts';
@@ -21,7 +20,7 @@ import {
   type RecordChange,
 } from './attribution.ts';
 import { foreignWrite } from './foreign-write.ts';
-import { actorOf, expires, type InstanceGrant, type LockScope } from './grant.ts';
+import { actorOf, expires, type InstanceGrant, type LockScope, lockInUse } from './grant.ts';
 import { GrantIndex } from './grant-index.ts';
 import { ReadPolicy } from './read-policy.ts';
 import { withinTimeout } from './reply-timeout.ts';
@@ -29,13 +28,6 @@ import { CommitLog, lastStatementOf, leaseWriteOf, commitStepsOf, waitBriefly } 
 
 /** Records that are read although the request does not name them. */
 const maxFollowedRecords = 32;
-
-export function lockInUse(name: string): GuardRefused {
-  return new GuardRefused(`the lock ${name} is in use by another client`, {
-    code: 'lock-in-use',
-    hint: 'Stop the other client or use --lab. If fencepost detected the wrong lock, set lock.name in the application file.',
-  });
-}
 
 export class LockTracker {
   /** With times from `performance.now()`. */

@@ -5,8 +5,12 @@ import { formatDuration } from '../../domain/duration.ts';
 import { versionWord, type Threshold } from '../../domain/audit/profile.ts';
 import { ColumnLayout, type Column } from '../../platform/terminal/table.ts';
 
-/** The lines of `--list`. */
-export function renderCheckList(checks: readonly CheckDescription[]): readonly string[] {
+/** The output of `--list`. */
+export function checkList(checks: readonly CheckDescription[], output: string): string {
+  if (output === 'json') {
+    const listed = checks.map(({ id, severity, title, reads }) => ({ id, severity, title, reads }));
+    return toJsonText({ schemaVersion, checks: listed });
+  }
   const columns: readonly Column<CheckDescription>[] = [
     { title: 'ID', cell: ({ id }) => id },
     { title: 'SEVERITY', cell: ({ severity }) => severity },
@@ -14,12 +18,7 @@ export function renderCheckList(checks: readonly CheckDescription[]): readonly s
     { title: 'READS', cell: ({ reads }) => reads.join('; ') },
   ];
   const layout = new ColumnLayout(columns, checks);
-  return [layout.heading(), ...checks.map((check) => layout.line(check))];
-}
-
-export function checkListJson(checks: readonly CheckDescription[]): string {
-  const listed = checks.map(({ id, severity, title, reads }) => ({ id, severity, title, reads }));
-  return toJsonText({ schemaVersion, checks: listed });
+  return [layout.heading(), ...checks.map((check) => layout.line(check))].join('\n');
 }
 
 /** The lines of `audit explain`. */

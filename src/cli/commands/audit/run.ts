@@ -14,7 +14,7 @@ import { stringToText } from '../../../domain/text.ts';
 import { auditDocument, auditJson, auditTestResults } from '../../../reports/audit/formats.ts';
 import { writeJunit } from '../../../reports/writers/junit.ts';
 import { writeMarkdown } from '../../../reports/writers/markdown.ts';
-import { checkListJson, explainCheck, renderCheckList } from '../../../reports/audit/checks.ts';
+import { checkList, explainCheck } from '../../../reports/audit/checks.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { hang } from '../../../platform/terminal/width.ts';
 import { auditSarif } from '../../../reports/audit/sarif.ts';
@@ -70,10 +70,7 @@ export async function audit(options: AuditOptions, io: Io): Promise<ExitCode> {
   const suites = await auditSuites();
   const allChecks = combineChecks(suites);
   const checks = selectChecks(allChecks, check, skip, unnamed, as !== undefined);
-  if (options.list === true) {
-    const isJson = options.output === 'json';
-    return print(isJson ? checkListJson(checks) : renderCheckList(checks).join('\n'), io);
-  }
+  if (options.list === true) return print(checkList(checks, options.output), io);
   const profile = await loadProfile(options.profile, io.env, suites);
   const plan: AuditPlan = {
     checks,
