@@ -6,7 +6,7 @@ import type { RunPicture } from '../domain/run/run-picture.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'faint';
 
-export interface Span {
+export interface TextSpan {
   readonly text: string;
   readonly tone?: Tone | undefined;
   readonly style?: 'code' | 'strong' | undefined;
@@ -17,7 +17,7 @@ export interface TonedText {
   readonly tone: Tone;
 }
 
-export type Phrase = string | Span | readonly (string | Span)[];
+export type Phrase = string | TextSpan | readonly (string | TextSpan)[];
 
 export type TableCell = Phrase | { readonly lines: readonly Phrase[] };
 
@@ -29,7 +29,7 @@ export interface Table<Cell = TableCell> {
   readonly style?: 'schedule' | undefined;
 }
 
-export interface Section {
+export interface ReportSection {
   readonly kind: 'section';
   readonly title: Phrase;
   readonly blocks: readonly Block[];
@@ -46,7 +46,7 @@ export interface Picture {
 }
 
 export type Block =
-  | Section
+  | ReportSection
   | Table
   | Picture
   | { readonly kind: 'paragraph'; readonly text: Phrase }
@@ -102,14 +102,14 @@ export function blocksOf(content: Content): readonly Block[] {
 export function section(
   title: Phrase,
   content: Content,
-  style?: Section['style'],
-): Section | undefined {
+  style?: ReportSection['style'],
+): ReportSection | undefined {
   const blocks = blocksOf(content);
   return blocks.length === 0 ? undefined : { kind: 'section', title, blocks, style };
 }
 
 /** A section that is shown even without content, because its title states a result. */
-export function resultSection(title: Phrase, content: Content): Section {
+export function resultSection(title: Phrase, content: Content): ReportSection {
   return { kind: 'section', title, blocks: blocksOf(content) };
 }
 
@@ -137,7 +137,7 @@ export function table<Cell extends TableCell = TableCell>(
   return rows.length === 0 ? undefined : { kind: 'table', heads, rows, style };
 }
 
-export function spansOf(phrase: Phrase): readonly Span[] {
+export function spansOf(phrase: Phrase): readonly TextSpan[] {
   return [phrase].flat().map((part) => (typeof part === 'string' ? { text: part } : part));
 }
 

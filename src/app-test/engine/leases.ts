@@ -8,7 +8,7 @@ import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { Action } from './action.ts';
 import type { HeldMessage } from './gate.ts';
 import type { Scene } from './scene.ts';
-import type { Obstacle, WorldState } from './state.ts';
+import type { BlockedBy, WorldState } from './state.ts';
 
 /** A program may compare the expiry of a lease row in whole seconds. */
 const rowPrecisionMs = 1000;
@@ -57,7 +57,7 @@ async function endLeases(
 }
 
 /** Call it when B has had its chance. A lock without expiry that B asked for in vain is a violation. */
-export function judgeVacancy(scene: Scene, blockedBy?: Obstacle): WorldState['unexpired'] {
+export function judgeVacancy(scene: Scene, blockedBy?: BlockedBy): WorldState['unexpired'] {
   const { vacancy, takeover, execution } = scene;
   if (vacancy === undefined) return undefined;
   if (takeover !== undefined) {

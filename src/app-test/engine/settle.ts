@@ -3,16 +3,16 @@ import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/
 import type { Action, Condition } from './action.ts';
 import { DeadlockWatch } from './deadlock.ts';
 import type { Scene } from './scene.ts';
-import type { Obstacle } from './state.ts';
+import type { BlockedBy } from './state.ts';
 import { Waiting } from './waiting.ts';
 
 export interface Settled {
   readonly timedOut: boolean;
-  readonly blockedBy: Obstacle | undefined;
+  readonly blockedBy: BlockedBy | undefined;
 }
 
 type Wait = Action<'wait'>;
-type Check = (wait: Wait) => boolean | Obstacle | Promise<boolean | Obstacle>;
+type Check = (wait: Wait) => boolean | BlockedBy | Promise<boolean | BlockedBy>;
 
 /** A held instance resumes when this share of its lease is left, plus the time that its work takes. */
 const leaseReserve = 1 / 4;
@@ -61,7 +61,7 @@ export class Settler {
   /** @throws {Inconclusive} a wait without a limit took longer than `app.timeout` */
   async settle(wait: Wait): Promise<Settled> {
     const { execution, actors } = this.#scene;
-    let blockedBy: Obstacle | undefined;
+    let blockedBy: BlockedBy | undefined;
     this.#refreshedMs = 0;
     const settled = await execution.waitFor(async () => {
       const result = await this.#checks[wait.until](wait);
@@ -73,7 +73,7 @@ export class Settler {
     throw execution.timedOut(this.#scene.instance(running ?? wait.instance));
   }
 
-  async #hasTakenOver(name: InstanceName): Promise<boolean | Obstacle> {
+  async #hasTakenOver(name: InstanceName): Promise<boolean | BlockedBy> {
     const scene = this.#scene;
     if (scene.takeover !== undefined || scene.instance(name).program.closed) return true;
     const obstacle = await this.#waiting.obstacleOf(name, false);
@@ -84,7 +84,7 @@ export class Settler {
     return this.#scene.isHeld(name) || this.#scene.isFinished(name);
   }
 
-  async #obstacle(name: InstanceName, eager: boolean): Promise<Obstacle | false> {
+  async #obstacle(name: InstanceName, eager: boolean): Promise<BlockedBy | false> {
     return (await this.#waiting.obstacleOf(name, eager)) ?? false;
   }
 
@@ -93,7 +93,7 @@ export class Settler {
     return isReady || gate.hasSuspendedRequests || program.closed;
   }
 
-  async #hasGivenUp(name: InstanceName): Promise<Obstacle | false> {
+  async #hasGivenUp(name: InstanceName): Promise<BlockedBy | false> {
     const obstacle = await this.#waiting.obstacleOf(name, false);
     const wentOn =
       obstacle?.kind === 'database' && !(await this.#waiting.waitsForSessionLock(name));
@@ -101,7 +101,7 @@ export class Settler {
   }
 
   /** Whether the other actor must go on now to keep its lease. */
-  async #leaseEnd(name: InstanceName): Promise<Obstacle | false> {
+  async #leaseEnd(name: InstanceName): Promise<BlockedBy | false> {
     const other = otherInstance(name);
     const { baseline, execution } = this.#scene;
     if (baseline.profile.outlivesLease || this.#scene.heldBy(other).length === 0) return false;

@@ -5,7 +5,7 @@ import type { LockEntry } from '../services.ts';
 import type { RecordedRequest } from './record.ts';
 
 /** What an instance is waiting for. */
-export interface Obstacle {
+export interface BlockedBy {
   /**
    * - `lock`, `database`: the other instance holds what it needs
    * - `polling`, `silence`: it makes no progress, for an unknown reason
@@ -44,7 +44,7 @@ export interface InstanceState {
   /** It exited with an error, or its trigger failed. */
   readonly failed: boolean;
   /** As of the latest wait for this instance. */
-  readonly blockedBy?: Obstacle | undefined;
+  readonly blockedBy?: BlockedBy | undefined;
   readonly locks: readonly HeldLock[];
   readonly requests: readonly RecordedRequest[];
   /** How it ended, for a message. */

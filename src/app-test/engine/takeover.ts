@@ -2,7 +2,7 @@
 import { lockChannel } from '../../domain/run/app-report.ts';
 import type { Exchange } from '../instance/trace.ts';
 import type { Scene } from './scene.ts';
-import type { Obstacle } from './state.ts';
+import type { BlockedBy } from './state.ts';
 
 /** BullMQ needs up to 90 s with its defaults, and pg-boss 2 minutes. */
 const defaultTakeoverMs = 180_000;
@@ -26,7 +26,7 @@ export class TakeoverTimes {
   }
 }
 
-export function isRecovering(scene: Scene, blockedBy: Obstacle | undefined): boolean {
+export function isRecovering(scene: Scene, blockedBy: BlockedBy | undefined): boolean {
   const { vacancy, baseline, context, actors } = scene;
   if (vacancy?.owner !== 'A' || scene.takeover !== undefined || scene.isHeld('B')) return false;
   if (actors.get('B')?.program.closed !== false || blockedBy?.kind === 'database') return false;

@@ -5,7 +5,7 @@ import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../instance/trace.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { Scene } from './scene.ts';
-import type { Obstacle } from './state.ts';
+import type { BlockedBy } from './state.ts';
 
 export const databaseLock = "the other instance's database lock";
 
@@ -28,7 +28,7 @@ export class Waiting {
   }
 
   /** @param eager accepts weaker signs, where a mistake only ends a turn early */
-  async obstacleOf(name: InstanceName, eager: boolean): Promise<Obstacle | undefined> {
+  async obstacleOf(name: InstanceName, eager: boolean): Promise<BlockedBy | undefined> {
     if (this.lockAwaitedBy(name, eager) !== undefined) return { kind: 'lock', text: 'the lock' };
     if ((await this.blockedStatement(name)) !== undefined)
       return { kind: 'database', text: databaseLock };

@@ -16,7 +16,7 @@ import type { Scene } from './scene.ts';
 import { serialViolations } from './serial-check.ts';
 import { ServerFaults } from './server-faults.ts';
 import { Settler } from './settle.ts';
-import type { InstanceState, Obstacle, WorldState } from './state.ts';
+import type { InstanceState, BlockedBy, WorldState } from './state.ts';
 import { hasJobToRecover, isRecovering, type TakeoverTimes } from './takeover.ts';
 
 type Handlers = { readonly [Type in ActionType]: (action: Action<Type>) => unknown };
@@ -39,7 +39,7 @@ export class World {
   readonly #servers: ServerFaults;
   readonly #recorder: RequestRecorder;
   readonly #schedule: Action[] = [];
-  readonly #obstacles = new Map<InstanceName, Obstacle | undefined>();
+  readonly #obstacles = new Map<InstanceName, BlockedBy | undefined>();
   readonly #notedHolds = new Set<HeldMessage>();
   readonly #violations = { during: [] as readonly Violation[], after: [] as readonly Violation[] };
   readonly #undo = new Map<ActionType, () => Promise<void>>();

@@ -14,7 +14,7 @@ import {
   firstReading,
   nextReading,
   type LeaseNews,
-  type LeaseStep,
+  type LeaseUpdate,
 } from './lease-track.ts';
 import {
   lockKey,
@@ -315,7 +315,7 @@ function leaseOf(
   lock: LockSnapshot,
   poll: Observation,
   before: Track['lease'],
-): LeaseStep<Track['lease']> {
+): LeaseUpdate<Track['lease']> {
   // This poll did not read the lease, so keep the previous state.
   if (lock.lease.kind === 'unknown') return { track: before, news: [] };
   if (lock.lease.kind !== 'ttl' || holdersOf(lock).length === 0) {

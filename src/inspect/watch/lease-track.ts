@@ -53,13 +53,13 @@ export type LeaseNews =
   | { readonly kind: 'ttl-near-end'; readonly ttlMs: number; readonly fullMs: number };
 
 /** The state after a reading, and what the reading showed. */
-export interface LeaseStep<Track = LeaseTrack> {
+export interface LeaseUpdate<Track = LeaseTrack> {
   readonly track: Track;
   readonly news: readonly LeaseNews[];
 }
 
 /** Starts tracking a lease. Reports immediately if it is already near expiry. */
-export function firstReading(reading: TtlReading): LeaseStep {
+export function firstReading(reading: TtlReading): LeaseUpdate {
   const track: LeaseTrack = {
     epoch: reading.epoch,
     deadlineMs: reading.endedMs + reading.ttlMs,
@@ -75,7 +75,7 @@ export function firstReading(reading: TtlReading): LeaseStep {
 }
 
 /** Processes another reading of the same grant. */
-export function nextReading(before: LeaseTrack, reading: TtlReading): LeaseStep {
+export function nextReading(before: LeaseTrack, reading: TtlReading): LeaseUpdate {
   if (reading.epoch !== before.epoch) return firstReading(reading);
   const deadlineMs = reading.endedMs + reading.ttlMs;
   const fullMs = Math.max(before.fullMs, reading.ttlMs, reading.grantedMs ?? 0);
@@ -124,7 +124,7 @@ const shortenedShare = 1 / 4;
 const overdueFactor = 1.5;
 const cadenceNeeds = 2;
 
-function warned(track: LeaseTrack, reading: TtlReading): LeaseStep {
+function warned(track: LeaseTrack, reading: TtlReading): LeaseUpdate {
   const { ttlMs } = reading;
   const news: LeaseNews[] = [];
   const everyMs = Math.max(...track.everyMs);

@@ -19,7 +19,7 @@ import {
   type Content,
   type Picture,
   type ReportDocument,
-  type Span,
+  type TextSpan,
 } from '../model.ts';
 import { problemText } from '../problem-text.ts';
 import {
@@ -92,7 +92,7 @@ function confirmationsSection(report: AppReport): Block | undefined {
 }
 
 function faultSection({ fault, heading, rows }: FaultTable): Block | undefined {
-  const cells = rows.map(({ channel, request, result }): Span[] => [
+  const cells = rows.map(({ channel, request, result }): TextSpan[] => [
     { text: channel },
     { text: request, style: 'code' },
     result,
@@ -123,9 +123,9 @@ function exhibitBlocks({ findings, steps, lines, replay }: Exhibit, report: AppR
   ];
 }
 
-function scheduleRow(step: ScheduleStep, index: number): readonly (string | Span)[] {
+function scheduleRow(step: ScheduleStep, index: number): readonly (string | TextSpan)[] {
   const text = scheduleText(step);
-  const cell: Span =
+  const cell: TextSpan =
     step.conflict === true
       ? { text, tone: 'bad', style: 'strong' }
       : { text, tone: step.folded === undefined ? undefined : 'faint' };
@@ -165,7 +165,7 @@ function timeline(trial: TrialReport): Picture {
 }
 
 /** Sets the requests of these trials that a sentence quotes as code. */
-function prose(text: string, trials: TrialReport | readonly TrialSpec[] = []): readonly Span[] {
+function prose(text: string, trials: TrialReport | readonly TrialSpec[] = []): readonly TextSpan[] {
   const events = 'events' in trials ? trials.events.filter(({ kind }) => kind === 'request') : [];
   const requests = [trials]
     .flat()
@@ -177,9 +177,9 @@ function prose(text: string, trials: TrialReport | readonly TrialSpec[] = []): r
   return withCode(text, [...new Set(requests)]);
 }
 
-function withCode(text: string, [request, ...others]: readonly string[]): readonly Span[] {
+function withCode(text: string, [request, ...others]: readonly string[]): readonly TextSpan[] {
   if (request === undefined) return [{ text }];
-  const code: Span = { text: request, style: 'code' };
+  const code: TextSpan = { text: request, style: 'code' };
   return text
     .split(request)
     .flatMap((part) => [code, ...withCode(part, others)])

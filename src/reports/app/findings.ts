@@ -10,7 +10,7 @@ import {
   type TrialReport,
 } from '../../domain/run/app-report.ts';
 import { isFailure, needOf } from '../../domain/run/app-verdicts.ts';
-import { table, type Span, type Table, type TonedText } from '../model.ts';
+import { table, type TextSpan, type Table, type TonedText } from '../model.ts';
 
 const needTitles: Readonly<Record<FaultNeed, string>> = {
   'no-fault': 'With no fault',
@@ -103,7 +103,7 @@ export function verdictTable({
   verdicts = [],
   findings,
   trials,
-}: AppReport): Table<Span> | undefined {
+}: AppReport): Table<TextSpan> | undefined {
   const rows = (trials.length === 0 ? [] : verdicts).map((one) => [
     { text: one.invariant },
     verdictOf(one, findings),

@@ -19,7 +19,7 @@ import {
   type Content,
   type Picture,
   type ReportDocument,
-  type Span,
+  type TextSpan,
   type TableCell,
 } from '../model.ts';
 import { firstViolation, violationCallout } from './first-violation.ts';
@@ -147,7 +147,7 @@ function invariantRow(one: InvariantReport): readonly TableCell[] {
   const lines = [
     note,
     ...(because === undefined ? [] : [`Expected ${expected}: ${because}`]),
-    ...witnessLines.map((text): Span => ({ text, style: 'code' })),
+    ...witnessLines.map((text): TextSpan => ({ text, style: 'code' })),
   ];
   return [
     bound === undefined ? invariant : `${invariant} within ${bound}`,
@@ -165,7 +165,7 @@ function faultRow({
   evidence,
 }: FaultReport): readonly TableCell[] {
   const lasted = endedAtMs === undefined ? 'not ended' : `${seconds(endedAtMs - beganAtMs)} s`;
-  const lines = evidence.map(({ source, fact, proves, holds }): Span => ({
+  const lines = evidence.map(({ source, fact, proves, holds }): TextSpan => ({
     text: `${source}: ${holds ? '' : 'not confirmed: '}${fact}: ${proves}`,
     tone: holds ? undefined : 'bad',
   }));

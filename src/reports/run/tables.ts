@@ -5,7 +5,7 @@ import type {
   InvariantReport,
   RunReport,
 } from '../../domain/run/run-report.ts';
-import { table, type Span, type Table } from '../model.ts';
+import { table, type TextSpan, type Table } from '../model.ts';
 import {
   controlText,
   isControlPassed,
@@ -14,7 +14,7 @@ import {
   verdictText,
 } from './words.ts';
 
-export function verdictSpan(invariant: InvariantReport): Span {
+export function verdictSpan(invariant: InvariantReport): TextSpan {
   const { verdict, expected, reportOnly } = invariant;
   const text = verdictText(invariant);
   if (reportOnly || verdict === expected)
@@ -22,19 +22,19 @@ export function verdictSpan(invariant: InvariantReport): Span {
   return { text, tone: verdict === 'violated' || verdict === 'held' ? 'bad' : 'warn' };
 }
 
-export function controlSpan(control: ControlReport): Span {
+export function controlSpan(control: ControlReport): TextSpan {
   return { text: controlText(control), tone: isControlPassed(control) ? 'good' : 'bad' };
 }
 
 export const shortfallTitle = 'too few replicas confirmed (WAIT)';
 
-export function shortfallSpan(text: string | undefined): Span {
+export function shortfallSpan(text: string | undefined): TextSpan {
   return { text: text ?? '-', tone: text === undefined || text === 'none' ? 'good' : 'warn' };
 }
 
 /** The invariants and controls of one scenario, with a column for each of its cells. */
-export function verdictMatrix(cells: readonly CellReport[]): Table<Span> | undefined {
-  const row = (text: string, of: (cell: CellReport) => Span): Span[] => [
+export function verdictMatrix(cells: readonly CellReport[]): Table<TextSpan> | undefined {
+  const row = (text: string, of: (cell: CellReport) => TextSpan): TextSpan[] => [
     { text },
     ...cells.map(of),
   ];
@@ -56,18 +56,18 @@ function titleOf({ invariant, bound }: InvariantReport): string {
   return invariant.replace(':', ' ') + (bound === undefined ? '' : ` within ${bound}`);
 }
 
-function invariantIn({ main, outcome }: CellReport, name: string): Span {
+function invariantIn({ main, outcome }: CellReport, name: string): TextSpan {
   const found = main?.invariants.find(({ invariant }) => invariant === name);
   return found === undefined ? { text: outcome, tone: 'warn' } : verdictSpan(found);
 }
 
-function controlIn({ controls }: CellReport, name: string): Span {
+function controlIn({ controls }: CellReport, name: string): TextSpan {
   const found = controls.find(({ mutate }) => mutate === name);
   return found === undefined ? { text: 'not run', tone: 'warn' } : controlSpan(found);
 }
 
 /** The results by scenario and column. Undefined if there is only one scenario. */
-export function survivalTable({ cells, notApplicable }: RunReport): Table<Span> | undefined {
+export function survivalTable({ cells, notApplicable }: RunReport): Table<TextSpan> | undefined {
   const all = [...cells, ...notApplicable];
   const columns = [...new Set(all.map(({ column }) => column))];
   const scenarios = [...new Set(all.map(({ scenario }) => scenario))];
@@ -82,7 +82,7 @@ export function survivalTable({ cells, notApplicable }: RunReport): Table<Span> 
 }
 
 /** The worst result of the rounds. */
-function survivalOf(rounds: readonly CellReport[]): Span {
+function survivalOf(rounds: readonly CellReport[]): TextSpan {
   const worst =
     rounds.find(({ outcome }) => outcome === 'failed') ??
     rounds.find(({ outcome }) => outcome !== 'passed') ??

@@ -11,7 +11,7 @@ import {
   type Phrase,
   type Picture,
   type ReportDocument,
-  type Section,
+  type ReportSection,
   type Table,
   type TableCell,
 } from '../model.ts';
@@ -64,7 +64,7 @@ function blockHtml(block: Block, level: number): string {
   }
 }
 
-function sectionHtml({ title, blocks, style }: Section, level: number): string {
+function sectionHtml({ title, blocks, style }: ReportSection, level: number): string {
   const body = (inner: number): string => blocks.map((one) => blockHtml(one, inner)).join('\n');
   if (style === 'folded') return `<details>${element('summary', title)}${body(level)}</details>`;
   const html = `${element(`h${level}`, title)}\n${body(level + 1)}`;

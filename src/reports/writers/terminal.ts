@@ -2,7 +2,7 @@
 import { printable } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { ColumnLayout, type Column } from '../../platform/terminal/table.ts';
-import type { Span, Table } from '../model.ts';
+import type { TextSpan, Table } from '../model.ts';
 
 /** Text may quote servers, workers and libraries, so escape it and join its lines. */
 export function oneLine(text: string): string {
@@ -10,9 +10,9 @@ export function oneLine(text: string): string {
 }
 
 /** The heads and then the rows, indented and aligned. */
-export function tableLines(table: Table<Span> | undefined, paint: Paint): readonly string[] {
+export function tableLines(table: Table<TextSpan> | undefined, paint: Paint): readonly string[] {
   if (table === undefined) return [];
-  const columns = table.heads.map((head, at): Column<readonly Span[]> => ({
+  const columns = table.heads.map((head, at): Column<readonly TextSpan[]> => ({
     title: oneLine(head),
     cell: (row) => oneLine(row[at]?.text ?? ''),
     paint: (padded, row) => {
