@@ -28,7 +28,7 @@ const lastsMs = 700;
 /** Still covers several renewals and probes after a mutant stops halfway. */
 const longerMs = 1100;
 
-/** Titles must begin with `FAULT on BACKEND`, which coverage.full.test.ts searches for. */
+/** Titles must begin with `FAULT on BACKEND`, which soak/fault-coverage.test.ts searches for. */
 export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: FaultFacts): void {
   const { fault, variant = '', options = {}, mutants, mutantsLastMs = longerMs } = facts;
   describe(`${fault.name} on ${lab.system} ${variant}`.trimEnd(), () => {

@@ -1,7 +1,7 @@
 /** One trial of the Spring Boot example. test/soak/spring-orders.test.ts runs all its variants. */
 import { expect, it } from 'vitest';
-import { expectExit } from './harness.ts';
-import { useSpringOrders } from './spring-orders.ts';
+import { expectExit } from '../e2e/app/harness.ts';
+import { useSpringOrders } from '../e2e/app/spring-orders.ts';
 
 const variant = useSpringOrders();
 const beforeCommit = 'overlap:db:79663c';

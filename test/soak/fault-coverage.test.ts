@@ -4,15 +4,13 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { whyUnavailable } from '../../../../src/chaos/server-faults/fault.ts';
-import type { TargetKind } from '../../../../src/domain/target.ts';
-import { openProtocol } from '../../../../src/systems/registry.ts';
-import { catalog } from '../../../helpers/chaos.ts';
+import { whyUnavailable } from '../../src/chaos/server-faults/fault.ts';
+import type { TargetKind } from '../../src/domain/target.ts';
+import { openProtocol } from '../../src/systems/registry.ts';
+import { catalog } from '../helpers/chaos.ts';
 
-const root = fileURLToPath(new URL('../../../..', import.meta.url));
-const vitest = fileURLToPath(
-  new URL('../../../../node_modules/vitest/vitest.mjs', import.meta.url),
-);
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const vitest = fileURLToPath(new URL('../../node_modules/vitest/vitest.mjs', import.meta.url));
 const titles = z.array(z.object({ name: z.string() }));
 
 /** Returns the `FAULT on BACKEND` prefixes of the test titles. */
