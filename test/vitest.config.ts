@@ -7,11 +7,11 @@ const race = 'test/contract/**/*race.test.ts';
 const full = 'test/**/*.full.test.ts';
 const soak = 'test/soak/**/*.test.ts';
 const seed = 'test/helpers/seed-properties.ts';
-/** These need the machine to themselves: they have short leases, or TLS handshakes with short timeouts. */
-const serial = 'test/e2e/{scenarios,documents,redis-deployments}.full.test.ts';
+/** These need the machine to themselves: they have short leases. */
+const serial = 'test/e2e/{scenarios,documents}.full.test.ts';
 
 const slowFiles =
-  /faults|liveness|protocol|-backend|topolog|deployments|bypass|release-gate|workers|mutants|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
+  /faults|liveness|protocol|-backend|topolog|deployments|bypass|workers|mutants|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
 
 /** Starts slow files first, so that none runs alone at the end. Vitest itself sorts by file size. */
 class SlowFilesFirst extends BaseSequencer {

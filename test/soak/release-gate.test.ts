@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { pointIds } from '../../src/domain/audit/checklist.ts';
 import { inShell } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
-import { fixture, mailer, scratchFolder } from './app/harness.ts';
+import { fixture, mailer, scratchFolder } from '../e2e/app/harness.ts';
 
 const redis = useLab({ system: 'redis' });
 const root = fileURLToPath(new URL('../..', import.meta.url));
