@@ -17,14 +17,12 @@ export function gaveUp(
 
 /** What it always writes before it asks for the lock, such as a log row, is not its work. */
 function isWork(request: RecordedRequest, profile: TimingProfile): boolean {
-  const { role, writes, committedMs, signature, text } = request;
+  const { role, writes, committedMs, signature } = request;
   return (
     role === 'data' &&
     writes &&
     committedMs !== undefined &&
-    profile.requests.get(signature)?.beforeLock !== true &&
-    !isApparentLock(text) &&
-    !isRefused(request, profile)
+    profile.requests.get(signature)?.beforeLock !== true
   );
 }
 

@@ -113,7 +113,7 @@ describe('overlap', () => {
   test.each([
     ['gave up', [request('SELECT')], ['rerun B']],
     ['rolled back', [request('UPDATE', { committedMs: undefined })], ['rerun B']],
-    ['only tried a session lock', [request('CALL pg_try_advisory_lock(?)')], ['rerun B']],
+    ['wrote to a table with the name of a lock', [request('UPDATE leases SET owed = ?')], []],
     ['wrote with a script that checks the lock', [request('EVAL 0a1b2c3d lock:* sum')], []],
     ['wrote', [request('UPDATE')], []],
   ])('before it reports a violation, runs B again or not if B %s', (_, requests, reruns) => {

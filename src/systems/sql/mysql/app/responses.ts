@@ -75,7 +75,11 @@ export class Responses {
 
   #readOk(payload: Buffer): number {
     const affectedRows = readLength(payload, 1);
-    this.status = payload.readUInt16LE(readLength(payload, affectedRows.end).end);
-    return affectedRows.value;
+    const statusOffset = readLength(payload, affectedRows.end).end;
+    this.status = payload.readUInt16LE(statusOffset);
+    // Without the found-rows flag, only the summary of an UPDATE counts a row that kept its values.
+    const [, matched = 0] =
+      /: (\d+) +\D+: \d+ +\D+: \d/.exec(payload.toString('latin1', statusOffset + 4)) ?? [];
+    return affectedRows.value || Number(matched);
   }
 }
