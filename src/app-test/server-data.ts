@@ -7,20 +7,34 @@ export interface TableColumn {
   readonly column: string;
 }
 
+export interface KeyOrigin extends TableColumn {
+  /** True: the server draws its values from a counter. False: it is another integer primary key. */
+  readonly drawn: boolean;
+}
+
 /** An SQL table, or a Redis key. */
 export interface DataTable {
   readonly name: string;
   readonly rows: readonly DataRow[];
   /** A key: its name in the notation of a `LockStore`. */
   readonly record?: string;
-  /** The columns that hold generated keys, each with the column that generates them. */
-  readonly keys?: Readonly<Record<string, TableColumn>>;
+  /** The columns that hold keys, each with the column in which its keys originate. */
+  readonly keys?: Readonly<Record<string, KeyOrigin>>;
 }
 
 /** @returns false if the data is no longer restorable, for example because the schema has changed */
 export type RestoreData = () => Promise<boolean>;
 
+/** Sequences and AUTO_INCREMENT columns, by an opaque name. */
+export interface Counters {
+  /** The position of a counter changes whenever a value is drawn from it. */
+  read(): Promise<ReadonlyMap<string, string>>;
+  /** Skips that many values, until the next restore. Ignores a counter that is missing or has no room. */
+  advance(steps: ReadonlyMap<string, number>): Promise<void>;
+}
+
 export interface ServerData {
+  readonly counters?: Counters;
   /**
    * Restoring it closes no connection and drops no table, so prepared statements stay valid.
    * @returns undefined if the server has data that a snapshot cannot hold

@@ -13,6 +13,10 @@ export interface Database {
   readonly system: string;
   /** Creates `account` with one row, and `entry` with a generated ID, a foreign key and one row. */
   readonly schema: string;
+  /** Declares a column with a counter: of a type that has room, and of one that is nearly full. */
+  readonly counted: { readonly wide: string; readonly narrow: string };
+  /** Draws a value from the sequence `free`. */
+  readonly draw: string;
   readonly connect: (url: string) => Promise<Client>;
 }
 
@@ -41,12 +45,10 @@ export function describeSqlData(database: Database) {
     const { sql, data, client, read } = await open(database);
     await sql.execute('CREATE TABLE ignored (n int)');
     const before = await read();
+    const account = { table: 'account', column: 'id', drawn: false };
     expect(before.map(({ name, keys }) => [name, keys])).toEqual([
-      ['account', { id: { table: 'account', column: 'id' } }],
-      [
-        'entry',
-        { id: { table: 'entry', column: 'id' }, account: { table: 'account', column: 'id' } },
-      ],
+      ['account', { id: account }],
+      ['entry', { id: { table: 'entry', column: 'id', drawn: true }, account }],
     ]);
     expect((await read(0)).flatMap(({ rows }) => rows)).toHaveLength(1);
     const restore = await data.snapshot();
@@ -65,5 +67,35 @@ export function describeSqlData(database: Database) {
     }
     await sql.execute('ALTER TABLE account ADD COLUMN extra int');
     expect(await restore?.()).toBe(false);
+
+    await sql.execute(`CREATE SEQUENCE free; CREATE TABLE unused (n ${database.counted.wide});
+      CREATE TABLE wide (n ${database.counted.wide}); CREATE TABLE narrow (n ${database.counted.narrow});
+      CREATE TABLE detail (n int PRIMARY KEY, id int, FOREIGN KEY (n) REFERENCES wide (n));
+      CREATE TABLE drawn (n int, detail int, FOREIGN KEY (detail) REFERENCES detail (n))`);
+    const wide = { table: 'wide', column: 'n', drawn: true };
+    const keys = Object.fromEntries((await read()).map((table) => [table.name, table.keys]));
+    expect([keys['detail'], keys['drawn']]).toEqual([{ n: wide }, { detail: wide }]);
+    const draw = async () => {
+      await sql.execute(`INSERT INTO wide VALUES (DEFAULT); INSERT INTO narrow VALUES (DEFAULT);
+        INSERT INTO drawn (n) VALUES (${database.draw})`);
+      const [row] = await sql.query(`SELECT (SELECT max(n) FROM wide) AS wide,
+        (SELECT max(n) FROM narrow) AS narrow, (SELECT max(n) FROM drawn) AS free`);
+      return Object.values(row ?? {}).map(Number);
+    };
+    const [, narrow = 0] = await draw();
+    const undo = await data.snapshot();
+    const start = await data.counters?.read();
+    expect(await draw()).toEqual([2, narrow + 1, 2]);
+    const moved = [...((await data.counters?.read()) ?? [])].filter(
+      ([name, position]) => start?.get(name) !== position,
+    );
+    expect(moved).toHaveLength(3);
+    await data.counters?.advance(
+      new Map([...moved.map(([name]) => [name, 10_000] as const), ['missing', 10_000]]),
+    );
+    expect(await draw()).toEqual([10_003, narrow + 2, 10_003]);
+    expect(await undo?.()).toBe(true);
+    expect(await data.counters?.read()).toEqual(start);
+    expect(await draw()).toEqual([2, narrow + 1, 2]);
   });
 }

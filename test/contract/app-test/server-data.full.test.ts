@@ -13,6 +13,8 @@ describeSqlData({
     INSERT INTO account (id, balance, \`Odd name\`, raw) VALUES (1, 100, 'é', x'00ff');
     INSERT INTO entry (account) VALUES (1), (1);
     DELETE FROM entry WHERE id = 2;`,
+  counted: { wide: 'int AUTO_INCREMENT PRIMARY KEY', narrow: 'tinyint AUTO_INCREMENT PRIMARY KEY' },
+  draw: 'NEXTVAL(free)',
   async connect(url) {
     const connection = await mysql.createConnection(url);
     return { run: (text) => connection.execute(text), close: () => connection.end() };

@@ -19,6 +19,11 @@ describeSqlData({
       AS $$ BEGIN UPDATE account SET balance = balance + 1; RETURN NEW; END $$;
     CREATE TRIGGER counted AFTER INSERT ON entry FOR EACH ROW EXECUTE FUNCTION count_entry();
     INSERT INTO entry (account) VALUES (1);`,
+  counted: {
+    wide: 'serial PRIMARY KEY',
+    narrow: 'smallint GENERATED ALWAYS AS IDENTITY (START 30000)',
+  },
+  draw: "nextval('free')",
   async connect(url) {
     const client = new pg.Client(url);
     await client.connect();

@@ -8,14 +8,12 @@ import {
 import { TargetError } from '../../../../domain/errors.ts';
 import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';
-import { syntax, systemSchemas } from '../backend/syntax.ts';
 import { mysqlScheme } from '../target.ts';
+import { eraseMysql } from './erase.ts';
 import type { LoginCache } from './proxy.ts';
 import { mysqlData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { openSessions } from '../client/sessions.ts';
-
-const userDatabases = `SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA WHERE SCHEMA_NAME NOT IN ${systemSchemas}`;
 
 const mariaDbWaits = `SELECT r.trx_mysql_thread_id AS waiter, b.trx_mysql_thread_id AS blocker
   FROM information_schema.INNODB_LOCK_WAITS w
@@ -59,13 +57,7 @@ export async function openMysqlService(address: string): Promise<DirectConnectio
       // If the server is down, the program's own connection shows that.
       await withSession(false, () => Promise.resolve()).catch(() => undefined);
     },
-    async erase() {
-      const names = (await query(userDatabases)).map(({ name }) => syntax.quote(name ?? ''));
-      await withSession(false, async (send) => {
-        for (const name of names) await send(`DROP DATABASE ${name}`);
-        await send(`CREATE DATABASE ${syntax.quote(target.path)}`);
-      });
-    },
+    erase: () => withSession(false, (send) => eraseMysql(send, target)),
     data: mysqlData({ withSession }),
     close: () => Promise.resolve(),
     sql: {

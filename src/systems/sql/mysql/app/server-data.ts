@@ -1,24 +1,10 @@
 /** Reads, saves and restores the data of a temporary MySQL or MariaDB server. */
 import type { DataRow, RestoreData, ServerData } from '../../../../app-test/server-data.ts';
-import { readTables, type SendSql } from '../../app/read-tables.ts';
-import { systemSchemas } from '../backend/syntax.ts';
+import type { SendSql } from '../../app/read-tables.ts';
 import type { Sessions } from '../client/sessions.ts';
-
-const isOwn = (schema: string): string => `${schema} NOT IN ${systemSchemas}`;
-const quoted = (name: string): string => `CONCAT('\`', REPLACE(${name}, '\`', '\`\`'), '\`')`;
-const source = `CONCAT(${quoted('TABLE_SCHEMA')}, '.', ${quoted('TABLE_NAME')})`;
-const nameOf = (prefix = ''): string =>
-  `CONCAT_WS('.', NULLIF(${prefix}TABLE_SCHEMA, DATABASE()), ${prefix}TABLE_NAME)`;
-const ownTables = `FROM information_schema.TABLES WHERE ${isOwn('TABLE_SCHEMA')}`;
-const ownColumns = `FROM information_schema.COLUMNS WHERE ${isOwn('TABLE_SCHEMA')}`;
-
-const catalogQueries = {
-  tables: `SELECT ${nameOf()} AS name, ${source} AS source ${ownTables} AND TABLE_TYPE = 'BASE TABLE' ORDER BY 1`,
-  keys: `SELECT ${nameOf()} AS name, COLUMN_NAME AS field, ${nameOf()} AS origin, COLUMN_NAME AS origin_field
-    ${ownColumns} AND (EXTRA LIKE '%auto_increment%' OR COLUMN_NAME = 'id')
-    UNION ALL SELECT ${nameOf()}, COLUMN_NAME, ${nameOf('REFERENCED_')}, REFERENCED_COLUMN_NAME
-    FROM information_schema.KEY_COLUMN_USAGE WHERE ${isOwn('TABLE_SCHEMA')} AND REFERENCED_TABLE_NAME IS NOT NULL`,
-};
+import { isOwn, ownColumns, ownTables, quoted, source } from './catalog.ts';
+import { advanceCounters, nextOfSequence, readCounters } from './counters.ts';
+import { readMysqlTables } from './tables.ts';
 
 const relations = `SELECT ${source} AS source, TABLE_TYPE AS kind ${ownTables} ORDER BY 1`;
 const storedColumns = `SELECT ${source} AS source, ${quoted('COLUMN_NAME')} AS name
@@ -48,8 +34,12 @@ interface Schema {
 export function mysqlData({ withSession }: Pick<Sessions, 'withSession'>): ServerData {
   let snapshots = 0;
   return {
+    counters: {
+      read: () => withSession(false, readCounters),
+      advance: (steps) => withSession(false, (send) => advanceCounters(send, steps)),
+    },
     read: (maxRows, isIgnored) =>
-      withSession(false, (send) => readTables(send, catalogQueries, maxRows, isIgnored)),
+      withSession(false, (send) => readMysqlTables(send, maxRows, isIgnored)),
     snapshot(): Promise<RestoreData> {
       snapshots += 1;
       // The copies are in a schema that neither the program nor `erase` touches.
@@ -96,9 +86,7 @@ async function readRelation(send: SendSql, source: string, kind: string): Promis
     kind,
     definition: text.replace(counter, ''),
     next:
-      kind === 'SEQUENCE'
-        ? await second(`SELECT 0, next_not_cached_value FROM ${source}`)
-        : (counter.exec(text)?.[1] ?? '1'),
+      kind === 'SEQUENCE' ? await nextOfSequence(send, source) : (counter.exec(text)?.[1] ?? '1'),
     checksum: kind === 'BASE TABLE' ? await second(`CHECKSUM TABLE ${source}`) : '',
   };
 }

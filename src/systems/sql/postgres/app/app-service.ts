@@ -10,19 +10,14 @@ import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import type { Endpoint } from '../../../../domain/target.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { PostgresPool, type PostgresWork } from '../client/connection.ts';
+import { withDatabase, type UseDatabase } from './databases.ts';
+import { erasePostgres } from './erase.ts';
 import { postgresData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { loginOf, requiresTls, sslModeOf, tlsOptionsOf, withEndpoint, withoutTls } from './url.ts';
 
 /** The SQLSTATE of a login that no pg_hba.conf entry allows. */
 const invalidAuthorization = '28000';
-
-const dropSchemas = `DO $$ DECLARE name text; BEGIN
-  FOR name IN SELECT nspname FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)' LOOP
-    EXECUTE format('DROP SCHEMA %I CASCADE', name);
-  END LOOP;
-  CREATE SCHEMA public;
-END $$`;
 
 const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($1::int[]) AS pid';
 
@@ -31,6 +26,11 @@ export async function openPostgresService(address: string): Promise<DirectConnec
   const endpoint = endpointOf(url, 5432);
   const { pool, tls } = await connect(url, endpoint);
   const use = <T>(work: PostgresWork<T>): Promise<T> => withTargetErrors(pool, endpoint, work);
+  const useDatabase: UseDatabase = async (database, work) => {
+    if (database === undefined) return use(work);
+    const other = openPool(withDatabase(url, database), tls);
+    return withTargetErrors(other, endpoint, work).finally(() => other.end());
+  };
   const urlOf = (proxy?: Endpoint): URL =>
     withEndpoint(
       proxy !== undefined && tls !== undefined ? withoutTls(url) : url,
@@ -40,10 +40,8 @@ export async function openPostgresService(address: string): Promise<DirectConnec
     endpoint,
     tls,
     url: (proxy) => urlOf(proxy).href,
-    async erase() {
-      await use((client) => client.query(dropSchemas));
-    },
-    data: postgresData(use),
+    erase: () => erasePostgres(useDatabase),
+    data: postgresData(useDatabase),
     close: () => pool.end(),
     sql: {
       login: (proxy) => loginOf(urlOf(proxy)),

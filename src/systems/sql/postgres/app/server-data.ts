@@ -1,28 +1,15 @@
 /** Reads, saves and restores the data of a temporary PostgreSQL server. */
 import type { DataRow, RestoreData, ServerData } from '../../../../app-test/server-data.ts';
-import { readTables } from '../../app/read-tables.ts';
 import type { PostgresConnection, PostgresPool } from '../client/connection.ts';
+import { postgresCounters } from './counters.ts';
+import { isOwn, rowsOf, type UseDatabase } from './databases.ts';
+import { readDatabases } from './tables.ts';
 
 type Use = PostgresPool['use'];
 
 /** A snapshot is kept in memory. */
 const maxSnapshotBytes = 128 * 1024 ** 2;
-/** Objects that initdb did not create. */
-const isOwn = (oid: string): string => `${oid} >= 16384`;
 const relations = `FROM pg_class c WHERE ${isOwn('c.oid')} AND relpersistence <> 't'`;
-const nameOf = (oid: string): string => `replace(${oid}::regclass::text, '"', '')`;
-
-const catalogQueries = {
-  tables: `SELECT ${nameOf('c.oid')} AS name, 'ONLY ' || c.oid::regclass AS source
-    ${relations} AND relkind = 'r' ORDER BY 1`,
-  // An ORM may draw `id` from a sequence that is not the default of the column.
-  keys: `SELECT ${nameOf('attrelid')} AS name, attname AS field, ${nameOf('attrelid')} AS origin, attname AS origin_field
-    FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
-    WHERE ${isOwn('attrelid')} AND (attidentity <> '' OR attname = 'id' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%')
-    UNION ALL SELECT ${nameOf('conrelid')}, a.attname, ${nameOf('confrelid')}, f.attname FROM pg_constraint
-    JOIN pg_attribute a ON (a.attrelid, a.attnum) = (conrelid, conkey[1])
-    JOIN pg_attribute f ON (f.attrelid, f.attnum) = (confrelid, confkey[1]) WHERE contype = 'f'`,
-};
 
 const contents = `SELECT c.oid::regclass AS source, relkind AS kind, pg_table_size(c.oid) AS bytes,
     (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
@@ -55,18 +42,13 @@ interface SavedTable {
   version: string | null | undefined;
 }
 
-export function postgresData(use: Use): ServerData {
+export function postgresData(useDatabase: UseDatabase): ServerData {
+  const use: Use = (work) => useDatabase(undefined, work);
   return {
-    read: (maxRows, isIgnored) =>
-      use((client) =>
-        readTables((text) => rowsOf(client, text), catalogQueries, maxRows, isIgnored),
-      ),
+    counters: postgresCounters(useDatabase),
+    read: (maxRows, isIgnored) => readDatabases(useDatabase, maxRows, isIgnored),
     snapshot: () => use((client) => snapshot(client, use)),
   };
-}
-
-async function rowsOf(client: PostgresConnection, text: string): Promise<readonly DataRow[]> {
-  return (await client.query<DataRow>(text)).rows;
 }
 
 async function snapshot(client: PostgresConnection, use: Use): Promise<RestoreData | undefined> {

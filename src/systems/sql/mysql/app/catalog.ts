@@ -1,0 +1,11 @@
+/** Parts of queries on the information schema of a temporary MySQL or MariaDB server. */
+import { systemSchemas } from '../backend/syntax.ts';
+
+export const isOwn = (schema: string): string => `${schema} NOT IN ${systemSchemas}`;
+export const quoted = (name: string): string =>
+  `CONCAT('\`', REPLACE(${name}, '\`', '\`\`'), '\`')`;
+/** The name of a table in a statement. */
+export const source = `CONCAT(${quoted('TABLE_SCHEMA')}, '.', ${quoted('TABLE_NAME')})`;
+export const ownTables = `FROM information_schema.TABLES WHERE ${isOwn('TABLE_SCHEMA')}`;
+export const ownColumns = `FROM information_schema.COLUMNS WHERE ${isOwn('TABLE_SCHEMA')}`;
+export const hasCounter = "EXTRA LIKE '%auto_increment%'";

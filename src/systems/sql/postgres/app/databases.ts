@@ -1,0 +1,37 @@
+/** Access to every database of a temporary PostgreSQL server. */
+import type { DataRow } from '../../../../app-test/server-data.ts';
+import type { PostgresConnection, PostgresWork } from '../client/connection.ts';
+
+/** Undefined names the database of the URL. */
+export type DatabaseName = string | undefined;
+export type UseDatabase = <T>(database: DatabaseName, work: PostgresWork<T>) => Promise<T>;
+
+/** Objects that initdb did not create. */
+export const isOwn = (oid: string): string => `${oid} >= 16384`;
+
+/** A connection to a template would prevent copies of it. */
+const otherDatabases = `SELECT datname AS name FROM pg_database
+  WHERE datname <> current_database() AND datallowconn AND NOT datistemplate ORDER BY 1`;
+
+export function withDatabase(url: URL, database: string): URL {
+  return Object.assign(new URL(url), { pathname: `/${encodeURI(database)}` });
+}
+
+export async function rowsOf(
+  client: PostgresConnection,
+  text: string,
+): Promise<readonly DataRow[]> {
+  return (await client.query<DataRow>(text)).rows;
+}
+
+/** Begins with the database of the URL. */
+export async function inEachDatabase<T>(
+  use: UseDatabase,
+  work: (client: PostgresConnection, database: DatabaseName) => Promise<T>,
+): Promise<readonly T[]> {
+  const others = await use(undefined, (client) => rowsOf(client, otherDatabases));
+  const results: T[] = [];
+  for (const database of [undefined, ...others.map(({ name }) => name ?? '')])
+    results.push(await use(database, (client) => work(client, database)));
+  return results;
+}
