@@ -49,7 +49,7 @@ function keyOrigins(
   for (const row of [...keys, ...references]) {
     const chain = new Set([idOf(row)]);
     for (const id of chain) chain.add(targets.get(id) ?? id);
-    const key = [...chain].flatMap((id) => keyAt.get(id) ?? []).at(-1);
+    const key = [...chain].map((id) => keyAt.get(id)).findLast((one) => one !== undefined);
     if (key === undefined) continue;
     const origin = { table: key['name'] ?? '', column: key['field'] ?? '' };
     const table = row['name'] ?? '';
