@@ -1,4 +1,5 @@
 /** What every SQL server must do for snapshots and for the `serial` invariant. */
+import { isDeepStrictEqual } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { appSystems } from '../../../src/systems/registry.ts';
 import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
@@ -17,6 +18,18 @@ export interface Database {
   readonly counted: { readonly wide: string; readonly narrow: string };
   /** Draws a value from the sequence `free`. */
   readonly draw: string;
+  /** Creates every other kind of object. Each statement fails if its object exists. */
+  readonly everything: readonly string[];
+  /** Changes the rows of those objects. */
+  readonly writes: string;
+  /** Shows what they change, beyond the rows of tables. */
+  readonly probe: string;
+  /** The tables that they change. */
+  readonly written: readonly string[];
+  /** Each changes something that a snapshot does not hold. */
+  readonly unsaved: readonly string[];
+  /** Runs in the database `reporting`, which `everything` creates. */
+  readonly reporting: { readonly schema: string; readonly write: string };
   readonly connect: (url: string) => Promise<Client>;
 }
 
@@ -33,6 +46,7 @@ async function open({ system, schema, connect }: Database) {
   onTestFinished(() => client.close());
   const { read } = data;
   return {
+    server,
     sql,
     data,
     client,
@@ -97,5 +111,44 @@ export function describeSqlData(database: Database) {
     expect(await undo?.()).toBe(true);
     expect(await data.counters?.read()).toEqual(start);
     expect(await draw()).toEqual([2, narrow + 1, 2]);
+  });
+
+  it(`restores and erases every kind of object of ${database.system}`, async () => {
+    const { server, sql, data, read } = await open({ ...database, schema: '' });
+    const inReporting = async (statement: string) => {
+      const url = Object.assign(new URL(server.url()), { pathname: '/reporting' });
+      const client = await database.connect(url.href);
+      await client.run(statement).finally(() => client.close());
+    };
+    const prepare = async () => {
+      for (const script of database.everything) await sql.execute(script);
+      await inReporting(database.reporting.schema);
+    };
+    await prepare();
+    await server.erase();
+    expect([await read(), await data.counters?.read()]).toEqual([[], new Map()]);
+    await prepare();
+
+    const restore = await data.snapshot();
+    const state = async () => [
+      await read(),
+      await sql.query(database.probe),
+      await data.counters?.read(),
+    ];
+    const [tables, before] = [await read(), await state()];
+    await sql.execute(database.writes);
+    await inReporting(database.reporting.write);
+    const changed = (await read()).filter(
+      (table, index) => !isDeepStrictEqual(table, tables[index]),
+    );
+    expect(changed.map(({ name }) => name).sort()).toEqual(database.written);
+    expect(await restore?.()).toBe(true);
+    expect(await state()).toEqual(before);
+
+    for (const statement of database.unsaved) {
+      const stale = await data.snapshot();
+      await sql.execute(statement);
+      expect([statement, await stale?.()]).toEqual([statement, false]);
+    }
   });
 }

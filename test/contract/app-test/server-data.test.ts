@@ -24,6 +24,38 @@ describeSqlData({
     narrow: 'smallint GENERATED ALWAYS AS IDENTITY (START 30000)',
   },
   draw: "nextval('free')",
+  everything: [
+    `CREATE ROLE shop; CREATE USER clerk IN ROLE shop; CREATE DATABASE reporting OWNER shop;
+    GRANT CONNECT ON DATABASE postgres TO clerk; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO shop, PUBLIC;
+    CREATE SCHEMA sales AUTHORIZATION shop; ALTER DATABASE postgres SET search_path = sales, public;
+    ALTER ROLE postgres SET extra_float_digits = -3; ALTER SYSTEM SET work_mem = '5MB'`,
+    `CREATE EXTENSION citext SCHEMA pg_catalog; CREATE DOMAIN amount AS int NOT NULL CHECK (VALUE > 0);
+    CREATE TABLE box (n amount, share float8); INSERT INTO box VALUES (1, 1 / 3.0);
+    CREATE TABLE crate (label citext) INHERITS (box); INSERT INTO crate VALUES (2, 0, 'a');
+    CREATE TABLE event (n serial) PARTITION BY LIST (n); CREATE TABLE event_rest PARTITION OF event DEFAULT;
+    CREATE TABLE bare (); INSERT INTO bare SELECT; CREATE SEQUENCE cached CACHE 20;
+    CREATE MATERIALIZED VIEW total AS SELECT sum(n) AS n FROM box; CREATE UNIQUE INDEX ON total (n);
+    CREATE POLICY mixed ON box TO nobody, shop USING (true); CREATE POLICY skipped ON box TO "No body" USING (true);
+    COMMENT ON POLICY skipped ON box IS ''; CREATE PUBLICATION changes; SELECT lo_from_bytea(7, 'a');
+    CREATE FOREIGN DATA WRAPPER remote; CREATE SERVER other FOREIGN DATA WRAPPER remote;
+    CREATE CAST (point AS date) WITH INOUT; CREATE COLLATION pg_catalog.plain FROM "C";
+    CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no'; END $$;
+    CREATE EVENT TRIGGER guard ON ddl_command_start WHEN TAG IN ('DROP SCHEMA') EXECUTE FUNCTION refuse()`,
+  ],
+  writes: `UPDATE box SET n = n + 1; INSERT INTO event VALUES (DEFAULT); DELETE FROM bare; SELECT nextval('cached')`,
+  probe: `SELECT share = 1 / 3.0::float8 AS exact, (SELECT roles FROM pg_policies) FROM ONLY sales.box`,
+  written: ['bare', 'box', 'crate', 'event', 'reporting.report'],
+  unsaved: [
+    'GRANT INSERT ON box TO clerk',
+    'CREATE ROLE late',
+    "SELECT lo_put(7, 0, 'b')",
+    'DELETE FROM crate; REFRESH MATERIALIZED VIEW CONCURRENTLY total',
+    "ALTER DATABASE reporting SET work_mem = '6MB'",
+  ],
+  reporting: {
+    schema: 'CREATE TABLE report (n serial)',
+    write: 'INSERT INTO report VALUES (DEFAULT)',
+  },
   async connect(url) {
     const client = new pg.Client(url);
     await client.connect();

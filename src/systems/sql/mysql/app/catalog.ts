@@ -9,3 +9,7 @@ export const source = `CONCAT(${quoted('TABLE_SCHEMA')}, '.', ${quoted('TABLE_NA
 export const ownTables = `FROM information_schema.TABLES WHERE ${isOwn('TABLE_SCHEMA')}`;
 export const ownColumns = `FROM information_schema.COLUMNS WHERE ${isOwn('TABLE_SCHEMA')}`;
 export const hasCounter = "EXTRA LIKE '%auto_increment%'";
+/** The columns that hold the period of a row in a system-versioned table. */
+export const isPeriod = "(COALESCE(GENERATION_EXPRESSION, '') IN ('ROW START', 'ROW END'))";
+/** A snapshot copies the tables into the schema `mysql`, which the program does not touch. */
+export const copyPrefix = 'fencepost_';

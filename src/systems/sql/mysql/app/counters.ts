@@ -34,7 +34,7 @@ async function listCounters(send: SendSql): Promise<readonly Counter[]> {
 }
 
 /** The row of a sequence shows only the end of its cache, so this draws a value and puts it back. */
-export async function nextOfSequence(send: SendSql, sequence: string): Promise<string> {
+async function nextOfSequence(send: SendSql, sequence: string): Promise<string> {
   const valueOf = async (query: string): Promise<string> => (await send(query))[0]?.['n'] ?? '';
   await send(`LOCK TABLES ${sequence} WRITE`);
   try {

@@ -1,19 +1,21 @@
 /** Reads the tables of every database of a temporary MySQL or MariaDB server. */
 import type { DataTable } from '../../../../app-test/server-data.ts';
 import { readTables, type CatalogQueries, type SendSql } from '../../app/read-tables.ts';
-import { hasCounter, isOwn, ownColumns, ownTables, quoted, source } from './catalog.ts';
+import { hasCounter, isOwn, isPeriod, ownColumns, ownTables, quoted, source } from './catalog.ts';
 
 const nameOf = (prefix = ''): string =>
   `CONCAT_WS('.', NULLIF(${prefix}TABLE_SCHEMA, DATABASE()), ${prefix}TABLE_NAME)`;
 const keyColumns = `FROM information_schema.KEY_COLUMN_USAGE WHERE ${isOwn('TABLE_SCHEMA')}`;
-/** MariaDB adds the end of a row's period to each key of a system-versioned table. */
-const isPeriod = "COALESCE(GENERATION_EXPRESSION, '') IN ('ROW START', 'ROW END')";
+const column = quoted('COLUMN_NAME');
+/** Bytes that are not text would lose their differences when they are decoded. */
+const field = `IF(DATA_TYPE REGEXP 'binary|blob', REPLACE(
+  'IF(CAST(CONVERT(? USING utf8mb4) AS BINARY) = ?, ?, CONCAT(''0x'', HEX(?))) AS ?', '?', ${column}), ${column})`;
 
 const catalogQueries: CatalogQueries = {
   // `*` would omit invisible columns.
   tables: `SELECT name, CONCAT('SELECT ', fields, ' FROM ', source) AS query FROM (
       SELECT ${nameOf()} AS name, ${source} AS source,
-        GROUP_CONCAT(${quoted('COLUMN_NAME')} ORDER BY ORDINAL_POSITION) AS fields
+        GROUP_CONCAT(${field} ORDER BY ORDINAL_POSITION) AS fields
       ${ownColumns} AND NOT ${isPeriod} GROUP BY TABLE_SCHEMA, TABLE_NAME) t
     WHERE source IN (SELECT ${source} ${ownTables} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED'))
     ORDER BY 1`,

@@ -18,7 +18,8 @@ const columnLimit = `SELECT min(CASE coalesce(nullif(typbasetype, 0), atttypid)
       WHERE classid = 'pg_attrdef'::regclass AND refclassid = 'pg_class'::regclass AND refobjid = seqrelid)`;
 
 const ownSequences = `FROM pg_sequence JOIN pg_class c ON c.oid = seqrelid WHERE relpersistence <> 't'`;
-const sequences = `SELECT current_database() || ' ' || seqrelid::regclass AS name, seqrelid::regclass AS source ${ownSequences}`;
+const sequences = `SELECT current_database() || ' ' || seqrelid::regclass AS name, seqrelid::regclass AS source,
+  seqcache > 1 AS cached ${ownSequences}`;
 const range = (source: string): string => `SELECT seqincrement AS increment,
     greatest(seqmin, -(${columnLimit})) AS min, least(seqmax, (${columnLimit})) AS max
   FROM pg_sequence WHERE seqrelid = ${escapeLiteral(source)}::regclass`;
@@ -28,6 +29,8 @@ export interface SequenceState {
   readonly source: string;
   readonly value: string;
   readonly isCalled: boolean;
+  /** Each session draws several values at once. */
+  readonly isCached: boolean;
 }
 
 export async function readSequences(client: PostgresConnection): Promise<readonly SequenceState[]> {
@@ -42,6 +45,7 @@ export async function readSequences(client: PostgresConnection): Promise<readonl
     source: all[index]?.['source'] ?? '',
     value: row?.['last_value'] ?? '',
     isCalled: row?.['is_called'] === 't',
+    isCached: all[index]?.['cached'] === 't',
   }));
 }
 

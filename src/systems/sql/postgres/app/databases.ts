@@ -9,9 +9,12 @@ export type UseDatabase = <T>(database: DatabaseName, work: PostgresWork<T>) => 
 /** Objects that initdb did not create. */
 export const isOwn = (oid: string): string => `${oid} >= 16384`;
 
-/** A connection to a template would prevent copies of it. */
+/** Overrides the settings of a database or role that would hinder fencepost's own statements. */
+export const unrestricted =
+  'SET ROLE NONE; SET default_transaction_read_only = off; SET statement_timeout = 0; SET lock_timeout = 0';
+
 const otherDatabases = `SELECT datname AS name FROM pg_database
-  WHERE datname <> current_database() AND datallowconn AND NOT datistemplate ORDER BY 1`;
+  WHERE datname <> current_database() AND datallowconn AND datname <> 'template1' ORDER BY 1`;
 
 export function withDatabase(url: URL, database: string): URL {
   return Object.assign(new URL(url), { pathname: `/${encodeURI(database)}` });

@@ -27,10 +27,15 @@ const syntax: ScriptSyntax = {
 const harmlessCommand =
   /^(?:restrict|unrestrict|q?echo|timing|pset|set (?:ON_ERROR_STOP|QUIET|ECHO))\b/;
 const outsideTransaction =
-  /^(?:vacuum|reindex|(?:create|drop) +(?:unique +)?index +concurrently|(?:create|drop) +database|alter +type\b[^]*\badd +value)\b/i;
+  /^(?:vacuum|reindex|(?:create|drop) +(?:unique +)?index +concurrently|(?:create|drop) +(?:database|tablespace|subscription)|alter +system|alter +type\b[^]*\badd +value)\b/i;
 /** A dump names the roles of its own server, and the settings of its own version. */
 const aboutAnotherServer =
-  /^(?:grant|revoke|alter default privileges|alter\b[^]*\bowner to|set (?:session authorization|transaction_timeout))\b/i;
+  /^(?:grant|revoke|alter default privileges|create user mapping|comment on policy|alter\b[^]*\bowner to|set (?:session authorization|transaction_timeout))\b/i;
+const roleName = String.raw`(?:"[^"]*"|[^\s",;]+)`;
+const policyRoles = new RegExp(
+  String.raw`^(create\s+policy\s[^(]*\sto\s+)(${roleName}(?:\s*,\s*${roleName})*)`,
+  'i',
+);
 const unknownObject = ['42704', '22023'];
 
 export function* statementsOf(text: string): Iterable<CopyStatement> {
@@ -63,6 +68,7 @@ export async function runScript(client: PostgresConnection, script: string): Pro
   for (const { text, data, line } of statements) {
     try {
       if (aboutAnotherServer.test(text)) await runIfKnown(client, text);
+      else if (policyRoles.test(text)) await createPolicy(client, text);
       else if (data === undefined) await client.query(text);
       else await client.copyIn(text, data);
     } catch (error) {
@@ -70,8 +76,22 @@ export async function runScript(client: PostgresConnection, script: string): Pro
       throw errorAt(line + lineBreaksIn(text.slice(0, position)), error);
     }
   }
-  // A script may leave a transaction open, or change the user and the search path as pg_dump does.
-  await client.query('COMMIT; RESET SESSION AUTHORIZATION; RESET ALL');
+  await client.query('COMMIT');
+  // A script may change the settings of its session, as pg_dump does, or those of every new one.
+  await client.end();
+}
+
+/** Omits the roles that do not exist here, and the policy if it has no other. */
+async function createPolicy(client: PostgresConnection, text: string): Promise<void> {
+  const named = policyRoles.exec(text)?.[2]?.match(new RegExp(roleName, 'g'));
+  const { rows } = await client.query<{ name: string }>(
+    `SELECT name FROM unnest($1::text[]) AS name
+      WHERE name ~* '^(public|current_role|(current|session)_user)$' OR to_regrole(name) IS NOT NULL`,
+    [named],
+  );
+  const known = rows.map(({ name }) => name).join(', ');
+  if (known !== '')
+    await client.query(text.replace(policyRoles, (_, start: string) => start + known));
 }
 
 async function runIfKnown(client: PostgresConnection, text: string): Promise<void> {
