@@ -1,4 +1,5 @@
 /** What every SQL server must do for snapshots and for the `serial` invariant. */
+import { isDeepStrictEqual } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { appSystems } from '../../../src/systems/registry.ts';
 import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
@@ -13,6 +14,22 @@ export interface Database {
   readonly system: string;
   /** Creates `account` with one row, and `entry` with a generated ID, a foreign key and one row. */
   readonly schema: string;
+  /** Declares a column with a counter: of a type that has room, and of one that is nearly full. */
+  readonly counted: { readonly wide: string; readonly narrow: string };
+  /** Draws a value from the sequence `free`. */
+  readonly draw: string;
+  /** Creates every other kind of object. Each statement fails if its object exists. */
+  readonly everything: readonly string[];
+  /** Changes the rows of those objects. */
+  readonly writes: string;
+  /** Shows what they change, beyond the rows of tables. */
+  readonly probe: string;
+  /** The tables that they change. */
+  readonly written: readonly string[];
+  /** Each changes something that a snapshot does not hold. */
+  readonly unsaved: readonly string[];
+  /** Runs in the database `reporting`, which `everything` creates. */
+  readonly reporting: { readonly schema: string; readonly write: string };
   readonly connect: (url: string) => Promise<Client>;
 }
 
@@ -29,6 +46,7 @@ async function open({ system, schema, connect }: Database) {
   onTestFinished(() => client.close());
   const { read } = data;
   return {
+    server,
     sql,
     data,
     client,
@@ -41,12 +59,10 @@ export function describeSqlData(database: Database) {
     const { sql, data, client, read } = await open(database);
     await sql.execute('CREATE TABLE ignored (n int)');
     const before = await read();
+    const account = { table: 'account', column: 'id', drawn: false };
     expect(before.map(({ name, keys }) => [name, keys])).toEqual([
-      ['account', { id: { table: 'account', column: 'id' } }],
-      [
-        'entry',
-        { id: { table: 'entry', column: 'id' }, account: { table: 'account', column: 'id' } },
-      ],
+      ['account', { id: account }],
+      ['entry', { id: { table: 'entry', column: 'id', drawn: true }, account }],
     ]);
     expect((await read(0)).flatMap(({ rows }) => rows)).toHaveLength(1);
     const restore = await data.snapshot();
@@ -65,5 +81,74 @@ export function describeSqlData(database: Database) {
     }
     await sql.execute('ALTER TABLE account ADD COLUMN extra int');
     expect(await restore?.()).toBe(false);
+
+    await sql.execute(`CREATE SEQUENCE free; CREATE TABLE unused (n ${database.counted.wide});
+      CREATE TABLE wide (n ${database.counted.wide}); CREATE TABLE narrow (n ${database.counted.narrow});
+      CREATE TABLE detail (n int PRIMARY KEY, id int, FOREIGN KEY (n) REFERENCES wide (n));
+      CREATE TABLE drawn (n int, detail int, FOREIGN KEY (detail) REFERENCES detail (n))`);
+    const wide = { table: 'wide', column: 'n', drawn: true };
+    const keys = Object.fromEntries((await read()).map((table) => [table.name, table.keys]));
+    expect([keys['detail'], keys['drawn']]).toEqual([{ n: wide }, { detail: wide }]);
+    const draw = async () => {
+      await sql.execute(`INSERT INTO wide VALUES (DEFAULT); INSERT INTO narrow VALUES (DEFAULT);
+        INSERT INTO drawn (n) VALUES (${database.draw})`);
+      const [row] = await sql.query(`SELECT (SELECT max(n) FROM wide) AS wide,
+        (SELECT max(n) FROM narrow) AS narrow, (SELECT max(n) FROM drawn) AS free`);
+      return Object.values(row ?? {}).map(Number);
+    };
+    const [, narrow = 0] = await draw();
+    const undo = await data.snapshot();
+    const start = await data.counters?.read();
+    expect(await draw()).toEqual([2, narrow + 1, 2]);
+    const moved = [...((await data.counters?.read()) ?? [])].filter(
+      ([name, position]) => start?.get(name) !== position,
+    );
+    expect(moved).toHaveLength(3);
+    await data.counters?.advance(
+      new Map([...moved.map(([name]) => [name, 10_000] as const), ['missing', 10_000]]),
+    );
+    expect(await draw()).toEqual([10_003, narrow + 2, 10_003]);
+    expect(await undo?.()).toBe(true);
+    expect(await data.counters?.read()).toEqual(start);
+    expect(await draw()).toEqual([2, narrow + 1, 2]);
+  });
+
+  it(`restores and erases every kind of object of ${database.system}`, async () => {
+    const { server, sql, data, read } = await open({ ...database, schema: '' });
+    const inReporting = async (statement: string) => {
+      const url = Object.assign(new URL(server.url()), { pathname: '/reporting' });
+      const client = await database.connect(url.href);
+      await client.run(statement).finally(() => client.close());
+    };
+    const prepare = async () => {
+      for (const script of database.everything) await sql.execute(script);
+      await inReporting(database.reporting.schema);
+    };
+    await prepare();
+    await server.erase();
+    expect([await read(), await data.counters?.read()]).toEqual([[], new Map()]);
+    await prepare();
+
+    const restore = await data.snapshot();
+    const state = async () => [
+      await read(),
+      await sql.query(database.probe),
+      await data.counters?.read(),
+    ];
+    const [tables, before] = [await read(), await state()];
+    await sql.execute(database.writes);
+    await inReporting(database.reporting.write);
+    const changed = (await read()).filter(
+      (table, index) => !isDeepStrictEqual(table, tables[index]),
+    );
+    expect(changed.map(({ name }) => name).sort()).toEqual(database.written);
+    expect(await restore?.()).toBe(true);
+    expect(await state()).toEqual(before);
+
+    for (const statement of database.unsaved) {
+      const stale = await data.snapshot();
+      await sql.execute(statement);
+      expect([statement, await stale?.()]).toEqual([statement, false]);
+    }
   });
 }

@@ -1,0 +1,15 @@
+/** Parts of queries on the information schema of a temporary MySQL or MariaDB server. */
+import { systemSchemas } from '../backend/syntax.ts';
+
+export const isOwn = (schema: string): string => `${schema} NOT IN ${systemSchemas}`;
+export const quoted = (name: string): string =>
+  `CONCAT('\`', REPLACE(${name}, '\`', '\`\`'), '\`')`;
+/** The name of a table in a statement. */
+export const source = `CONCAT(${quoted('TABLE_SCHEMA')}, '.', ${quoted('TABLE_NAME')})`;
+export const ownTables = `FROM information_schema.TABLES WHERE ${isOwn('TABLE_SCHEMA')}`;
+export const ownColumns = `FROM information_schema.COLUMNS WHERE ${isOwn('TABLE_SCHEMA')}`;
+export const hasCounter = "EXTRA LIKE '%auto_increment%'";
+/** The columns that hold the period of a row in a system-versioned table. */
+export const isPeriod = "(COALESCE(GENERATION_EXPRESSION, '') IN ('ROW START', 'ROW END'))";
+/** A snapshot copies the tables into the schema `mysql`, which the program does not touch. */
+export const copyPrefix = 'fencepost_';
