@@ -1,4 +1,5 @@
 /** Evidence that fault-free runs must provide before a trial can mean anything. */
+import { isBusinessRequest } from './engine/lock-model.ts';
 import { lockChannel, type AppProblem, type Violation } from '../domain/run/app-report.ts';
 import { shortRequest } from '../domain/run/short-request.ts';
 import type { TestContext } from './context.ts';
@@ -7,19 +8,6 @@ import { Inconclusive } from './inconclusive.ts';
 import type { Instance } from './instance/instance.ts';
 import type { Exchange } from './instance/trace.ts';
 import type { LockScope } from './lock/grant.ts';
-
-/** Whether a request is for the business, rather than for the lock. */
-export function isBusinessRequest(
-  { channel, request, tableUse }: Exchange,
-  scope: LockScope,
-): boolean {
-  const { records = [] } = request;
-  return (
-    channel !== lockChannel ||
-    tableUse?.business === true ||
-    records.some((record) => !scope.includes(record) && !scope.includes(`${record}/`))
-  );
-}
 
 export function changedData(exchange: Exchange, scope: LockScope): boolean {
   const { request, reply } = exchange;
@@ -73,9 +61,7 @@ export function lockNotTaken(
           `It took ${names}. Correct lock.name, or remove it.`,
         );
   }
-  const reason = tables?.whyNoLock(
-    instance.gate.trace.exchanges.map(({ request }) => request.text),
-  );
+  const reason = tables?.whyNoLock(instance.gate.trace.exchanges.map(({ request }) => request));
   if (reason !== undefined)
     return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, reason);
   if (hasCrashed(instance)) return crashed(instance);
@@ -183,7 +169,7 @@ export function failsAlone(
   instance: Instance,
 ): AppProblem | undefined {
   const { triggered, name, gate } = instance;
-  const isServerError = triggered?.text.startsWith('status 5') === true;
+  const isServerError = (triggered?.response?.status ?? 0) >= 500;
   // Other invariants say for themselves what the program must have done.
   const exitsBadly =
     instance.program.exitCode !== undefined &&

@@ -1,11 +1,15 @@
 /** Runs the program without a fault, to find its lock and its points. */
+import { idempotencyKeyOf } from './engine/data-state.ts';
+import type { LockModel } from './engine/lock-model.ts';
+import { SerialRuns } from './engine/serial-runs.ts';
+import { serialRules } from './file/schema.ts';
+import { orderFrom, SequenceRecorder } from './serial-sequences.ts';
+import { executeBaseline, FurtherRuns, serialSettings } from './further-runs.ts';
+import { serialGaps, serialProblem } from './verdict/serial-coverage.ts';
 import type { AppProblem, InstanceName, Violation } from '../domain/run/app-report.ts';
-import { formatDuration } from '../domain/duration.ts';
-import { TargetError } from '../domain/errors.ts';
 import type { Endpoint } from '../domain/target.ts';
 import { requireDetectable, type UsualRequests } from './at-most-once.ts';
 import {
-  changedData,
   crashed,
   failsAlone,
   hasCrashed,
@@ -17,7 +21,7 @@ import {
 import { limitsOf } from './baseline-limits.ts';
 import { idleSignatures, pointsOf, replyPoints, workOf, type Points } from './baseline-points.ts';
 import type { TestContext } from './context.ts';
-import { Execution, type ProgramModel } from './engine/execution.ts';
+import type { Execution, ProgramModel } from './engine/execution.ts';
 import type { FaultSelection } from './fault-selection.ts';
 import { Inconclusive } from './inconclusive.ts';
 import {
@@ -27,7 +31,7 @@ import {
   watchDirectConnections,
 } from './instance/bypass.ts';
 import type { Instance } from './instance/instance.ts';
-import { profileFor, type TimingProfile } from './instance/profile.ts';
+import { profileFor } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { joinScopes } from './lock/no-locks.ts';
@@ -36,9 +40,6 @@ import { missingLock } from './missing-lock.ts';
 import { outsideDatabases } from './outside-databases.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from './reuse/sharing.ts';
-import { serialInvariants } from './serial/data-state.ts';
-import { serialGaps, serialProblem } from './serial/invariant.ts';
-import { SerialRuns, type SerialOrder } from './serial/serial-runs.ts';
 import { strategies } from './strategies/registry.ts';
 import type { ProgramFacts } from './strategies/strategy.ts';
 import { startWatched, warmUp, type WarmUp } from './warm-up.ts';
@@ -50,12 +51,10 @@ export interface Baseline
   readonly idle: ReadonlySet<string>;
   /** The requests of A's work, before B started. */
   readonly work: readonly Exchange[];
-  /** Empty unless the file has a `serial` invariant, or processes may be reused. */
   readonly serialRuns: SerialRuns;
+  readonly furtherRuns: FurtherRuns;
   /** The requests of each run in which a new process of an instance began alone. */
   readonly aloneRuns: Readonly<Record<InstanceName, readonly (readonly Exchange[])[]>>;
-  /** The answer to its trigger in those runs, such as `status 201`. */
-  readonly aloneAnswers: Readonly<Partial<Record<InstanceName, string | undefined>>>;
   /** It connected to a server without a proxy. */
   readonly hasDirectConnections: boolean;
   readonly notCovered: readonly string[];
@@ -63,7 +62,7 @@ export interface Baseline
   readonly problems: readonly AppProblem[];
 }
 
-type Model = ProgramModel & { readonly profile: TimingProfile };
+type Model = LockModel & { readonly serialRuns: SerialRuns };
 
 interface Sequence {
   /** The requests of the first instance, before the second started. */
@@ -78,35 +77,22 @@ interface Sequence {
 const maxSlowdownMs = 400;
 /** Silence after which a service that has not been triggered has shown what it does on its own. */
 const idleMs = 2000;
-const slowStartMs = 3000;
 
 /** @throws {Inconclusive} */
 export function findBaseline(context: TestContext, selection: FaultSelection): Promise<Baseline> {
-  return new BaselineRuns(context, new SerialRuns(context.file.app.b === undefined)).run(selection);
-}
-
-/**
- * A value such as the current minute may have been equal in all the earlier serial runs.
- * @returns whether one more run showed that something else varies
- */
-export async function repeatSerialRun(context: TestContext, baseline: Baseline): Promise<boolean> {
-  const { serialRuns } = baseline;
-  const known = serialRuns.varyingCount;
-  await new BaselineRuns(context, serialRuns).inSequence(baseline, 'A', baseline);
-  return serialRuns.varyingCount > known;
+  return new BaselineRuns(context).run(selection);
 }
 
 class BaselineRuns {
   readonly #context: TestContext;
-  readonly #serialRuns: SerialRuns;
   readonly #direct: Endpoint[] = [];
   readonly #alone: Record<InstanceName, (readonly Exchange[])[]> = { A: [], B: [] };
-  readonly #answers: Partial<Record<InstanceName, string | undefined>> = {};
+  readonly #further: FurtherRuns;
   #failure: AppProblem | undefined;
 
-  constructor(context: TestContext, serialRuns: SerialRuns) {
+  constructor(context: TestContext) {
     this.#context = context;
-    this.#serialRuns = serialRuns;
+    this.#further = new FurtherRuns(context);
   }
 
   async run(selection: FaultSelection): Promise<Baseline> {
@@ -121,17 +107,26 @@ class BaselineRuns {
     const consumesQueue = untriggered.some(
       ({ repetition, request }) => repetition > 1 || request.blocking,
     );
-    const model = { scope, profile: { ...a.profile, consumesQueue, ...(b && { b: b.profile }) } };
-    const sequence = await this.inSequence(model, 'A');
+    const lockNames = [...new Set(both.flatMap((one) => one.lockNames))];
+    const lock = {
+      scope,
+      lockNames,
+      profile: { ...a.profile, consumesQueue, ...(b && { b: b.profile }) },
+    };
+    const settings = serialSettings(file, lock, both);
+    const model = { ...lock, serialRuns: new SerialRuns(this.#context, settings) };
+    const sequence = await this.#inSequence(model, 'A');
     const { first, instance, faultFree } = sequence;
     const slow = await this.#slowRun(model, a.section);
     const { idle, recurring, periodic } = this.#compareRuns(a, sequence, { slow, untriggered });
-    await this.#inOtherOrders(model, faults, { faultFree, periodic });
-    const serialRuns = this.#serialRuns;
-    const writes = faultFree.filter((one) => changedData(one, scope) && !one.lockEffect);
+    await this.#inOtherOrders(model, faults, { faultFree, periodic }, settings.symmetric);
+
+    const { reference } = model.serialRuns.basis;
+    const hasKeys = faultFree.some(
+      ({ request }) => idempotencyKeyOf(this.#context, request.http) !== undefined,
+    );
     const { notCovered, ...points } = pointsOf([first, slow], idle, recurring);
     if (faults.includes('pause')) await this.#checkPause(model, points);
-    const lockNames = [...new Set(both.flatMap((one) => one.lockNames))];
     const needsLock = faults.some((fault) => strategies[fault].needsLock);
     return {
       ...{ faults, skippedFaults, faultFree, periodic, idle },
@@ -139,16 +134,16 @@ class BaselineRuns {
       ...points,
       ...replyPoints(first, instance),
       ...this.#facts(),
-      lockNames,
+      leaderWork: settings.leaderWork,
+      recoveryMs: file.app.takeover ?? file.app.timeout,
       work: workOf(first),
-      serialRuns,
+      furtherRuns: this.#further,
       aloneRuns: this.#alone,
-      aloneAnswers: this.#answers,
       hasDirectConnections: this.#direct.length > 0,
       notCovered: [
         ...limitsOf(file, a, both, { direct: this.#direct, periodic }),
         ...notCovered,
-        ...serialGaps(this.#context, { serialRuns, faults, writes }),
+        ...serialGaps(reference, faults, hasKeys).map(this.#context.redact),
       ],
       problems: [
         unproxiedDatabase(this.#direct, this.#context),
@@ -159,7 +154,7 @@ class BaselineRuns {
             needsLock,
             hasLock: lockNames.length > 0,
           }) ??
-          serialProblem(this.#context, serialRuns, faults),
+          serialProblem(reference, faults),
       ].filter((one) => one !== undefined),
     };
   }
@@ -208,50 +203,44 @@ class BaselineRuns {
     model: Model,
     faults: Baseline['faults'],
     usual: UsualRequests,
+    symmetric: boolean,
   ): Promise<void> {
-    const isDistinct = this.#context.file.app.b !== undefined;
-    const compares = serialInvariants(this.#context).some(({ under }) =>
+    const { file } = this.#context;
+    const overlaps = faults.includes('overlap');
+    const compares = serialRules(file).some(({ under }) =>
       under.some((one) => faults.includes(one)),
     );
-    const needsB = faults.includes('overlap') || wantsReuse(this.#context.file);
-    if (!compares && !(isDistinct && needsB)) return;
-    const { violations } = await this.inSequence(model, 'B', usual);
-    // Otherwise an invariant that depends on the order would look like a race.
-    if (faults.includes('overlap')) requireNone(violations, 'after B ran before A');
-    if (!compares || !isDistinct) return;
-    for (const name of ['A', 'B'] as const) await this.inSequence(model, name, usual);
+    if (!symmetric && (compares || (file.app.b !== undefined && (overlaps || wantsReuse(file))))) {
+      const { violations } = await this.#inSequence(model, 'B', usual);
+      // Otherwise an invariant that depends on the order would look like a race.
+      if (overlaps) requireNone(violations, 'after B ran before A');
+    }
+    if (compares) await this.#further.run(model, overlaps && this.#facts().canShareProcess);
   }
 
-  async #recordAlone(execution: Execution, instance: Instance): Promise<void> {
+  #recordAlone(instance: Instance): void {
     const { file } = this.#context;
-    await this.#recordData(execution, instance.name);
     const failure = (this.#failure ??= failsAlone(file, instance));
     // Trials can still violate another invariant, but `serial` would compare two failures.
-    if (failure !== undefined && serialInvariants(this.#context).length > 0)
+    if (failure !== undefined && serialRules(file).length > 0)
       throw new Inconclusive(failure.code, failure.message, failure.hint);
-    for (const name of file.app.b === undefined ? (['A', 'B'] as const) : [instance.name]) {
+    for (const name of file.app.b === undefined ? (['A', 'B'] as const) : [instance.name])
       this.#alone[name].push([...instance.gate.trace.exchanges]);
-      this.#answers[name] = instance.triggered?.text;
-    }
-  }
-
-  async #recordData(execution: Execution, order: SerialOrder): Promise<void> {
-    const isRequired = serialInvariants(this.#context).length > 0;
-    if (!isRequired && !wantsReuse(this.#context.file)) return;
-    try {
-      this.#serialRuns.add(order, await execution.readData());
-    } catch (error) {
-      // Without the data, only the requests show whether a process kept state.
-      if (isRequired || !(error instanceof Inconclusive || error instanceof TargetError))
-        throw error;
-    }
   }
 
   /** A trial runs two instances, so the invariants must hold when two run without a fault. */
-  inSequence(model: Model, name: InstanceName, usual?: UsualRequests): Promise<Sequence> {
+  #inSequence(model: Model, name: InstanceName, usual?: UsualRequests): Promise<Sequence> {
     return this.#execute(model, name === 'A' ? 'sequence' : 'sequence-b', async (execution) => {
-      await this.#recordData(execution, '');
+      const recorder = new SequenceRecorder(
+        this.#context,
+        execution,
+        model,
+        model.serialRuns.encoder,
+      );
+      const noteRun = await this.#further.watch();
+      await recorder.record('');
       const instance = await this.#runAlone(execution, model, name);
+      await recorder.record(name);
       const first = [...instance.gate.trace.exchanges];
       const other = name === 'A' ? 'B' : 'A';
       if (execution.tracker.heldBy(name).length === 0) {
@@ -264,20 +253,26 @@ class BaselineRuns {
           throw crashed(second);
       }
       const faultFree = execution.exchanges;
-      const after = await checkFinalState(
-        this.#context,
-        execution,
-        usual ?? { faultFree, periodic: [] },
-      );
-      const during = await checkInvariants(this.#context, 'during');
-      await this.#recordData(execution, name === 'A' ? 'AB' : 'BA');
+      const violations: Violation[] = [];
+      await recorder.record(orderFrom(name), async () => {
+        violations.push(
+          ...(await checkFinalState(
+            this.#context,
+            execution,
+            usual ?? { faultFree, periodic: [] },
+          )),
+        );
+        violations.push(...(await checkInvariants(this.#context, 'during')));
+      });
+      model.serialRuns.add(...recorder.runs);
+      await noteRun(recorder.runs);
       const second = faultFree.filter((one) => one.instance === other);
-      return { first, second, instance, faultFree, violations: [...after, ...during] };
+      return { first, second, instance, faultFree, violations };
     });
   }
 
   /** What a service sends on its own. A trigger that does not wait may reach it through a queue. */
-  async #untriggered(model: Model): Promise<readonly Exchange[]> {
+  async #untriggered(model: Pick<Model, 'scope' | 'profile'>): Promise<readonly Exchange[]> {
     const { triggerWaits, startupMs, takesLock } = model.profile;
     if (this.#facts().kind !== 'triggered' || triggerWaits || !takesLock) return [];
     return this.#execute(model, 'idle', async (execution) => {
@@ -298,27 +293,26 @@ class BaselineRuns {
       (acquires.length > 0 ? occurrence : ordinal) === 1 ? delayMs : 0;
     // The other name shows whether the content of a request depends on ${instance}.
     const name = this.#context.file.app.b === undefined ? 'B' : 'A';
-    const { gate } = await this.#execute(model, 'slow', (execution) =>
-      this.#runAlone(execution, model, name, delayOf),
-    );
-    return gate.trace.exchanges;
+    return this.#execute(model, 'slow', async (execution) => {
+      const { gate } = await this.#runAlone(execution, model, name, delayOf);
+      const recorder = new SequenceRecorder(
+        this.#context,
+        execution,
+        model,
+        model.serialRuns.encoder,
+      );
+      await recorder.record(name);
+      model.serialRuns.add(...recorder.runs);
+      return gate.trace.exchanges;
+    });
   }
 
-  async #execute<T>(
+  #execute<T>(
     model: ProgramModel,
     name: string,
     work: (execution: Execution) => Promise<T>,
   ): Promise<T> {
-    const { startupMs = 0 } = model.profile ?? {};
-    const cost = startupMs > slowStartMs ? ` (each start takes ${formatDuration(startupMs)})` : '';
-    this.#context.onProgress(`baseline: ${name}${cost}`);
-    const execution = new Execution(this.#context, model, `baselines/${name}`);
-    try {
-      await execution.setUp();
-      return await work(execution);
-    } finally {
-      await execution.close(model.scope);
-    }
+    return executeBaseline(this.#context, model, name, work);
   }
 
   async #runAlone(
@@ -336,7 +330,7 @@ class BaselineRuns {
       .finally(mayStray ? watchDirectConnections(instance, this.#direct) : null);
     await requireNoBypass(this.#direct, environment);
     requireNoStrayDatabase(this.#direct, this.#context);
-    await this.#recordAlone(execution, instance);
+    this.#recordAlone(instance);
     if (execution.tracker.grantsOf(name).length > 0) return instance;
     if (hasCrashed(instance)) throw crashed(instance);
     if (!profileFor(profile, name).takesLock) return instance;

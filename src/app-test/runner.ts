@@ -16,7 +16,7 @@ import { invariantsOf } from './file/schema.ts';
 import { findingsOf } from './explain/findings.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { openSandboxes, sharingOf } from './sandbox.ts';
-import { serialProblem } from './serial/invariant.ts';
+import { serialProblem } from './verdict/serial-coverage.ts';
 import { planTrials } from './strategies/registry.ts';
 import { Sweep, type SweepOptions } from './sweep.ts';
 import { openSession } from './test-session.ts';
@@ -80,7 +80,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       state.sweep = new Sweep(context, baseline, { ...request, endsAtMs });
       await state.sweep.run(openSandboxes(contexts, baseline, session.undoing));
       // A later serial run may have shown that all the compared data varies.
-      const blind = serialProblem(context, baseline.serialRuns, baseline.faults);
+      const blind = serialProblem(baseline.serialRuns.basis.reference, baseline.faults);
       if (blind !== undefined && baseline.problems.length === 0) state.problems.push(blind);
     }
   } catch (error) {

@@ -1,7 +1,7 @@
 /** One set of servers, with the processes that it keeps between trials. It runs one trial at a time. */
 import type { AppFaultName } from '../domain/run/app-faults.ts';
 import type { Undoing } from '../chaos/recovery/undoing.ts';
-import { repeatSerialRun, type Baseline } from './baseline.ts';
+import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import { KeptProcesses, type PathVerdicts } from './reuse/kept-processes.ts';
 import { parallelObstacle, reuseObstacle, wantsReuse, writesAtStartup } from './reuse/sharing.ts';
@@ -78,7 +78,7 @@ export class Sandbox {
   /** @returns whether the run showed that something more varies between serial runs */
   async repeatSerialRun(): Promise<boolean> {
     await this.#pool?.clear();
-    return repeatSerialRun(this.#context, this.#baseline);
+    return this.#baseline.furtherRuns.repeat(this.#context, this.#baseline);
   }
 
   async close(): Promise<void> {

@@ -1,16 +1,8 @@
 /** Whole-server access to the data of a temporary server. Never used on the user's own. */
+import type { KeyOrigin } from './record/result.ts';
 
+export type { KeyOrigin };
 export type DataRow = Readonly<Record<string, string | null>>;
-
-export interface TableColumn {
-  readonly table: string;
-  readonly column: string;
-}
-
-export interface KeyOrigin extends TableColumn {
-  /** True: the server draws its values from a counter. False: it is another integer primary key. */
-  readonly drawn: boolean;
-}
 
 /** An SQL table, or a Redis key. */
 export interface DataTable {

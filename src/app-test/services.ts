@@ -5,7 +5,13 @@ import type { Endpoint, Target, TargetKind } from '../domain/target.ts';
 import type { FileEntry } from '../locks/conventions/custom/entry.ts';
 import type { Listener } from '../proxy/listen.ts';
 import type { Topology } from '../proxy/proxy-group.ts';
-import type { LockSession, ProxyRoutes, RequestGate, OpenWireProxy } from '../proxy/wire.ts';
+import type {
+  LockSession,
+  ProxyRoutes,
+  RequestGate,
+  WireRequest,
+  OpenWireProxy,
+} from '../proxy/wire.ts';
 import type { ServerData } from './server-data.ts';
 import type { ServerFault } from '../chaos/server-faults/fault.ts';
 
@@ -30,9 +36,16 @@ export interface DirectConnection {
   erase(): Promise<void>;
   /** Absent for an HTTP dependency. */
   readonly data?: ServerData;
+  readonly watchWrites?: WatchWrites;
   close(): Promise<void>;
   readonly sql?: SqlAccess;
 }
+
+/**
+ * Call it before a request whose reply may not show whether it wrote, and its result afterwards. That
+ * tells whether any client has written meanwhile, or returns undefined if the server does not show it.
+ */
+export type WatchWrites = (request: WireRequest) => Promise<() => Promise<boolean | undefined>>;
 
 export type SqlRow = Readonly<Record<string, string | null>>;
 
@@ -89,9 +102,10 @@ export interface LeaseTables {
   discover(): Promise<void>;
   /** The committed rows and the session locks that are held, by record. */
   readAll(): Promise<ReadonlyMap<string, readonly LockEntry[]>>;
-  useOf(statement: string): TableUse;
+  useOf(request: WireRequest): TableUse;
+  isLeaseTable(name: string): boolean;
   /** A hint for a program that sent these statements and acquired no row. */
-  whyNoLock(statements: readonly string[]): string | undefined;
+  whyNoLock(requests: readonly WireRequest[]): string | undefined;
 }
 
 /**

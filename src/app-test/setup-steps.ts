@@ -1,4 +1,5 @@
 /** Runs the steps of `prepare` or `setup`. */
+import { lacksTable } from '../domain/missing-table.ts';
 import { FencepostError } from '../domain/errors.ts';
 import type { TestContext } from './context.ts';
 import type { AppSpec } from './file/schema.ts';
@@ -18,10 +19,6 @@ export async function runSteps(context: TestContext, section: keyof typeof hints
     const message = `${section} step ${index + 1} failed: ${failure}`;
     throw new Inconclusive('setup-failed', message, hintFor(failure) ?? hints[section]);
   }
-}
-
-export function lacksTable(failure: string): boolean {
-  return /(?:relation|table) \S+ (?:does not|doesn't) exist/i.test(failure);
 }
 
 function hintFor(failure: string): string | undefined {

@@ -214,7 +214,7 @@ export class Sweep {
       isBestEvidence(report, this.trials);
     const needsRepeat = ({ report, outcome, keptState }: FinishedTrial): boolean =>
       keptState === true ||
-      outcome.invalid === 'disturbed' ||
+      outcome.disturbed === true ||
       // A program may give up while it is on standby.
       (plan.standby === true && ['inconclusive', 'not-reached'].includes(report.outcome)) ||
       isDoubtful(report, this.trials);

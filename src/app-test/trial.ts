@@ -1,22 +1,17 @@
 /** Runs one trial: applies the actions of a strategy to a world, and saves the record. */
+import { judgeTrial, type TrialVerdict } from './verdict/judge.ts';
 import { writeRunFile } from '../chaos/store/run-folder.ts';
 import { faultNeeds } from '../domain/run/app-faults.ts';
-import {
-  reservedInvariants,
-  trialId,
-  type TrialReport,
-  type Violation,
-} from '../domain/run/app-report.ts';
+import { trialId, type TrialReport, type Violation } from '../domain/run/app-report.ts';
 import { toJsonText } from '../platform/terminal/json.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import { Execution, type ProcessPool } from './engine/execution.ts';
-import type { TrialRecord } from './engine/record.ts';
+import type { TrialFacts, TrialRecord } from './engine/record.ts';
 import { Scene } from './engine/scene.ts';
 import { World, type WorldOptions } from './engine/world.ts';
 import { wasAlreadySent } from './explain/already-sent.ts';
 import { explain } from './explain/explain.ts';
-import { exercisedInvariants, leaseViolations } from './explain/lock-invariants.ts';
 import { trialTimeline } from './explain/timeline.ts';
 import { invariantsOf } from './file/schema.ts';
 import { Inconclusive } from './inconclusive.ts';
@@ -25,9 +20,6 @@ import { strategies } from './strategies/registry.ts';
 import { requireProof } from './strategies/steps.ts';
 import type { FinishedTrial, StrategyResult, TrialPlan } from './strategies/strategy.ts';
 import { withDetails } from './trial-details.ts';
-
-/** They say nothing about a record that may be no lock. */
-const lockInvariants: readonly string[] = [...reservedInvariants, 'lock-released'];
 
 export interface TrialOptions extends WorldOptions {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
@@ -55,18 +47,23 @@ export async function runTrial(
   try {
     await scene.execution.setUp();
     const outcome = await play(world, scene, plan);
-    const record = completed(world.record(), outcome, baseline, maxLeaseMs);
+    const facts = { ...completed(world.record(), outcome), maxLeaseMs };
+    const verdict = judgeTrial(facts, world.result.basis.reference, (cell) =>
+      world.result.reveal(cell),
+    );
+    const record = { ...facts, violations: verdict.violations };
     const originMs = scene.execution.instances[0]?.startedMs ?? startedMs;
     const { fault, point, timing, variant, pair } = plan;
     const report: TrialReport = {
       id: trialId(plan),
       ...{ fault, point, timing, variant, pair },
-      ...resultOf(record, outcome, plan, context),
+      ...resultOf(record, verdict, context),
       expiry: scene.expiry,
       takeover: world.takeoverMs !== undefined,
       delivered: scene.actors.get('A')?.gate.delivered === true,
       blocked: world.blocked,
-      exercised: record.exercised,
+      exercised: verdict.exercised,
+      warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,
       record: `${folder}/record.json`,
       evidence: record.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
       ...trialTimeline(record, originMs),
@@ -94,41 +91,37 @@ async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Strate
   }
 }
 
-/** Adds what the strategy established, and what the record shows about the lock. */
+/** Adds what the strategy established. */
 function completed(
-  record: TrialRecord,
-  { outcome, violation, invalid, evidence = [], exercised = [] }: StrategyResult,
-  { profile, scope }: Baseline,
-  maxLeaseMs: number | undefined,
-): TrialRecord {
-  const found = invalid === undefined ? [record.violations, violation ?? []].flat() : [];
-  const isProven = (invariant: string): boolean =>
-    scope.guessed !== true || !lockInvariants.includes(invariant);
-  const all = [...found, ...leaseViolations(record, maxLeaseMs)].filter(({ invariant }) =>
-    isProven(invariant),
-  );
-  const violations = all.filter(
-    (one) => all.find(({ invariant }) => invariant === one.invariant) === one,
-  );
-  const tested = ['passed', 'violated'].includes(outcome)
-    ? [...exercised, ...exercisedInvariants(record, profile, maxLeaseMs)].filter(isProven)
-    : [];
+  record: Omit<TrialFacts, 'ending'>,
+  {
+    outcome,
+    note,
+    problem,
+    need,
+    disturbed,
+    violation,
+    evidence = [],
+    exercised = [],
+  }: StrategyResult,
+): TrialFacts {
   return {
     ...record,
-    violations,
+    ending: { outcome, note, problem, need, disturbed },
     evidence: [...record.evidence, ...evidence],
-    exercised: [...new Set([...tested, ...violations.map(({ invariant }) => invariant)])],
+    observed: [record.observed, violation ?? []].flat(),
+    checked: [...exercised, ...record.checked],
   };
 }
 
 function resultOf(
   record: TrialRecord,
-  { outcome, note, problem, need }: StrategyResult,
-  { fault, variant }: TrialPlan,
+  { outcome, note, problem, need }: TrialVerdict,
   { file }: TestContext,
 ): Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'> {
   if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
-  const { violations, steps } = explain(record, variant === 'same-process');
+  const { fault } = record;
+  const { violations, steps } = explain(record);
   const reasonFor = ({ invariant }: Violation): string | undefined =>
     file.tolerate.find((risk) => risk.invariant === invariant && risk.fault === fault)?.reason;
   const isAlreadySent = ({ invariant }: Violation): boolean =>
@@ -151,8 +144,8 @@ function resultOf(
 
 function saveRecord(
   { folder, file }: TestContext,
-  { id, outcome, violations, record: name = '' }: TrialReport,
-  { exercised, ...record }: TrialRecord,
+  { id, outcome, violations, exercised = [], record: name = '' }: TrialReport,
+  record: TrialRecord,
   originMs: number,
 ): void {
   const verdicts = invariantsOf(file).map(({ invariant }) => {

@@ -6,5 +6,7 @@ export const injectedMessage = 'fencepost injected this error';
 export const injectedReply: WireReply = {
   text: 'injected error',
   status: 'rejected',
+  effect: 'wrote-nothing',
+  refusal: undefined,
   injected: true,
 };

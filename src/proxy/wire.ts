@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Listener } from './listen.ts';
 import type { Endpoint } from '../domain/target.ts';
+import type { DataAccess, SqlFacts, WriteEffect } from './facts.ts';
 
 /**
  * - `read`: known not to change data
@@ -15,6 +16,11 @@ export interface WireRequest {
   /** The request without values or credentials. It is the same in every run, and safe to store. */
   readonly text: string;
   readonly effect: RequestEffect;
+  /** Absent if the codec cannot tell. */
+  readonly access?: DataAccess;
+  readonly sql?: SqlFacts;
+  /** Its reply may not show whether it wrote anything. */
+  readonly unreported?: boolean;
   /** Lock service: the records that the request names, in the notation of its `LockStore`. */
   readonly records?: readonly string[];
   /** Lock service: it can change no record other than those that it names. */
@@ -78,6 +84,12 @@ export interface WireReply {
    * - `resend`: the server asks for the same request in another form (NOSCRIPT) or place (MOVED)
    */
   readonly status: 'accepted' | 'rejected' | 'resend';
+  /** Before any rollback. By default, a write that was accepted `wrote`, and all else `wrote-nothing`. */
+  readonly effect?: WriteEffect;
+  /** Database: set if it committed a transaction. It has the requests whose writes became durable. */
+  readonly committed?: readonly WireRequest[] | undefined;
+  /** Database: the error means that a lock was busy, or that the server ended a deadlock. */
+  readonly refusal?: 'lock' | 'deadlock' | undefined;
   /** Database: the connection is still in a transaction. */
   readonly uncommitted?: boolean;
   /** It is the error that the gate asked for with `fails`. The request was not executed. */

@@ -107,7 +107,10 @@ function contentOf(draft: AppFileDraft): object {
     prepare:
       steps.length === 0 ? undefined : [...(draft.startsFirst ? [{ start: 'app' }] : []), ...steps],
     invariants: [
-      { serial: { name: 'same-as-serial', under: lockSystem && ['overlap', 'pause'] } },
+      {
+        serial: { name: 'same-as-serial', bodies: true, under: lockSystem && ['overlap', 'pause'] },
+      },
+      { 'no-errors': { name: 'no-new-errors' } },
       ...draft.atMostOnce.map((one) => ({ 'at-most-once': one })),
     ],
   };
@@ -122,7 +125,7 @@ const comments: Readonly<Record<string, string>> = {
   dependencies: 'Temporary servers. An HTTP stub answers 200 and {}; change that with "respond".',
   prepare: 'Runs once. Every trial starts from the data that it leaves.',
   invariants:
-    'serial: concurrent runs must leave the same data as runs one after the other.\n If a column may differ, as a count of attempts does, add: ignore: [table.column]\n Add your own, such as: - sql: { name: in-stock, on: db, query: SELECT * FROM stock WHERE n < 0, rows: 0 }',
+    'serial: concurrent runs must leave the same data, and give the same answers, as runs one after the other.\n If a column may differ, as a count of attempts does, add: ignore: [table.column]\n Add your own, such as: - sql: { name: in-stock, on: db, query: SELECT * FROM stock WHERE n < 0, rows: 0 }',
 };
 
 export function draftText(draft: AppFileDraft): string {
@@ -137,7 +140,7 @@ export function draftText(draft: AppFileDraft): string {
       key.spaceBefore = parents.length === 2 && comment !== undefined;
       if (isSeq(value)) value.flow = /^(?:command|env_file|under)$/.test(name);
       if (isMap(value))
-        value.flow = value.has('type') || /^(?:sql|serial|at-most-once)$/.test(name);
+        value.flow = value.has('type') || /^(?:sql|serial|no-errors|at-most-once)$/.test(name);
     },
   });
   return document

@@ -153,7 +153,7 @@ class Run {
     }
     if (!this.#hasTrigger || triggered?.ok === true) return undefined;
     if (triggered !== undefined) {
-      const { text, body = '' } = triggered;
+      const { text, response: { body = '' } = {} } = triggered;
       const title = /<title>([^<]*)/.exec(body)?.[1] ?? body;
       const response = stringToText(
         this.#context.redact(title).replaceAll(/\s+/g, ' ').trim().slice(0, 200),

@@ -30,6 +30,7 @@ export interface Breakpoint {
  * - `takeover`: it has acquired a lock that A lost, or `app.takeover` has passed
  * - `works`: it has sent work under its lock, has lost the lock, or has exited
  * - `unlocked`: it holds no lock, or has exited
+ * - `led`: some instance has begun a leader's work since the fault, or all have exited
  * - `finished`
  * - `end`: all instances have finished, or can never finish
  */
@@ -44,6 +45,7 @@ export type Condition =
   | 'takeover'
   | 'works'
   | 'unlocked'
+  | 'led'
   | 'finished'
   | 'end';
 

@@ -108,7 +108,7 @@ export class Completion {
     const held = this.#tracker.heldBy(instance).map(({ record }) => record);
     const { tables } = this.#context.environment.store;
     return (
-      tables?.useOf(request.text).writesLease ??
+      tables?.useOf(request).writesLease ??
       (request.records ?? []).some((record) => held.includes(record))
     );
   }

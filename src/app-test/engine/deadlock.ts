@@ -7,8 +7,6 @@ import type { Waiting } from './waiting.ts';
 
 /** A shorter wait may end with a back-off. PostgreSQL ends a deadlock itself after one second. */
 const deadlockMs = 500;
-/** The codes with which PostgreSQL and MySQL reject the victim of a deadlock. */
-const deadlockError = /^error (?:40P01|1213|3058)$/;
 
 export class DeadlockWatch {
   /** Set once both instances have waited long enough. */
@@ -44,7 +42,7 @@ export class DeadlockWatch {
   get violations(): readonly RecordedViolation[] {
     if (this.found !== undefined) return [this.found];
     const victim = this.#scene.execution.exchanges.find(
-      ({ reply }) => reply?.injected !== true && deadlockError.test(reply?.text ?? ''),
+      ({ reply }) => reply?.refusal === 'deadlock',
     );
     if (victim === undefined) return [];
     const { channel, request, actor, repliedMs } = victim;

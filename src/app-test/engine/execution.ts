@@ -1,17 +1,19 @@
 /** One run of the program, as a baseline or a trial: setup, instances, waiting and cleanup. */
+import { TargetError } from '../../domain/errors.ts';
+import { watchWrite } from './write-watch.ts';
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
 import { exactDuration, formatDuration } from '../../domain/duration.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../context.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { resetServers } from '../reset.ts';
-import { readDataState, type DataState } from '../serial/data-state.ts';
+import { readDataState, type DataState } from './data-state.ts';
 import { Completion, type ChooseLock } from './completion.ts';
 import type { Breakpoint, Suspension } from './action.ts';
 import { InstanceGate, type GateRules } from './gate.ts';
 import { startProcess, type AppProcess } from '../instance/app-process.ts';
 import { Instance } from '../instance/instance.ts';
-import type { TimingProfile } from '../instance/profile.ts';
+import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../instance/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { LockTracker } from '../lock/tracker.ts';
@@ -47,6 +49,9 @@ export class Execution {
   readonly tracker: LockTracker;
   readonly completion: Completion;
   readonly instances: Instance[] = [];
+  /** Before the servers were reset. */
+  readonly fromEpochMs = Date.now();
+  readonly #profile: TimingProfile | undefined;
   readonly #context: TestContext;
   readonly #folder: string;
   readonly #scope: LockScope;
@@ -67,6 +72,7 @@ export class Execution {
     this.#folder = folder;
     this.#scope = scope;
     this.#pool = pool;
+    this.#profile = profile;
     const readsCatalog = [profile, profile?.b].some((one) => one?.changesSchema);
     // A worker that is triggered through a queue could take the task of the other instance.
     const startsWork =
@@ -85,9 +91,21 @@ export class Execution {
     await this.#context.environment.store.tables?.discover();
   }
 
-  /** What the instances have left in the servers so far. @throws {Inconclusive} */
-  readData(): Promise<DataState> {
-    return readDataState(this.#context, this.exchanges, (record) => this.#scope.includes(record));
+  /**
+   * What the instances have left in the servers so far.
+   * @returns undefined if it cannot be read and is not required
+   * @throws {Inconclusive}
+   */
+  async readData(isRequired: boolean): Promise<DataState | undefined> {
+    const isLock = (record: string): boolean =>
+      this.#scope.guessed !== true && this.#scope.includes(record);
+    try {
+      return await readDataState(this.#context, this.exchanges, isLock);
+    } catch (error) {
+      if (isRequired || !(error instanceof Inconclusive || error instanceof TargetError))
+        throw error;
+      return undefined;
+    }
   }
 
   async start(name: InstanceName, options: InstanceOptions = {}): Promise<Instance> {
@@ -95,6 +113,7 @@ export class Execution {
       delayMs: options.delayMs,
       mayRenew: (exchange) => this.completion.mayRenew(exchange),
       exceedsBound: (exchange, trace) => this.completion.exceedsBound(exchange, trace),
+      watch: (exchange) => this.#watch(exchange),
       onError: (error) => {
         this.#failure.abort(error);
       },
@@ -110,6 +129,19 @@ export class Execution {
     if (options.standby !== true && options.untriggered !== true) instance.allowTrigger();
     this.instances.push(instance);
     return instance;
+  }
+
+  /** The first run is not judged, and the reads of the lock show what a request did to it. */
+  #watch(exchange: Exchange): ReturnType<typeof watchWrite> | undefined {
+    const { channel, request, signature, ordinal, actor } = exchange;
+    const { environment, file } = this.#context;
+    const service = environment.services.get(channel);
+    if (request.unreported !== true || request.blocking === true || ordinal === 0) return undefined;
+    if (service === undefined || this.#profile === undefined || file.invariants.length === 0)
+      return undefined;
+    const { acquires, renewals, releases } = profileFor(this.#profile, actor);
+    const isForLock = [acquires, renewals, releases].some((some) => some.includes(signature));
+    return isForLock ? undefined : watchWrite(exchange, service, this.completion.traces);
   }
 
   /** @returns whether the condition became true in time @throws what a proxy reported */

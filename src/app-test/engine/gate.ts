@@ -24,6 +24,8 @@ export interface GateRules {
   readonly mayRenew: (exchange: Exchange) => boolean;
   /** Called before a request is forwarded. @returns a delay for it */
   readonly delayMs?: ((exchange: Exchange) => number) | undefined;
+  /** Called before a request is forwarded, and its result after the reply. Undefined for most requests. */
+  readonly watch?: (exchange: Exchange) => Promise<() => Promise<void>> | undefined;
   readonly onError: (error: unknown) => void;
 }
 
@@ -271,10 +273,13 @@ export class InstanceGate {
     const admitted = deferred<boolean>();
     const replied = deferred<WireReply | undefined>();
     const send = async (): Promise<void> => {
+      const watching = this.#rules.watch?.(exchange);
+      const readEffect = watching && (await watching);
       admitted.resolve(true);
       exchange.sentMs = performance.now();
       exchange.reply = await replied.promise;
       exchange.repliedMs = performance.now();
+      if (readEffect !== undefined) await readEffect();
     };
     this.trace.inFlight.add(exchange);
     const finished = (

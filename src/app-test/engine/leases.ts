@@ -156,7 +156,7 @@ function possibleAcquires(scene: Scene, name: InstanceName): readonly Exchange[]
   return scene
     .exchangesOf(name)
     .filter(({ signature }) => !idle.has(signature))
-    .filter(({ request }) => lockNames.length === 0 || isApparentLock(request.text));
+    .filter(({ request }) => lockNames.length === 0 || isApparentLock(request));
 }
 
 /** A write that is retried and then gets another answer, while its rival is held, saw a timer fire. */

@@ -2,12 +2,16 @@
  * Everything that happened in a trial, without values. Reports and explanations are made from it.
  * Times are from `performance.now()` and, once saved, from the start of the trial.
  */
+import type { AppFaultName, FaultNeed } from '../../domain/run/app-faults.ts';
+import type { SessionLockCall, SqlFacts, WriteEffect } from '../../proxy/facts.ts';
+import type { RunResult } from '../record/result.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type {
   InstanceName,
   LockEffect,
   PausePoint,
   TrialEvent,
+  TrialReport,
   Violation,
 } from '../../domain/run/app-report.ts';
 import type { WireReply } from '../../proxy/wire.ts';
@@ -42,6 +46,12 @@ export interface RecordedRequest {
   /** When it took effect: usually, when the server answered. */
   readonly atMs: number;
   readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
+  /** For a request that may write: what it did, before any rollback. */
+  readonly effect?: WriteEffect | undefined;
+  readonly sql?: Pick<SqlFacts, 'control' | 'changesSchema' | 'verbs'> | undefined;
+  readonly sessionLock?: SessionLockCall | undefined;
+  /** What its names suggest that it does to a lock. It never causes a violation. */
+  readonly apparentLock?: 'use' | 'release' | undefined;
   /** When its write became visible. Absent if it had no effect, or was rolled back. */
   readonly committedMs?: number | undefined;
   /** When the first statement of its transaction was sent. */
@@ -85,15 +95,48 @@ export interface RecordedViolation extends Violation {
   readonly requestsMs?: readonly (number | undefined)[];
 }
 
-export interface TrialRecord {
+/** The text of the event in which an instance waits for a database. */
+export const databaseLock = "the other instance's database lock";
+
+/** How the schedule ended. `passed` means only that it took place. */
+export interface ScheduleEnding extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
+  /** If it is not the usual one of the fault. */
+  readonly need?: FaultNeed | undefined;
+  /** Holding an instance has itself become a fault, so nothing that followed counts. */
+  readonly disturbed?: boolean | undefined;
+}
+
+/** What a verdict is made from. */
+export interface TrialFacts {
+  readonly fault: AppFaultName;
+  /** B was a second trigger to the process of A. */
+  readonly oneProcess: boolean;
+  /** `lock.maxLease`, unless an earlier trial has already violated it. */
+  readonly maxLeaseMs?: number | undefined;
+  /** The record of the serial runs, relative to the run folder. */
+  readonly baseline: string;
   readonly schedule: readonly Action[];
+  readonly ending: ScheduleEnding;
   /** In the order of `atMs`. */
   readonly requests: readonly RecordedRequest[];
   readonly grants: readonly RecordedGrant[];
   /** What the actions did. */
   readonly events: readonly TrialEvent[];
   readonly evidence: readonly Evidence[];
+  /** Before any instance ran again. Absent if the trial ended early. */
+  readonly result?: RunResult | undefined;
+  /** The instances that ran again, each with the invariants that were violated before it did. */
+  readonly reruns: readonly {
+    readonly instance: InstanceName;
+    readonly violated: readonly string[];
+  }[];
+  /** What the user's own invariants and the reads of the lock showed. */
+  readonly observed: readonly RecordedViolation[];
+  /** The invariants that those could have shown to be violated. */
+  readonly checked: readonly string[];
+}
+
+/** With the violations that the verdict found. */
+export interface TrialRecord extends TrialFacts {
   readonly violations: readonly RecordedViolation[];
-  /** The invariants that the trial could have violated. */
-  readonly exercised: readonly string[];
 }

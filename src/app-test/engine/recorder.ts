@@ -1,16 +1,17 @@
 /** Turns the exchanges and grants of a trial into plain data without values. */
-import { createHash } from 'node:crypto';
 import { maskName } from '../../proxy/mask.ts';
+import { createHash } from 'node:crypto';
 import { anyPointOf, pointOf, type Exchange } from '../instance/trace.ts';
-import { emptyTransactions, isTransactionControl } from '../instance/transactions.ts';
+import {
+  durableWrites,
+  effectOf,
+  emptyTransactions,
+  isTransactionControl,
+} from '../instance/transactions.ts';
 import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
 import { expires } from '../lock/grant.ts';
 import type { RecordedGrant, RecordedRequest, RequestRole } from './record.ts';
 import type { Scene } from './scene.ts';
-
-const tableName =
-  /\b(?:from|join|(?<!(?:for|key|do) )update|into|truncate) (?:only |ignore )?([^ (),;]+)/g;
-const commit = /(?:^|; ?)(?:commit|end)\b/i;
 
 type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;
 
@@ -67,8 +68,8 @@ export class RequestRecorder {
   }
 
   #valuesOf({ request }: Exchange): number | undefined {
-    const { text, payloads, records } = request;
-    if (!isApparentLock(text)) return undefined;
+    const { payloads, records } = request;
+    if (!isApparentLock(request)) return undefined;
     const hash = createHash('sha256');
     for (const part of payloads ?? records ?? []) hash.update(part);
     const digest = hash.digest('hex');
@@ -110,6 +111,7 @@ function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
     repliedMs: exchange.repliedMs,
     atMs: effectMs(exchange),
     reply: reply && { text: reply.text, status: reply.status, injected: reply.injected === true },
+    ...factsOf(exchange),
     lockEffect,
     connection: request.backendId,
     inTransaction: reply?.uncommitted,
@@ -120,10 +122,27 @@ function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
   };
 }
 
+function factsOf(
+  exchange: Exchange,
+): Pick<RecordedRequest, 'effect' | 'sql' | 'sessionLock' | 'apparentLock'> {
+  const { request } = exchange;
+  const { sql } = request;
+  return {
+    effect: request.effect === 'write' ? effectOf(exchange) : undefined,
+    sql: sql && { control: sql.control, changesSchema: sql.changesSchema, verbs: sql.verbs },
+    sessionLock: sql?.sessionLock,
+    apparentLock: isApparentRelease(request)
+      ? 'release'
+      : isApparentLock(request)
+        ? 'use'
+        : undefined,
+  };
+}
+
 /** A request that unblocks the other instance may be answered after that instance is. */
 function effectMs(exchange: Exchange): number {
   const { arrivedMs, sentMs = arrivedMs, repliedMs = sentMs, request } = exchange;
-  return isTransactionControl(exchange) || isApparentRelease(request.text) ? sentMs : repliedMs;
+  return isTransactionControl(exchange) || isApparentRelease(request) ? sentMs : repliedMs;
 }
 
 function roleOf(scene: Scene, exchange: Exchange): RequestRole {
@@ -134,16 +153,12 @@ function roleOf(scene: Scene, exchange: Exchange): RequestRole {
   return scene.isData(exchange) ? 'data' : 'lock';
 }
 
-function objectsOf(
-  { context, baseline }: Scene,
-  { channel, request }: Exchange,
-): readonly string[] {
-  if (context.environment.services.get(channel)?.sql !== undefined) {
-    const text = request.text.toLowerCase().replace(/["`]/g, '');
+function objectsOf({ baseline }: Scene, { request }: Exchange): readonly string[] {
+  const { sql, access } = request;
+  if (sql !== undefined)
     return [
-      ...new Set([...text.matchAll(tableName)].map(([, name = '']) => name.replace(/.*\./, ''))),
+      ...new Set([...(access?.writes ?? []).map(({ name }) => name), ...(access?.reads ?? [])]),
     ];
-  }
   const records = (request.records ?? []).filter((record) => !baseline.scope.includes(record));
   // A script that declares no keys has its arguments as records, and they may be values.
   return [...new Set(records.map((record) => maskName(record.replace(/^\d+:/, ''))))].filter(
@@ -153,33 +168,18 @@ function objectsOf(
 
 /** Follows the transactions of each connection. */
 function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Visibility> {
+  const durable = durableWrites(exchanges);
+  const snapshotsMs = new Map<string, number | undefined>();
   const result = new Map<Exchange, Visibility>();
-  const open = new Map<string, { writes: Exchange[]; snapshotMs?: number | undefined }>();
   for (const exchange of exchanges.filter(({ sentMs }) => sentMs !== undefined)) {
     const { channel, request, reply, sentMs } = exchange;
     const connection = `${channel} ${request.backendId ?? ''}`;
-    const transaction = open.get(connection) ?? { writes: [] };
-    if (hadEffect(exchange)) transaction.writes.push(exchange);
-    if (!isTransactionControl(exchange)) transaction.snapshotMs ??= sentMs;
-    result.set(exchange, { snapshotMs: transaction.snapshotMs });
-    if (staysOpen(exchange)) {
-      open.set(connection, transaction);
-      continue;
-    }
-    open.delete(connection);
-    if (reply?.status === 'rejected') continue;
-    const committedMs = effectMs(exchange);
-    for (const one of transaction.writes)
-      result.set(one, { snapshotMs: result.get(one)?.snapshotMs, committedMs });
+    const snapshotMs =
+      snapshotsMs.get(connection) ?? (isTransactionControl(exchange) ? undefined : sentMs);
+    const staysOpen = reply?.uncommitted === true && reply.committed === undefined;
+    snapshotsMs.set(connection, staysOpen ? snapshotMs : undefined);
+    const commit = durable.get(exchange)?.by;
+    result.set(exchange, { snapshotMs, committedMs: commit && effectMs(commit) });
   }
   return result;
-}
-
-function staysOpen({ request, reply }: Exchange): boolean {
-  return reply?.uncommitted === true && !commit.test(request.text);
-}
-
-/** A write without a reply may have had one. */
-function hadEffect({ request, reply }: Exchange): boolean {
-  return request.effect === 'write' && reply?.status !== 'rejected';
 }

@@ -2,6 +2,7 @@
  * Two triggers to one process. While the first is held, every new request belongs to the second.
  * Afterwards a proxy cannot tell them apart, so their order decides.
  */
+import type { Exchange } from '../instance/trace.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
@@ -21,16 +22,34 @@ export function separateTriggers(scene: Scene): void {
     answeredMs('A'),
     later.find(({ lockEffect }) => lockEffect === 'acquire')?.arrivedMs ?? Infinity,
   );
-  for (const exchange of later) {
-    if (exchange.arrivedMs >= fromMs || acquires.includes(exchange.signature)) exchange.actor = 'B';
+  const firstAnswerMs = Math.min(answeredMs('A'), answeredMs('B'));
+  const previous = new Map<string, Exchange>();
+  for (const exchange of gate.trace.exchanges) {
+    const { channel, request, arrivedMs, signature } = exchange;
+    const connection = `${channel} ${request.backendId ?? ''}`;
+    const before = previous.get(connection);
+    previous.set(connection, exchange);
+    if (arrivedMs <= resumedMs) continue;
+    // A transaction belongs to the trigger that began it.
+    const inherits = before?.reply?.uncommitted === true;
+    const isSecond = arrivedMs >= fromMs || acquires.includes(signature);
+    exchange.actor = inherits ? before.actor : isSecond ? 'B' : 'A';
+    exchange.actorUncertain = inherits ? before.actorUncertain === true : arrivedMs < firstAnswerMs;
   }
 }
 
-/** The tracker sees one owner. But A was held, so a release in that time came from B. */
+/**
+ * The tracker sees one owner. But A was held, so a release in that time came from B. A worker may have
+ * gone on beside its held request, so there it takes a release too many.
+ */
 export function secondTriggerViolations(scene: Scene): readonly RecordedViolation[] {
   if (!scene.sharesProcess) return [];
   const resumedMs = scene.instance('A').gate.hold?.toMs ?? Infinity;
-  return scene.execution.tracker.grantsToActor('A').flatMap(({ releasedBy: request, record }) => {
+  const { tracker, exchanges } = scene.execution;
+  const { triggerWaits, releases } = scene.baseline.profile;
+  const sent = exchanges.filter((one) => one.ordinal > 0 && releases.includes(one.signature));
+  if (!triggerWaits && sent.length <= tracker.grantsOf('A').length) return [];
+  return tracker.grantsToActor('A').flatMap(({ releasedBy: request, record }) => {
     if (request?.actor !== 'B' || request.arrivedMs > resumedMs) return [];
     const lock = scene.context.environment.store.nameOf(record);
     const text = `The second request to the process could release ${lock} for the first, because the lock does not tell them apart.`;

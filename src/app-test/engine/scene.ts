@@ -1,9 +1,9 @@
 /** What the parts of a `World` share: the instances of one trial, and what its actions have recorded. */
+import { isData } from './lock-model.ts';
 import { InternalError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Expiry, InstanceName, TrialEvent } from '../../domain/run/app-report.ts';
-import { isBusinessRequest } from '../baseline-checks.ts';
 import type { Baseline } from '../baseline.ts';
 import type { TestContext } from '../context.ts';
 import type { Instance } from '../instance/instance.ts';
@@ -80,14 +80,7 @@ export class Scene {
 
   /** Whether a request concerns more than a recognized lock. */
   isData(exchange: Exchange): boolean {
-    const { signature, lockEffect, tableUse, actor } = exchange;
-    const { scope, profile, lockNames } = this.baseline;
-    // The row of a job can be both its lease and its data.
-    if (tableUse !== undefined && lockNames.length > 0)
-      return tableUse.writesLease || tableUse.callsLock ? tableUse.business : !tableUse.namesLease;
-    const { acquires, releases } = profileFor(profile, actor);
-    if (lockEffect !== undefined || [...acquires, ...releases].includes(signature)) return false;
-    return lockNames.length === 0 || isBusinessRequest(exchange, scope);
+    return isData(exchange, this.baseline);
   }
 
   /** Whether a request may be an attempt to get a contested record. */

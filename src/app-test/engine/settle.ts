@@ -1,4 +1,5 @@
 /** Waits until a condition holds, or nothing more happens. */
+import { isLedAgain } from '../verdict/interruptions.ts';
 import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import type { Action, Condition } from './action.ts';
 import { DeadlockWatch } from './deadlock.ts';
@@ -45,6 +46,13 @@ export class Settler {
     takeover: ({ instance }) => this.#hasTakenOver(instance),
     works: async ({ instance }) => (await this.#isUnlocked(instance)) || this.#works(instance),
     unlocked: ({ instance }) => this.#isUnlocked(instance),
+    led: () => {
+      const { events, execution, baseline } = this.#scene;
+      const hasExited = execution.instances.every(({ program }) => program.closed);
+      return (
+        hasExited || isLedAgain({ events, requests: execution.exchanges }, baseline.leaderWork)
+      );
+    },
     finished: async ({ instance }) => {
       await this.#refresh();
       return this.#scene.isFinished(instance);

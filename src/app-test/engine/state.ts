@@ -43,6 +43,8 @@ export interface InstanceState {
   readonly answered: boolean;
   /** It exited with an error, or its trigger failed. */
   readonly failed: boolean;
+  /** An invariant of the user's is violated, and it may have skipped its work and said so. */
+  readonly gaveUp?: boolean;
   /** As of the latest wait for this instance. */
   readonly blockedBy?: BlockedBy | undefined;
   readonly locks: readonly HeldLock[];

@@ -1,4 +1,5 @@
 /** Recognizes what an instance is waiting for. */
+import { databaseLock } from './record.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
@@ -6,8 +7,6 @@ import type { Exchange } from '../instance/trace.ts';
 import { isApparentLock } from '../lock/apparent-locks.ts';
 import type { Scene } from './scene.ts';
 import type { BlockedBy } from './state.ts';
-
-export const databaseLock = "the other instance's database lock";
 
 /** A request that is repeated this often is a retry loop. */
 const attemptsOfWaiter = 3;
@@ -105,7 +104,7 @@ export class Waiting {
   /** Whether a statement that waits in the database is itself an acquire, which may time out. */
   async waitsForSessionLock(name: InstanceName): Promise<boolean> {
     const statement = await this.blockedStatement(name);
-    return statement !== undefined && isApparentLock(statement.request.text);
+    return statement !== undefined && isApparentLock(statement.request);
   }
 
   /** The failed acquires since it last did anything else, newest first. */
@@ -136,7 +135,7 @@ export class Waiting {
   #isAcquiring(name: InstanceName): boolean {
     return [...this.#scene.instance(name).gate.trace.inFlight].some(
       ({ actor, request, sentMs = Infinity }) =>
-        actor === name && performance.now() - sentMs > subscriberMs && isApparentLock(request.text),
+        actor === name && performance.now() - sentMs > subscriberMs && isApparentLock(request),
     );
   }
 
@@ -147,7 +146,7 @@ export class Waiting {
     return (
       latest.length > 0 &&
       latest.every(
-        ({ signature, ordinal }) => ordinal > Math.max(1, requests.get(signature)?.count ?? 0),
+        ({ signature, ordinal }) => ordinal > Math.max(1, requests.get(signature) ?? 0),
       ) &&
       latest.some(({ ordinal }) => ordinal >= attemptsOfWaiter)
     );

@@ -9,11 +9,11 @@ import type { HeldMessage } from './gate.ts';
 import { disturbanceOf, expire, judgeVacancy } from './leases.ts';
 import { crash, pause, stop } from './process-faults.ts';
 import { cut, deliver, fail, loseReply, noteHold } from './proxy-faults.ts';
-import type { RecordedRequest, RecordedViolation, TrialRecord } from './record.ts';
+import type { RecordedRequest, RecordedViolation, TrialFacts } from './record.ts';
 import { recordedGrants, RequestRecorder } from './recorder.ts';
 import { secondTriggerViolations, separateTriggers } from './same-process.ts';
 import type { Scene } from './scene.ts';
-import { serialViolations } from './serial-check.ts';
+import { TrialResult } from './trial-result.ts';
 import { ServerFaults } from './server-faults.ts';
 import { Settler } from './settle.ts';
 import type { InstanceState, BlockedBy, WorldState } from './state.ts';
@@ -33,11 +33,13 @@ export class World {
   blocked: string | undefined;
   /** When B had acquired a contested record, as of that check. */
   takeoverMs: number | undefined;
+  readonly result: TrialResult;
   readonly #scene: Scene;
   readonly #options: WorldOptions;
   readonly #settler: Settler;
   readonly #servers: ServerFaults;
   readonly #recorder: RequestRecorder;
+  readonly #reruns: TrialFacts['reruns'][number][] = [];
   readonly #schedule: Action[] = [];
   readonly #obstacles = new Map<InstanceName, BlockedBy | undefined>();
   readonly #notedHolds = new Set<HeldMessage>();
@@ -85,6 +87,7 @@ export class World {
   constructor(scene: Scene, options: WorldOptions) {
     this.#scene = scene;
     this.#options = options;
+    this.result = new TrialResult(scene);
     this.#settler = new Settler(scene);
     this.#servers = new ServerFaults(scene);
     scene.execution.completion.isFaultFree = scene.fault === 'overlap';
@@ -100,16 +103,21 @@ export class World {
   }
 
   /** Times are from `performance.now()`. */
-  record(): TrialRecord {
+  record(): Omit<TrialFacts, 'ending'> {
     const scene = this.#scene;
     return {
+      fault: scene.fault,
+      oneProcess: scene.sharesProcess,
+      baseline: this.result.basis.file,
       schedule: this.#schedule,
       requests: this.#recorder.requests(),
       grants: recordedGrants(scene),
       events: scene.events,
       evidence: scene.evidence,
-      violations: this.#allViolations(),
-      exercised: [...scene.checked],
+      result: this.result.recorded,
+      reruns: this.#reruns,
+      observed: this.#allViolations(),
+      checked: [...scene.checked],
     };
   }
 
@@ -183,23 +191,21 @@ export class World {
 
   async #checkAfter(): Promise<void> {
     const { context, execution, baseline } = this.#scene;
-    if (!this.#schedule.some(({ type }) => type === 'rerun')) {
+    const isFirst = this.#reruns.length === 0;
+    if (isFirst) {
       this.#disturbance = disturbanceOf(this.#scene);
       separateTriggers(this.#scene);
+      this.result.recordOperations();
     }
-    // It shows how the instances ended before they are stopped.
-    const state = this.#state();
-    // These stay reported if `serial` is inconclusive.
-    const declared = await checkFinalState(context, execution, baseline);
-    this.#violations.after = declared;
-    this.#violations.after = [...declared, ...(await serialViolations(this.#scene, state))];
+    this.#violations.after = await checkFinalState(context, execution, baseline);
+    if (isFirst) await this.result.recordData(this.#violations.after);
     this.#markChecked('after');
   }
 
   #markChecked(time: 'during' | 'after'): void {
     for (const invariant of this.#scene.context.file.invariants) {
       const { when = ['after'] } = invariant.sql ?? invariant.command ?? invariant.http ?? {};
-      if (when.includes(time) && invariant.serial === undefined)
+      if (when.includes(time) && (invariant.serial ?? invariant['no-errors']) === undefined)
         this.#scene.checked.add(appInvariantName(invariant));
     }
   }
@@ -207,6 +213,10 @@ export class World {
   async #rerun(name: InstanceName): Promise<void> {
     const { execution, baseline } = this.#scene;
     await execution.stop();
+    this.#reruns.push({
+      instance: name,
+      violated: this.#violations.after.map(({ invariant }) => invariant),
+    });
     this.#violations.after = [];
     for (const owner of ['A', 'B'] as const) {
       const records = execution.tracker.heldBy(owner).map(({ record }) => record);
@@ -270,6 +280,7 @@ export class World {
       exited: program.closed,
       answered: triggers.get(name) !== undefined,
       failed: triggers.get(name)?.ok === false || (program.exitCode ?? 0) !== 0,
+      gaveUp: this.result.gaveUp.includes(name),
       blockedBy: this.#obstacles.get(name),
       locks: this.#locksOf(name),
       requests: requests.filter((request) => request.instance === name),

@@ -12,21 +12,24 @@ export interface Explanation {
 /** Of a batch, only the first requests are marked. */
 const maxDuplicates = 4;
 
-export function explain(record: TrialRecord, sameProcess: boolean): Explanation {
+export function explain(record: TrialRecord): Explanation {
   const concernsData = record.violations.some(({ kind }) => kind !== 'lock');
-  const diagnosis = concernsData ? analyzeCause(record, sameProcess) : undefined;
+  const diagnosis = concernsData ? analyzeCause(record, record.oneProcess) : undefined;
   const conflictsMs = [
     ...(diagnosis?.stepsMs ?? []),
     ...record.violations.flatMap(({ requestsMs = [] }) => requestsMs.slice(0, maxDuplicates)),
     ...record.violations.flatMap((violation) => lockStepsMs(violation, record)),
   ];
   return {
-    violations: record.violations.map(({ invariant, kind, detail, rows, differences, cause }) => ({
-      ...{ invariant, kind, detail },
-      ...(rows && { rows }),
-      ...(differences && { differences }),
-      cause: kind === 'lock' ? cause : diagnosis?.cause,
-    })),
+    violations: record.violations.map(
+      ({ invariant, kind, detail, rows, differences, ignore, cause }) => ({
+        ...{ invariant, kind, detail },
+        ...(rows && { rows }),
+        ...(differences && { differences }),
+        ...(ignore && { ignore }),
+        cause: kind === 'lock' ? cause : diagnosis?.cause,
+      }),
+    ),
     steps: stepsOf(record, new Set(conflictsMs.filter((atMs) => atMs !== undefined))),
   };
 }

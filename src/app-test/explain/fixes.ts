@@ -1,7 +1,7 @@
 /** The fix for each cause. Each has a section in docs/fixing-violations.md. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { CauseCode, Violation } from '../../domain/run/app-report.ts';
-import { isHttpWrite } from '../serial/invariant.ts';
+import { isHttpWrite } from '../verdict/serial-findings.ts';
 import { strategies } from '../strategies/registry.ts';
 
 type Fix = readonly [section: string, text: string];

@@ -1,7 +1,6 @@
 /** Finds the requests of two instances that conflict. */
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
-import { isApparentLock } from '../lock/apparent-locks.ts';
 
 export type Write = RecordedRequest & { readonly sentMs: number; readonly committedMs: number };
 
@@ -24,7 +23,7 @@ export function findRaces({ requests }: TrialRecord): readonly Race[] {
   const dataOf = (name: InstanceName): readonly RecordedRequest[] =>
     requests
       .filter(({ instance, role, rerun }) => instance === name && role === 'data' && rerun !== true)
-      .filter(({ text, sentMs }) => sentMs !== undefined && !isApparentLock(text))
+      .filter(({ apparentLock, sentMs }) => sentMs !== undefined && apparentLock === undefined)
       .slice(0, maxRequests);
   return (['A', 'B'] as const).flatMap((name) => {
     const [own, other] = [dataOf(name), dataOf(otherInstance(name))];

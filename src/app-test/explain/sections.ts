@@ -1,8 +1,6 @@
 /** The times during which an instance held a lock, or seemed to. */
 import type { ViolationCause, InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedGrant, RecordedRequest, TrialRecord } from '../engine/record.ts';
-import { isSchemaChange } from '../instance/profile.ts';
-import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
 
 export interface Section extends RecordedGrant {
   /** Set if the section is inferred from the text of requests: its acquire. */
@@ -17,18 +15,20 @@ export function sectionsOf(
   const own = requests.filter(({ instance, rerun }) => instance === name && rerun !== true);
   const uses = own.filter((one) => isLockWrite(one) && one.reply?.status === 'accepted');
   const firstWriteMs = own.find(
-    (one) => one.role === 'data' && one.writes && !isLockWrite(one) && !isSchemaChange(one.text),
+    (one) =>
+      one.role === 'data' && one.writes && !isLockWrite(one) && one.sql?.changesSchema !== true,
   )?.atMs;
   const acquire = uses.findLast(
-    ({ text, atMs }) => !isApparentRelease(text) && atMs < (firstWriteMs ?? Infinity),
+    ({ apparentLock, atMs }) => apparentLock !== 'release' && atMs < (firstWriteMs ?? Infinity),
   );
   if (acquire === undefined) return [];
-  const release = /_xact_/i.test(acquire.text)
-    ? own.find(
-        (one) =>
-          one.atMs >= acquire.atMs && one.connection === acquire.connection && !one.inTransaction,
-      )
-    : uses.find(({ atMs, signature }) => atMs > acquire.atMs && signature !== acquire.signature);
+  const release =
+    acquire.sessionLock?.endsWithTransaction === true
+      ? own.find(
+          (one) =>
+            one.atMs >= acquire.atMs && one.connection === acquire.connection && !one.inTransaction,
+        )
+      : uses.find(({ atMs, signature }) => atMs > acquire.atMs && signature !== acquire.signature);
   const end = release && ({ toMs: release.atMs, end: 'released' } as const);
   return [{ instance: name, name: 'its lock', fromMs: acquire.atMs, ...end, apparent: acquire }];
 }
@@ -36,7 +36,8 @@ export function sectionsOf(
 /** Two reads of an apparent lock, followed by the same successful write from each instance. */
 export function checkThenSet({ requests }: TrialRecord): readonly RecordedRequest[] {
   const uses = requests.filter(
-    ({ role, text, rerun }) => role === 'data' && rerun !== true && isApparentLock(text),
+    ({ role, apparentLock, rerun }) =>
+      role === 'data' && rerun !== true && apparentLock !== undefined,
   );
   const writes = uses.filter((one) => one.writes && one.reply?.status === 'accepted');
   for (const [index, first] of writes.entries()) {
@@ -53,8 +54,8 @@ export function checkThenSet({ requests }: TrialRecord): readonly RecordedReques
   return [];
 }
 
-export function isLockWrite({ role, writes, text }: RecordedRequest): boolean {
-  return writes && (role === 'lock' || (role === 'data' && isApparentLock(text)));
+export function isLockWrite({ role, writes, apparentLock }: RecordedRequest): boolean {
+  return writes && (role === 'lock' || (role === 'data' && apparentLock !== undefined));
 }
 
 export function heldAt(sections: readonly Section[], atMs: number): readonly Section[] {
@@ -67,7 +68,7 @@ export function whyNotExcluded(
   b: RecordedRequest,
   sameProcess: boolean,
 ): ViolationCause {
-  const isComparable = a.signature === b.signature && !/(?:^|; )(?:insert|update) /i.test(a.text);
+  const isComparable = a.signature === b.signature && (a.sql?.verbs ?? []).length === 0;
   if (isComparable && a.values !== b.values) {
     const text =
       'The instances held different locks: they sent the same acquire with different keys.';
@@ -78,7 +79,7 @@ export function whyNotExcluded(
       'Both requests took the lock on one pooled connection, and a session may take its own lock again.';
     return { code: 'shared-owner', text };
   }
-  if (isComparable && /_try_(?!.*shared)|get_lock/i.test(a.text)) {
+  if (isComparable && a.sessionLock?.action === 'try') {
     const { instance } = a.atMs > b.atMs ? a : b;
     const text = `${instance} wrote without the lock: it ignored the result of an acquire while the other held the same key.`;
     return { code: 'ignored-failed-acquire', text };

@@ -62,8 +62,8 @@ function isOwnStep({ role, lockEffect, reply }: RecordedRequest, { grants }: Tri
   return role !== 'setup' && role !== 'timer' && !isGrant && reply?.injected !== true;
 }
 
-function isWrite({ role, writes, text }: RecordedRequest): boolean {
-  return (role === 'data' && writes) || /^(?:commit|rollback)/i.test(text);
+function isWrite({ role, writes, sql }: RecordedRequest): boolean {
+  return (role === 'data' && writes) || sql?.control === 'end';
 }
 
 function requestLine(request: RecordedRequest, showsWrites: boolean): Line {

@@ -1,4 +1,5 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
+import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { appFaultChoices, appFaultNames } from '../../domain/run/app-faults.ts';
@@ -146,7 +147,15 @@ const invariant = z.strictObject({
       ignore: z
         .array(text)
         .default([])
-        .describe('Tables, columns (TABLE.COLUMN), Redis keys or HTTP paths. Globs are allowed.'),
+        .describe(
+          'Tables, columns (TABLE.COLUMN), Redis keys, HTTP paths, response or response.FIELD. Globs are allowed.',
+        ),
+      bodies: z
+        .boolean()
+        .optional()
+        .describe(
+          'A different body of an operation that writes is a violation, and not only a warning.',
+        ),
       under: z
         .array(z.enum(appFaultNames))
         .min(1)
@@ -154,7 +163,15 @@ const invariant = z.strictObject({
         .describe('The faults under which it is checked.'),
     })
     .optional()
-    .describe('Concurrent runs must leave the same data as runs one after the other.'),
+    .describe(
+      'Concurrent runs must leave the same data, and tell their callers the same, as runs one after the other.',
+    ),
+  'no-errors': z
+    .strictObject({ name })
+    .optional()
+    .describe(
+      'Concurrent runs must not end with a 500, a crash or a failing exit code that serial runs lack.',
+    ),
 });
 export type Invariant = z.infer<typeof invariant>;
 
@@ -291,7 +308,7 @@ const baseShape = z.strictObject({
     .default([])
     .describe('Runs before every trial.'),
   invariants: z
-    .array(oneOf(invariant, 'sql', 'command', 'http', 'at-most-once', 'serial'))
+    .array(oneOf(invariant, 'sql', 'command', 'http', 'at-most-once', 'serial', 'no-errors'))
     .default([]),
 });
 export type AppSpec = z.infer<typeof baseShape>;
@@ -313,7 +330,16 @@ export function allSteps({ prepare, setup }: Pick<AppSpec, 'prepare' | 'setup'>)
 }
 
 export function appInvariantName(one: Invariant): string {
-  return (one.sql ?? one.command ?? one.http ?? one['at-most-once'] ?? one.serial)?.name ?? '';
+  return (
+    (one.sql ?? one.command ?? one.http ?? one['at-most-once'] ?? one.serial ?? one['no-errors'])
+      ?.name ?? ''
+  );
+}
+
+export function serialRules({ invariants }: Pick<AppSpec, 'invariants'>): readonly SerialRule[] {
+  return invariants.flatMap(({ serial }) =>
+    serial === undefined ? [] : { ...serial, bodies: serial.bodies ?? false },
+  );
 }
 
 /** The declared invariants, then the built-in ones. */

@@ -90,9 +90,19 @@ export interface ActionResult {
   readonly ok: boolean;
   /** Such as `status 503`, `ECONNREFUSED` or `exit code 1`. */
   readonly text: string;
-  /** The beginning of an HTTP response. It may contain credentials. */
-  readonly body?: string;
+  readonly exitCode?: number | undefined;
+  readonly response?: HttpResponse;
 }
+
+/** It may contain credentials. */
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: http.IncomingHttpHeaders;
+  /** At most `maxBodyChars`. */
+  readonly body: string;
+}
+
+export const maxBodyChars = 1024 ** 2;
 
 /** Has no timeout, because the service may be paused for a whole lease. `context.signal` ends it. */
 export async function runAction(
@@ -102,11 +112,11 @@ export async function runAction(
 ): Promise<ActionResult> {
   if (action.command !== undefined) {
     const { exitCode, summary } = await runToEnd(context, action.command, variables, Infinity);
-    return { ok: exitCode === 0, text: summary };
+    return { ok: exitCode === 0, text: summary, exitCode };
   }
   try {
-    const { status, body } = await send(action, variables, context.signal);
-    return { ok: status < 400, text: `status ${status}`, body };
+    const response = await send(action, variables, context.signal);
+    return { ok: response.status < 400, text: `status ${response.status}`, response };
   } catch (error) {
     return { ok: false, text: systemCode(error, 'request failed') };
   }
@@ -140,7 +150,7 @@ function send(
   { http: url = '', method, headers, body = '' }: AppAction,
   variables: Variables,
   signal: AbortSignal,
-): Promise<{ status: number; body: string }> {
+): Promise<HttpResponse> {
   const address = new URL(expand(url, variables));
   const contentType = /^\s*[[{]/.test(body) ? { 'content-type': 'application/json' } : {};
   const options = {
@@ -153,9 +163,11 @@ function send(
     (address.protocol === 'https:' ? https : http)
       .request(address, options, (response) => {
         let start = '';
-        response.setEncoding('utf8').on('data', (text: string) => (start ||= text));
+        response.setEncoding('utf8').on('data', (text: string) => {
+          if (start.length < maxBodyChars) start = (start + text).slice(0, maxBodyChars);
+        });
         response.on('close', () => {
-          resolve({ status: response.statusCode ?? 0, body: start });
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, body: start });
         });
       })
       .on('error', reject)

@@ -1,4 +1,5 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
+import { requestedLeaseMs } from '../record/requested-lease.ts';
 import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Instance } from './instance.ts';
@@ -37,18 +38,10 @@ export interface TimingProfile {
   readonly consumesQueue?: boolean;
   /** Set for a service without a trigger that releases no lock. */
   readonly routine?: Routine | undefined;
-  /** The requests of its work, by signature. */
-  readonly requests: ReadonlyMap<string, UsualRequest>;
+  /** How often its work has each request, by signature. */
+  readonly requests: ReadonlyMap<string, number>;
   /** Set if B has its own command, environment or trigger. */
   readonly b?: TimingProfile;
-}
-
-export interface UsualRequest {
-  readonly count: number;
-  /** The text of the first reply. */
-  readonly reply: string | undefined;
-  /** The program takes a lock, and never sends this request afterwards. */
-  readonly beforeLock: boolean;
 }
 
 const settlingMs = 2000;
@@ -90,24 +83,11 @@ export function profileOf(instance: Instance, grants: readonly InstanceGrant[]):
     writesAtStartup: exchanges.some(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
-    changesSchema: work.some(({ request }) => isSchemaChange(request.text)),
+    changesSchema: work.some(({ request }) => request.sql?.changesSchema),
     triggerWaits: returnedAfter(instance, releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,
-    requests: usualRequests(work, grants[0]?.fromMs ?? 0),
+    requests: new Map(work.map(({ signature, ordinal }) => [signature, ordinal])),
   };
-}
-
-/** Rounds up, because a TTL is read a moment after it was set. */
-export function requestedLeaseMs(ttlMs: number): number {
-  const roundUp = (stepMs: number): number => Math.ceil(ttlMs / stepMs) * stepMs;
-  if (ttlMs > 900) return roundUp(100);
-  // A rounder value is more likely, but only if the delay of the read explains the difference.
-  const maxDelayMs = Math.min(40, ttlMs / 6);
-  return [100, 50].map(roundUp).find((ms) => ms - ttlMs <= maxDelayMs) ?? roundUp(10);
-}
-
-export function isSchemaChange(statement: string): boolean {
-  return /(?:^|; )(?:create|alter|drop|rename) (?!\/)/i.test(statement);
 }
 
 /** A request that must be sent again, as after NOSCRIPT, has only prepared the next attempt. */
@@ -157,16 +137,4 @@ function endOf(grants: readonly InstanceGrant[]): TimingProfile['ends'] {
   const expiries = grants.map(({ entry }) => entry.expiry);
   if (expiries.includes('server')) return 'unknown-lease';
   return expiries.includes('connection') ? 'with-session' : undefined;
-}
-
-function usualRequests(work: readonly Exchange[], acquiredMs: number): TimingProfile['requests'] {
-  const requests = new Map<string, UsualRequest>();
-  for (const { signature, ordinal, reply, arrivedMs } of work) {
-    requests.set(signature, {
-      count: ordinal,
-      reply: requests.get(signature)?.reply ?? reply?.text,
-      beforeLock: arrivedMs < acquiredMs,
-    });
-  }
-  return requests;
 }

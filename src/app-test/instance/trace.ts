@@ -1,4 +1,5 @@
 /** The requests of one instance. All times are from `performance.now()`. */
+import type { WriteEffect } from '../../proxy/facts.ts';
 import { createHash } from 'node:crypto';
 import type { InstanceName, LockEffect, PausePoint } from '../../domain/run/app-report.ts';
 import type { WireReply, WireRequest } from '../../proxy/wire.ts';
@@ -26,6 +27,10 @@ export interface Exchange {
   sentMs?: number;
   repliedMs?: number;
   reply?: WireReply | undefined;
+  /** What the server showed that it did, where the reply leaves that open. */
+  effect?: WriteEffect;
+  /** It may as well have been sent for the other trigger to its process. */
+  actorUncertain?: boolean;
   lockEffect?: LockEffect;
   /** The record of a lock that it addressed while the other actor held it. */
   busyRecord?: string | undefined;
@@ -69,6 +74,7 @@ function numberedPoint(
     occurrence,
     writes: request.effect === 'write',
     lockEffect,
+    ...(request.sql?.control === 'begin' && { begins: true }),
   };
 }
 

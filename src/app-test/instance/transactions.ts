@@ -1,16 +1,10 @@
-/** The statements that only begin and end database transactions. */
+/** Follows the requests of an instance through their transactions. */
+import type { WriteEffect } from '../../proxy/facts.ts';
+import type { WireRequest } from '../../proxy/wire.ts';
 import type { Exchange } from './trace.ts';
 
-const control =
-  /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate|sync)\b[^;]*$/i;
-
 export function isTransactionControl({ request }: Exchange): boolean {
-  return request.transactional === true && control.test(request.text);
-}
-
-/** Holding an instance before such a statement equals holding it before the next one. */
-export function onlyBegins(statement: string): boolean {
-  return /^(?:begin|start transaction)\b(?!.*snapshot)[^;]*$/i.test(statement);
+  return request.sql?.control !== undefined;
 }
 
 /** The statements of transactions that ended without any work. An ORM sends them as it connects. */
@@ -30,4 +24,43 @@ export function emptyTransactions(exchanges: readonly Exchange[]): ReadonlySet<E
       for (const one of statements) empty.add(one);
   }
   return empty;
+}
+
+/** What a request did to the data, before any rollback. */
+export function effectOf({ request, reply, sentMs, effect }: Exchange): WriteEffect {
+  if (sentMs === undefined || request.effect !== 'write') return 'wrote-nothing';
+  if (reply !== undefined)
+    return effect ?? reply.effect ?? (reply.status === 'accepted' ? 'wrote' : 'wrote-nothing');
+  // A request that is still waiting for another client has taken nothing.
+  return request.blocking === true || request.transactional === true ? 'wrote-nothing' : 'unknown';
+}
+
+export interface DurableWrite {
+  readonly effect: 'wrote' | 'unknown';
+  /** The request that committed it, or may have. */
+  readonly by: Exchange;
+}
+
+/** The writes that were not rolled back. */
+export function durableWrites(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, DurableWrite> {
+  const durable = new Map<Exchange, DurableWrite>();
+  const open = new Map<string, Map<WireRequest, Exchange>>();
+  for (const exchange of exchanges.filter(({ sentMs }) => sentMs !== undefined)) {
+    const { channel, request, reply } = exchange;
+    const connection = `${channel} ${request.backendId ?? ''}`;
+    const writes = open.get(connection) ?? new Map<WireRequest, Exchange>();
+    writes.set(request, exchange);
+    const isAnswered = reply !== undefined && request.backendId !== undefined;
+    // Without a reply, only a request that ends its transaction can have committed it.
+    const mayCommit = writes.size === 1 || request.sql?.control === 'end';
+    for (const one of isAnswered ? (reply.committed ?? []) : mayCommit ? writes.keys() : []) {
+      const write = writes.get(one);
+      const effect = write === undefined ? 'wrote-nothing' : effectOf(write);
+      if (write !== undefined && effect !== 'wrote-nothing')
+        durable.set(write, { effect: reply === undefined ? 'unknown' : effect, by: exchange });
+    }
+    if (reply?.uncommitted === true) open.set(connection, writes);
+    else open.delete(connection);
+  }
+  return durable;
 }

@@ -2,19 +2,18 @@
  * Requests that seem to use a lock which the tracker does not follow, such as a session lock in a
  * database. This is a guess from their text, so it never causes a violation.
  */
+import type { WireRequest } from '../../proxy/wire.ts';
 import { stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
-
-/** The part of a statement that names functions and tables, rather than columns or row locks. */
-const sqlNames = /\w+(?= ?\()|(?<=\b(?:from|update|into) )[^ (;]+/gi;
 
 /** The commands of a Redis transaction, and the digest of a script. */
 const notKey = /^(?:[A-Z]+|[\da-f]{8})$/;
 
-export function isApparentLock(text: string): boolean {
-  // A driver may send BEGIN in the same request.
-  if (/(?:^|; )(?:select|with|insert|update|delete|do|call) /i.test(text))
-    return (text.match(sqlNames) ?? []).some(isLockName);
+export function isApparentLock({ text, sql, access }: WireRequest): boolean {
+  if (sql !== undefined) {
+    const tables = [...(access?.reads ?? []), ...(access?.writes ?? []).map(({ name }) => name)];
+    return !sql.changesSchema && [...sql.calls, ...tables].some(isLockName);
+  }
   // A script may check the lock and write data in one step.
   const keys = text
     .split(/[ (),]+/)
@@ -23,8 +22,13 @@ export function isApparentLock(text: string): boolean {
 }
 
 /** Whether a request for an apparent lock gives it up. */
-export function isApparentRelease(text: string): boolean {
-  return /unlock|release|(?:^|; )(?:del|delete|unlink)\b/i.test(text) && isApparentLock(text);
+export function isApparentRelease(request: WireRequest): boolean {
+  const words =
+    request.sql === undefined ? [request.text] : [...request.sql.calls, ...request.sql.verbs];
+  return (
+    words.some((word) => /unlock|release|^(?:del|delete|unlink)\b/i.test(word)) &&
+    isApparentLock(request)
+  );
 }
 
 function isLockName(name: string): boolean {

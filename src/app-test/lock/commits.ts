@@ -41,7 +41,7 @@ export class CommitLog {
 
   /** @param replied resolves when `exchange.reply` is set */
   follow(exchange: Exchange, replied: Promise<void>): Promise<void> {
-    exchange.tableUse = this.#tables.useOf(exchange.request.text);
+    exchange.tableUse = this.#tables.useOf(exchange.request);
     this.#callsLocks ||= exchange.tableUse.callsLock;
     if (exchange.request.effect !== 'write') return replied;
     const recorded = replied.then(() => {
@@ -83,7 +83,7 @@ export class CommitLog {
     const { request, reply } = exchange;
     const statements = this.#open.get(request.backendId) ?? [];
     statements.push(exchange);
-    if (reply?.uncommitted === true && !/(?:^|; ?)commit\b/i.test(request.text)) {
+    if (reply?.uncommitted === true && reply.committed === undefined) {
       this.#open.set(request.backendId, statements);
       return;
     }

@@ -145,8 +145,12 @@ export class KeptProcesses implements ProcessPool {
       return false;
     if (!behavesAsNew(name, instance.gate.trace.exchanges, baseline)) return false;
     // A value in its memory can change what it writes, and not how.
-    if (serialRuns.count(name) < 2) return true;
-    return serialRuns.differences(await execution.readData(), [name], () => false).length === 0;
+    const { basis } = serialRuns;
+    const state = await execution.readData(false);
+    if (state === undefined || basis.reference.alone(name).length < 2) return true;
+    const changes = basis.changesOf(state, serialRuns.newEncoder());
+    const times = { fromEpochMs: execution.fromEpochMs, toEpochMs: Date.now() };
+    return basis.reference.hasData({ ...times, operations: {}, changes }, [name], () => true);
   }
 
   /** If that fails, the trial starts its own processes, and reports the cause. */

@@ -1,5 +1,5 @@
 /** `crash`: A is killed before or after a request, its lease ends, and B redoes the work. */
-import { neverExpires, noTakeover, passed, pointNotReached, shutOut } from './outcomes.ts';
+import { neverExpires, noTakeover, passed, pointNotReached } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, takeOver } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
@@ -32,5 +32,5 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   if (taken.unexpired === 'no-expiry') return neverExpires;
   const end = yield* conclude(program);
   if (heldLock && !taken.takeover) return noTakeover(taken, end);
-  return shutOut(end, program) ?? passed;
+  return passed;
 }

@@ -3,7 +3,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import { pointText } from '../../domain/run/app-report.ts';
 import type { RecordedRequest } from '../engine/record.ts';
 import type { HeldLock, InstanceState, WorldState } from '../engine/state.ts';
-import { neverExpires, notReached, passed, pointNotReached, shutOut } from './outcomes.ts';
+import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import { before, beginB, conclude, recover, requireProof, runTo, succeed, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
@@ -34,7 +34,8 @@ function* thenB(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> 
   const isLeader =
     program.profile.keepsLock && state.A.locks.length > 0 && !hasQuit(state, program);
   if (!isLeader && (yield* succeed(state)).unexpired === 'no-expiry') return neverExpires;
-  return { ...found, ...(shutOut(yield* conclude(program), program) ?? passed) };
+  yield* conclude(program);
+  return { ...found, ...passed };
 }
 
 function* betweenWrites(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
@@ -48,7 +49,7 @@ function* betweenWrites(plan: TrialPlan, program: ProgramFacts): Script<Strategy
   const turn = yield { type: 'check', instance: 'B', when: 'during' };
   const end = yield* takeTurns(turn, program);
   const overlapped = { ...passed, evidence: ranMeanwhile(turn) };
-  return notInterleaved(turn, end, program) ?? shutOut(end, program) ?? overlapped;
+  return notInterleaved(turn, end, program) ?? overlapped;
 }
 
 /** A program cannot be expected to release a lock if the request that failed was the release. */

@@ -1,7 +1,7 @@
 /** `lose-reply`: the server executes a request, and A's connection closes before the reply. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { WorldState } from '../engine/state.ts';
-import { neverExpires, pairNotReached, passed, pointNotReached, shutOut } from './outcomes.ts';
+import { neverExpires, pairNotReached, passed, pointNotReached } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import {
   conclude,
@@ -44,7 +44,8 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   // The baseline did not run B after a program that keeps its lock either.
   const isLeader = program.profile.keepsLock && state.A.locks.length > 0;
   if (!isLeader && (yield* succeed(state)).unexpired === 'no-expiry') return neverExpires;
-  return shutOut(yield* conclude(program), program) ?? passed;
+  yield* conclude(program);
+  return passed;
 }
 
 /** B takes the lock before A can retry. One pair shows whether the retry deletes the lock of B. */

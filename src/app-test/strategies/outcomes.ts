@@ -3,7 +3,6 @@ import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-
 import type { WorldState } from '../engine/state.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import { isSamePoint } from '../points.ts';
-import { isShutOut } from './gave-up.ts';
 import type { StrategyResult, ProgramFacts, TrialPlan } from './strategy.ts';
 
 export const passed: StrategyResult = { outcome: 'passed' };
@@ -86,11 +85,4 @@ export function undelivered(
     `${lost.text} was not delivered: "${lost.channel}" closed the connection while fencepost delayed the request`,
     'Raise the idle timeouts of that server for the test.',
   );
-}
-
-/** After A was interrupted, the work may only be waiting for a lease that fencepost cannot see. */
-export function shutOut(end: WorldState, program: ProgramFacts): StrategyResult | undefined {
-  if (end.violated.length === 0 || !isShutOut(end, program)) return undefined;
-  const note = 'A seems to have left a lock that fencepost does not follow, so B could not run';
-  return { ...notReached(note), invalid: 'unknown-lock' };
 }

@@ -2,8 +2,6 @@
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, WorldState } from '../engine/state.ts';
-import { onlyBegins } from '../instance/transactions.ts';
-import { isApparentLock } from '../lock/apparent-locks.ts';
 import { priority } from '../points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
@@ -78,8 +76,8 @@ function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Strateg
 
 /** With equal instances, the pairs of the first point are the single trials with A and B swapped. */
 function hasPairs({ point }: TrialPlan, { anyPoints, profile }: ProgramFacts): boolean {
-  const first = anyPoints.find(({ request }) => !onlyBegins(request));
-  return !onlyBegins(point.request) && (point.id !== first?.id || profile.b !== undefined);
+  const first = anyPoints.find(({ begins }) => begins !== true);
+  return point.begins !== true && (point.id !== first?.id || profile.b !== undefined);
 }
 
 function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
@@ -113,18 +111,17 @@ function leaseKept({ A }: WorldState): readonly Evidence[] {
 
 function busyOutcome({ blockedBy, requests }: InstanceState): StrategyResult['busy'] {
   // A wait for a row lock has no timeout worth testing, but a wait for a session lock may.
-  const waitsForRow =
-    blockedBy?.kind === 'database' && !isApparentLock(requests.at(-1)?.text ?? '');
+  const waitsForRow = blockedBy?.kind === 'database' && requests.at(-1)?.apparentLock === undefined;
   if (blockedBy !== undefined && !waitsForRow) return 'waited';
   const attempt = requests.findIndex(
-    ({ busyLock, text, anyPoint }) =>
-      busyLock !== undefined || isApparentLock(text) || anyPoint?.occurrence === 2,
+    ({ busyLock, apparentLock, anyPoint }) =>
+      busyLock !== undefined || apparentLock !== undefined || anyPoint?.occurrence === 2,
   );
   const usedData = requests
     .slice(attempt + 1)
     .some(
-      ({ role, text, signature }) =>
-        role === 'data' && !isApparentLock(text) && signature !== requests[attempt]?.signature,
+      ({ role, apparentLock, signature }) =>
+        role === 'data' && apparentLock === undefined && signature !== requests[attempt]?.signature,
     );
   return usedData ? 'used-data' : 'left';
 }

@@ -2,7 +2,6 @@
 import type { PausePoint, TrialReport } from '../../domain/run/app-report.ts';
 import type { RecordedRequest } from '../engine/record.ts';
 import type { WorldState } from '../engine/state.ts';
-import { onlyBegins } from '../instance/transactions.ts';
 import { selectPoints } from '../points.ts';
 import type { FinishedTrial, ProgramFacts, TrialPlan } from './strategy.ts';
 
@@ -26,11 +25,11 @@ export function anyPointsOf(requests: readonly RecordedRequest[]): readonly Paus
   const candidates = inOrder(requests).filter(({ role, idle }) => !idle && role !== 'timer');
   const isUseful = ({ id }: PausePoint): boolean =>
     candidates.some(
-      ({ role, text, lockEffect, busyLock, anyPoint }) =>
+      ({ role, lockEffect, busyLock, anyPoint }) =>
         anyPoint?.id === id &&
         role !== 'setup' &&
         lockEffect !== 'renew' &&
-        !onlyBegins(text) &&
+        anyPoint.begins !== true &&
         (busyLock === undefined || anyPoint.occurrence === 1),
     );
   return selectPoints([candidates.flatMap(({ anyPoint }) => anyPoint ?? [])]).points.filter(

@@ -3,7 +3,6 @@ import { pointText, type InstanceName, type PausePoint } from '../../domain/run/
 import type { Action, Breakpoint, Condition } from '../engine/action.ts';
 import type { WorldState } from '../engine/state.ts';
 import { Inconclusive } from '../inconclusive.ts';
-import { gaveUp } from './gave-up.ts';
 import type { ProgramFacts, Script, TrialPlan } from './strategy.ts';
 
 export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action {
@@ -54,15 +53,16 @@ export function* finish({ B }: WorldState, program: ProgramFacts): Script {
 }
 
 /**
- * Waits for the instances, and checks the invariants. If one fails and an instance gave up without
+ * Waits for the instances, and checks the invariants. If one of the user's own fails and an instance gave up without
  * writing, that instance runs once more, as its caller would make it: the work may only be undone.
  */
 export function* conclude(program: ProgramFacts): Script {
+  if (program.leaderWork.length > 0) yield wait('A', 'led', program.recoveryMs);
   const ended = yield wait('A', 'end');
   if (ended.deadlocked) return ended;
   let state = yield { type: 'check', instance: 'A', when: 'after' };
   const started = (['A', 'B'] as const).filter((name) => state[name].started);
-  const idle = started.filter((name) => gaveUp(name, state[name], program));
+  const idle = started.filter((name) => state[name].gaveUp);
   // A lock that is kept on purpose shuts out the second run.
   const isKept = started.some((name) => state[name].locks.length > 0 && !idle.includes(name));
   for (const instance of program.profile.keepsLock && isKept ? [] : idle) {

@@ -3,14 +3,7 @@
  * executed the request, so only the shutdown code can do harm.
  */
 import type { WorldState } from '../engine/state.ts';
-import {
-  neverExpires,
-  noTakeover,
-  notReached,
-  passed,
-  pointNotReached,
-  shutOut,
-} from './outcomes.ts';
+import { neverExpires, noTakeover, notReached, passed, pointNotReached } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
 import type {
   StrategyResult,
@@ -48,7 +41,8 @@ function* withLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyResu
   if (releasedEarly) yield* takeOver(handled);
   const stopped = yield* shutDown(program);
   if (!releasedEarly && (yield* succeed(stopped)).unexpired === 'no-expiry') return neverExpires;
-  return shutOut(yield* conclude(program), program) ?? passed;
+  yield* conclude(program);
+  return passed;
 }
 
 function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {

@@ -1,6 +1,6 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
+import type { ScheduleEnding } from '../engine/record.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { FaultNeed } from '../../domain/run/app-faults.ts';
 import type { PausePoint, TrialReport, TrialSpec, Violation } from '../../domain/run/app-report.ts';
 import type { Action } from '../engine/action.ts';
 import type { WorldState } from '../engine/state.ts';
@@ -26,6 +26,10 @@ export interface ProgramFacts {
   readonly kind: 'job' | 'triggered' | 'looping';
   /** One process can do the work of both instances. */
   readonly canShareProcess: boolean;
+  /** The signatures of what only a leader does, again and again. */
+  readonly leaderWork: readonly string[];
+  /** The longest wait for an instance to do that after a fault. */
+  readonly recoveryMs: number;
   readonly timeoutMs: number;
 }
 
@@ -36,16 +40,12 @@ export interface TrialPlan extends TrialSpec {
 
 export type Place = Omit<TrialSpec, 'fault'>;
 
-export interface StrategyResult extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
+export interface StrategyResult extends ScheduleEnding {
   /** In addition to that of the actions. A trial passes only with evidence, all of which holds. */
   readonly evidence?: readonly Evidence[];
   /** One that the strategy itself has established. */
   readonly violation?: Violation;
   readonly exercised?: readonly string[];
-  /** If it is not the usual one of the fault. */
-  readonly need?: FaultNeed;
-  /** Something else than the fault may have caused the violations, so they do not count. */
-  readonly invalid?: 'disturbed' | 'unknown-lock';
   /** The points at which a pair could hold the instance that ran second. */
   readonly pairs?: readonly PausePoint[];
   /** B met a busy lock. It was still waiting, or gave up and then did or did not use any data. */

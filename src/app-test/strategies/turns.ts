@@ -51,7 +51,7 @@ export function notInterleaved(
 ): StrategyResult | undefined {
   if (end.deadlocked) return { outcome: 'violated' };
   if (end.disturbance !== undefined) {
-    if (!profile.outlivesLease) return { ...notReached(end.disturbance), invalid: 'disturbed' };
+    if (!profile.outlivesLease) return { ...notReached(end.disturbance), disturbed: true };
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
   }
   if (turn.B.blockedBy?.kind === 'lease')

@@ -68,6 +68,8 @@ export interface PausePoint {
   /** The point does not depend on a lock. */
   readonly anywhere?: true;
   readonly writes: boolean;
+  /** It only begins a transaction, so holding an instance there equals holding it at the next request. */
+  readonly begins?: true;
   readonly lockEffect?: LockEffect | undefined;
 }
 
@@ -96,7 +98,7 @@ export interface TrialEvent {
 
 /** A row that only one of two runs left. */
 export interface RowDifference {
-  /** The dependency, or the lock service. */
+  /** The dependency, or the lock service. It is empty for a response. */
   readonly on: string;
   /** A table, or the masked name of Redis keys or HTTP requests. */
   readonly table: string;
@@ -106,7 +108,7 @@ export interface RowDifference {
 
 export interface Violation {
   readonly invariant: string;
-  readonly kind: 'sql' | 'command' | 'http' | 'at-most-once' | 'serial' | 'lock';
+  readonly kind: 'sql' | 'command' | 'http' | 'at-most-once' | 'serial' | 'no-errors' | 'lock';
   readonly detail: string;
   /** The query of an SQL invariant, as the application file has it. */
   readonly query?: string | undefined;
@@ -114,6 +116,8 @@ export interface Violation {
   readonly rows?: readonly Readonly<Record<string, string | null>>[];
   /** For `serial`: the first differences from the most similar serial run. */
   readonly differences?: readonly RowDifference[];
+  /** For `serial`: nothing else differs, so the trial holds if the invariant ignores these. */
+  readonly ignore?: readonly string[] | undefined;
   /** Set if the record of the trial shows it. */
   readonly cause?: ViolationCause | undefined;
   /** It needed nothing that A sent after its lease was shortened, so A could not have prevented it. */
@@ -223,6 +227,8 @@ export interface TrialReport extends TrialSpec {
   readonly violations: readonly Violation[];
   /** The invariants that the trial could have violated. Absent in older reports. */
   readonly exercised?: readonly string[];
+  /** What it showed that violates no invariant of the file. */
+  readonly warnings?: readonly string[] | undefined;
   /** Set if there are violations: what they needed, and the schedule that led to them. */
   readonly need?: FaultNeed | undefined;
   readonly steps?: readonly ScheduleStep[] | undefined;

@@ -1,4 +1,5 @@
 /** What the trials of a test, or of all its shards, show together. */
+import { amount } from '../amount.ts';
 import { faultNeeds, needs, type FaultNeed } from './app-faults.ts';
 import type {
   AppProblem,
@@ -55,15 +56,32 @@ export function isAcceptable({ outcome, violations, note }: TrialReport): boolea
   return note === undefined && violations.every(({ tolerated }) => tolerated !== undefined);
 }
 
-/** A test passes only if each of its faults has an acceptable trial. */
+/** A test passes only if each of its faults has an acceptable trial that exercised an invariant. */
 export function untestedFaults(
   faults: readonly string[],
   trials: readonly TrialReport[],
 ): readonly AppProblem[] {
   return faults
     .map((fault) => trials.filter((trial) => trial.fault === fault))
-    .filter((own) => !own.some(isAcceptable))
-    .map(nothingTested);
+    .filter((own) => !own.some((trial) => isAcceptable(trial) && trial.exercised?.length !== 0))
+    .map((own) => (own.some(isAcceptable) ? nothingChecked(own) : nothingTested(own)));
+}
+
+function nothingChecked([first]: readonly TrialReport[]): AppProblem {
+  const fault = first?.fault ?? '';
+  return {
+    code: 'invariant-unchecked',
+    message: `no ${fault} trial exercised an invariant`,
+    hint: `Add an invariant that must hold after this fault, or add ${fault} to "under" of the serial invariant.`,
+  };
+}
+
+/** The warnings of the trials, each with the number of trials that have it. */
+export function warningsOf(trials: readonly TrialReport[]): readonly string[] {
+  const all = trials.flatMap(({ warnings = [] }) => warnings);
+  return [...new Set(all)].map(
+    (text) => `In ${amount(all.filter((one) => one === text).length, 'trial')}, ${text}.`,
+  );
 }
 
 function nothingTested(trials: readonly TrialReport[]): AppProblem {

@@ -1,4 +1,5 @@
 /** The content of an application report: the violations first, then every trial. */
+import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type {
   AppReport,
   ScheduleStep,
@@ -64,7 +65,7 @@ export function appDocument(report: AppReport): ReportDocument {
     verdict: { text: summary(report), tone: tones[outcome] },
     blocks: blocksOf([
       paragraph({ text: about, tone: 'faint' }),
-      ...warnings(report.problems.map(problemText)),
+      ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
         resultSection(
           { text: `${title}: ${text}`, tone },

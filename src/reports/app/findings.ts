@@ -79,12 +79,19 @@ export function conflictLegend(steps: readonly ScheduleStep[]): string | undefin
 }
 
 export function adviceLines(finding: Finding): readonly string[] {
-  const { cause, fix, tolerated } = finding;
+  const { cause, fix, tolerated, ignore, invariant } = finding;
   return [
     ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
     `Fix: ${fix}`,
+    ...(ignore === undefined ? [] : [ignoreAdvice(invariant, ignore)]),
     ...(tolerated === undefined ? expiryNote(finding) : [`Accepted risk: ${tolerated}`]),
   ];
+}
+
+function ignoreAdvice(invariant: string, names: readonly string[]): string {
+  const items = names.map((name) => (/^[\w.]+$/.test(name) ? name : JSON.stringify(name)));
+  const verb = names.length === 1 ? 'differs' : 'differ';
+  return `Only ${names.join(' and ')} ${verb}. If that is intended, add to ${invariant}: ignore: [${items.join(', ')}]`;
 }
 
 function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string[] {

@@ -1,4 +1,5 @@
 /** An application report for a terminal. */
+import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type { AppReport, ScheduleStep } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
@@ -62,6 +63,7 @@ export function renderAppTerminal(
     ...groups,
     verdicts.length === 0 ? [] : ['Invariants:', ...verdicts],
     report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
+    warningsOf(report.trials).map((text) => paint.warn(wrap(`Warning: ${text}`))),
     coverage.length === 0 ? [] : ['Not covered:', ...coverage],
     (report.speedHints ?? []).map((hint) => wrap(hint)),
     [paint[tones[report.outcome]](wrap(summary(report)))],

@@ -11,7 +11,7 @@ import {
   type Violation,
 } from '../../domain/run/app-report.ts';
 import { faultHeadings, type AppFaultName } from '../../domain/run/app-faults.ts';
-import { isFailure } from '../../domain/run/app-verdicts.ts';
+import { isFailure, warningsOf } from '../../domain/run/app-verdicts.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
@@ -55,6 +55,7 @@ export function summary(report: AppReport): string {
   if (outcome === 'listed') return 'No trial was run. To run one, pass its ID to --only.';
   const violated = findings.filter(isFailure).map(({ invariant }) => invariant);
   const risks = findings.filter(({ tolerated }) => tolerated !== undefined).length;
+  const warned = warningsOf(trials).length;
   const tested = trials.filter(
     (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
   );
@@ -63,6 +64,7 @@ export function summary(report: AppReport): string {
   return [
     `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
     ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),
+    ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(expiries.has('shortened') ? ['shortened leases'] : []),

@@ -29,7 +29,15 @@ const dataMethods = [...keyMethods, ...readMethods, 'Txn', 'LeaseRevoke', 'Resig
 /** The methods that the proxy does more than pass on. */
 export const knownMethods = [...dataMethods, 'LeaseKeepAlive', 'LeaseGrant', 'MemberList'];
 
-export const comparisonFailed: WireReply = { text: 'comparison failed', status: 'rejected' };
+/** @param responses those of the branch that was executed. Either branch may write, or only read. */
+export function txnReply(succeeded: boolean, responses: readonly object[]): WireReply {
+  const wrote = responses.some((response) => !('response_range' in response));
+  return {
+    text: succeeded ? 'ok' : 'comparison failed',
+    status: succeeded ? 'accepted' : 'rejected',
+    effect: wrote ? 'wrote' : 'wrote-nothing',
+  };
+}
 
 export function requestOf(method: string, keys: readonly string[]): WireRequest {
   if (method === 'LeaseKeepAlive') return { text: method, effect: 'control', keepalive: true };
@@ -73,8 +81,9 @@ export class EtcdCodec implements WireCodec {
   }
 
   #reply(bytes: Buffer): WireReply {
-    if (this.#method === 'Txn' && decodeFrame('TxnResponse', bytes).succeeded !== true) {
-      return comparisonFailed;
+    if (this.#method === 'Txn') {
+      const { succeeded = false, responses = [] } = decodeFrame('TxnResponse', bytes);
+      return txnReply(succeeded, responses);
     }
     if (this.#method !== 'LeaseGrant') return { text: 'ok', status: 'accepted' };
     const { ID = 0, TTL = 0 } = decodeFrame('LeaseGrantResponse', bytes);

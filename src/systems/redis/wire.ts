@@ -17,6 +17,7 @@ import { redirection, rewriteAddresses } from './app/rewrite-addresses.ts';
 import { Subscriptions, subscriptionOf, type Subscription } from './app/subscriptions.ts';
 import { respFraming } from './framing.ts';
 import { tcpWireProxy } from '../../proxy/tcp-proxy.ts';
+import { accessOf, effectOf, joinAccess, mayWriteNothing } from './app/write-effects.ts';
 
 const controlCommands =
   /^(?:auth|hello|info|client|select|ping|quit|reset|script|command|multi|discard|unwatch|cluster|sentinel|role|asking|readonly|readwrite)$/;
@@ -97,7 +98,7 @@ export class RedisCodec implements WireCodec {
           this.#routes === undefined
             ? bytes
             : rewriteAddresses(bytes, pending?.request.text, this.#routes),
-        completed: pending === undefined ? [] : [[pending.request, replyOf(bytes, pending)]],
+        completed: pending === undefined ? [] : [[pending.request, withEffect(bytes, pending)]],
       };
     });
   }
@@ -138,6 +139,8 @@ function transaction(commands: readonly WireRequest[], watched: boolean): WireRe
     ...(!conditions.includes(undefined) && { condition: isHidden ? 'hidden' : 'none' }),
     text: `EXEC (${[...new Set(commands.map(({ text }) => text))].join(', ')})`,
     effect: commands.some(({ effect }) => effect === 'write') ? 'write' : 'read',
+    access: joinAccess(commands),
+    unreported: commands.every(({ effect, unreported }) => effect !== 'write' || unreported),
     records: named.slice(0, maxArguments),
     confined: named.length <= maxArguments && commands.every(({ confined }) => confined),
     tokens: commands.flatMap(({ tokens }) => tokens ?? []),
@@ -160,7 +163,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   const { unconditional, condition } = conditionOf(command, tokens);
   return {
     text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
-    effect: known && isRead(command) ? 'read' : 'write',
+    ...writeFacts(command, keys, tokens, args.length <= maxArguments),
     setup:
       setupCommand.test(`${command} ${words[0]?.toLowerCase() ?? ''}`) ||
       isHousekeeping(command, keys),
@@ -171,6 +174,21 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
     condition,
     awaitsReplicas: command.startsWith('wait'),
     blocking: command.startsWith('wait') || (known && hasFlag(command, 'blocking')),
+  };
+}
+
+function writeFacts(
+  command: string,
+  keys: readonly string[],
+  values: readonly string[],
+  isWhole: boolean,
+): Pick<WireRequest, 'effect' | 'access' | 'unreported'> {
+  const writes = !exists(command) || !isRead(command);
+  const fields = isWhole && /^hm?set$/.test(command) ? values : undefined;
+  return {
+    effect: writes ? 'write' : 'read',
+    access: accessOf(keys, writes, fields),
+    unreported: writes && mayWriteNothing(command, values),
   };
 }
 
@@ -220,6 +238,11 @@ function argumentsOf(frame: Buffer): { words: readonly Buffer[]; count: number }
     at = start + length + 2;
   }
   return { words, count: Number(frame.toString('latin1', 1, first)) };
+}
+
+function withEffect(frame: Buffer, pending: Pending): WireReply {
+  const reply = replyOf(frame, pending);
+  return { ...reply, effect: effectOf(pending.request, reply) };
 }
 
 function replyOf(frame: Buffer, { request: { text }, setOptions }: Pending): WireReply {

@@ -1,16 +1,64 @@
 /** Describes the request that carries some SQL statements. */
+import type { SessionLockCall, SqlFacts } from '../../proxy/facts.ts';
 import type { WireRequest } from '../../proxy/wire.ts';
 import { isSetup } from './session-setup.ts';
+import { isUnreported, type StatementFacts, type StatementKind } from './statement-facts.ts';
 import { isReadOnly, isTransactional } from './statement.ts';
 
-/** @param statements normalized; none for a control request */
-export function describeStatements(statements: readonly string[]): WireRequest {
-  const text = [...new Set(statements)].join('; ');
+const lockFunction =
+  /^(?:pg_(?:try_)?advisory_(?:xact_)?(?:un)?lock\w*|get_lock|release_lock|release_all_locks)$/;
+const workKinds: readonly StatementKind[] = ['query', 'write', 'schema', 'program'];
+
+/** @param texts normalized; none for a control request */
+export function describeStatements(
+  texts: readonly string[],
+  statements: readonly StatementFacts[] = [],
+): WireRequest {
+  const text = [...new Set(texts)].join('; ');
   if (text === '') return { text, effect: 'control' };
+  const calls = [...new Set(statements.flatMap((one) => one.calls))];
   return {
     text,
-    effect: statements.every(isReadOnly) ? 'read' : 'write',
-    transactional: statements.every(isTransactional),
+    effect: texts.every(isReadOnly) ? 'read' : 'write',
+    transactional: texts.every(isTransactional),
     setup: isSetup(text),
+    access: {
+      reads: [...new Set(statements.flatMap(({ reads }) => reads))],
+      writes: statements.flatMap(({ writes }) => writes),
+      opaque: statements.some(
+        ({ kind, callsWriter }) => kind === 'program' || kind === 'schema' || callsWriter,
+      ),
+    },
+    unreported: statements.some(isUnreported),
+    sql: {
+      control: controlOf(statements.map(({ kind }) => kind)),
+      changesSchema: statements.some(({ kind }) => kind === 'schema'),
+      verbs: [...new Set(statements.flatMap(({ verbs }) => verbs))],
+      calls,
+      sessionLock: sessionLockOf(calls.find((name) => lockFunction.test(name))),
+    },
+  };
+}
+
+/** The Sync that commits the statements which were sent before it. */
+export const commitBySync: WireRequest = {
+  text: 'Sync',
+  effect: 'write',
+  transactional: true,
+  sql: { control: 'end', changesSchema: false, verbs: [], calls: [], sessionLock: undefined },
+};
+
+function controlOf(kinds: readonly StatementKind[]): SqlFacts['control'] {
+  if (kinds.some((kind) => workKinds.includes(kind))) return undefined;
+  if (kinds.every((kind) => kind === 'begin')) return 'begin';
+  return kinds.some((kind) => kind === 'commit' || kind === 'rollback') ? 'end' : 'other';
+}
+
+function sessionLockOf(name: string | undefined): SessionLockCall | undefined {
+  if (name === undefined) return undefined;
+  const acquire = /_try_(?!.*shared)|^get_/.test(name) ? 'try' : 'wait';
+  return {
+    action: /unlock|release/.test(name) ? 'release' : acquire,
+    endsWithTransaction: name.includes('_xact_'),
   };
 }

@@ -47,7 +47,14 @@ export function statementText(bytes: Buffer): string {
   return bytes.toString('utf8', 0, maxBytesPerChar * maxChars);
 }
 
-type Syntax = keyof typeof tokens;
+export type Syntax = keyof typeof tokens;
+
+/** Replaces each literal with `?`, and removes the comments that the server does not execute. */
+export function withoutLiterals(sql: string, syntax: Syntax): string {
+  return sql.replace(tokens[syntax], (_token, comment?: string, _tag?: string, name?: string) =>
+    comment === undefined ? (name ?? '?') : ' ',
+  );
+}
 
 /**
  * `UPDATE t SET n = 5 WHERE id IN ($1, $2)` becomes `UPDATE t SET n = ? WHERE id IN (?)`. MySQL's

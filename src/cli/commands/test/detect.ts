@@ -194,7 +194,10 @@ function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly st
       variablesOf((server) => !channels.has(server)).replace(/.$/, '$& (pointed at nothing)'),
     ],
     ['Variables', draft.envFile === undefined ? '' : `all others come from ${draft.envFile}`],
-    ['Invariants', ['same-as-serial', ...draft.atMostOnce.map(({ name }) => name)].join(', ')],
+    [
+      'Invariants',
+      ['same-as-serial', 'no-new-errors', ...draft.atMostOnce.map(({ name }) => name)].join(', '),
+    ],
     ...(baseline?.notCovered ?? [])
       .filter((text) => text.includes('without a proxy'))
       .map((text) => ['Warning', text] as const),

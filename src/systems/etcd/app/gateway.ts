@@ -9,12 +9,15 @@ import { bytesToText } from '../../../domain/text.ts';
 import type { ApiCall, DecodedReply } from '../../../proxy/http-proxy.ts';
 import { httpReply } from '../../../proxy/http-wire.ts';
 import type { ProxyRoutes } from '../../../proxy/wire.ts';
-import { comparisonFailed, knownMethods, proxyUrl, requestOf } from '../wire.ts';
+import { knownMethods, proxyUrl, requestOf, txnReply } from '../wire.ts';
 
 const accepted = httpReply(200);
 
 /** The gateway omits a field that has its default value. */
-const txnReply = z.object({ succeeded: z.boolean().default(false) });
+const txnResponse = z.object({
+  succeeded: z.boolean().default(false),
+  responses: z.array(z.looseObject({})).default([]),
+});
 const grantReply = z.object({ ID: z.coerce.bigint(), TTL: z.coerce.number() });
 
 export function decodeGatewayCall(path: string, body: Buffer, routes?: ProxyRoutes): ApiCall {
@@ -39,8 +42,10 @@ function keysOf(body: Buffer): readonly string[] {
 }
 
 function decodeTxn(body: Buffer): DecodedReply {
-  const failed = txnReply.safeParse(parseJson(body.toString())).data?.succeeded === false;
-  return { body, reply: failed ? comparisonFailed : accepted };
+  const { data } = txnResponse.safeParse(parseJson(body.toString()));
+  if (data === undefined) return { body, reply: accepted };
+  const reply = txnReply(data.succeeded, data.responses);
+  return { body, reply: data.succeeded ? { ...reply, text: accepted.text } : reply };
 }
 
 function decodeGrant(body: Buffer): DecodedReply {

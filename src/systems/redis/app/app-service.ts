@@ -13,11 +13,11 @@ import { fieldsOf, items } from '../client/replies.ts';
 import { connectToTarget, sentinelConnection } from '../client/routing.ts';
 import { RedisLockStore } from './lock-store.ts';
 import { majorityStore } from './majority-store.ts';
-import { redisData } from './server-data.ts';
+import { redisData, redisWatch } from './server-data.ts';
 
 type Servers = Pick<
   LockConnection,
-  'topology' | 'store' | 'erase' | 'data' | 'close' | 'primaryLoss'
+  'topology' | 'store' | 'erase' | 'data' | 'watchWrites' | 'close' | 'primaryLoss'
 >;
 
 export async function openRedis(target: Target): Promise<LockConnection> {
@@ -60,6 +60,7 @@ async function openRouted(options: ClientOptions): Promise<Servers> {
     primaryLoss: async () => (await import('./primary-loss.ts')).primaryLoss,
     erase: () => store.erase(),
     data: redisData([connection], () => store.erase()),
+    watchWrites: redisWatch([connection]),
     close() {
       connection.close();
       return Promise.resolve();
@@ -111,6 +112,7 @@ async function openIndependent(options: ClientOptions): Promise<Servers> {
     store: majorityStore(stores),
     erase,
     data: redisData([first, ...rest], erase),
+    watchWrites: redisWatch([first, ...rest]),
     close,
   };
 }

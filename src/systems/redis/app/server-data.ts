@@ -1,6 +1,7 @@
 /** Reads, saves and restores the keys of a temporary Redis server. */
 import pLimit from 'p-limit';
 import type { DataRow, DataTable, ServerData } from '../../../app-test/server-data.ts';
+import type { WatchWrites } from '../../../app-test/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';
@@ -60,6 +61,27 @@ export function redisData(
         })
         .filter(({ name }) => !isIgnored(name));
     },
+  };
+}
+
+/** Compares the servers' counts of changes, which a save resets. */
+export function redisWatch(
+  connections: readonly Pick<TargetConnection, 'primaries'>[],
+): WatchWrites {
+  const read = async (): Promise<string> => {
+    const primaries = (await Promise.all(connections.map((one) => one.primaries()))).flat();
+    const infos = await Promise.all(primaries.map((one) => send(one, 'INFO', 'persistence')));
+    return (
+      infos
+        .map(String)
+        .join()
+        .match(/rdb_(?:changes_since_last_save|last_save_time):\d+/g)
+        ?.join() ?? ''
+    );
+  };
+  return async () => {
+    const before = await read();
+    return async () => (before === '' ? undefined : (await read()) !== before);
   };
 }
 

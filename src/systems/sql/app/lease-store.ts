@@ -19,7 +19,8 @@ import { Rejected, SqlConnection } from '../client/connection.ts';
 import type { SqlConvention } from '../conventions/lease-table.ts';
 import { RowEntries, whyUnusable } from './row-entries.ts';
 import { suggestConvention } from './suggest-convention.ts';
-import { tableUse } from './table-use.ts';
+import type { WireRequest } from '../../../proxy/wire.ts';
+import { isLeaseTable, tableUse } from './table-use.ts';
 
 const maxHeldRows = 1000;
 /** Makes a write wait one second for a row lock. */
@@ -97,17 +98,21 @@ export class LeaseStore implements LockStore, LeaseTables {
     return held;
   }
 
-  useOf(statement: string): TableUse {
-    const use = tableUse(statement, this.#usable);
+  isLeaseTable(name: string): boolean {
+    return isLeaseTable(name, this.#usable);
+  }
+
+  useOf(request: WireRequest): TableUse {
+    const use = tableUse(request, this.#usable);
     this.#readsSessions ||= use.callsLock;
     return use;
   }
 
-  whyNoLock(statements: readonly string[]): string | undefined {
+  whyNoLock(requests: readonly WireRequest[]): string | undefined {
     if (this.#sessionGap !== undefined)
       return `${this.#sessionGap.reason}. To test them, ${this.#sessionGap.remedy}.`;
-    if (statements.some((statement) => this.useOf(statement).namesLease)) return undefined;
-    const suggestion = suggestConvention(statements);
+    if (requests.some((request) => this.useOf(request).namesLease)) return undefined;
+    const suggestion = suggestConvention(requests.map(({ text }) => text));
     if (this.#usable.length > 0 && suggestion === undefined) return undefined;
     return [
       'The program used no known lease table.',

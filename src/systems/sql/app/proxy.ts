@@ -3,11 +3,17 @@ import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { startRelay } from '../../../proxy/relay.ts';
 import type { OpenWireProxy } from '../../../proxy/wire.ts';
+import type { MayWrite } from '../statement-facts.ts';
+
+/** What the decoder needs to know about the functions of a server. */
+export interface FunctionCatalog {
+  readonly mayWrite?: MayWrite;
+}
 
 interface ProxyStages {
   /** Returns the socket on which the program's traffic is not encrypted. */
   readonly acceptClient: (client: Socket, server: Socket) => Promise<Socket>;
-  readonly openDecoder: OpenWireProxy;
+  readonly openDecoder: (functions: FunctionCatalog) => OpenWireProxy;
   /** Returns the TLS socket to the server. */
   readonly connectServer: (
     client: Socket,
@@ -18,14 +24,18 @@ interface ProxyStages {
 }
 
 export function databaseProxy(stages: ProxyStages): OpenWireProxy {
-  return async ({ endpoint, tls }, gate) => {
+  return async (upstream: Parameters<OpenWireProxy>[0] & FunctionCatalog, gate) => {
+    const { endpoint, tls } = upstream;
     const back =
       tls &&
       (await startRelay(endpoint, async (client, server) => [
         client,
         await stages.connectServer(client, server, tls, endpoint.host),
       ]));
-    const decoder = await stages.openDecoder({ endpoint: back?.endpoint ?? endpoint }, gate);
+    const decoder = await stages.openDecoder(upstream)(
+      { endpoint: back?.endpoint ?? endpoint },
+      gate,
+    );
     const front = await startRelay(decoder.endpoint, async (client, server) => [
       await stages.acceptClient(client, server),
       server,

@@ -1,36 +1,32 @@
 /** Separates the statements for the lock from those for business data in the same database. */
 import type { TableUse } from '../../../app-test/services.ts';
 import { columnNames, type LeaseTable } from '../backend/tables.ts';
-import { normalizeStatement } from '../statement.ts';
+import type { WireRequest } from '../../../proxy/wire.ts';
 
-const writtenTable =
-  /\b(?:(?<!(?:for|key|do|then) )update|into|delete from) (?:only |ignore )?(?:[^ .(]+\.)?([^ (;]+)/g;
-const sessionLockCall =
-  /\b(?:pg_(?:try_)?advisory_(?:xact_)?(?:un)?lock\w*|get_lock|release_lock|release_all_locks) ?\(/;
-const assignedColumn = /(?:\bset |, ?)(?:\w+\.)?(\w+) ?=/g;
+export function isLeaseTable(name: string, tables: readonly LeaseTable[]): boolean {
+  const bare = (table: string): string => table.toLowerCase().replace(/.*\./, '');
+  return tables.some((table) =>
+    [table.name, table.owners?.name ?? []].flat().map(bare).includes(bare(name)),
+  );
+}
 
-/** @param statement normalized */
-export function tableUse(statement: string, tables: readonly LeaseTable[]): TableUse {
-  const text = statement.toLowerCase().replace(/["`]/g, '');
-  const all = (pattern: RegExp): string[] =>
-    [...text.matchAll(pattern)].map(([, name = '']) => name);
-  const names = tables
-    .flatMap(({ name, owners }) => [name, owners?.name ?? []].flat())
-    .map((name) => normalizeStatement(name.toLowerCase().replace(/.*\./, '')));
-  const columns = tables.flatMap(({ convention }) => columnNames(convention));
-  const isLease = (name: string): boolean => names.includes(name);
-  const written = all(writtenTable);
-  const writesLease = written.some(isLease);
-  const callsLock = sessionLockCall.test(text);
+export function tableUse({ access, sql }: WireRequest, tables: readonly LeaseTable[]): TableUse {
+  const { reads = [], writes = [] } = access ?? {};
+  const leaseColumns = tables.flatMap(({ convention }) => columnNames(convention));
+  const isLease = (name: string): boolean => isLeaseTable(name, tables);
+  const writesLease = writes.some(({ name }) => isLease(name));
+  const callsLock = sql?.sessionLock !== undefined;
   return {
-    namesLease: text.split(/[ .,;()]/).some(isLease),
+    namesLease: writesLease || reads.some(isLease),
     writesLease,
     callsLock,
     // A job table has its lease and its business data in one row.
     business:
       !(writesLease || callsLock) ||
-      !written.every(isLease) ||
-      all(assignedColumn).some((column) => !columns.includes(column)),
-    changesSchema: /(?:^|; ?)(?:create|alter|drop|rename) /.test(text),
+      writes.some(
+        ({ name, columns = [] }) =>
+          !isLease(name) || columns.some((column) => !leaseColumns.includes(column)),
+      ),
+    changesSchema: sql?.changesSchema === true,
   };
 }

@@ -12,6 +12,8 @@ import {
   type WireRequest,
 } from '../../../proxy/wire.ts';
 import { describeStatements } from '../request.ts';
+import type { MayWrite, StatementFacts } from '../statement-facts.ts';
+import { TransactionLog } from '../transaction-log.ts';
 import {
   endsTransaction,
   normalizeStatement,
@@ -28,8 +30,14 @@ import {
   protocolVersion,
   skipAttributes,
 } from './app/packets.ts';
+import { parseStatements } from './app/parse.ts';
 import { PreparedStatement } from './app/prepared-statement.ts';
-import { Responses, serverStatus, type ResponseParser } from './app/responses.ts';
+import {
+  Responses,
+  serverStatus,
+  type ResponseParser,
+  type StatementResult,
+} from './app/responses.ts';
 
 const command = {
   quit: 0x01,
@@ -50,6 +58,13 @@ const errorMarker = 0xff;
 const deadlock = { code: 1213, sqlState: '40001' };
 /** It rolls back only the statement. */
 const lockWaitTimeout = { code: 1205, sqlState: 'HY000' };
+/** By error code: those two, a deadlock of named locks, and NOWAIT. */
+const refusals: Readonly<Record<number, WireReply['refusal']>> = {
+  [deadlock.code]: 'deadlock',
+  [lockWaitTimeout.code]: 'lock',
+  3058: 'deadlock',
+  3572: 'lock',
+};
 /** MariaDB sends progress reports as errors with this code. */
 const progressReport = 0xffff;
 /** In MariaDB, the ID of the statement that was prepared last. */
@@ -58,6 +73,8 @@ const lastPrepared = 0xffffffff;
 interface Pending {
   readonly request: WireRequest;
   readonly parser: ResponseParser;
+  /** Those whose results are still expected. */
+  readonly statements: StatementFacts[];
   /** The packet that the client receives instead of the response. */
   injectedError?: Buffer;
 }
@@ -72,6 +89,12 @@ export class MysqlCodec implements WireCodec {
   #greeting: ReturnType<typeof parseGreeting> | undefined;
   /** Those that both sides have. Undefined before the login. */
   #capabilities: number | undefined;
+  readonly #log = new TransactionLog();
+  readonly #mayWrite: MayWrite;
+
+  constructor(mayWrite: MayWrite = () => true) {
+    this.#mayWrite = mayWrite;
+  }
 
   *fromClient(chunk: Buffer): Iterable<ClientFrame> {
     for (const packet of this.#clientPackets.push(chunk)) {
@@ -146,7 +169,7 @@ export class MysqlCodec implements WireCodec {
     const responses = this.#responses;
     if (code === command.query) {
       const start = this.#hasAttributes ? skipAttributes(payload) : 1;
-      return this.#expect(responses.results(), [payload.subarray(start)]);
+      return this.#expect(this.#results(), [payload.subarray(start)]);
     }
     if (code === command.prepare) {
       const statement = new PreparedStatement(payload.subarray(1), this.#hasAttributes);
@@ -161,10 +184,7 @@ export class MysqlCodec implements WireCodec {
     if ([command.execute, command.bulkExecute].includes(code)) {
       const sql = this.#statements.get(payload.readUInt32LE(1))?.sql;
       const parameters = payload.subarray(5);
-      return this.#expect(responses.results(), [
-        sql ?? Buffer.from('prepared statement'),
-        parameters,
-      ]);
+      return this.#expect(this.#results(), [sql ?? Buffer.from('prepared statement'), parameters]);
     }
     if (code === command.close) this.#statements.delete(payload.readUInt32LE(1));
     if ([command.close, command.longData, command.quit].includes(code)) return undefined;
@@ -177,16 +197,39 @@ export class MysqlCodec implements WireCodec {
     const sql = payloads[0] === undefined ? '' : statementText(payloads[0]);
     const syntax =
       this.#responses.status & serverStatus.noBackslashEscapes ? 'mysqlWithoutEscapes' : 'mysql';
+    const statements = [...parseStatements(sql, syntax, this.#mayWrite)];
     const request: WireRequest = {
-      ...describeStatements([withExecutableComments(sql, syntax)]),
+      ...describeStatements([withExecutableComments(sql, syntax)], statements),
       text: normalizeStatement(sql, syntax),
       backendId: this.#greeting?.id,
       payloads: boundedPayloads(payloads),
     };
     parser.next();
-    const pending = { request, parser };
+    const pending = { request, parser, statements };
     this.#pending.push(pending);
     return pending;
+  }
+
+  #results(): ResponseParser {
+    return this.#responses.results((result) => {
+      const [current] = this.#pending;
+      if (current !== undefined) this.#executed(current, result);
+    });
+  }
+
+  get #inTransaction(): boolean {
+    return (this.#responses.status & serverStatus.inTransaction) !== 0;
+  }
+
+  #executed({ request, statements, injectedError }: Pending, result: StatementResult): void {
+    const statement = statements[0]?.kind === 'program' ? statements[0] : statements.shift();
+    if (statement === undefined || injectedError !== undefined) return;
+    const { kind } = statement;
+    // The warning of a rollback says that a table without transactions keeps its changes.
+    const isIncomplete = kind.startsWith('rollback') && result.warnings > 0;
+    if (isIncomplete || kind === 'begin' || kind === 'snapshot') this.#log.commit();
+    this.#log.executed(request, statement, result.matchedRows);
+    if (!this.#inTransaction && kind !== 'rollback') this.#log.commit();
   }
 
   #serverPacket(payload: Buffer): ServerFrame['completed'] {
@@ -200,17 +243,31 @@ export class MysqlCodec implements WireCodec {
     if (current === undefined) return [];
     const { request, parser } = current;
     const reply = failed
-      ? this.#error(payload.readUInt16LE(1))
+      ? this.#error(current, payload.readUInt16LE(1))
       : replyOf(request, parser.next(payload));
-    if (reply === undefined) return [];
-    this.#pending.shift();
-    const uncommitted = (this.#responses.status & serverStatus.inTransaction) !== 0;
-    return [[request, { ...reply, ...(uncommitted && { uncommitted }) }]];
+    return reply === undefined ? [] : [[request, this.#complete(request, reply)]];
   }
 
-  #error(code: number): WireReply | undefined {
+  #complete(request: WireRequest, reply: WireReply): WireReply {
+    this.#pending.shift();
+    const uncommitted = this.#inTransaction;
+    // What is still open was lost with its transaction, as in a deadlock or a reset.
+    if (!uncommitted) this.#log.rollBack();
+    const facts = this.#log.take(request);
+    const isUpsert = facts.effect === 'wrote' && reply.text === amount(0, 'row');
+    return {
+      ...reply,
+      ...facts,
+      ...(isUpsert && { status: 'accepted' }),
+      ...(uncommitted && { uncommitted }),
+    };
+  }
+
+  #error({ request, statements: [statement] }: Pending, code: number): WireReply | undefined {
+    if (code === progressReport) return undefined;
     if (code === deadlock.code) this.#responses.status &= ~serverStatus.inTransaction;
-    return code === progressReport ? undefined : { text: `error ${code}`, status: 'rejected' };
+    this.#log.failed(request, statement);
+    return { text: `error ${code}`, status: 'rejected', refusal: refusals[code] };
   }
 }
 

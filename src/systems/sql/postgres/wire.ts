@@ -15,7 +15,8 @@ import {
   type WireCodec,
   type WireRequest,
 } from '../../../proxy/wire.ts';
-import { describeStatements } from '../request.ts';
+import { commitBySync, describeStatements } from '../request.ts';
+import { statementOfKind, type MayWrite, type StatementFacts } from '../statement-facts.ts';
 import { endsTransaction, normalizeStatement } from '../statement.ts';
 import {
   clientMessageEnd,
@@ -24,13 +25,25 @@ import {
   stringsOf,
   typeOf,
 } from './app/messages.ts';
+import { parseStatements } from './app/parse.ts';
 import { Replies, type PendingReply } from './app/replies.ts';
+
+interface Query {
+  /** Normalized. */
+  readonly text: string;
+  readonly statements: readonly StatementFacts[];
+}
 
 interface Message {
   readonly bytes: Buffer;
-  /** The normalized statement that it executes. */
-  readonly statement: string | undefined;
+  /** What it executes. */
+  readonly query: Query | undefined;
 }
+
+const unknownQuery: Query = {
+  text: 'prepared statement',
+  statements: [statementOfKind('program')],
+};
 
 /** The part of a message after the names of its portal and statement, which a client may choose at random. */
 function valuesIn({ bytes }: Message): readonly Buffer[] {
@@ -49,14 +62,19 @@ export class PostgresCodec implements WireCodec {
   readonly #clientMessages = splitterBy(clientMessageEnd);
   readonly #serverMessages = splitterBy(serverMessageEnd);
   readonly #replies = new Replies();
-  readonly #statements = new Map<string, string>();
-  readonly #portals = new Map<string, string>();
+  readonly #statements = new Map<string, Query>();
+  readonly #portals = new Map<string, Query>();
   readonly #batch: Message[] = [];
   #previousType = '';
   /** A write was sent with a Flush. The next Sync commits it, unless a transaction is open. */
   #syncCommits = false;
   /** A COMMIT was failed, and the server accepts the ROLLBACK only after the next Sync. */
   #owesRollback = false;
+  readonly #mayWrite: MayWrite;
+
+  constructor(mayWrite: MayWrite = () => true) {
+    this.#mayWrite = mayWrite;
+  }
 
   *fromClient(chunk: Buffer): Iterable<ClientFrame> {
     for (const message of this.#clientMessages.push(chunk)) {
@@ -77,33 +95,38 @@ export class PostgresCodec implements WireCodec {
     // The server ignores a Sync during COPY. The Sync after the data takes its place.
     const syncs = 'QSF'.includes(type) && !(type === 'S' && /[cf]/.test(this.#previousType));
     this.#previousType = type;
-    this.#batch.push({ bytes, statement: this.#track(type, bytes) });
+    this.#batch.push({ bytes, query: this.#track(type, bytes) });
     return 'PBEDC'.includes(type) ? undefined : this.#frame(this.#batch.splice(0), syncs);
   }
 
   /** Follows a statement from Parse through Bind to Execute. @returns the one that is executed */
-  #track(type: string, message: Buffer): string | undefined {
-    if (type === 'F') return functionCallStatement(message);
+  #track(type: string, message: Buffer): Query | undefined {
+    if (type === 'F') return this.#parse(functionCallStatement(message));
     if (!'PBEQ'.includes(type)) return undefined;
     const [first = '', second = ''] = stringsOf(message, 2);
-    const unknown = 'prepared statement';
-    if (type === 'E') return this.#portals.get(first) ?? unknown;
-    if (type === 'Q') return normalizeStatement(first);
-    if (type === 'P') this.#statements.set(first, normalizeStatement(second));
-    else this.#portals.set(first, this.#statements.get(second) ?? unknown);
+    if (type === 'E') return this.#portals.get(first) ?? unknownQuery;
+    if (type === 'Q') return this.#parse(first);
+    if (type === 'P') this.#statements.set(first, this.#parse(second));
+    else this.#portals.set(first, this.#statements.get(second) ?? unknownQuery);
     return undefined;
+  }
+
+  #parse(sql: string): Query {
+    return { text: normalizeStatement(sql), statements: parseStatements(sql, this.#mayWrite) };
   }
 
   #frame(batch: readonly Message[], syncs: boolean): ClientFrame {
     const bytes = joinBytes(batch.map((message) => message.bytes));
-    const statements = batch.flatMap(({ statement }) => statement ?? []);
-    if (!syncs && statements.length === 0) return { bytes };
+    const queries = batch.flatMap(({ query }) => query ?? []);
+    if (!syncs && queries.length === 0) return { bytes };
+    const statements = queries.flatMap((query) => query.statements);
+    const texts = queries.map(({ text }) => text);
     const request: WireRequest = {
-      ...this.#describe(statements, syncs),
+      ...this.#describe(texts, statements, syncs),
       backendId: this.#replies.backendId,
       payloads: boundedPayloads(batch.flatMap(valuesIn)),
     };
-    const pending = this.#replies.expect(request, syncs ? Infinity : statements.length);
+    const pending = this.#replies.expect(request, syncs ? Infinity : queries.length, statements);
     return {
       bytes: this.#withRollback(bytes, pending),
       request,
@@ -111,17 +134,17 @@ export class PostgresCodec implements WireCodec {
     };
   }
 
-  #describe(statements: readonly string[], syncs: boolean): WireRequest {
-    const request = describeStatements(statements);
+  #describe(
+    texts: readonly string[],
+    statements: readonly StatementFacts[],
+    syncs: boolean,
+  ): WireRequest {
+    const request = describeStatements(texts, statements);
     const commits = syncs && this.#syncCommits;
-    const ended = syncs || endsTransaction(statements.at(-1) ?? '');
+    const ended = syncs || endsTransaction(texts.at(-1) ?? '');
     this.#syncCommits = !ended && (this.#syncCommits || request.transactional === false);
     if (!commits) return request;
-    return {
-      text: request.text || 'Sync',
-      effect: 'write',
-      transactional: request.transactional ?? true,
-    };
+    return request.text === '' ? commitBySync : { ...request, effect: 'write', setup: false };
   }
 
   /**
@@ -129,12 +152,12 @@ export class PostgresCodec implements WireCodec {
    * keeps the statements that it has parsed, aborts the transaction, and skips to the next Sync.
    */
   #fail(batch: readonly Message[], pending: PendingReply): Buffer {
-    const executions = batch.filter(({ statement }) => statement !== undefined);
+    const executions = batch.filter(({ query }) => query !== undefined);
     const failed =
-      executions.find(({ statement = '' }) => !preamble.test(statement)) ?? executions.at(-1);
+      executions.find(({ query }) => !preamble.test(query?.text ?? '')) ?? executions.at(-1);
     pending.failed = true;
     this.#owesRollback ||=
-      pending.rollback !== undefined || endsTransaction(failed?.statement ?? '');
+      pending.rollback !== undefined || endsTransaction(failed?.query?.text ?? '');
     const bytes = Buffer.concat([
       ...batch.slice(0, failed === undefined ? -1 : batch.indexOf(failed)).map((one) => one.bytes),
       serialize.execute({ portal: injectedMessage }),

@@ -10,10 +10,14 @@ import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';
 import { mysqlScheme } from '../target.ts';
 import { eraseMysql } from './erase.ts';
-import type { LoginCache } from './proxy.ts';
+import type { FunctionCatalog } from '../../app/proxy.ts';
+import type { ProxyPreparation } from './proxy.ts';
 import { mysqlData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { openSessions } from '../client/sessions.ts';
+
+const storedFunctions = `SELECT LOWER(ROUTINE_NAME) AS name FROM information_schema.ROUTINES
+  WHERE ROUTINE_TYPE = 'FUNCTION' AND ROUTINE_SCHEMA NOT IN ('sys', 'mysql')`;
 
 const mariaDbWaits = `SELECT r.trx_mysql_thread_id AS waiter, b.trx_mysql_thread_id AS blocker
   FROM information_schema.INNODB_LOCK_WAITS w
@@ -28,7 +32,9 @@ const waitsIntervalMs = 150;
 
 const tlsOption = /ssl|tls|^(?:ca|cert|key|verifyServerCertificate)$/i;
 
-export async function openMysqlService(address: string): Promise<DirectConnection & LoginCache> {
+export async function openMysqlService(
+  address: string,
+): Promise<DirectConnection & ProxyPreparation & FunctionCatalog> {
   const target = parseTargetUrl(address, [mysqlScheme]);
   const { withSession, proxyTls } = await openSessions(target);
   const [endpoint] = target.endpoints;
@@ -42,6 +48,7 @@ export async function openMysqlService(address: string): Promise<DirectConnectio
     });
   const [server] = await query('SELECT VERSION() AS version');
   const waits = server?.['version']?.includes('MariaDB') === true ? mariaDbWaits : mysqlWaits;
+  const functions = new Set<unknown>();
   return {
     endpoint,
     tls: proxyTls,
@@ -52,10 +59,10 @@ export async function openMysqlService(address: string): Promise<DirectConnectio
         if (tlsOption.test(name)) url.searchParams.delete(name);
       return url.href;
     },
-    async fillLoginCache() {
-      if (target.password === undefined) return;
+    mayWrite: (name) => functions.has(name),
+    async prepareProxy() {
       // If the server is down, the program's own connection shows that.
-      await withSession(false, () => Promise.resolve()).catch(() => undefined);
+      for (const { name } of await query(storedFunctions).catch(() => [])) functions.add(name);
     },
     erase: () => withSession(false, (send) => eraseMysql(send, target)),
     data: mysqlData({ withSession }),

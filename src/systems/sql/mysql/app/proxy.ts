@@ -15,21 +15,21 @@ const openStages = databaseProxy({
     client.write(Buffer.concat([header, greeting]));
     return client;
   },
-  openDecoder: tcpWireProxy(() => new MysqlCodec()),
+  openDecoder: ({ mayWrite }) => tcpWireProxy(() => new MysqlCodec(mayWrite)),
   connectServer: logInOverTls,
 });
 
-export interface LoginCache {
+export interface ProxyPreparation {
   /**
-   * Logs in once. MySQL 8 accepts a password without TLS only if the account is in its cache, which
+   * Logs in once, and reads the names of the stored functions. MySQL 8 accepts a password without TLS only if the account is in its cache, which
    * FLUSH PRIVILEGES in a setup step empties.
    */
-  readonly fillLoginCache?: () => Promise<void>;
+  readonly prepareProxy?: () => Promise<void>;
 }
 
-type Upstream = Parameters<OpenWireProxy>[0] & LoginCache;
+type Upstream = Parameters<OpenWireProxy>[0] & ProxyPreparation;
 
 export const openProxy: OpenWireProxy = async (upstream: Upstream, gate) => {
-  await upstream.fillLoginCache?.();
+  await upstream.prepareProxy?.();
   return openStages(upstream, gate);
 };

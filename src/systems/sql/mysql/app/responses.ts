@@ -4,6 +4,13 @@ import { maxPayloadBytes, readLength } from './packets.ts';
 /** Receives one payload at each `yield`. Returns the number of rows that were read or changed. */
 export type ResponseParser = Generator<undefined, number, Buffer>;
 
+/** The result of one statement. */
+export interface StatementResult {
+  /** Those that it inserted, deleted, or found to update. */
+  readonly matchedRows: number;
+  readonly warnings: number;
+}
+
 export const serverStatus = {
   inTransaction: 0x1,
   moreResults: 0x8,
@@ -18,6 +25,7 @@ export class Responses {
   status = 0;
   /** The client is sending a file for LOAD DATA LOCAL. */
   uploading = false;
+  #ok: StatementResult = { matchedRows: 0, warnings: 0 };
 
   *login(): ResponseParser {
     for (;;) {
@@ -41,10 +49,13 @@ export class Responses {
     return 0;
   }
 
-  *results(): ResponseParser {
+  *results(onResult: (result: StatementResult) => void): ResponseParser {
     let rows = 0;
-    do rows += yield* this.#result();
-    while (this.status & serverStatus.moreResults);
+    do {
+      this.#ok = { matchedRows: 0, warnings: 0 };
+      rows += yield* this.#result();
+      onResult(this.#ok);
+    } while (this.status & serverStatus.moreResults);
     return rows;
   }
 
@@ -80,6 +91,9 @@ export class Responses {
     // Without the found-rows flag, only the summary of an UPDATE counts a row that kept its values.
     const [, matched = 0] =
       /: (\d+) +\D+: \d+ +\D+: \d/.exec(payload.toString('latin1', statusOffset + 4)) ?? [];
-    return affectedRows.value || Number(matched);
+    const matchedRows = affectedRows.value || Number(matched);
+    const warnings = payload.length < statusOffset + 4 ? 0 : payload.readUInt16LE(statusOffset + 2);
+    this.#ok = { matchedRows, warnings };
+    return matchedRows;
   }
 }

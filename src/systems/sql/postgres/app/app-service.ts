@@ -1,4 +1,6 @@
 /** PostgreSQL as a dependency in an application test. */
+import type { FunctionCatalog } from '../../app/proxy.ts';
+import { postgresWatch, readFunctions } from './write-evidence.ts';
 import type { ConnectionOptions } from 'node:tls';
 import {
   endpointOf,
@@ -21,7 +23,9 @@ const invalidAuthorization = '28000';
 
 const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($1::int[]) AS pid';
 
-export async function openPostgresService(address: string): Promise<DirectConnection> {
+export async function openPostgresService(
+  address: string,
+): Promise<DirectConnection & FunctionCatalog> {
   const url = new URL(address);
   const endpoint = endpointOf(url, 5432);
   const { pool, tls } = await connect(url, endpoint);
@@ -42,6 +46,8 @@ export async function openPostgresService(address: string): Promise<DirectConnec
     url: (proxy) => urlOf(proxy).href,
     erase: () => erasePostgres(useDatabase),
     data: postgresData(useDatabase),
+    mayWrite: await readFunctions(use),
+    watchWrites: postgresWatch(use),
     close: () => pool.end(),
     sql: {
       login: (proxy) => loginOf(urlOf(proxy)),

@@ -69,8 +69,8 @@ const largeObjectFunctions: Readonly<Record<number, string>> = {
   3172: 'lo_truncate64',
 };
 
-/** Writes a FunctionCall message as a normalized statement. */
+/** Writes a FunctionCall message as a statement. */
 export function functionCallStatement(message: Buffer): string {
   const name = largeObjectFunctions[message.readUInt32BE(headerBytes)];
-  return name === undefined ? 'function call' : `SELECT ${name}(?)`;
+  return name === undefined ? 'function call' : `SELECT ${name}($1)`;
 }

@@ -7,6 +7,6 @@ import { acceptClient, connectServer } from '../client/handshake.ts';
 
 export const openProxy: OpenWireProxy = databaseProxy({
   acceptClient,
-  openDecoder: tcpWireProxy(() => new PostgresCodec()),
+  openDecoder: ({ mayWrite }) => tcpWireProxy(() => new PostgresCodec(mayWrite)),
   connectServer,
 });

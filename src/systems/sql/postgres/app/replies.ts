@@ -2,10 +2,14 @@
 import { amount } from '../../../../domain/amount.ts';
 import { injectedMessage } from '../../../../proxy/injected-error.ts';
 import type { ServerFrame, WireReply, WireRequest } from '../../../../proxy/wire.ts';
+import type { StatementFacts } from '../../statement-facts.ts';
+import { TransactionLog } from '../../transaction-log.ts';
 import { errorResponse, headerBytes, stringsOf, typeOf } from './messages.ts';
 
 export interface PendingReply {
   readonly request: WireRequest;
+  /** Those whose results are still expected. */
+  readonly statements: StatementFacts[];
   /** Results still expected after a Flush. Infinity if ReadyForQuery ends the request. */
   resultsLeft: number;
   reply: WireReply;
@@ -18,11 +22,17 @@ export interface PendingReply {
 
 /** serialization_failure */
 const injectedError = errorResponse('40001', injectedMessage);
+/** By SQLSTATE. */
+const refusals: Readonly<Record<string, WireReply['refusal']>> = {
+  '40P01': 'deadlock',
+  '55P03': 'lock',
+};
 const nothing = Buffer.alloc(0);
 
 export class Replies {
   backendId: number | undefined;
   readonly #pending: PendingReply[] = [];
+  readonly #log = new TransactionLog();
   /** After an error, the server skips every message up to the next Sync. */
   #skipping = false;
   /** The tag of the latest CommandComplete. */
@@ -30,9 +40,14 @@ export class Replies {
   /** An earlier request has written in the current transaction. */
   #hasWritten = false;
 
-  expect(request: WireRequest, resultsLeft: number): PendingReply {
+  expect(
+    request: WireRequest,
+    resultsLeft: number,
+    statements: readonly StatementFacts[] = [],
+  ): PendingReply {
     const pending: PendingReply = {
       request,
+      statements: [...statements],
       resultsLeft,
       reply: { text: 'ok', status: 'accepted' },
       rows: 0,
@@ -62,16 +77,36 @@ export class Replies {
     // ErrorResponse, CommandComplete, PortalSuspended and EmptyQueryResponse end a statement.
     if (current === undefined || !'ECsI'.includes(type)) return [];
     this.#tag = type === 'C' ? (stringsOf(message, 1)[0] ?? '') : '';
-    if (type === 'E') {
-      const code = stringsOf(message).find((field) => /^C\w{5}$/.test(field));
-      current.reply = { text: `error ${code?.slice(1) ?? ''}`, status: 'rejected' };
-      this.#skipping = true;
-    } else addResult(current, this.#tag);
+    const statement = type === 'I' ? undefined : current.statements.shift();
+    if (type === 'E') this.#fail(current, statement, message);
+    else this.#succeed(current, statement);
     current.resultsLeft -= 1;
     if (current.resultsLeft === Infinity || (current.resultsLeft > 0 && type !== 'E')) return [];
     // Even without BEGIN, a statement is not committed before the next Sync.
-    const toSavepoint = /\brollback (?:\w+ )?to\b/i.test(current.request.text);
-    return this.#complete(1, this.#tag === 'ROLLBACK' ? toSavepoint : this.#tag !== 'COMMIT');
+    const ends = statement?.kind === 'commit' || statement?.kind === 'rollback';
+    return this.#complete(1, type === 'E' || !ends);
+  }
+
+  #fail(pending: PendingReply, statement: StatementFacts | undefined, message: Buffer): void {
+    const code =
+      stringsOf(message)
+        .find((field) => /^C\w{5}$/.test(field))
+        ?.slice(1) ?? '';
+    pending.reply = { text: `error ${code}`, status: 'rejected', refusal: refusals[code] };
+    this.#skipping = true;
+    if (pending.failed !== true) this.#log.failed(pending.request, statement);
+  }
+
+  #succeed(pending: PendingReply, statement: StatementFacts | undefined): void {
+    addResult(pending, this.#tag);
+    if (statement === undefined) return;
+    // The server answers so to the COMMIT of a transaction that had an error.
+    if (statement.kind === 'commit' && this.#tag === 'ROLLBACK') this.#log.rollBack();
+    else {
+      const [, matched = 0] =
+        /^(?:INSERT \d+|UPDATE|DELETE|MERGE|COPY) (\d+)$/.exec(this.#tag) ?? [];
+      this.#log.executed(pending.request, statement, Number(matched));
+    }
   }
 
   #ready(message: Buffer, last: PendingReply | undefined): ServerFrame['completed'] {
@@ -80,7 +115,10 @@ export class Replies {
       if (pending.reply.status === 'accepted')
         pending.reply = { text: 'skipped', status: 'rejected' };
     }
-    const completed = this.#complete(count, message.toString('latin1', headerBytes) !== 'I');
+    const isIdle = message.toString('latin1', headerBytes) === 'I';
+    if (isIdle && this.#skipping) this.#log.rollBack();
+    else if (isIdle && this.#tag !== 'ROLLBACK') this.#log.commit();
+    const completed = this.#complete(count, !isIdle);
     this.#skipping = false;
     this.#tag = '';
     return completed;
@@ -96,7 +134,12 @@ export class Replies {
     this.#hasWritten &&= uncommitted;
     return finished.map(({ request, reply }) => [
       request,
-      { ...reply, ...(commits && { status: 'accepted' }), ...(uncommitted && { uncommitted }) },
+      {
+        ...reply,
+        ...this.#log.take(request),
+        ...(commits && { status: 'accepted' }),
+        ...(uncommitted && { uncommitted }),
+      },
     ]);
   }
 }

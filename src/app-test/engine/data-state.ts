@@ -1,50 +1,29 @@
 /** The data that a run left in the temporary servers, and its HTTP writes, as tables. */
-import { parseJson } from '../../domain/json.ts';
-import { globMatcher } from '../../domain/glob.ts';
 import { lockChannel } from '../../domain/run/app-report.ts';
-import { parseText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { HttpRequestFacts } from '../../proxy/wire.ts';
 import type { TestContext } from '../context.ts';
-import type { Invariant } from '../file/schema.ts';
+import { serialRules } from '../file/schema.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import type { Exchange } from '../instance/trace.ts';
+import type { CellEncoder } from '../record/cells.ts';
+import { tableId, type EncodedRow, type TableChange } from '../record/result.ts';
+import { encodeRow, keyColumn } from '../record/rows.ts';
 import type { DataRow, DataTable } from '../server-data.ts';
 import type { LockStore } from '../services.ts';
-
-export type Serial = NonNullable<Invariant['serial']>;
+import { ignoreMatcher, without } from '../verdict/tables.ts';
 
 /** Keys and paths that differ only in their IDs are rows of one table. */
-export interface StateTable extends Pick<DataTable, 'name' | 'rows' | 'keys'> {
-  readonly channel: string;
-  /** It belongs to the lock, and not to the business. */
-  readonly isLock: boolean;
+export interface StateTable extends Pick<TableChange, 'channel' | 'name' | 'keys' | 'isLock'> {
+  readonly rows: readonly DataRow[];
+  /** Each row has the exact name of its Redis key. */
+  readonly areKeys?: boolean;
 }
 
 /** By `tableId`. */
 export type DataState = ReadonlyMap<string, StateTable>;
 
 export const maxStateRows = 100_000;
-const maxJsonDepth = 8;
-
-export function tableId(channel: string, name: string): string {
-  return `${channel} ${name}`;
-}
-
-export function serialInvariants({ file }: Pick<TestContext, 'file'>): readonly Serial[] {
-  return file.invariants.flatMap(({ serial }) => serial ?? []);
-}
-
-/** A pattern covers what it names and everything below. It may omit the dependency and the method. */
-export function ignoreMatcher(
-  patterns: readonly string[],
-): (channel: string, name: string) => boolean {
-  const matches = globMatcher(patterns.flatMap((one) => [one, `${one}.*`]));
-  return (channel, name) =>
-    [name, `${channel}.${name}`, name.replace(/^[A-Z]+ /, '')].some((one) =>
-      matches(parseText(one)),
-    );
-}
 
 /**
  * @param isLock whether a record of the lock service is a lock
@@ -56,7 +35,7 @@ export async function readDataState(
   isLock: (record: string) => boolean,
 ): Promise<DataState> {
   const { services, temporary, store } = context.environment;
-  const ignores = serialInvariants(context).map(({ ignore }) => ignoreMatcher(ignore));
+  const ignores = serialRules(context.file).map(({ ignore }) => ignoreMatcher(ignore));
   const isIgnored = (channel: string, name: string): boolean =>
     ignores.length > 0 && ignores.every((matches) => matches(channel, name));
   const belongsToLock = lockMatcher(store, exchanges, isLock);
@@ -95,7 +74,7 @@ function lockMatcher(
   const named = new Set(acquires.flatMap(({ request }) => request.records ?? []));
   return ({ name, record }) => {
     if (record === undefined)
-      return store.tables?.useOf(`delete from ${name}`).business === false && !writesBusiness(name);
+      return store.tables?.isLeaseTable(name) === true && !writesBusiness(name);
     const kind = store.kindOf?.(record, { id: '', waiting: false, expiry: 'never' });
     return isLock(record) || named.has(record) || kind === 'auxiliary';
   };
@@ -104,7 +83,9 @@ function lockMatcher(
   function writesBusiness(table: string): boolean {
     return exchanges.some(
       ({ tableUse, request }) =>
-        tableUse?.writesLease === true && tableUse.business && request.text.includes(table),
+        tableUse?.writesLease === true &&
+        tableUse.business &&
+        request.access?.writes.some(({ name }) => table.toLowerCase().endsWith(name)),
     );
   }
 }
@@ -150,41 +131,61 @@ function contentOf({ body, digest, headers }: HttpRequestFacts): DataRow {
 
 function merged(tables: readonly ReadTable[]): DataState {
   const state = new Map<string, StateTable & { readonly rows: DataRow[] }>();
-  for (const { channel, record, rows, keys = {}, isLock, name: exact } of tables) {
-    const name = record === undefined ? exact : maskName(exact);
+  for (const { channel, record, rows, keys, isLock, name: exact } of tables) {
+    const areKeys = record !== undefined;
+    const name = areKeys ? maskName(exact) : exact;
     const id = tableId(channel, name);
-    const table = state.get(id) ?? { channel, name, keys, isLock, rows: [] };
+    const table = state.get(id) ?? { channel, name, keys, isLock, areKeys, rows: [] };
     state.set(id, table);
-    for (const row of rows)
-      table.rows.push(
-        record === undefined ? flattened(row) : { ...flattened(row, maskName), key: exact },
-      );
+    for (const row of rows) table.rows.push(areKeys ? keyRow(exact, row) : row);
   }
   return state;
 }
 
-/** Gives each field of a JSON value its own column, so that a time in it does not hide the rest. */
-function flattened(row: DataRow, nameOf = (column: string): string => column): DataRow {
-  const columns = new Map<string, (string | null)[]>();
-  const add = (column: string, value: unknown, depth: number): void => {
-    const entries =
-      typeof value === 'object' && depth < maxJsonDepth ? Object.entries(value ?? {}) : [];
-    for (const [name, inner] of entries) add(`${column}.${maskName(name)}`, inner, depth + 1);
-    if (entries.length > 0) return;
-    const values = columns.get(column) ?? [];
-    values.push(typeof value === 'string' || value === null ? value : JSON.stringify(value));
-    columns.set(column, values);
-  };
-  for (const [column, value] of Object.entries(row)) add(nameOf(column), parsed(value), 0);
-  return Object.fromEntries(
-    [...columns].map(([column, values]) => [
-      column,
-      values.length === 1 ? (values[0] ?? null) : values.sort().join(', '),
+/** The fields of a hash are in no particular order, and one may have the name of the key's column. */
+function keyRow(key: string, row: DataRow): DataRow {
+  const fields = Object.entries(row).map(
+    ([name, value]) => [name === keyColumn ? `(${name})` : name, value] as const,
+  );
+  return { [keyColumn]: key, ...Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1))) };
+}
+
+/** The rows that are in all of these states. */
+export function commonRows([first = new Map(), ...others]: readonly DataState[]): DataState {
+  const shared = (id: string, rows: readonly DataRow[]): readonly DataRow[] =>
+    others.reduce((rest, other) => without(rest, without(rest, other.get(id)?.rows ?? [])), rows);
+  return new Map(
+    [...(first as DataState)].map(([id, table]) => [
+      id,
+      { ...table, rows: shared(id, table.rows) },
     ]),
   );
 }
 
-function parsed(value: string | null): unknown {
-  if (value === null || !/^[[{]/.test(value)) return value;
-  return parseJson(value) ?? value;
+export function changesOf(
+  state: DataState,
+  initial: DataState,
+  encoder: CellEncoder,
+): readonly TableChange[] {
+  return [...new Map([...initial, ...state])].flatMap(([id, table]) => {
+    const [before = [], after = []] = [initial.get(id)?.rows, state.get(id)?.rows];
+    const encode = (row: DataRow): readonly EncodedRow[] => {
+      if (table.areKeys !== true) return encodeRow(row, encoder);
+      const { [keyColumn]: key = null, ...fields } = row;
+      return encodeRow(fields, encoder, key);
+    };
+    const [added = [], removed = []] = [without(after, before), without(before, after)].map(
+      (rows) => rows.flatMap(encode),
+    );
+    if (added.length + removed.length === 0) return [];
+    const { channel, name, keys, isLock } = table;
+    return {
+      channel,
+      name,
+      keys,
+      isLock,
+      added: without(added, removed),
+      removed: without(removed, added),
+    };
+  });
 }

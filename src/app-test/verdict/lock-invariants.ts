@@ -1,18 +1,16 @@
 /** What the record of a trial shows about the built-in invariants. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
-import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
-import { databaseLock } from '../engine/waiting.ts';
-import { requestedLeaseMs, type TimingProfile } from '../instance/profile.ts';
+import { databaseLock, type RecordedViolation, type TrialFacts } from '../engine/record.ts';
+import { requestedLeaseMs } from '../record/requested-lease.ts';
 
 /** A deadline in the value of a lock is rounded up. */
 const leaseTolerance = 1.02;
 
-/** @param maxLeaseMs `lock.maxLease` */
-export function leaseViolations(
-  { grants }: TrialRecord,
+export function leaseViolations({
+  grants,
   maxLeaseMs = Infinity,
-): readonly RecordedViolation[] {
+}: TrialFacts): readonly RecordedViolation[] {
   const grant = grants.find(
     ({ expires, leaseMs = expires === true ? 0 : Infinity }) =>
       leaseMs > maxLeaseMs * leaseTolerance,
@@ -34,9 +32,8 @@ export function leaseViolations(
 
 /** The invariants that a trial which ran to its end could have violated. */
 export function exercisedInvariants(
-  { requests, grants, events, exercised }: TrialRecord,
-  { renewals }: TimingProfile,
-  maxLeaseMs: number | undefined,
+  { requests, grants, events, checked, maxLeaseMs }: TrialFacts,
+  renewals: readonly string[],
 ): readonly string[] {
   const busy = requests.filter(({ busyLock, sentMs }) => busyLock && sentMs !== undefined);
   const waited = events.some(
@@ -48,5 +45,5 @@ export function exercisedInvariants(
     'lock-expires': maxLeaseMs !== undefined && grants.length > 0,
     'no-deadlock': waited || busy.length > 0,
   };
-  return [...exercised, ...Object.entries(builtIn).flatMap(([name, is]) => (is ? name : []))];
+  return [...checked, ...Object.entries(builtIn).flatMap(([name, is]) => (is ? name : []))];
 }

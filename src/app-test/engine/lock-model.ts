@@ -1,0 +1,36 @@
+/** Separates the requests for the recognized lock from those for the data. */
+import { lockChannel } from '../../domain/run/app-report.ts';
+import { profileFor, type TimingProfile } from '../instance/profile.ts';
+import type { Exchange } from '../instance/trace.ts';
+import type { LockScope } from '../lock/grant.ts';
+
+export interface LockModel {
+  readonly scope: LockScope;
+  readonly profile: TimingProfile;
+  /** Empty if no lock was recognized. */
+  readonly lockNames: readonly string[];
+}
+
+/** Whether a request is for the business, rather than for the lock. */
+export function isBusinessRequest(
+  { channel, request, tableUse }: Exchange,
+  scope: LockScope,
+): boolean {
+  const { records = [] } = request;
+  return (
+    channel !== lockChannel ||
+    tableUse?.business === true ||
+    records.some((record) => !scope.includes(record) && !scope.includes(`${record}/`))
+  );
+}
+
+/** Whether a request concerns more than a recognized lock. */
+export function isData(exchange: Exchange, { scope, profile, lockNames }: LockModel): boolean {
+  const { signature, lockEffect, tableUse, actor } = exchange;
+  // The row of a job can be both its lease and its data.
+  if (tableUse !== undefined && lockNames.length > 0)
+    return tableUse.writesLease || tableUse.callsLock ? tableUse.business : !tableUse.namesLease;
+  const { acquires, releases } = profileFor(profile, actor);
+  if (lockEffect !== undefined || [...acquires, ...releases].includes(signature)) return false;
+  return lockNames.length === 0 || isBusinessRequest(exchange, scope);
+}

@@ -1,0 +1,141 @@
+/** Records what an operation wrote, and what its caller saw. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { WrittenObject } from '../../proxy/facts.ts';
+import { maxBodyChars, type HttpResponse } from '../instance/actions.ts';
+import type { Instance } from '../instance/instance.ts';
+import { profileFor } from '../instance/profile.ts';
+import type { Exchange } from '../instance/trace.ts';
+import { durableWrites, effectOf, isTransactionControl } from '../instance/transactions.ts';
+import type { CellEncoder } from '../record/cells.ts';
+import type { CallerOutcome, OperationRecord, RecordedWrite } from '../record/result.ts';
+import { encodeBody } from '../record/rows.ts';
+import { isData, type LockModel } from './lock-model.ts';
+
+/** Call it before the instance is stopped. */
+export function recordOperation(
+  name: InstanceName,
+  instance: Instance,
+  model: LockModel,
+  encoder: CellEncoder,
+): OperationRecord {
+  const { program, gate, process } = instance;
+  const own = gate.trace.exchanges.filter(({ actor }) => actor === name);
+  const isJob = process.context.file.app.mode === 'job';
+  return {
+    outcome: outcomeOf(name, instance, encoder),
+    writes: writesOf(name, instance, model),
+    refusedLock: wasRefusedLock(own),
+    crashed:
+      program.ended !== undefined &&
+      program.exitCode !== 0 &&
+      !(isJob && program.exitCode !== undefined),
+  };
+}
+
+function outcomeOf(
+  name: InstanceName,
+  { program, triggers, process }: Instance,
+  encoder: CellEncoder,
+): CallerOutcome {
+  const { mode, trigger } = process.context.file.app;
+  if (trigger === undefined) {
+    if (program.ended === undefined) return { kind: 'none' };
+    if (program.exitCode === undefined) return { kind: 'broken' };
+    return mode === 'job' || program.exitCode !== 0
+      ? { kind: 'exit', code: program.exitCode }
+      : { kind: 'none' };
+  }
+  const { response, exitCode } = triggers.get(name) ?? {};
+  if (response !== undefined) return responseOutcome(response, encoder);
+  return exitCode === undefined ? { kind: 'broken' } : { kind: 'exit', code: exitCode };
+}
+
+function responseOutcome(
+  { status, headers, body }: HttpResponse,
+  encoder: CellEncoder,
+): CallerOutcome {
+  const { location, 'content-type': type = 'text/plain', 'content-encoding': encoding } = headers;
+  const head = {
+    kind: 'status',
+    code: status,
+    location: location && encoder.encode(location),
+  } as const;
+  if (body.trim() === '' || body.length >= maxBodyChars || encoding !== undefined) return head;
+  // Some frameworks call every body HTML.
+  if (!/^\s*</.test(body) && /json|text\//.test(type))
+    return { ...head, body: encodeBody(body, encoder) };
+  const words = body.replace(/<script[^]*?<\/script>|<[^>]*>|\S*\d\S*/g, ' ').split(/\s+/);
+  return { ...head, page: encoder.digest(words.join(' ')) };
+}
+
+function writesOf(
+  name: InstanceName,
+  { gate, triggers }: Instance,
+  model: LockModel,
+): readonly RecordedWrite[] {
+  const { exchanges } = gate.trace;
+  const answeredMs = triggers.get(name)?.atMs ?? Infinity;
+  const askedMs =
+    exchanges.find((one) => one.actor === name && asksForLock(one, model))?.arrivedMs ?? 0;
+  const writes = new Map<string, RecordedWrite>();
+  for (const [exchange, durable] of durableWrites(exchanges)) {
+    const { actor, actorUncertain = false, channel, signature, arrivedMs, original } = exchange;
+    if ((actor !== name && !actorUncertain) || original !== undefined) continue;
+    const write = {
+      ...{ channel, signature, effect: actorUncertain ? 'unknown' : durable.effect },
+      objects: objectsOf(exchange),
+      role: roleOf(exchange, model, arrivedMs < askedMs),
+      afterAnswer: arrivedMs > answeredMs,
+    } as const;
+    const id = JSON.stringify(write);
+    writes.set(id, { ...write, count: (writes.get(id)?.count ?? 0) + Number(actor === name) });
+  }
+  return [...writes.values()];
+}
+
+function objectsOf({
+  request: { access, http, text },
+}: Exchange): readonly WrittenObject[] | undefined {
+  if (http !== undefined) return [{ name: text }];
+  return access?.opaque === false ? access.writes : undefined;
+}
+
+function asksForLock(
+  { actor, signature, lockEffect, busyRecord }: Exchange,
+  { profile }: LockModel,
+): boolean {
+  return (
+    lockEffect === 'acquire' ||
+    busyRecord !== undefined ||
+    profileFor(profile, actor).acquires.includes(signature)
+  );
+}
+
+function roleOf(
+  exchange: Exchange,
+  model: LockModel,
+  isBeforeLock: boolean,
+): RecordedWrite['role'] {
+  const { ordinal, actor, signature } = exchange;
+  if (ordinal === 0) return 'start-up';
+  if (isData(exchange, model)) return isBeforeLock ? 'before-lock' : 'data';
+  return profileFor(model.profile, actor).acquires.includes(signature) ? 'acquire' : 'lock';
+}
+
+/** Besides the recognized lock, it may be a database's own lock, or a key that is only created if absent. */
+function wasRefusedLock(exchanges: readonly Exchange[]): boolean {
+  const work = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
+  const isCreation = ({ request }: Exchange): boolean =>
+    request.effect === 'write' && request.records !== undefined && request.condition === undefined;
+  const isRefusal = (one: Exchange): boolean =>
+    (one.busyRecord !== undefined && one.lockEffect === undefined) ||
+    one.reply?.refusal === 'lock' ||
+    (isCreation(one) && one.reply?.injected !== true && effectOf(one) === 'wrote-nothing');
+  const last = work.findLast(isRefusal);
+  if (last === undefined) return work.at(-1)?.request.sql?.sessionLock?.action === 'try';
+  return !work.some(
+    (one) =>
+      one.lockEffect === 'acquire' ||
+      (one.signature === last.signature && effectOf(one) === 'wrote'),
+  );
+}

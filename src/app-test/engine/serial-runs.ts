@@ -1,0 +1,80 @@
+/** Collects the runs without concurrency, and encodes them and the trials alike. */
+import { randomBytes } from 'node:crypto';
+import { writeRunFile } from '../../chaos/store/run-folder.ts';
+import { toJsonText } from '../../platform/terminal/json.ts';
+import type { TestContext } from '../context.ts';
+import { CellEncoder } from '../record/cells.ts';
+import type { BaselineRecord, SerialRun, TableChange } from '../record/result.ts';
+import { Reference } from '../verdict/reference.ts';
+import { changesOf, commonRows, type DataState } from './data-state.ts';
+
+export type ObservedRun = Omit<SerialRun, 'changes'> & { readonly state: DataState | undefined };
+
+/** The serial runs so far. A later one leads to a new basis, because it may begin with other rows. */
+export interface Basis {
+  readonly reference: Reference;
+  /** Where its record is saved, relative to the run folder. */
+  readonly file: string;
+  changesOf(state: DataState, encoder: CellEncoder): readonly TableChange[];
+}
+
+export class SerialRuns {
+  readonly #key = randomBytes(16);
+  readonly encoder = new CellEncoder(this.#key);
+  readonly #context: TestContext;
+  readonly #runs: ObservedRun[] = [];
+  readonly #settings: Omit<BaselineRecord, 'runs' | 'compared'>;
+  #basis: Basis | undefined;
+  #saved = 0;
+
+  constructor(context: TestContext, settings: Omit<BaselineRecord, 'runs' | 'compared'>) {
+    this.#context = context;
+    this.#settings = settings;
+  }
+
+  add(...runs: readonly ObservedRun[]): void {
+    this.#runs.push(...runs);
+    this.#basis = undefined;
+  }
+
+  /** For one trial, so that the texts of its values are not kept beyond it. */
+  newEncoder(): CellEncoder {
+    return new CellEncoder(this.#key);
+  }
+
+  get basis(): Basis {
+    return (this.#basis ??= this.#save());
+  }
+
+  #save(): Basis {
+    const initial = commonRows(
+      this.#runs.flatMap(({ order, state }) => (order === '' && state ? [state] : [])),
+    );
+    const runs = this.#runs.map(({ state, ...run }) => ({
+      ...run,
+      changes: state && changesOf(state, initial, this.encoder),
+    }));
+    const baseline = { ...this.#settings, compared: this.#compared(), runs };
+    const file = `baselines/serial-${(this.#saved += 1)}.json`;
+    writeRunFile(this.#context.folder, file, `${toJsonText({ schemaVersion: 1, ...baseline })}\n`);
+    return {
+      reference: new Reference(baseline),
+      file,
+      changesOf: (state, encoder) => changesOf(state, initial, encoder),
+    };
+  }
+
+  #compared(): BaselineRecord['compared'] {
+    const { environment, file } = this.#context;
+    const tables = this.#runs.flatMap(({ state }) => [...(state?.values() ?? [])]);
+    const entries = [...environment.services].flatMap(([channel, service]) => {
+      const isRead = environment.temporary.includes(service) && service.data?.read !== undefined;
+      if (!isRead && file.dependencies[channel]?.type !== 'http') return [];
+      const names = new Set(
+        tables.flatMap((table) => (table.channel === channel ? table.name : [])),
+      );
+      return [[channel, service.sql === undefined ? 'all' : [...names]] as const];
+    });
+    return Object.fromEntries(entries);
+  }
+}

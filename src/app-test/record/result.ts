@@ -1,0 +1,126 @@
+/** What a run left behind and told its callers. It has digests in place of values, and no conclusions. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { WrittenObject } from '../../proxy/facts.ts';
+
+/** A value, as `cells.ts` encodes it. */
+export type Cell = string | null;
+export type EncodedRow = Readonly<Record<string, Cell>>;
+
+export interface TableColumn {
+  readonly table: string;
+  readonly column: string;
+}
+
+export interface KeyOrigin extends TableColumn {
+  /** True: the server draws its values from a counter. False: it is another integer primary key. */
+  readonly drawn: boolean;
+}
+
+/** How a table differs from the rows that every run begins with. An update removes and adds a row. */
+export interface TableChange {
+  readonly channel: string;
+  /** A table, or the masked name of Redis keys or HTTP requests. */
+  readonly name: string;
+  /** It belongs to the recognized lock. */
+  readonly isLock?: boolean | undefined;
+  /** The columns that hold keys, each with the column in which its keys originate. */
+  readonly keys?: Readonly<Record<string, KeyOrigin>> | undefined;
+  readonly added: readonly EncodedRow[];
+  readonly removed: readonly EncodedRow[];
+}
+
+/** The requests of one kind that were committed, or may have been. */
+export interface RecordedWrite {
+  readonly channel: string;
+  readonly signature: string;
+  readonly count: number;
+  readonly effect: 'wrote' | 'unknown';
+  /** Absent if it may write objects that it does not name. */
+  readonly objects?: readonly WrittenObject[] | undefined;
+  /**
+   * - `start-up`: before the trigger
+   * - `before-lock`: before the operation first asked for the lock
+   * - `acquire`: it asks for the lock
+   * - `lock`: it names nothing but the lock
+   */
+  readonly role: 'start-up' | 'before-lock' | 'acquire' | 'lock' | 'data';
+  /** The caller already had its answer. */
+  readonly afterAnswer: boolean;
+}
+
+/** What the caller of an operation sees. */
+export interface CallerOutcome {
+  /**
+   * - `none`: nobody gets an answer, as from a worker
+   * - `broken`: the process died, or closed the connection
+   */
+  readonly kind: 'exit' | 'status' | 'broken' | 'none';
+  readonly code?: number | undefined;
+  readonly location?: Cell | undefined;
+  /** The fields of a JSON body, or one field for plain text. */
+  readonly body?: readonly EncodedRow[] | undefined;
+  /** A digest of the words of an HTML body. It is not compared, but can show a refusal. */
+  readonly page?: string | undefined;
+}
+
+export interface OperationRecord {
+  readonly outcome: CallerOutcome;
+  readonly writes: readonly RecordedWrite[];
+  /** It asked for a lock that was busy, and did not get it later. */
+  readonly refusedLock: boolean;
+  /** Its process died, whatever the caller was told. */
+  readonly crashed: boolean;
+}
+
+export interface RunResult {
+  /** The times in its data lie relative to these. */
+  readonly fromEpochMs: number;
+  readonly toEpochMs: number;
+  readonly operations: Readonly<Partial<Record<InstanceName, OperationRecord>>>;
+  /** Absent if the data was not read. */
+  readonly changes?: readonly TableChange[] | undefined;
+}
+
+/** The instances that ran, one after the other. */
+export type SerialOrder = '' | InstanceName | 'AB' | 'BA';
+
+export interface SerialRun extends RunResult {
+  readonly order: SerialOrder;
+  /** One process got both triggers. */
+  readonly oneProcess?: boolean | undefined;
+  /** The counters had been advanced, so that each generated ID is a number that occurs nowhere else. */
+  readonly advanced?: boolean | undefined;
+}
+
+export interface SerialRule {
+  readonly name: string;
+  readonly ignore: readonly string[];
+  readonly under: readonly AppFaultName[];
+  readonly bodies: boolean;
+}
+
+/** Everything but its own record that the verdict of a trial depends on. */
+export interface BaselineRecord {
+  readonly serial: readonly SerialRule[];
+  /** The names of the `no-errors` invariants. */
+  readonly noErrors: readonly string[];
+  /** A and B are the same operation. */
+  readonly symmetric: boolean;
+  readonly lock: 'recognized' | 'guessed' | 'none';
+  /** The signatures of the requests that renew the lock. */
+  readonly renewals: readonly string[];
+  /** The signatures of what only a leader does, again and again. */
+  readonly leaderWork: readonly string[];
+  /** The channels whose data is read. A database has the names of its tables. */
+  readonly compared: Readonly<Record<string, readonly string[] | 'all'>>;
+  readonly runs: readonly SerialRun[];
+}
+
+export function tableId(channel: string, name: string): string {
+  return `${channel} ${name}`;
+}
+
+export function instancesOf(order: SerialOrder): readonly InstanceName[] {
+  return Array.from(order) as InstanceName[];
+}

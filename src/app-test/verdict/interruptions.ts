@@ -1,0 +1,64 @@
+/** What the record shows about the consequences of a fault. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { RecordedRequest, TrialFacts } from '../engine/record.ts';
+
+/** After these, A may leave a lock behind. */
+const interruptingFaults: readonly AppFaultName[] = ['error', 'crash', 'stop', 'lose-reply'];
+
+function isCommittedData({ role, writes, committedMs }: RecordedRequest): boolean {
+  return role === 'data' && writes && committedMs !== undefined;
+}
+
+/** Whether fencepost ended a session that carried all the writes of A. It could not go on, as after a crash. */
+export function endedWritingSession({ events, requests }: TrialFacts): boolean {
+  const ended = events.find(({ kind, text }) => kind === 'expire' && text === 'session');
+  const own = requests.filter(({ instance, rerun }) => instance === 'A' && rerun !== true);
+  const acquire = own.find(({ lockEffect }) => lockEffect === 'acquire');
+  if (ended === undefined || acquire === undefined) return false;
+  const writes = own.filter(isCommittedData);
+  const isInSession = ({ channel, connection }: RecordedRequest): boolean =>
+    channel === acquire.channel && connection === acquire.connection;
+  return writes.length > 0 && writes.every(isInSession);
+}
+
+/** Whether any instance has begun a leader's work since the fault, or there was no fault or no leader. */
+export function isLedAgain(
+  {
+    events,
+    requests,
+  }: Pick<TrialFacts, 'events'> & {
+    readonly requests: readonly Pick<RecordedRequest, 'signature' | 'arrivedMs'>[];
+  },
+  leaderWork: readonly string[],
+): boolean {
+  const fault = events.find(({ kind }) => kind === 'fault' || kind === 'pause');
+  if (fault === undefined || leaderWork.length === 0) return true;
+  return requests.some(
+    ({ signature, arrivedMs }) => arrivedMs > fault.atMs && leaderWork.includes(signature),
+  );
+}
+
+/** Whether the last run stopped at what seems to be a lock, whose lease fencepost cannot end. */
+export function isShutOut({ fault, requests }: TrialFacts): boolean {
+  const again = requests.filter(({ rerun }) => rerun === true);
+  const last = again.length > 0 ? again : requests.filter(({ instance }) => instance === 'B');
+  const isRefused = ({
+    role,
+    writes,
+    apparentLock,
+    effect,
+    sql,
+    reply,
+  }: RecordedRequest): boolean =>
+    role === 'data' &&
+    writes &&
+    apparentLock === 'use' &&
+    effect === 'wrote-nothing' &&
+    (sql === undefined || reply?.status === 'rejected');
+  const isWork = (one: RecordedRequest): boolean =>
+    isCommittedData(one) && one.apparentLock === undefined;
+  const tookOver = last.some((one) => one.apparentLock === 'use' && one.effect === 'wrote');
+  return (
+    interruptingFaults.includes(fault) && last.some(isRefused) && !tookOver && !last.some(isWork)
+  );
+}

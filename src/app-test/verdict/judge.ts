@@ -1,0 +1,202 @@
+/** The verdict of a trial: a pure function of its record and of the record of the serial runs. */
+import {
+  reservedInvariants,
+  type AppProblem,
+  type InstanceName,
+  type TrialReport,
+} from '../../domain/run/app-report.ts';
+import type { RecordedViolation, TrialFacts } from '../engine/record.ts';
+import type { SerialRule } from '../record/result.ts';
+import { endedWritingSession, isLedAgain, isShutOut } from './interruptions.ts';
+import { exercisedInvariants, leaseViolations } from './lock-invariants.ts';
+import { codeText, isError } from './outcomes.ts';
+import { mayRunAgain } from './participation.ts';
+import type { Reference } from './reference.ts';
+import {
+  listOf,
+  responseFields,
+  serialViolation,
+  undecidedProblem,
+  type Reveal,
+} from './serial-findings.ts';
+import { judgeSerial } from './serial.ts';
+import { notIgnored } from './tables.ts';
+
+export interface TrialVerdict extends Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'need'> {
+  readonly violations: readonly RecordedViolation[];
+  /** The invariants that the trial could have violated. */
+  readonly exercised: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** What one invariant contributes. */
+interface Judgement {
+  readonly checked?: string;
+  readonly violation?: RecordedViolation | undefined;
+  readonly problem?: AppProblem;
+  readonly warning?: string;
+}
+
+/** They say nothing about a record that may be no lock. */
+const lockInvariants: readonly string[] = [...reservedInvariants, 'lock-released'];
+
+export function judgeTrial(
+  facts: TrialFacts,
+  reference: Reference,
+  reveal: Reveal = (cell) => `(digest ${cell.slice(0, 10)})`,
+): TrialVerdict {
+  const { lock, renewals } = reference.baseline;
+  const judgements = facts.ending.disturbed === true ? [] : judgementsOf(facts, reference, reveal);
+  const isProven = (invariant: string): boolean =>
+    lock !== 'guessed' || !lockInvariants.includes(invariant);
+  const found = judgements.flatMap(({ violation }) => violation ?? []);
+  const isBlocked = found.some(({ kind }) => kind !== 'lock') && isShutOut(facts);
+  const all = [...(isBlocked ? [] : found), ...leaseViolations(facts)].filter(({ invariant }) =>
+    isProven(invariant),
+  );
+  const violations = all.filter(
+    (one) => all.find(({ invariant }) => invariant === one.invariant) === one,
+  );
+  const ending = isBlocked ? shutOut : endingOf(facts, judgements);
+  const tested = ['passed', 'violated'].includes(ending.outcome)
+    ? [
+        ...judgements.flatMap(({ checked }) => checked ?? []),
+        ...exercisedInvariants(facts, renewals),
+      ]
+    : [];
+  return {
+    ...ending,
+    ...(violations.length > 0 && { outcome: 'violated' }),
+    need: endedWritingSession(facts) ? 'crash' : facts.ending.need,
+    violations,
+    exercised: [
+      ...new Set([...tested.filter(isProven), ...violations.map(({ invariant }) => invariant)]),
+    ],
+    warnings: judgements.flatMap(({ warning }) => warning ?? []),
+  };
+}
+
+const shutOut: Pick<TrialVerdict, 'outcome' | 'note'> = {
+  outcome: 'not-reached',
+  note: 'A seems to have left a lock that fencepost does not follow, so B could not run',
+};
+
+function endingOf(
+  { ending: { outcome, note, problem } }: TrialFacts,
+  judgements: readonly Judgement[],
+): Pick<TrialVerdict, 'outcome' | 'note' | 'problem'> {
+  const open = judgements.find((one) => one.problem !== undefined)?.problem;
+  if (open === undefined || problem !== undefined) return { outcome, note, problem };
+  return { outcome: 'inconclusive', problem: open };
+}
+
+function judgementsOf(
+  facts: TrialFacts,
+  reference: Reference,
+  reveal: Reveal,
+): readonly Judgement[] {
+  const [own, builtIn] = [false, true].map((isLock) =>
+    facts.observed
+      .filter(({ kind }) => (kind === 'lock') === isLock)
+      .map((violation) => ({ violation })),
+  );
+  return [
+    ...(own ?? []),
+    ...reference.baseline.serial.map((rule) => judgeRule(rule, facts, reference, reveal)),
+    ...judgeErrors(facts, reference),
+    ...(builtIn ?? []),
+    judgeReruns(facts, reference),
+    facts.ending.outcome !== 'passed' || isLedAgain(facts, reference.baseline.leaderWork)
+      ? {}
+      : { problem: leaderless },
+  ];
+}
+
+const leaderless: AppProblem = {
+  code: 'no-takeover',
+  message: 'no instance did the work of the leader again after the fault',
+  hint: 'An instance may hold the lock without leading. If the program only needs longer, raise app.takeover.',
+};
+
+function judgeRule(
+  rule: SerialRule,
+  facts: TrialFacts,
+  reference: Reference,
+  reveal: Reveal,
+): Judgement {
+  const { result, oneProcess, fault } = facts;
+  const applies = rule.under.includes(endedWritingSession(facts) ? 'crash' : fault);
+  if (result?.changes === undefined || !applies || !reference.seesWork(notIgnored(rule.ignore)))
+    return {};
+  const trial = {
+    result,
+    oneProcess,
+    hasFault: fault !== 'overlap' || facts.ending.need !== undefined,
+  };
+  const verdict = judgeSerial(rule, trial, reference);
+  const checked = rule.name;
+  if (verdict.result === 'held') return { checked };
+  const { closest } = verdict;
+  if (verdict.result === 'undecided') return { problem: undecidedProblem(rule, closest) };
+  if (verdict.result === 'only-bodies') {
+    const warning = `${listOf(responseFields(closest))} differed from every serial run. To make that a violation, add "bodies: true" to ${rule.name}`;
+    return { checked, warning };
+  }
+  const violation = serialViolation(rule, closest, { trial, reference, reveal });
+  const requestsMs = facts.requests
+    .filter(({ channel, text }) =>
+      closest.rows.some(({ table }) => table.channel === channel && table.name === text),
+    )
+    .map(({ repliedMs }) => repliedMs);
+  return { checked, violation: { ...violation, requestsMs } };
+}
+
+/** After a fault, an error may be the right answer. */
+function judgeErrors(
+  { result, fault, ending }: TrialFacts,
+  reference: Reference,
+): readonly Judgement[] {
+  if (result === undefined || fault !== 'overlap' || ending.need !== undefined) return [];
+  const errors = (['A', 'B'] as const).flatMap((name) => {
+    const { outcome, crashed = false, refusedLock } = result.operations[name] ?? {};
+    if (outcome === undefined || refusedLock === true || !(crashed || isError(outcome))) return [];
+    const isUsual = reference
+      .usual(name)
+      .some((usual) => usual.crashed === crashed && codeText(usual.outcome) === codeText(outcome));
+    return isUsual ? [] : { name, text: crashed ? 'a crash' : codeText(outcome) };
+  });
+  const { noErrors } = reference.baseline;
+  const [first] = errors;
+  if (first === undefined) return noErrors.map((checked) => ({ checked }));
+  if (noErrors.length === 0)
+    return [
+      {
+        warning: `an operation ended with ${first.text}, which no serial run has. To make that a violation, add the invariant "no-errors"`,
+      },
+    ];
+  const detail = `${errors.map(({ name, text }) => `${name} ended with ${text}`).join(' and ')}, which no serial run has`;
+  return noErrors.map((invariant) => ({
+    checked: invariant,
+    violation: { invariant, kind: 'no-errors', detail },
+  }));
+}
+
+/** A second run repairs a lost update, so it must not follow a write that may have been lost. */
+function judgeReruns(facts: TrialFacts, reference: Reference): Judgement {
+  const { result, oneProcess, reruns, observed } = facts;
+  const repaired = reruns
+    .flatMap(({ violated }) => violated)
+    .find((name) => !observed.some(({ invariant }) => invariant === name));
+  const isUnproven = ({ instance }: { readonly instance: InstanceName }): boolean =>
+    result === undefined || mayRunAgain(reference, { result, oneProcess }, instance) !== 'yes';
+  if (repaired === undefined) return {};
+  if (!reruns.some(isUnproven))
+    return { warning: `${repaired} held only after an instance that had given up was run again` };
+  return {
+    problem: {
+      code: 'invariant-unchecked',
+      message: `cannot decide invariant ${repaired}: it held only after an instance was run again, and the server does not show whether that instance had written anything`,
+      hint: 'This is a lost update unless the instance had skipped its work. Use temporary servers, or an invariant that allows for skipped work.',
+    },
+  };
+}

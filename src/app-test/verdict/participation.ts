@@ -1,0 +1,129 @@
+/** Decides whether an operation took no part in a trial, so that its work may be missing. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import { maskName } from '../../proxy/mask.ts';
+import type { OperationRecord, RecordedWrite, RunResult } from '../record/result.ts';
+import { announcesSkip, hasFailed, type Proof } from './outcomes.ts';
+import type { Reference } from './reference.ts';
+import { notIgnored, responseName, type Covers } from './tables.ts';
+import { WriteKinds, writtenBy } from './writes.ts';
+
+export interface JudgedTrial {
+  readonly result: RunResult;
+  readonly oneProcess: boolean;
+}
+
+export class Participation {
+  readonly #reference: Reference;
+  readonly #trial: JudgedTrial;
+  readonly #covers: Covers;
+  readonly #kinds: WriteKinds;
+
+  constructor(reference: Reference, trial: JudgedTrial, covers: Covers, kinds: WriteKinds) {
+    this.#reference = reference;
+    this.#trial = trial;
+    this.#covers = covers;
+    this.#kinds = kinds;
+  }
+
+  hasFailed(name: InstanceName): boolean {
+    const operation = this.#trial.result.operations[name];
+    return operation !== undefined && hasFailed(this.#reference, name, operation);
+  }
+
+  /** Whether it changes data when it runs alone. */
+  writes(name: InstanceName): boolean {
+    return this.#reference.alone(name).some((one) => this.#work(one).length > 0);
+  }
+
+  /** Whether it has committed everything that it commits alone. */
+  isComplete(name: InstanceName): boolean {
+    const done = this.#work(this.#trial.result.operations[name]);
+    const count = (writes: readonly RecordedWrite[], signature: string): number =>
+      writes.reduce((sum, one) => sum + (one.signature === signature ? one.count : 0), 0);
+    return this.#reference.alone(name).some((alone) => {
+      const usual = this.#work(alone);
+      return (
+        usual.length > 0 &&
+        usual.every(({ signature }) => count(done, signature) >= count(usual, signature))
+      );
+    });
+  }
+
+  /** Its writes that are no work: those of its start-up, and those of times and random values. */
+  sideWrites(name: InstanceName): readonly RecordedWrite[] {
+    const operation = this.#trial.result.operations[name];
+    if (operation === undefined) return [];
+    const atStartup = operation.writes.filter(({ role }) => role === 'start-up');
+    return [...atStartup, ...this.#kinds.of(operation, 'stamp')];
+  }
+
+  /** Whether these writes have left what they leave when both operations run. */
+  tookEffect(writes: readonly RecordedWrite[]): boolean {
+    const { result, oneProcess } = this.#trial;
+    const written = writtenBy(writes);
+    const covers: Covers = (table, column) => written(table, column) && this.#covers(table, column);
+    return writes.length === 0 || this.#reference.hasData(result, ['AB', 'BA'], covers, oneProcess);
+  }
+
+  /** Whether it wrote nothing but times and random values, and did not report success. */
+  gaveUp(name: InstanceName): Proof {
+    const operation = this.#trial.result.operations[name];
+    if (operation === undefined) return 'yes';
+    const effects = this.#work(operation).map(({ effect }) => effect);
+    // A random value that another write has replaced, such as an item of a list, is a lost update.
+    if (effects.includes('wrote') || !this.tookEffect(this.#kinds.of(operation, 'stamp')))
+      return 'no';
+    const told = this.hasFailed(name) ? 'yes' : this.#withheldSuccess(name, operation);
+    return told === 'yes' && effects.length > 0 ? 'maybe' : told;
+  }
+
+  #withheldSuccess(name: InstanceName, operation: OperationRecord): Proof {
+    if (operation.outcome.kind !== 'status') return 'yes';
+    if (!this.#covers({ channel: '', name: responseName })) return 'yes';
+    if (!this.writes(name)) return 'no';
+    const isQueued = this.#reference
+      .alone(name)
+      .every(
+        (alone) =>
+          this.#work(alone).every(
+            ({ afterAnswer, role }) => afterAnswer || role === 'before-lock',
+          ) && this.#work(alone).some(({ afterAnswer }) => afterAnswer),
+      );
+    if (isQueued) return 'yes';
+    const worked = this.#reference
+      .usual(name)
+      .filter(
+        (one) => this.#work(one).some(({ role }) => role !== 'before-lock') || one.position === 0,
+      );
+    return announcesSkip(this.#reference, this.#trial.result, operation, worked);
+  }
+
+  #work(operation: OperationRecord | undefined): readonly RecordedWrite[] {
+    return operation === undefined ? [] : this.#kinds.of(operation, 'work');
+  }
+}
+
+/** For `serial`, a write to what it ignores is no work. */
+export function participationIn(
+  reference: Reference,
+  trial: JudgedTrial,
+  ignore: readonly string[],
+): Participation {
+  const covers = notIgnored(ignore);
+  return new Participation(
+    reference,
+    trial,
+    covers,
+    new WriteKinds(reference, trial.result, covers, 'nothing'),
+  );
+}
+
+/** Whether the caller of an instance would run it again. The user's own invariants may read anything. */
+export function mayRunAgain(reference: Reference, trial: JudgedTrial, name: InstanceName): Proof {
+  const unread = reference.baseline.serial.flatMap(({ ignore }) => [
+    ...ignore,
+    ...ignore.map(maskName),
+  ]);
+  const kinds = new WriteKinds(reference, trial.result, notIgnored(unread), 'work');
+  return new Participation(reference, trial, () => true, kinds).gaveUp(name);
+}

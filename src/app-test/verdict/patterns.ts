@@ -1,0 +1,124 @@
+/** Turns the rows of a serial run into patterns, in which each generated value is a variable. */
+import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
+import { tableId, type Cell, type EncodedRow, type TableChange } from '../record/result.ts';
+import { idOf, type RunTables } from './tables.ts';
+import { isSameTime, slotOf, tokensIn, type Variation } from './variation.ts';
+
+/** A token of a cell that has a generated value. */
+export interface Term {
+  readonly column: string;
+  readonly word: number;
+  /** Undefined: the whole word. */
+  readonly part: number | undefined;
+  readonly slot: string;
+  /** Equal for terms that must have equal values. In one slot, others must have different values. */
+  readonly variable?: string | undefined;
+  readonly accepts: (token: string) => boolean;
+}
+
+export interface RowPattern {
+  readonly row: EncodedRow;
+  /** The columns with generated values. The other cells must be equal. */
+  readonly open: ReadonlySet<string>;
+  readonly terms: readonly Term[];
+}
+
+type Place = Pick<Term, 'column' | 'word' | 'part' | 'slot'>;
+
+export function tokenAt(row: EncodedRow, { column, word, part }: Place): string {
+  const tokens = wordsOf(row[column])[word] ?? [];
+  return part === undefined ? tokens.join(':') : (tokens[part] ?? '');
+}
+
+/** Makes the patterns of one table. */
+export class TablePatterns {
+  readonly #id: string;
+  readonly #variation: Variation;
+  readonly #serial: RunTables;
+  readonly #actual: RunTables;
+  readonly #table: TableChange;
+  /** The values that the table had before the runs, by slot. */
+  readonly #initial: ReadonlyMap<string, ReadonlySet<string>>;
+  readonly #newKeys = new Map<string, ReadonlySet<string>>();
+
+  /** @param actual the run whose rows the patterns are to match */
+  constructor(table: TableChange, variation: Variation, serial: RunTables, actual: RunTables) {
+    this.#id = idOf(table);
+    this.#table = table;
+    this.#variation = variation;
+    this.#serial = serial;
+    this.#actual = actual;
+    const removed = [serial, actual].flatMap(({ tables }) => tables.get(this.#id)?.removed ?? []);
+    this.#initial = new Map(
+      [...tokensIn(this.#id, removed)].map(([slot, tokens]) => [slot, new Set(tokens)]),
+    );
+  }
+
+  of(row: EncodedRow): RowPattern {
+    const cells = Object.entries(row).map(([column, cell]) => this.#cellTerms(column, cell));
+    const terms = cells.flat();
+    return { row, open: new Set(terms.map(({ column }) => column)), terms };
+  }
+
+  /** @returns none if the cell is constant */
+  #cellTerms(column: string, cell: Cell): readonly Term[] {
+    const terms = wordsOf(cell).flatMap((tokens, word) => {
+      const parts = tokens.map((token, part) => {
+        const place = { column, word, part, slot: slotOf(this.#id, column, word, part) };
+        return { place, token, term: this.#term(place, token) };
+      });
+      const [text] = parts;
+      if (text?.term === undefined) return parts;
+      // If the text around the numbers varies, they are parts of one random word.
+      const variable = text.term.variable && tokens.join(':');
+      const accepts = (word: string): boolean =>
+        text.term?.accepts(word.replace(/:.*/, '')) === true;
+      return [{ ...text, term: { ...text.term, part: undefined, variable, accepts } }];
+    });
+    if (terms.every(({ term }) => term === undefined)) return [];
+    return terms.map(
+      ({ place, token, term }) => term ?? { ...place, accepts: (other) => other === token },
+    );
+  }
+
+  /** @returns undefined if the token is constant */
+  #term(place: Place, token: string): Term | undefined {
+    const initial = this.#initial.get(place.slot);
+    const role = this.#variation.roleOf(place.slot, token, this.#serial);
+    if (role === 'time') {
+      const accepts = (other: string): boolean =>
+        isSameTime(timeMsOf(token), this.#serial, timeMsOf(other), this.#actual);
+      return { ...place, accepts };
+    }
+    if (role === 'renamed' && initial?.has(token) !== true) {
+      const isNew = (other: string): boolean => !isLongToken(other) || initial?.has(other) !== true;
+      return { ...place, variable: token, accepts: (other) => other !== '' && isNew(other) };
+    }
+    return (
+      this.#keyTerm(place, token) ?? (role === 'any' ? { ...place, accepts: Boolean } : undefined)
+    );
+  }
+
+  /** A new key that the catalog declares. One that the program chose may only be swapped with another. */
+  #keyTerm(place: Place, token: string): Term | undefined {
+    const origin = this.#table.keys?.[place.column];
+    if (origin === undefined || place.part !== 1) return undefined;
+    const id = tableId(this.#table.channel, origin.table);
+    const slot = slotOf(id, origin.column, 0, 1);
+    const keys = this.#newKeys.get(slot) ?? newTokens(this.#serial.tables.get(id), slot);
+    this.#newKeys.set(slot, keys);
+    if (!keys.has(token)) return undefined;
+    const accepts = (other: string): boolean => (origin.drawn ? other !== '' : keys.has(other));
+    return { ...place, variable: `${slot} ${token}`, accepts };
+  }
+}
+
+function newTokens(table: TableChange | undefined, slot: string): ReadonlySet<string> {
+  if (table === undefined) return new Set();
+  const old = new Set(tokensIn(idOf(table), table.removed).get(slot));
+  return new Set(
+    tokensIn(idOf(table), table.added)
+      .get(slot)
+      ?.filter((token) => !old.has(token)),
+  );
+}

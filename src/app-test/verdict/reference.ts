@@ -1,0 +1,130 @@
+/** The serial runs of a test, with what they show about the values that the program generates. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type {
+  BaselineRecord,
+  OperationRecord,
+  RunResult,
+  SerialOrder,
+  SerialRun,
+} from '../record/result.ts';
+import { compareTables, isEqual, type TableComparison } from './comparison.ts';
+import {
+  callersOf,
+  idOf,
+  isResponse,
+  tablesOf,
+  type Covers,
+  type RunTables,
+  type Table,
+} from './tables.ts';
+import { isMasked, Variation } from './variation.ts';
+
+/** Its value depends on the number of grants. */
+const fencingColumn = /(?:^|[_.])fenc(?:e|ing)(?:$|[_.]?token)/i;
+
+export const dataOnly: Covers = (table) => !isResponse(table);
+
+export class Reference {
+  readonly baseline: BaselineRecord;
+  readonly variation = new Variation();
+  readonly #locks: ReadonlySet<string>;
+
+  constructor(baseline: BaselineRecord) {
+    this.baseline = baseline;
+    const tables = baseline.runs.flatMap(({ changes = [] }) => changes);
+    this.#locks = new Set(tables.filter(({ isLock }) => isLock).map(idOf));
+    const pairs = baseline.runs.flatMap((run) => {
+      const [first] = this.#alike(run.order, run.oneProcess);
+      const isPair = first !== run && first?.changes !== undefined && run.changes !== undefined;
+      return isPair
+        ? [[tablesOf(run, callersOf(run)), tablesOf(first, callersOf(first))] as const]
+        : [];
+    });
+    for (const [run, first] of pairs) this.variation.learn(run, first);
+    for (const [run, first] of pairs) this.#maskWhatDiffers(run, first);
+  }
+
+  /** The runs in this order with which another run can be compared. */
+  runsOf(order: SerialOrder, oneProcess = false): readonly SerialRun[] {
+    const shared = oneProcess ? this.#alike(order, true) : [];
+    const own = shared.length > 0 ? shared : this.#alike(order);
+    const advanced = own.filter((run) => run.advanced);
+    return advanced.length > 0 ? advanced : own;
+  }
+
+  /** The operation as it was in each serial run, with the number of those that ran before it. */
+  usual(name: InstanceName): readonly (OperationRecord & { readonly position: number })[] {
+    return this.baseline.runs.flatMap((run) =>
+      callersOf(run).flatMap((operation, position) =>
+        operation !== undefined && (this.baseline.symmetric || run.order[position] === name)
+          ? { ...operation, position }
+          : [],
+      ),
+    );
+  }
+
+  alone(name: InstanceName): readonly OperationRecord[] {
+    return this.usual(name).filter(({ position }) => position === 0);
+  }
+
+  isLock(table: Table & { readonly isLock?: boolean | undefined }, column = ''): boolean {
+    const isFence = this.baseline.lock !== 'none' && fencingColumn.test(column);
+    return table.isLock === true || this.#locks.has(idOf(table)) || isFence;
+  }
+
+  compare(serial: RunTables, actual: RunTables, covers: Covers): TableComparison {
+    const isCompared: Covers = (table, column) =>
+      !this.isLock(table, column) &&
+      !isMasked(this.variation, table, column) &&
+      covers(table, column);
+    return compareTables(serial, actual, this.variation, isCompared);
+  }
+
+  /** Whether a run in one of these orders has left the same data. */
+  hasData(
+    result: RunResult,
+    orders: readonly SerialOrder[],
+    covers: Covers,
+    oneProcess = false,
+  ): boolean {
+    const isData: Covers = (table, column) => dataOnly(table) && covers(table, column);
+    return orders
+      .flatMap((order) => this.runsOf(order, oneProcess))
+      .some((run) => isEqual(this.compare(tablesOf(run), tablesOf(result), isData)));
+  }
+
+  /** Whether a serial run changes anything that is compared. */
+  seesWork(covers: Covers): boolean {
+    const [initial] = this.runsOf('');
+    return (
+      initial !== undefined &&
+      (['A', 'B', 'AB', 'BA'] as const).some(
+        (order) => this.runsOf(order).length > 0 && !this.hasData(initial, [order], covers),
+      )
+    );
+  }
+
+  #alike(order: SerialOrder, oneProcess = false): readonly SerialRun[] {
+    const { runs, symmetric } = this.baseline;
+    return runs.filter(
+      (run) =>
+        (run.oneProcess ?? false) === oneProcess &&
+        (symmetric ? run.order.length === order.length : run.order === order),
+    );
+  }
+
+  /** Two runs in one order must be equal. If renaming does not make them so, columns go first, then tables. */
+  #maskWhatDiffers(run: RunTables, other: RunTables): void {
+    const { masked, columns } = this.variation;
+    for (;;) {
+      const ids = new Set(
+        this.compare(run, other, () => true).rows.map(({ table }) => idOf(table)),
+      );
+      if (ids.size === 0) return;
+      for (const id of ids) {
+        const open = [...columns].filter((one) => one.startsWith(`${id}.`) && !masked.has(one));
+        for (const name of open.length > 0 ? open : [id]) masked.add(name);
+      }
+    }
+  }
+}

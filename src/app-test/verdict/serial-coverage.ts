@@ -1,0 +1,97 @@
+/** What the `serial` invariants of a test do not compare exactly. */
+import type { AppProblem } from '../../domain/run/app-report.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { SerialRule } from '../record/result.ts';
+import type { Reference } from './reference.ts';
+import { listOf } from './serial-findings.ts';
+import { callersOf, columnsOf, idOf, notIgnored, tablesOf } from './tables.ts';
+import { isMasked } from './variation.ts';
+
+type Treatment = 'masked' | 'lock' | 'renamed';
+
+/** By `TABLE` or `TABLE.COLUMN`, for the tables that serial runs change. */
+export function treatments(reference: Reference): ReadonlyMap<string, Treatment> {
+  const { variation, baseline } = reference;
+  const tables = baseline.runs.flatMap((run) => [...tablesOf(run, callersOf(run)).tables.values()]);
+  const entries = tables.flatMap((table): (readonly [string, Treatment])[] => {
+    if (reference.isLock(table)) return [[table.name, 'lock']];
+    if (isMasked(variation, table)) return [[table.name, 'masked']];
+    return columnsOf(table.added).flatMap((column): (readonly [string, Treatment])[] => {
+      const name = `${table.name}.${column}`;
+      if (reference.isLock(table, column)) return [[name, 'lock']];
+      if (isMasked(variation, table, column)) return [[name, 'masked']];
+      const isNewKey =
+        table.keys?.[column]?.table === table.name && table.added.length > table.removed.length;
+      return isNewKey || variation.columns.has(`${idOf(table)}.${column}`)
+        ? [[name, 'renamed']]
+        : [];
+    });
+  });
+  return new Map(entries);
+}
+
+function namesWith(reference: Reference, wanted: Treatment): readonly string[] {
+  return [...treatments(reference)].flatMap(([name, own]) =>
+    own === wanted ? stringToText(name) : [],
+  );
+}
+
+function ignoredText(reference: Reference, { ignore }: SerialRule): string {
+  const groups = [
+    ['differing between serial runs', namesWith(reference, 'masked')],
+    ['part of the lock', namesWith(reference, 'lock')],
+    ['in the file', ignore],
+  ] as const;
+  return groups
+    .flatMap(([text, names]) => (names.length === 0 ? [] : `${listOf(names)} (${text})`))
+    .join('; ');
+}
+
+/** An invariant that compares nothing that the program changes would hold under any fault. */
+export function serialProblem(
+  reference: Reference,
+  faults: readonly string[],
+): AppProblem | undefined {
+  const blind = reference.baseline.serial.find(
+    ({ ignore, under }) =>
+      under.some((fault) => faults.includes(fault)) && !reference.seesWork(notIgnored(ignore)),
+  );
+  if (blind === undefined) return undefined;
+  const ignored = ignoredText(reference, blind);
+  return {
+    code: 'invariant-unchecked',
+    message: `cannot check invariant ${blind.name}: the program changes no data that it compares${ignored && `. It ignores ${ignored}`}`,
+    hint: 'It covers temporary PostgreSQL, MySQL and Redis servers, and HTTP writes. Give the program one item of work in "prepare", or replace it with an "sql" or "command" invariant.',
+  };
+}
+
+/** For "Not covered". @param hasKeys the program sends idempotency keys */
+export function serialGaps(
+  reference: Reference,
+  faults: readonly string[],
+  hasKeys: boolean,
+): readonly string[] {
+  const { serial, compared, runs } = reference.baseline;
+  const unread = runs
+    .flatMap(({ operations }) => Object.values(operations).flatMap(({ writes }) => writes))
+    .filter(
+      ({ channel, role }) => !(channel in compared) && (role === 'data' || role === 'before-lock'),
+    )
+    .map(({ channel }) => `"${channel}"`);
+  const renamed = namesWith(reference, 'renamed');
+  return serial.flatMap((rule) => {
+    const unchecked = faults.filter((fault) => !rule.under.some((one) => one === fault));
+    const ignored = ignoredText(reference, rule);
+    return [
+      ignored && `${rule.name} ignores ${ignored}.`,
+      renamed.length > 0 &&
+        `${rule.name} accepts other generated IDs, random values and times in ${listOf(renamed)}.`,
+      hasKeys &&
+        `${rule.name} counts requests with the same idempotency key once. It assumes that their server does too.`,
+      unread.length > 0 &&
+        `${rule.name} does not compare the data in ${listOf(unread)}: it reads only temporary PostgreSQL, MySQL and Redis servers.`,
+      unchecked.length > 0 &&
+        `${rule.name} is not checked under ${listOf(unchecked)}. To check it, set: under: [${[...rule.under, ...unchecked].join(', ')}]`,
+    ].filter((line): line is string => typeof line === 'string' && line !== '');
+  });
+}

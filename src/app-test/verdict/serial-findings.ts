@@ -1,0 +1,173 @@
+/** Words the result of a `serial` invariant. */
+import { amount } from '../../domain/amount.ts';
+import type { AppProblem, RowDifference } from '../../domain/run/app-report.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { RecordedViolation } from '../engine/record.ts';
+import { isNumberCell, wordsOf } from '../record/cells.ts';
+import type { Cell, SerialRule } from '../record/result.ts';
+import type { DifferentRow } from './comparison.ts';
+import { participationIn } from './participation.ts';
+import type { Reference } from './reference.ts';
+import { judgeSerial, type OrderComparison, type SerialTrial } from './serial.ts';
+import {
+  callerColumn,
+  columnsOf,
+  isResponse,
+  notIgnored,
+  responseName,
+  without,
+} from './tables.ts';
+
+/** Returns the text of a cell, without credentials. A saved record has only its digest. */
+export type Reveal = (cell: string) => string;
+
+const maxRows = 10;
+const maxValueChars = 200;
+const maxNames = 12;
+const secretColumn = /passw|secret|token|api_?key|credential|authorization/i;
+
+/** Whether a table of differences holds requests, such as `POST /send`. */
+export function isHttpWrite(table: string): boolean {
+  return /^[A-Z]+ \//.test(table);
+}
+
+export function listOf(all: readonly string[]): string {
+  const names = [...new Set(all)];
+  const rest = names.length > maxNames ? ` and ${names.length - maxNames} more` : '';
+  return `${names.slice(0, maxNames).join(', ')}${rest}`;
+}
+
+export function serialViolation(
+  rule: SerialRule,
+  closest: OrderComparison,
+  { trial, reference, reveal }: { trial: SerialTrial; reference: Reference; reveal: Reveal },
+): RecordedViolation {
+  const { rows, codes, byReference } = closest;
+  const differences = rows.slice(0, maxRows).map((row) => shown(row, closest, reveal));
+  const changes = [
+    ...codes.map(({ name, serial, actual }) => `${name} had ${actual} instead of ${serial}`),
+    ...(byReference === true
+      ? [`different references between the rows in ${listOf(rows.map(({ table }) => table.name))}`]
+      : changesIn(rows)),
+  ];
+  const more = rows.length > maxRows ? ` (${maxRows} of ${amount(rows.length, 'row')} shown)` : '';
+  return {
+    invariant: rule.name,
+    kind: 'serial',
+    detail: `compared with the closest serial run, ${stringToText(listOf(changes))}${more}`,
+    differences,
+    ignore: sufficientIgnore(rule, closest, trial, reference),
+  };
+}
+
+/** The fields of the responses that differ, as `ignore` names them. */
+export function responseFields({ rows }: OrderComparison): readonly string[] {
+  const own = rows.filter(({ table }) => isResponse(table));
+  const cells = (run: DifferentRow['run'], column: string): readonly unknown[] =>
+    own.filter((one) => one.run === run).map(({ row }) => [row[callerColumn], row[column]]);
+  const differs = (column: string): boolean =>
+    without(cells('serial', column), cells('concurrent', column)).length > 0 ||
+    without(cells('concurrent', column), cells('serial', column)).length > 0;
+  const columns = columnsOf(own.map(({ row }) => row)).filter(
+    (one) => one !== callerColumn && differs(one),
+  );
+  const constant = columns.filter((column) => !own.some(({ generated }) => generated.has(column)));
+  const names = (constant.length > 0 ? constant : columns).map((one) =>
+    one.replace(/\.\d+(?=\.|$).*/, ''),
+  );
+  return [...new Set(names)].map((one) =>
+    /^(?:\d+|\(.*\))$/.test(one) ? responseName : `${responseName}.${one}`,
+  );
+}
+
+/** What makes the trial hold if it is ignored: fields of a response, or a table that a refused operation wrote. */
+function sufficientIgnore(
+  rule: SerialRule,
+  closest: OrderComparison,
+  trial: SerialTrial,
+  reference: Reference,
+): readonly string[] | undefined {
+  const participation = participationIn(reference, trial, rule.ignore);
+  const leftBehind = (['A', 'B'] as const)
+    .filter((name) => participation.hasFailed(name) || !participation.isComplete(name))
+    .flatMap((name) => trial.result.operations[name]?.writes ?? [])
+    .flatMap(({ objects = [] }) => objects.map(({ name }) => name));
+  const options = [
+    responseFields(closest),
+    ...[...new Set(leftBehind)].slice(0, maxNames).map((name) => [name]),
+  ];
+  return options.find((names) => {
+    const ignore = [...rule.ignore, ...names];
+    const { result } = judgeSerial({ ...rule, ignore }, trial, reference);
+    const isWhole =
+      names.length === 0 || (names.includes(responseName) && closest.codes.length > 0);
+    return (
+      !isWhole &&
+      (result === 'held' || result === 'only-bodies') &&
+      reference.seesWork(notIgnored(ignore))
+    );
+  });
+}
+
+export function undecidedProblem({ name }: SerialRule, { doubt }: OrderComparison): AppProblem {
+  const [reason, hint] = {
+    'failed-after-work': [
+      'an instance made all its writes and then reported a failure',
+      'If its work is missing, this is a lost update unless its caller repeats the work. If not, a retry repeats it. Make the write conditional, or check this fault with an invariant of your own.',
+    ],
+    'unknown-effect': [
+      'the work of an instance is missing, and the server does not show whether it wrote anything',
+      'This is a lost update unless the instance skipped its work. Make it fail or answer differently when it does, or add an invariant of your own.',
+    ],
+    'too-similar': [
+      'too many rows differ only in their generated values',
+      'Give the program less work in "prepare".',
+    ],
+  }[doubt ?? 'too-similar'] as [string, string];
+  return {
+    code: 'invariant-unchecked',
+    message: `cannot decide invariant ${name}: ${reason}`,
+    hint,
+  };
+}
+
+/** One phrase for each table, such as `1 more row in ledger`. */
+function changesIn(rows: readonly DifferentRow[]): readonly string[] {
+  return [...new Set(rows.map(({ table }) => table))].map((table) => {
+    if (isResponse(table)) return 'a different response';
+    const own = rows.filter((one) => one.table === table);
+    const found = own.filter(({ run }) => run === 'concurrent').length;
+    const excess = 2 * found - own.length;
+    const word = excess === 0 ? 'different' : excess > 0 ? 'extra' : 'missing';
+    const count = Math.abs(excess) || found;
+    return isHttpWrite(table.name)
+      ? `${amount(count, `${word} request`)} ${table.name}`
+      : `${amount(count, `${word} row`)} in ${table.name}`;
+  });
+}
+
+function shown(
+  { table, run, row, generated }: DifferentRow,
+  { order, byReference }: OrderComparison,
+  reveal: Reveal,
+): RowDifference {
+  const safe = (text: string): string => stringToText(text.slice(0, maxValueChars));
+  const valueOf = (column: string, cell: Cell): Cell => {
+    if (cell === null) return null;
+    if (column === callerColumn) return order[Number(cell)] ?? '';
+    if (secretColumn.test(column)) return '***';
+    const tokens = wordsOf(cell).flat();
+    const isPlain =
+      tokens.some((token) => token.startsWith('t')) || (byReference === true && isNumberCell(cell));
+    if (!generated.has(column) || isPlain) return safe(reveal(cell));
+    // A random value may be a credential. Its digest shows where else it occurs.
+    const label = byReference === true ? ` ${cell.slice(0, 4)}` : '';
+    return isNumberCell(cell) || wordsOf(cell).length === 1
+      ? `(generated${label})`
+      : `(${amount(wordsOf(cell).length, 'word')})`;
+  };
+  const cells = Object.entries(row).map(
+    ([column, cell]) => [safe(column), valueOf(column, cell)] as const,
+  );
+  return { on: table.channel, table: safe(table.name), run, row: Object.fromEntries(cells) };
+}

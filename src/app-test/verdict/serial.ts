@@ -1,0 +1,185 @@
+/** The `serial` invariant: one serial order must give the same data, outside effects and outcomes. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import {
+  instancesOf,
+  type OperationRecord,
+  type SerialOrder,
+  type SerialRule,
+  type SerialRun,
+} from '../record/result.ts';
+import { isEqual, type TableComparison } from './comparison.ts';
+import { codeText, isError, type Proof } from './outcomes.ts';
+import { participationIn, type JudgedTrial, type Participation } from './participation.ts';
+import type { Reference } from './reference.ts';
+import {
+  callersOf,
+  isResponse,
+  notIgnored,
+  responseName,
+  tablesOf,
+  type Covers,
+} from './tables.ts';
+import { writtenBy } from './writes.ts';
+
+export interface SerialTrial extends JudgedTrial {
+  /** fencepost did something that can make a correct operation fail after its work. */
+  readonly hasFault: boolean;
+}
+
+/** The comparison of a trial with one serial run. */
+export interface OrderComparison extends TableComparison {
+  readonly order: SerialOrder;
+  /** The exit codes and statuses that differ. */
+  readonly codes: readonly {
+    readonly name: InstanceName;
+    readonly serial: string;
+    readonly actual: string;
+  }[];
+  /** Why an equal run would not settle the trial. */
+  readonly doubt?: 'failed-after-work' | 'unknown-effect' | undefined;
+}
+
+export type SerialVerdict =
+  | { readonly result: 'held' }
+  | {
+      readonly result: 'only-bodies' | 'undecided' | 'violated';
+      readonly closest: OrderComparison;
+    };
+
+const orders = ['AB', 'BA', 'A', 'B', ''] as const;
+
+export function judgeSerial(
+  rule: SerialRule,
+  trial: SerialTrial,
+  reference: Reference,
+): SerialVerdict {
+  const check = new SerialCheck(rule, trial, reference);
+  const strict = check.compareAll(true);
+  const [closest] = strict.toSorted((a, b) => distance(a) - distance(b));
+  if (closest === undefined) throw new Error('a test with a serial invariant has serial runs');
+  if (strict.some(settles)) return { result: 'held' };
+  const lenient = rule.bodies ? strict : check.compareAll(false);
+  const sufficient = lenient.findIndex(settles);
+  if (sufficient !== -1) return { result: 'only-bodies', closest: strict[sufficient] ?? closest };
+  const open = lenient.find(({ rows, codes }) => rows.length + codes.length === 0);
+  if (open !== undefined) return { result: 'undecided', closest: open };
+  return {
+    result: 'violated',
+    closest: lenient.toSorted((a, b) => distance(a) - distance(b))[0] ?? closest,
+  };
+}
+
+function settles(one: OrderComparison): boolean {
+  return isEqual(one) && one.codes.length === 0 && one.doubt === undefined;
+}
+
+function distance({ rows, codes, byReference }: OrderComparison): number {
+  return (byReference === true ? 1 : rows.length) + codes.length;
+}
+
+class SerialCheck {
+  readonly #trial: SerialTrial;
+  readonly #reference: Reference;
+  readonly #covers: Covers;
+  readonly #participation: Participation;
+
+  constructor({ ignore }: SerialRule, trial: SerialTrial, reference: Reference) {
+    this.#trial = trial;
+    this.#reference = reference;
+    this.#covers = notIgnored(ignore);
+    this.#participation = participationIn(reference, trial, ignore);
+  }
+
+  /** @param bodies compares the bodies of operations that write, too */
+  compareAll(bodies: boolean): readonly OrderComparison[] {
+    const excuses = { A: this.#mayBeLeftOut('A'), B: this.#mayBeLeftOut('B') };
+    return orders.flatMap((order) => {
+      const absent = (['A', 'B'] as const).filter((name) => !order.includes(name));
+      if (absent.some((name) => excuses[name] === 'no')) return [];
+      const unproven = absent.find((name) => excuses[name] === 'maybe');
+      return this.#reference.runsOf(order, this.#trial.oneProcess).map((run) => ({
+        order,
+        ...this.#compareData(order, run, absent, bodies),
+        codes: this.#codeDifferences(order, run),
+        doubt: this.#doubtAbout(unproven, order, run),
+      }));
+    });
+  }
+
+  #mayBeLeftOut(name: InstanceName): Proof {
+    const participation = this.#participation;
+    if (!participation.hasFailed(name)) return participation.gaveUp(name);
+    // Only its caller knows whether work that was reported as failed may be lost.
+    const { result, oneProcess } = this.#trial;
+    const isLost =
+      participation.isComplete(name) &&
+      !this.#reference.hasData(result, ['AB', 'BA'], this.#covers, oneProcess);
+    return isLost ? 'maybe' : 'yes';
+  }
+
+  #doubtAbout(
+    unproven: InstanceName | undefined,
+    order: SerialOrder,
+    run: SerialRun,
+  ): OrderComparison['doubt'] {
+    if (unproven !== undefined)
+      return this.#participation.hasFailed(unproven) ? 'failed-after-work' : 'unknown-effect';
+    const failedLate = instancesOf(order).some(
+      (name, position) =>
+        this.#isExempt(name, callersOf(run)[position]) && this.#participation.isComplete(name),
+    );
+    return failedLate && !this.#trial.hasFault && this.#comparesCodes
+      ? 'failed-after-work'
+      : undefined;
+  }
+
+  get #comparesCodes(): boolean {
+    return this.#covers({ channel: '', name: responseName });
+  }
+
+  /** An error that the serial run lacks leaves it open whether the work was done. `no-errors` reports it. */
+  #isExempt(name: InstanceName, usual: OperationRecord | undefined): boolean {
+    const { outcome } = this.#trial.result.operations[name] ?? {};
+    if (outcome === undefined || usual === undefined) return true;
+    return isError(outcome) && codeText(outcome) !== codeText(usual.outcome);
+  }
+
+  #codeDifferences(order: SerialOrder, run: SerialRun): OrderComparison['codes'] {
+    return instancesOf(this.#comparesCodes ? order : '').flatMap((name, position) => {
+      const [usual, own] = [callersOf(run)[position], this.#trial.result.operations[name]];
+      if (usual === undefined || own === undefined || this.#isExempt(name, usual)) return [];
+      const [serial, actual] = [codeText(usual.outcome), codeText(own.outcome)];
+      return serial === actual || own.outcome.kind === 'none' ? [] : { name, serial, actual };
+    });
+  }
+
+  #compareData(
+    order: SerialOrder,
+    run: SerialRun,
+    absent: readonly InstanceName[],
+    bodies: boolean,
+  ): TableComparison {
+    const { result } = this.#trial;
+    const shown = (operations: readonly (OperationRecord | undefined)[]) =>
+      instancesOf(order).map((name, position) => {
+        const operation = operations[position];
+        if (operation === undefined || this.#isExempt(name, callersOf(run)[position]))
+          return undefined;
+        const hasBody = bodies || !this.#participation.writes(name);
+        return hasBody ? operation : { ...operation, outcome: { ...operation.outcome, body: [] } };
+      });
+    const serial = tablesOf(run, shown(callersOf(run)));
+    const actual = tablesOf(
+      result,
+      shown(instancesOf(order).map((name) => result.operations[name])),
+    );
+    const whole = this.#reference.compare(serial, actual, this.#covers);
+    const side = absent.flatMap((name) => this.#participation.sideWrites(name));
+    if (isEqual(whole) || side.length === 0 || !this.#participation.tookEffect(side)) return whole;
+    const isSide = writtenBy(side);
+    const rest: Covers = (table, column) =>
+      this.#covers(table, column) &&
+      (column === undefined || isResponse(table) || !isSide(table, column));
+    return this.#reference.compare(serial, actual, rest);
+  }
+}

@@ -1,0 +1,92 @@
+/** The data and the responses of a run as tables, and the parts of them that a comparison covers. */
+import { globMatcher } from '../../domain/glob.ts';
+import { parseText } from '../../domain/text.ts';
+import {
+  instancesOf,
+  tableId,
+  type EncodedRow,
+  type OperationRecord,
+  type RunResult,
+  type SerialRun,
+  type TableChange,
+} from '../record/result.ts';
+
+export type Table = Pick<TableChange, 'channel' | 'name'>;
+/** Without a column: whether any of the table is covered. */
+export type Covers = (table: Table, column?: string) => boolean;
+
+/** One side of a comparison. */
+export interface RunTables extends Pick<RunResult, 'fromEpochMs' | 'toEpochMs'> {
+  readonly tables: ReadonlyMap<string, TableChange>;
+}
+
+export const responseName = 'response';
+export const locationColumn = 'Location';
+/** Tells the responses apart. It is the position of an operation in the serial order. */
+export const callerColumn = '(caller)';
+
+export function idOf({ channel, name }: Table): string {
+  return tableId(channel, name);
+}
+
+export function isResponse({ channel }: Table): boolean {
+  return channel === '';
+}
+
+/** @param callers in the serial order. The response of a missing one is left out. */
+export function tablesOf(
+  { fromEpochMs, toEpochMs, changes = [] }: RunResult,
+  callers: readonly (OperationRecord | undefined)[] = [],
+): RunTables {
+  const added = callers.flatMap((operation, position): readonly EncodedRow[] => {
+    if (operation === undefined) return [];
+    const { location, body: [first, ...others] = [] } = operation.outcome;
+    const head = { ...first, ...(location !== undefined && { [locationColumn]: location }) };
+    return [head, ...others].map((row) => ({ [callerColumn]: String(position), ...row }));
+  });
+  const all = [...changes, { channel: '', name: responseName, added, removed: [] }];
+  return { fromEpochMs, toEpochMs, tables: new Map(all.map((table) => [idOf(table), table])) };
+}
+
+export function callersOf({
+  order,
+  operations,
+}: SerialRun): readonly (OperationRecord | undefined)[] {
+  return instancesOf(order).map((name) => operations[name]);
+}
+
+export function columnsOf(rows: readonly EncodedRow[]): readonly string[] {
+  const columns = new Set<string>();
+  for (const row of rows) for (const column of Object.keys(row)) columns.add(column);
+  return [...columns];
+}
+
+/** The difference of two multisets. */
+export function without<T>(items: readonly T[], others: readonly T[]): readonly T[] {
+  const counts = new Map<string, number>();
+  for (const text of others.map((item) => JSON.stringify(item)))
+    counts.set(text, (counts.get(text) ?? 0) + 1);
+  return items.filter((item) => {
+    const text = JSON.stringify(item);
+    const count = counts.get(text) ?? 0;
+    counts.set(text, count - 1);
+    return count <= 0;
+  });
+}
+
+/** A pattern covers what it names and everything below. It may omit the dependency and the method. */
+export function ignoreMatcher(
+  patterns: readonly string[],
+): (channel: string, name: string) => boolean {
+  const matches = globMatcher(patterns.flatMap((one) => [one, `${one}.*`]));
+  return (channel, name) =>
+    [name, `${channel}.${name}`, name.replace(/^[A-Z]+ /, '')].some((one) =>
+      matches(parseText(one)),
+    );
+}
+
+export function notIgnored(patterns: readonly string[]): Covers {
+  const isIgnored = ignoreMatcher(patterns);
+  return ({ channel, name }, column) =>
+    !isIgnored(channel, column === undefined ? name : `${name}.${column}`);
+}

@@ -1,0 +1,41 @@
+/** What a codec establishes about a request and its reply. Verdicts use these facts, and no text. */
+
+/** `wrote-nothing` needs proof: an error, or no matched row. A reply of 0 or nil is no proof. */
+export type WriteEffect = 'wrote' | 'wrote-nothing' | 'unknown';
+
+/** A table without its schema and in lower case, or a masked key. */
+export interface WrittenObject {
+  readonly name: string;
+  /** Set if the request can change only these columns or fields. */
+  readonly columns?: readonly string[] | undefined;
+}
+
+export interface DataAccess {
+  readonly reads: readonly string[];
+  readonly writes: readonly WrittenObject[];
+  /** It may also write objects that it does not name, as a stored function does. */
+  readonly opaque: boolean;
+}
+
+/** A call of the database's own lock functions. */
+export interface SessionLockCall {
+  /** `try` returns a refusal as its result, if the lock is busy. */
+  readonly action: 'try' | 'wait' | 'release';
+  readonly endsWithTransaction: boolean;
+}
+
+export interface SqlFacts {
+  /**
+   * Set if it has no other statements than these.
+   * - `begin`: it starts a transaction, and takes no snapshot yet
+   * - `end`: it commits or rolls back
+   * - `other`: savepoints, settings, or a mixture
+   */
+  readonly control: 'begin' | 'end' | 'other' | undefined;
+  readonly changesSchema: boolean;
+  /** What it does to rows. */
+  readonly verbs: readonly ('insert' | 'update' | 'delete')[];
+  /** The functions and procedures that it calls. */
+  readonly calls: readonly string[];
+  readonly sessionLock: SessionLockCall | undefined;
+}

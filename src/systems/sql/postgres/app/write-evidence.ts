@@ -1,0 +1,35 @@
+/** Asks a PostgreSQL server what its replies do not show: whether a function may write, and whether it did. */
+import type { SqlRow, WatchWrites } from '../../../../app-test/services.ts';
+import type { MayWrite } from '../../statement-facts.ts';
+import type { PostgresPool } from '../client/connection.ts';
+
+type Use = PostgresPool['use'];
+
+/** Only a volatile function can write. Of the built-in ones, few do. */
+const harmlessFunctions = `SELECT proname AS name FROM pg_proc GROUP BY 1 HAVING bool_and(
+  provolatile <> 'v' OR (pronamespace = 'pg_catalog'::regnamespace
+    AND proname !~ '^(lo_(creat|unlink|trunc|put|import|from)|lowrite$|setval$|query_to_)'))`;
+
+/** A transaction gets an ID at its first write, and the snapshot changes when it ends. */
+const transactionState = `SELECT txid_current_snapshot()::text AS snapshot,
+  (SELECT backend_xid::text FROM pg_stat_activity WHERE pid = $1) AS xid`;
+
+/** A function that is created later counts as one that may write. */
+export async function readFunctions(use: Use): Promise<MayWrite> {
+  const { rows } = await use((client) => client.query<SqlRow>(harmlessFunctions));
+  const harmless = new Set(rows.map((row) => row['name']));
+  return (name) => !harmless.has(name);
+}
+
+export function postgresWatch(use: Use): WatchWrites {
+  return async ({ backendId = 0 }) => {
+    const read = async (): Promise<SqlRow> =>
+      (await use((client) => client.query<SqlRow>(transactionState, [backendId]))).rows[0] ?? {};
+    const before = await read();
+    return async () => {
+      if (before['xid'] !== null) return undefined;
+      const after = await read();
+      return after['xid'] !== null || after['snapshot'] !== before['snapshot'];
+    };
+  };
+}
