@@ -1,4 +1,5 @@
 /** Runs the program without a fault, to find its lock and its points. */
+import type { UsualBehavior } from './engine/scene.ts';
 import { idempotencyKeyOf } from './engine/data-state.ts';
 import type { LockModel } from './engine/lock-model.ts';
 import { SerialRuns } from './engine/serial-runs.ts';
@@ -34,24 +35,18 @@ import type { Instance } from './instance/instance.ts';
 import { profileFor } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
-import { joinScopes } from './lock/no-locks.ts';
-import type { LockScope } from './lock/grant.ts';
+import { joinScopes } from './lock/grant.ts';
 import { missingLock } from './missing-lock.ts';
 import { outsideDatabases } from './outside-databases.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from './reuse/sharing.ts';
 import { strategies } from './strategies/registry.ts';
-import type { ProgramFacts } from './strategies/strategy.ts';
 import { startWatched, warmUp, type WarmUp } from './warm-up.ts';
 
 export interface Baseline
-  extends ProgramFacts, Points, UsualRequests, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
-  readonly scope: LockScope;
-  /** The signatures of what a service sends even without work: its start-up, polls and heartbeats. */
-  readonly idle: ReadonlySet<string>;
+  extends UsualBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
   /** The requests of A's work, before B started. */
   readonly work: readonly Exchange[];
-  readonly serialRuns: SerialRuns;
   readonly furtherRuns: FurtherRuns;
   /** The requests of each run in which a new process of an instance began alone. */
   readonly aloneRuns: Readonly<Record<InstanceName, readonly (readonly Exchange[])[]>>;

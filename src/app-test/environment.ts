@@ -22,7 +22,6 @@ import {
   type Variables,
 } from './file/templates.ts';
 import { httpServer, httpStub } from './http-service.ts';
-import { emptyStore } from './lock/no-locks.ts';
 import type { RestoreData } from './server-data.ts';
 import type {
   LockService,
@@ -72,6 +71,14 @@ export interface AppEnvironment {
   /** Runs `work` with the same dependencies and new lock servers, which are then removed. */
   withNewLockService<T>(work: (environment: AppEnvironment) => Promise<T>): Promise<T>;
 }
+
+/** What the tracker follows if a test has no lock service. */
+const emptyStore: LockStore = {
+  nameOf: (record) => record,
+  find: () => Promise.resolve([]),
+  read: () => Promise.resolve([]),
+  end: () => Promise.resolve(),
+};
 
 type LabEntry = readonly [channel: string, system: string];
 

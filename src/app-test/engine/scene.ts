@@ -1,16 +1,28 @@
 /** What the parts of a `World` share: the instances of one trial, and what its actions have recorded. */
+import type { UsualRequests } from '../at-most-once.ts';
+import type { ProgramFacts } from '../strategies/strategy.ts';
+import type { SerialRuns } from './serial-runs.ts';
 import { isData } from './lock-model.ts';
 import { InternalError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Expiry, InstanceName, TrialEvent } from '../../domain/run/app-report.ts';
-import type { Baseline } from '../baseline.ts';
 import type { TestContext } from '../context.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../instance/trace.ts';
-import type { InstanceGrant } from '../lock/grant.ts';
+import type { InstanceGrant, LockScope } from '../lock/grant.ts';
 import type { Execution } from './execution.ts';
+
+/** What the engine needs from the runs without a fault. */
+export interface UsualBehavior extends ProgramFacts, UsualRequests {
+  readonly scope: LockScope;
+  /** The signatures of what a service sends even without work: its start-up, polls and heartbeats. */
+  readonly idle: ReadonlySet<string>;
+  /** Reads that follow a timer: their descriptions, by signature. */
+  readonly background: ReadonlyMap<string, string>;
+  readonly serialRuns: SerialRuns;
+}
 
 export interface Vacancy {
   readonly owner: InstanceName;
@@ -22,7 +34,7 @@ export interface Vacancy {
 
 export class Scene {
   readonly context: TestContext;
-  readonly baseline: Baseline;
+  readonly baseline: UsualBehavior;
   readonly fault: AppFaultName;
   readonly execution: Execution;
   /** With times from `performance.now()`. */
@@ -39,7 +51,12 @@ export class Scene {
   /** Set once A has lost them, or has stopped while they had no expiry. */
   vacancy: Vacancy | undefined;
 
-  constructor(context: TestContext, baseline: Baseline, fault: AppFaultName, execution: Execution) {
+  constructor(
+    context: TestContext,
+    baseline: UsualBehavior,
+    fault: AppFaultName,
+    execution: Execution,
+  ) {
     this.fault = fault;
     this.context = context;
     this.baseline = baseline;

@@ -68,3 +68,13 @@ export function lockInUse(name: string): GuardRefused {
     hint: 'Stop the other client or use --lab. If fencepost detected the wrong lock, set lock.name in the application file.',
   });
 }
+
+export function joinScopes(scopes: readonly LockScope[]): LockScope {
+  return {
+    records: [...new Set(scopes.flatMap(({ records }) => records))],
+    includes: (record) => scopes.some((scope) => scope.includes(record)),
+    isLock: (record, expires) => scopes.some((scope) => scope.isLock(record, expires)),
+    undeclared: scopes.some(({ undeclared }) => undeclared),
+    guessed: scopes.some(({ guessed }) => guessed),
+  };
+}
