@@ -13,7 +13,7 @@ import {
 } from '../chaos/store/run-folder.ts';
 import { mergeScenarioShards, type ScenarioShard } from '../scenario-run/scenario-shards.ts';
 import { setKey, type ShardReport } from '../chaos/store/shard-set.ts';
-import { mergeTrialShards, type TrialShard } from '../app-test/trial-shards.ts';
+import { mergeTrialShards, type TrialShard } from '../app-test/sweep/shards.ts';
 
 type SavedShard = ScenarioShard | TrialShard;
 

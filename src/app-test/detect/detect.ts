@@ -3,18 +3,18 @@ import { globMatcher } from '../../domain/glob.ts';
 import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
-import { checkAtMostOnce, type AtMostOnce } from '../at-most-once.ts';
-import { findBaseline, type Baseline } from '../baseline.ts';
-import { selectFaults } from '../fault-selection.ts';
+import { checkAtMostOnce, type AtMostOnce } from '../engine/at-most-once.ts';
+import { findBaseline, type Baseline } from '../baseline/baseline.ts';
+import { selectFaults } from '../baseline/fault-selection.ts';
 import { isSqlFile } from '../file/spellings.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import { isIdempotencyHeader } from '../engine/data-state.ts';
 import { lacksTable } from '../../domain/missing-table.ts';
 import { databases, lockServers } from './addresses.ts';
 import { channelsOf, type AppFileDraft } from './draft.ts';
 import { probe, type ProbeResult } from './probe.ts';
 import { withSession } from './session.ts';
-import type { SessionRequest } from '../test-session.ts';
+import type { SessionRequest } from '../environment/test-session.ts';
 
 export type RequestFor = (draft: AppFileDraft) => SessionRequest;
 

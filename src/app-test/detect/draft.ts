@@ -1,7 +1,7 @@
 /** Writes the application file for what is known about a program so far. */
 import { Document, isMap, isScalar, isSeq, visit } from 'yaml';
 import { lockChannel } from '../../domain/run/app-report.ts';
-import type { AtMostOnce } from '../at-most-once.ts';
+import type { AtMostOnce } from '../engine/at-most-once.ts';
 import type { CommandLine } from '../file/schema.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';

@@ -2,12 +2,12 @@
 import { stringToText } from '../../domain/text.ts';
 import { ConnectionSampler, listeningPorts } from '../../platform/processes/connections.ts';
 import { maskName } from '../../proxy/mask.ts';
-import { hasCrashed } from '../baseline-checks.ts';
-import type { TestContext } from '../context.ts';
+import { hasCrashed } from '../baseline/checks.ts';
+import type { TestContext } from '../environment/context.ts';
 import { Execution } from '../engine/execution.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
-import { isNovel, type Exchange } from '../instance/trace.ts';
+import { isNovel, type Exchange } from '../traffic/trace.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 

@@ -2,10 +2,10 @@
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { displayEndpoint, isLoopback } from '../../domain/target.ts';
 import { childrenOf, watchConnections } from '../../platform/processes/connections.ts';
-import type { TestContext } from '../context.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import type { TestContext } from '../environment/context.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import { unproxiedDatabase } from '../instance/bypass.ts';
-import { openSession, type SessionRequest } from '../test-session.ts';
+import { openSession, type SessionRequest } from '../environment/test-session.ts';
 
 /** @throws {Inconclusive} */
 export async function withSession<T>(

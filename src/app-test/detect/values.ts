@@ -1,6 +1,6 @@
 /** The value that points a variable at a temporary server, or at nothing, in the format that the program expects. */
 import { productName } from '../../domain/database-addresses.ts';
-import { isSecretName } from '../redactor.ts';
+import { isSecretName } from '../environment/redactor.ts';
 import { databases, otherServer, type Address } from './addresses.ts';
 
 /** The templates of one server. */

@@ -1,12 +1,12 @@
 /** Decides whether an instance has finished its work. */
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
-import type { TestContext } from '../context.ts';
+import type { TestContext } from '../environment/context.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { hasCovered, type Routine } from '../instance/routine.ts';
-import type { Exchange, Trace } from '../instance/trace.ts';
+import type { Exchange, Trace } from '../traffic/trace.ts';
 
 /** How often a service that keeps its lock repeats its work after it starts, and after it resumes. */
 const minRepetitions = 2;

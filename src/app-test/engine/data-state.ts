@@ -2,15 +2,15 @@
 import { lockChannel } from '../../domain/run/app-report.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { HttpRequestFacts } from '../../proxy/wire.ts';
-import type { TestContext } from '../context.ts';
+import type { TestContext } from '../environment/context.ts';
 import { serialRules } from '../file/schema.ts';
-import { Inconclusive } from '../inconclusive.ts';
-import type { Exchange } from '../instance/trace.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import type { CellEncoder } from '../record/cells.ts';
 import { tableId, type EncodedRow, type TableChange } from '../record/result.ts';
 import { encodeRow, keyColumn } from '../record/rows.ts';
-import type { DataRow, DataTable } from '../server-data.ts';
-import type { LockStore } from '../services.ts';
+import type { DataRow, DataTable } from '../servers/server-data.ts';
+import type { LockStore } from '../servers/services.ts';
 import { ignoreMatcher, without } from '../verdict/tables.ts';
 
 /** Keys and paths that differ only in their IDs are rows of one table. */

@@ -1,7 +1,7 @@
 /** The `no-deadlock` invariant: the instances must not wait for each other's locks. */
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { RecordedViolation } from './record.ts';
+import type { RecordedViolation } from '../record/trial.ts';
 import type { Scene } from './scene.ts';
 import type { Waiting } from './waiting.ts';
 

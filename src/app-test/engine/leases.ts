@@ -1,14 +1,14 @@
 /** Ends leases, and notices those that ended although no action ended them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
-import { RowLocked } from '../inconclusive.ts';
+import { RowLocked } from '../servers/inconclusive.ts';
 import { profileFor } from '../instance/profile.ts';
-import { signatureOf, type Exchange } from '../instance/trace.ts';
-import { isApparentLock } from '../lock/apparent-locks.ts';
-import type { Action } from './action.ts';
-import type { HeldMessage } from './gate.ts';
+import { signatureOf, type Exchange } from '../traffic/trace.ts';
+import { isApparentLock } from '../traffic/apparent-locks.ts';
+import type { Action } from '../record/action.ts';
+import type { HeldMessage } from '../instance/gate.ts';
 import type { Scene } from './scene.ts';
-import type { BlockedBy, WorldState } from './state.ts';
+import type { BlockedBy, WorldState } from '../strategies/state.ts';
 
 /** A program may compare the expiry of a lease row in whole seconds. */
 const rowPrecisionMs = 1000;

@@ -1,7 +1,7 @@
 /** Separates the requests for the recognized lock from those for the data. */
 import { lockChannel } from '../../domain/run/app-report.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
-import type { Exchange } from '../instance/trace.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 
 export interface LockModel {

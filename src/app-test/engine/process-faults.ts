@@ -2,7 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
-import type { Action } from './action.ts';
+import type { Action } from '../record/action.ts';
 import { heldPlace } from './proxy-faults.ts';
 import type { Scene } from './scene.ts';
 

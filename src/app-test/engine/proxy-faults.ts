@@ -2,8 +2,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { amount } from '../../domain/amount.ts';
 import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-report.ts';
-import type { Action } from './action.ts';
-import type { InstanceGate, HeldMessage } from './gate.ts';
+import type { Action } from '../record/action.ts';
+import type { InstanceGate, HeldMessage } from '../instance/gate.ts';
 import type { Scene } from './scene.ts';
 
 /** A proxy acts on a held request or reply within this time. */

@@ -1,16 +1,16 @@
 /** Turns the exchanges and grants of a trial into plain data without values. */
 import { maskName } from '../../proxy/mask.ts';
 import { createHash } from 'node:crypto';
-import { anyPointOf, pointOf, type Exchange } from '../instance/trace.ts';
+import { anyPointOf, pointOf, type Exchange } from '../traffic/trace.ts';
 import {
   durableWrites,
   effectOf,
   emptyTransactions,
   isTransactionControl,
-} from '../instance/transactions.ts';
-import { isApparentLock, isApparentRelease } from '../lock/apparent-locks.ts';
+} from '../traffic/transactions.ts';
+import { isApparentLock, isApparentRelease } from '../traffic/apparent-locks.ts';
 import { expires } from '../lock/grant.ts';
-import type { RecordedGrant, RecordedRequest, RequestRole } from './record.ts';
+import type { RecordedGrant, RecordedRequest, RequestRole } from '../record/trial.ts';
 import type { Scene } from './scene.ts';
 
 type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;

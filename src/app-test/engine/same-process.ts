@@ -2,11 +2,11 @@
  * Two triggers to one process. While the first is held, every new request belongs to the second.
  * Afterwards a proxy cannot tell them apart, so their order decides.
  */
-import type { Exchange } from '../instance/trace.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
-import type { RecordedViolation } from './record.ts';
+import type { RecordedViolation } from '../record/trial.ts';
 import type { Scene } from './scene.ts';
 
 /** If B was still waiting when A resumed, its requests begin with the next acquire or A's answer. */

@@ -1,5 +1,5 @@
 /** What the parts of a `World` share: the instances of one trial, and what its actions have recorded. */
-import type { UsualRequests } from '../at-most-once.ts';
+import type { UsualRequests } from './at-most-once.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
 import type { SerialRuns } from './serial-runs.ts';
 import { isData } from './lock-model.ts';
@@ -7,10 +7,10 @@ import { InternalError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Expiry, InstanceName, TrialEvent } from '../../domain/run/app-report.ts';
-import type { TestContext } from '../context.ts';
+import type { TestContext } from '../environment/context.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
-import type { Exchange } from '../instance/trace.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import type { InstanceGrant, LockScope } from '../lock/grant.ts';
 import type { Execution } from './execution.ts';
 

@@ -12,9 +12,9 @@ import { FaultNotApplied, InternalError } from '../../domain/errors.ts';
 import { minServers } from '../../domain/run/app-faults.ts';
 import type { Target } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
-import { Inconclusive } from '../inconclusive.ts';
-import type { PrimaryLoss } from '../services.ts';
-import type { ServerFaultName } from './action.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import type { PrimaryLoss } from '../servers/services.ts';
+import type { ServerFaultName } from '../record/action.ts';
 import type { Scene } from './scene.ts';
 
 export class ServerFaults {

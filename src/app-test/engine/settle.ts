@@ -1,10 +1,10 @@
 /** Waits until a condition holds, or nothing more happens. */
 import { isLedAgain } from '../verdict/interruptions.ts';
 import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
-import type { Action, Condition } from './action.ts';
+import type { Action, Condition } from '../record/action.ts';
 import { DeadlockWatch } from './deadlock.ts';
 import type { Scene } from './scene.ts';
-import type { BlockedBy } from './state.ts';
+import type { BlockedBy } from '../strategies/state.ts';
 import { Waiting } from './waiting.ts';
 
 export interface Settled {

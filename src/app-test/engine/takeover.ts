@@ -1,8 +1,8 @@
 /** Waits for B to recover the work that A has lost. A queue does that on a timer of its own. */
 import { lockChannel } from '../../domain/run/app-report.ts';
-import type { Exchange } from '../instance/trace.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import type { Scene } from './scene.ts';
-import type { BlockedBy } from './state.ts';
+import type { BlockedBy } from '../strategies/state.ts';
 
 /** BullMQ needs up to 90 s with its defaults, and pg-boss 2 minutes. */
 const defaultTakeoverMs = 180_000;

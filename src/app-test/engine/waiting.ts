@@ -1,12 +1,12 @@
 /** Recognizes what an instance is waiting for. */
-import { databaseLock } from './record.ts';
+import { databaseLock } from '../record/trial.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
-import type { Exchange } from '../instance/trace.ts';
-import { isApparentLock } from '../lock/apparent-locks.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { Scene } from './scene.ts';
-import type { BlockedBy } from './state.ts';
+import type { BlockedBy } from '../strategies/state.ts';
 
 /** A request that is repeated this often is a retry loop. */
 const attemptsOfWaiter = 3;

@@ -1,5 +1,5 @@
 /** Whether a violation needed a request that A sent after its lease had been shortened. */
-import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
+import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 
 /** If it did not, no check of the clock in A could have prevented it. */
 export function wasAlreadySent(

@@ -1,6 +1,6 @@
 /** Names the cause of a race from where its requests lie relative to the lock. */
 import type { ViolationCause, CauseCode } from '../../domain/run/app-report.ts';
-import type { TrialRecord } from '../engine/record.ts';
+import type { TrialRecord } from '../record/trial.ts';
 import { findRaces, type Race, type Write } from './races.ts';
 import {
   checkThenSet,

@@ -1,6 +1,6 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
 import type { ScheduleStep, Violation } from '../../domain/run/app-report.ts';
-import type { RecordedViolation, TrialRecord } from '../engine/record.ts';
+import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 import { analyzeCause } from './causes.ts';
 import { stepsOf } from './steps.ts';
 

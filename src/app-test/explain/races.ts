@@ -1,6 +1,6 @@
 /** Finds the requests of two instances that conflict. */
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
-import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
+import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 export type Write = RecordedRequest & { readonly sentMs: number; readonly committedMs: number };
 

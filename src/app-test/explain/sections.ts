@@ -1,6 +1,6 @@
 /** The times during which an instance held a lock, or seemed to. */
 import type { ViolationCause, InstanceName } from '../../domain/run/app-report.ts';
-import type { RecordedGrant, RecordedRequest, TrialRecord } from '../engine/record.ts';
+import type { RecordedGrant, RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 export interface Section extends RecordedGrant {
   /** Set if the section is inferred from the text of requests: its acquire. */

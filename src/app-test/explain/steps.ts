@@ -2,7 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import type { ScheduleStep, TrialEvent } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
-import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
+import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 interface Line extends ScheduleStep {
   readonly atMs: number;

@@ -1,6 +1,6 @@
 /** The bounded list of events that a report keeps of each trial. */
 import type { TrialEvent, TrialReport } from '../../domain/run/app-report.ts';
-import type { RecordedRequest, TrialRecord } from '../engine/record.ts';
+import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 const maxRequestsPerInstance = 100;
 /** Of one request, before and after each event of its instance. */

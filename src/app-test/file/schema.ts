@@ -6,7 +6,7 @@ import { appFaultChoices, appFaultNames } from '../../domain/run/app-faults.ts';
 import { builtInInvariants, type InvariantVerdict } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { durationShape, waitShape } from '../../platform/files/shapes.ts';
-import { type AppSystems, systemsFor } from '../services.ts';
+import { type AppSystems, systemsFor } from '../servers/services.ts';
 
 const name = z
   .string()

@@ -14,7 +14,7 @@ import {
   variablesUnder,
   type Variables,
 } from './templates.ts';
-import { type AppSystems, loginFields, systemsFor } from '../services.ts';
+import { type AppSystems, loginFields, systemsFor } from '../servers/services.ts';
 
 export interface FileContext {
   readonly env: Variables;

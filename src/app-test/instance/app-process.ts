@@ -2,11 +2,11 @@
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { openProxyGroup } from '../../proxy/proxy-group.ts';
-import type { TestContext } from '../context.ts';
-import type { InstanceGate } from '../engine/gate.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { InstanceGate } from './gate.ts';
 import { addressVariables } from '../file/templates.ts';
 import type { OwnedSession } from '../lock/attribution.ts';
-import { topologyOfConnection } from '../services.ts';
+import { topologyOfConnection } from '../servers/services.ts';
 import { Container } from './container.ts';
 import { GateSwitch } from './gate-switch.ts';
 import { Program } from './program.ts';

@@ -10,11 +10,11 @@ import {
   watchConnections,
 } from '../../platform/processes/connections.ts';
 import { serversOf } from '../../proxy/proxy-group.ts';
-import { topologyOfConnection } from '../services.ts';
-import type { TestContext } from '../context.ts';
-import type { AppEnvironment } from '../environment.ts';
-import { Inconclusive } from '../inconclusive.ts';
-import { outsideDatabases } from '../outside-databases.ts';
+import { topologyOfConnection } from '../servers/services.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { AppEnvironment } from '../environment/environment.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { outsideDatabases } from '../environment/outside-databases.ts';
 import type { Instance } from './instance.ts';
 import { isAssignedPort } from './workspace.ts';
 

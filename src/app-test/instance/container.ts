@@ -11,10 +11,10 @@ import {
   runContainerCommand,
   type ContainerCommand,
 } from '../../chaos/recovery/container-command.ts';
-import type { TestContext } from '../context.ts';
+import type { TestContext } from '../environment/context.ts';
 import type { ContainerSpec } from '../file/schema.ts';
 import { expandCommand, expandValues, type Variables } from '../file/templates.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 
 type Verb = 'pause' | 'resume' | 'stop';
 

@@ -3,10 +3,10 @@ import type { InstanceName, InstanceReport } from '../../domain/run/app-report.t
 import type { Listener } from '../../proxy/listen.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import type { TestContext } from '../context.ts';
+import type { TestContext } from '../environment/context.ts';
 import type { Variables } from '../file/templates.ts';
 import { deferred } from '../../domain/deferred.ts';
-import type { InstanceGate } from '../engine/gate.ts';
+import type { InstanceGate } from './gate.ts';
 import type { AppAction } from '../file/schema.ts';
 import { canConnect, runAction, type ActionResult } from './actions.ts';
 import type { AppProcess } from './app-process.ts';

@@ -4,7 +4,7 @@ import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
-import { isNovel, longestGapMs, type Exchange } from './trace.ts';
+import { isNovel, longestGapMs, type Exchange } from '../traffic/trace.ts';
 
 export interface TimingProfile {
   /** From the start of the process to the first grant or, without one, to the first work. */

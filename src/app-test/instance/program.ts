@@ -19,7 +19,7 @@ import {
   taggedProcesses,
   tagVariable,
 } from '../../platform/processes/tagged-processes.ts';
-import type { TestContext } from '../context.ts';
+import type { TestContext } from '../environment/context.ts';
 import { inheritedEnv } from '../file/read.ts';
 import type { CommandLine } from '../file/schema.ts';
 import { expandCommand, expandValues, type Variables } from '../file/templates.ts';

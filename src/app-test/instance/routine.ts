@@ -1,5 +1,5 @@
 /** What a service does again and again while it keeps its lock, or takes none. */
-import { longestGapMs, type Exchange, type Trace } from './trace.ts';
+import { longestGapMs, type Exchange, type Trace } from '../traffic/trace.ts';
 
 export interface Routine {
   /** The signatures of its writes, renewals included: those sent once, and those that recur. */

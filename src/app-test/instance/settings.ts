@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { proxyCertificate } from '../../proxy/certificate.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import type { TestContext } from '../context.ts';
+import type { TestContext } from '../environment/context.ts';
 
 const caFileName = 'proxy-ca.pem';
 

@@ -1,8 +1,8 @@
 /** Recognizes a service that was declared as a job. Only the timeout tells it from a job that waits. */
 import { listeningPorts } from '../../platform/processes/connections.ts';
 import { readProcesses } from '../../platform/processes/pause-evidence.ts';
-import type { TestContext } from '../context.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import type { TestContext } from '../environment/context.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import type { Instance } from './instance.ts';
 
 const intervalMs = 1000;

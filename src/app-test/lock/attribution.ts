@@ -1,8 +1,8 @@
 /** Compares two reads of a lock record: who owns each entry, and whether a request harmed another's. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { LockSession } from '../../proxy/wire.ts';
-import type { Exchange } from '../instance/trace.ts';
-import type { LockEntry } from '../services.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import type { LockEntry } from '../servers/services.ts';
 
 export interface OwnedEntry extends LockEntry {
   /** Undefined if neither instance created it. */

@@ -3,8 +3,8 @@
  * commits. A statement can wait for a lock, so several requests may be in flight.
  */
 import { untilAborted } from '../../domain/waiting.ts';
-import type { Exchange } from '../instance/trace.ts';
-import type { LeaseTables, LockEntry } from '../services.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import type { LeaseTables, LockEntry } from '../servers/services.ts';
 import { sentValues, type RecordChange } from './attribution.ts';
 
 type HeldRows = ReadonlyMap<string, readonly LockEntry[]>;

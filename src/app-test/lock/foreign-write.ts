@@ -1,8 +1,8 @@
 /** Describes a request that changed the lock of another instance. */
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { RecordedViolation } from '../engine/record.ts';
-import type { Exchange } from '../instance/trace.ts';
+import type { RecordedViolation } from '../record/trial.ts';
+import type { Exchange } from '../traffic/trace.ts';
 
 export interface ForeignWrite {
   readonly request: Exchange;

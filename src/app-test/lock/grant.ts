@@ -1,8 +1,8 @@
 /** A hold on a lock record, and the records that count as the lock. */
 import { GuardRefused } from '../../domain/errors.ts';
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
-import type { Exchange } from '../instance/trace.ts';
-import type { LockEntry } from '../services.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import type { LockEntry } from '../servers/services.ts';
 
 /** The time during which an instance held a record. */
 export interface InstanceGrant {

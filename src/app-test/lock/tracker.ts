@@ -9,9 +9,9 @@ import type {
   ViolationCause,
   InstanceName,
 } from '../../domain/run/app-report.ts';
-import type { RecordedViolation } from '../engine/record.ts';
-import type { Exchange } from '../instance/trace.ts';
-import type { LockEntry, LockStore } from '../services.ts';
+import type { RecordedViolation } from '../record/trial.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import type { LockEntry, LockStore } from '../servers/services.ts';
 import {
   attribute,
   effectOn,

@@ -3,18 +3,18 @@
  * shown that the path of its last run leaves no state: it runs once alone, and must act like a new one.
  */
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Baseline } from '../baseline.ts';
-import type { TestContext } from '../context.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import type { TestContext } from '../environment/context.ts';
 import { Execution, type ProcessPool } from '../engine/execution.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { LockTracker } from '../lock/tracker.ts';
-import { resetServers, takeSnapshot } from '../reset.ts';
-import type { RestoreData } from '../server-data.ts';
+import { resetServers, takeSnapshot } from '../engine/reset.ts';
+import type { RestoreData } from '../servers/server-data.ts';
 import { behavesAsNew, codePathOf } from './kept-state.ts';
-import { writesAtStartup } from './sharing.ts';
+import { writesAtStartup } from '../instance/sharing.ts';
 
 /** Whether each path has left a process like new. All the pools of a test share it. */
 export type PathVerdicts = Map<string, boolean>;

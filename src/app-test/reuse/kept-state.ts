@@ -1,9 +1,9 @@
 /** Recognizes a process that has kept state from an earlier run: it does not send what a new one sends. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Baseline } from '../baseline.ts';
+import type { Baseline } from '../baseline/baseline.ts';
 import type { Scene } from '../engine/scene.ts';
-import { anyPointOf, type Exchange } from '../instance/trace.ts';
-import { workOf } from '../baseline-points.ts';
+import { anyPointOf, type Exchange } from '../traffic/trace.ts';
+import { workOf } from '../baseline/points.ts';
 
 type Usual = Pick<Baseline, 'aloneRuns' | 'background' | 'idle' | 'profile'>;
 

@@ -1,8 +1,8 @@
 /** `error`: one request of A fails without effect. B runs afterwards, or between A's later writes. */
 import { formatDuration } from '../../domain/duration.ts';
 import { pointText } from '../../domain/run/app-report.ts';
-import type { RecordedRequest } from '../engine/record.ts';
-import type { HeldLock, InstanceState, WorldState } from '../engine/state.ts';
+import type { RecordedRequest } from '../record/trial.ts';
+import type { HeldLock, InstanceState, WorldState } from './state.ts';
 import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import { before, beginB, conclude, recover, requireProof, runTo, succeed, wait } from './steps.ts';

@@ -1,6 +1,6 @@
 /** `lose-reply`: the server executes a request, and A's connection closes before the reply. */
 import { formatDuration } from '../../domain/duration.ts';
-import type { WorldState } from '../engine/state.ts';
+import type { WorldState } from './state.ts';
 import { neverExpires, pairNotReached, passed, pointNotReached } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import {

@@ -1,8 +1,8 @@
 /** `overlap`: nothing fails. B runs while A is held before a request and keeps its lease. */
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
-import type { InstanceState, WorldState } from '../engine/state.ts';
-import { priority } from '../points.ts';
+import type { InstanceState, WorldState } from './state.ts';
+import { priority } from './points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import { beginB, conclude, runTo, wait } from './steps.ts';

@@ -1,8 +1,8 @@
 /** Pairs: a trial is repeated with a second hold, at a request that the first run showed. */
 import type { PausePoint, TrialReport } from '../../domain/run/app-report.ts';
-import type { RecordedRequest } from '../engine/record.ts';
-import type { WorldState } from '../engine/state.ts';
-import { selectPoints } from '../points.ts';
+import type { RecordedRequest } from '../record/trial.ts';
+import type { WorldState } from './state.ts';
+import { selectPoints } from './points.ts';
 import type { FinishedTrial, ProgramFacts, TrialPlan } from './strategy.ts';
 
 /** A longer wait could trigger B's connection timeouts. */

@@ -1,8 +1,8 @@
 /** The parts of a schedule that strategies share. */
 import { pointText, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
-import type { Action, Breakpoint, Condition } from '../engine/action.ts';
-import type { WorldState } from '../engine/state.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import type { Action, Breakpoint, Condition } from '../record/action.ts';
+import type { WorldState } from './state.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import type { ProgramFacts, Script, TrialPlan } from './strategy.ts';
 
 export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action {

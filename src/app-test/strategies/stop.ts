@@ -2,7 +2,7 @@
  * `stop`: A gets SIGTERM while it waits for a reply, with or without its lease. The server has
  * executed the request, so only the shutdown code can do harm.
  */
-import type { WorldState } from '../engine/state.ts';
+import type { WorldState } from './state.ts';
 import { neverExpires, noTakeover, notReached, passed, pointNotReached } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
 import type {

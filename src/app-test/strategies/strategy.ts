@@ -1,9 +1,9 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
-import type { ScheduleEnding } from '../engine/record.ts';
+import type { ScheduleEnding } from '../record/trial.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { PausePoint, TrialReport, TrialSpec, Violation } from '../../domain/run/app-report.ts';
-import type { Action } from '../engine/action.ts';
-import type { WorldState } from '../engine/state.ts';
+import type { Action } from '../record/action.ts';
+import type { WorldState } from './state.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 
 export type Script<Result = WorldState> = Generator<Action, Result, WorldState>;

@@ -1,7 +1,7 @@
 /** Runs the instances in turns while both keep their leases, so that a schedule can be repeated. */
 import { amount } from '../../domain/amount.ts';
-import type { Breakpoint } from '../engine/action.ts';
-import type { WorldState } from '../engine/state.ts';
+import type { Breakpoint } from '../record/action.ts';
+import type { WorldState } from './state.ts';
 import { notReached, undelivered } from './outcomes.ts';
 import { conclude, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';

@@ -1,6 +1,6 @@
 /** What the record shows about the consequences of a fault. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { RecordedRequest, TrialFacts } from '../engine/record.ts';
+import type { RecordedRequest, TrialFacts } from '../record/trial.ts';
 
 /** After these, A may leave a lock behind. */
 const interruptingFaults: readonly AppFaultName[] = ['error', 'crash', 'stop', 'lose-reply'];

@@ -5,7 +5,7 @@ import {
   type InstanceName,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
-import type { RecordedViolation, TrialFacts } from '../engine/record.ts';
+import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 import type { SerialRule } from '../record/result.ts';
 import { endedWritingSession, isLedAgain, isShutOut } from './interruptions.ts';
 import { exercisedInvariants, leaseViolations } from './lock-invariants.ts';

@@ -1,7 +1,7 @@
 /** What the record of a trial shows about the built-in invariants. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
-import { databaseLock, type RecordedViolation, type TrialFacts } from '../engine/record.ts';
+import { databaseLock, type RecordedViolation, type TrialFacts } from '../record/trial.ts';
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 
 /** A deadline in the value of a lock is rounded up. */

@@ -2,7 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import type { AppProblem, RowDifference } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
-import type { RecordedViolation } from '../engine/record.ts';
+import type { RecordedViolation } from '../record/trial.ts';
 import { isNumberCell, wordsOf } from '../record/cells.ts';
 import type { Cell, SerialRule } from '../record/result.ts';
 import type { DifferentRow } from './comparison.ts';

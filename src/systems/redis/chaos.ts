@@ -2,7 +2,7 @@
 import { parseTargetUrl } from '../../domain/parse-target.ts';
 import { redisSchemes } from './target.ts';
 import type { ScenarioSupport } from '../../scenario-run/faults/catalog.ts';
-import type { AppSupport } from '../../app-test/services.ts';
+import type { AppSupport } from '../../app-test/servers/services.ts';
 
 const kinds = ['redis', 'redis-sentinel', 'redis-cluster'];
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
-import { Trace } from '../../../src/app-test/instance/trace.ts';
+import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { readProcesses } from '../../../src/platform/processes/pause-evidence.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { appResults } from '../../../src/audit/checklist/app-evidence.ts';
 import { readMergedRuns } from '../../../src/cli/saved-shards.ts';
-import { mergeTrialShards, type TrialShard } from '../../../src/app-test/trial-shards.ts';
+import { mergeTrialShards, type TrialShard } from '../../../src/app-test/sweep/shards.ts';
 import type { PointId } from '../../../src/domain/audit/checklist.ts';
 import { type AppReport, type Finding } from '../../../src/domain/run/app-report.ts';
 import { fencepost } from '../../helpers/fencepost.ts';

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Exchange } from '../../../src/app-test/instance/trace.ts';
+import type { Exchange } from '../../../src/app-test/traffic/trace.ts';
 import { LockDiscovery } from '../../../src/app-test/lock/discovery.ts';
 import { emptyStore } from '../../../src/app-test/lock/no-locks.ts';
 import type { InstanceGrant } from '../../../src/app-test/lock/grant.ts';
-import type { RecordKind } from '../../../src/app-test/services.ts';
+import type { RecordKind } from '../../../src/app-test/servers/services.ts';
 
 /** @param use words: nx, script, plain; expires; released; work; undeclared */
 function grant(record: string, use: string): InstanceGrant {

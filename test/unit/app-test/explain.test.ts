@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { RecordedGrant, RecordedRequest } from '../../../src/app-test/engine/record.ts';
+import type { RecordedGrant, RecordedRequest } from '../../../src/app-test/record/trial.ts';
 import { explain } from '../../../src/app-test/explain/explain.ts';
 import { fixes } from '../../../src/app-test/explain/fixes.ts';
 import { leaseViolations } from '../../../src/app-test/explain/lock-invariants.ts';

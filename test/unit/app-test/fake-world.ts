@@ -1,7 +1,7 @@
 /** A world without processes. A test states how the instances react, and gets the schedule. */
-import type { Action } from '../../../src/app-test/engine/action.ts';
-import type { RecordedRequest } from '../../../src/app-test/engine/record.ts';
-import type { InstanceState, WorldState } from '../../../src/app-test/engine/state.ts';
+import type { Action } from '../../../src/app-test/record/action.ts';
+import type { RecordedRequest } from '../../../src/app-test/record/trial.ts';
+import type { InstanceState, WorldState } from '../../../src/app-test/strategies/state.ts';
 import { strategies } from '../../../src/app-test/strategies/registry.ts';
 import type { ProgramFacts, TrialPlan } from '../../../src/app-test/strategies/strategy.ts';
 import type { PausePoint } from '../../../src/domain/run/app-report.ts';

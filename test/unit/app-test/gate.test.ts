@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { InstanceGate } from '../../../src/app-test/engine/gate.ts';
-import { pointOf } from '../../../src/app-test/instance/trace.ts';
+import { InstanceGate } from '../../../src/app-test/instance/gate.ts';
+import { pointOf } from '../../../src/app-test/traffic/trace.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
 
 it('counts a lost request as delivered once the client has retried it', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { pointOf, Trace, type Exchange } from '../../../src/app-test/instance/trace.ts';
-import { selectPoints } from '../../../src/app-test/points.ts';
+import { pointOf, Trace, type Exchange } from '../../../src/app-test/traffic/trace.ts';
+import { selectPoints } from '../../../src/app-test/strategies/points.ts';
 
 type Request = string | readonly [text: string, changes: Partial<Exchange>];
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Instance } from '../../../src/app-test/instance/instance.ts';
 import { profileOf } from '../../../src/app-test/instance/profile.ts';
-import { Trace } from '../../../src/app-test/instance/trace.ts';
+import { Trace } from '../../../src/app-test/traffic/trace.ts';
 
 it('does not take a script that the server had not cached for a write at start-up', () => {
   const trace = new Trace();

@@ -2,10 +2,10 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { AppFile } from '../../../src/app-test/file/read.ts';
 import type { TimingProfile } from '../../../src/app-test/instance/profile.ts';
-import { parallelObstacle, reuseObstacle } from '../../../src/app-test/reuse/sharing.ts';
+import { parallelObstacle, reuseObstacle } from '../../../src/app-test/instance/sharing.ts';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
-import { SweepProgress } from '../../../src/app-test/sweep-progress.ts';
-import { TrialQueue, type Ticket } from '../../../src/app-test/trial-queue.ts';
+import { SweepProgress } from '../../../src/app-test/sweep/progress.ts';
+import { TrialQueue, type Ticket } from '../../../src/app-test/sweep/trial-queue.ts';
 
 function queueOf(sandboxes: number) {
   const queue = new TrialQueue<number>(['overlap', 'pause']);

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { idleSignatures } from '../../../src/app-test/baseline-points.ts';
-import { whyNotRepeat } from '../../../src/app-test/confirmations.ts';
-import type { RecordedViolation, TrialRecord } from '../../../src/app-test/engine/record.ts';
+import { idleSignatures } from '../../../src/app-test/baseline/points.ts';
+import { whyNotRepeat } from '../../../src/app-test/sweep/confirmations.ts';
+import type { RecordedViolation, TrialRecord } from '../../../src/app-test/record/trial.ts';
 import { TakeoverTimes } from '../../../src/app-test/engine/takeover.ts';
 import { wasAlreadySent } from '../../../src/app-test/explain/already-sent.ts';
 import { hasCovered, routineOf } from '../../../src/app-test/instance/routine.ts';
-import { Trace } from '../../../src/app-test/instance/trace.ts';
-import { limitByRank, priority } from '../../../src/app-test/points.ts';
+import { Trace } from '../../../src/app-test/traffic/trace.ts';
+import { limitByRank, priority } from '../../../src/app-test/strategies/points.ts';
 import { suggestConvention } from '../../../src/systems/sql/app/suggest-convention.ts';
 import { play, point, request, underLock } from './fake-world.ts';
 

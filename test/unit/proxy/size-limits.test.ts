@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import { expect, it, vi } from 'vitest';
-import { InstanceGate } from '../../../src/app-test/engine/gate.ts';
+import { InstanceGate } from '../../../src/app-test/instance/gate.ts';
 import { emptyStore, joinScopes } from '../../../src/app-test/lock/no-locks.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
 import { splitterBy } from '../../../src/proxy/framing.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { commitStepsOf } from '../../../src/app-test/lock/commits.ts';
-import { Trace } from '../../../src/app-test/instance/trace.ts';
+import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { skipAttributes } from '../../../src/systems/sql/mysql/app/packets.ts';
 import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
 

@@ -1,8 +1,8 @@
 /** Decides which servers a test may use, before anything is started. */
 import { inheritedEnv, type AppFile } from '../../../app-test/file/read.ts';
 import { environmentVariables, expand, variablesIn } from '../../../app-test/file/templates.ts';
-import type { EnvironmentRequest } from '../../../app-test/environment.ts';
-import { systemsFor } from '../../../app-test/services.ts';
+import type { EnvironmentRequest } from '../../../app-test/environment/environment.ts';
+import { systemsFor } from '../../../app-test/servers/services.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
 import { appFaultNames } from '../../../domain/run/app-faults.ts';

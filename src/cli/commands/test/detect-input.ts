@@ -4,7 +4,7 @@ import { literal } from '../../../app-test/detect/commands.ts';
 import type { Trigger } from '../../../app-test/detect/draft.ts';
 import type { Project } from '../../../app-test/detect/project.ts';
 import { isSqlFile } from '../../../app-test/file/spellings.ts';
-import { isSecretName } from '../../../app-test/redactor.ts';
+import { isSecretName } from '../../../app-test/environment/redactor.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';

@@ -1,7 +1,7 @@
 /** Records what a test ran, for the checklist and for merging shards. */
 import { sep } from 'node:path';
 import { allSteps } from '../../../app-test/file/schema.ts';
-import type { TestRequest } from '../../../app-test/runner.ts';
+import type { TestRequest } from '../../../app-test/sweep/runner.ts';
 import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/store/fingerprint.ts';
 import { testedSource } from '../../../chaos/store/tested-source.ts';
 import { version } from '../../version.ts';

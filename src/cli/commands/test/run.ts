@@ -3,11 +3,11 @@ import {
   labServersFor,
   labSpecOf,
   type EnvironmentRequest,
-} from '../../../app-test/environment.ts';
-import { selectFaults, type FaultSelection } from '../../../app-test/fault-selection.ts';
+} from '../../../app-test/environment/environment.ts';
+import { selectFaults, type FaultSelection } from '../../../app-test/baseline/fault-selection.ts';
 import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
-import { runAppTest } from '../../../app-test/runner.ts';
+import { runAppTest } from '../../../app-test/sweep/runner.ts';
 import { requireCleanJournals } from '../../../chaos/heal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
 import { serverFaults } from '../../../domain/run/app-faults.ts';
@@ -29,7 +29,7 @@ import { chooseLockService, requireWriteConsent } from './consent.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 import { testProgress } from './progress.ts';
-import { systemsFor } from '../../../app-test/services.ts';
+import { systemsFor } from '../../../app-test/servers/services.ts';
 import { identityOf } from './identity.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 

@@ -5,8 +5,8 @@ import {
   type LockStore,
   type LockConnection,
   type RecordKind,
-} from '../../../app-test/services.ts';
-import type { RestoreData } from '../../../app-test/server-data.ts';
+} from '../../../app-test/servers/services.ts';
+import type { RestoreData } from '../../../app-test/servers/server-data.ts';
 import { rangeCall } from '../client/reads.ts';
 import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';

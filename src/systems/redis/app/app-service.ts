@@ -1,5 +1,5 @@
 /** Redis in an application test: any topology as the lock service, or one server as a dependency. */
-import { serviceTimeoutMs, type LockConnection } from '../../../app-test/services.ts';
+import { serviceTimeoutMs, type LockConnection } from '../../../app-test/servers/services.ts';
 import {
   displayEndpoint,
   reachableAt,

@@ -1,6 +1,6 @@
 /** The injectors of `lose-primary` in an application test. */
 import { notApplied } from '../../../domain/errors.ts';
-import type { PrimaryLoss } from '../../../app-test/services.ts';
+import type { PrimaryLoss } from '../../../app-test/servers/services.ts';
 import type { ServerFaultContext } from '../../../chaos/server-faults/fault.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { Endpoint } from '../../../domain/target.ts';

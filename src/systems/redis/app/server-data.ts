@@ -1,7 +1,7 @@
 /** Reads, saves and restores the keys of a temporary Redis server. */
 import pLimit from 'p-limit';
-import type { DataRow, DataTable, ServerData } from '../../../app-test/server-data.ts';
-import type { WatchWrites } from '../../../app-test/services.ts';
+import type { DataRow, DataTable, ServerData } from '../../../app-test/servers/server-data.ts';
+import type { WatchWrites } from '../../../app-test/servers/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';

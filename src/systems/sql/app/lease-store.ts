@@ -1,12 +1,12 @@
 /** Lease rows and session locks as the lock of an application test. A record is a lock name. */
-import { RowLocked } from '../../../app-test/inconclusive.ts';
+import { RowLocked } from '../../../app-test/servers/inconclusive.ts';
 import {
   serviceTimeoutMs,
   type LeaseTables,
   type LockEntry,
   type LockStore,
   type TableUse,
-} from '../../../app-test/services.ts';
+} from '../../../app-test/servers/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import type { Target } from '../../../domain/target.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';

@@ -1,5 +1,5 @@
 /** Reads every table of a temporary database, for the `serial` invariant. */
-import type { DataRow, DataTable, KeyOrigin } from '../../../app-test/server-data.ts';
+import type { DataRow, DataTable, KeyOrigin } from '../../../app-test/servers/server-data.ts';
 
 export type SendSql = (statement: string) => Promise<readonly DataRow[]>;
 

@@ -5,8 +5,8 @@ import {
   type LockEntry,
   type LockStore,
   type LockConnection,
-} from '../../../app-test/services.ts';
-import type { RestoreData } from '../../../app-test/server-data.ts';
+} from '../../../app-test/servers/services.ts';
+import type { RestoreData } from '../../../app-test/servers/server-data.ts';
 import { ifPresent } from '../client/errors.ts';
 import { attach } from '../client/attach.ts';
 import type { LeanConnection } from '../client/connection.ts';

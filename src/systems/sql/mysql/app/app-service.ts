@@ -4,7 +4,7 @@ import {
   type SqlAccess,
   type SqlLogin,
   type SqlRow,
-} from '../../../../app-test/services.ts';
+} from '../../../../app-test/servers/services.ts';
 import { TargetError } from '../../../../domain/errors.ts';
 import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';

@@ -1,5 +1,5 @@
 /** Reads, saves and restores the data of a temporary MySQL or MariaDB server. */
-import type { ServerData } from '../../../../app-test/server-data.ts';
+import type { ServerData } from '../../../../app-test/servers/server-data.ts';
 import { unlessRefused } from '../../app/restore.ts';
 import type { Sessions } from '../client/sessions.ts';
 import { advanceCounters, readCounters } from './counters.ts';

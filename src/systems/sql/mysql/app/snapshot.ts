@@ -1,7 +1,7 @@
 /** Saves the rows and counters of a temporary MySQL or MariaDB server. Any other change invalidates the snapshot. */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import type { DataRow } from '../../../../app-test/server-data.ts';
+import type { DataRow } from '../../../../app-test/servers/server-data.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 import { copyPrefix, isOwn, isPeriod, ownColumns, ownTables, quoted, source } from './catalog.ts';
 import { readCounters } from './counters.ts';

@@ -1,5 +1,5 @@
 /** Reads the tables of every database of a temporary MySQL or MariaDB server. */
-import type { DataTable } from '../../../../app-test/server-data.ts';
+import type { DataTable } from '../../../../app-test/servers/server-data.ts';
 import { readTables, type CatalogQueries, type SendSql } from '../../app/read-tables.ts';
 import { hasCounter, isOwn, isPeriod, ownColumns, ownTables, quoted, source } from './catalog.ts';
 

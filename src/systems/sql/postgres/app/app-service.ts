@@ -7,7 +7,7 @@ import {
   serviceTimeoutMs,
   type SqlRow,
   type DirectConnection,
-} from '../../../../app-test/services.ts';
+} from '../../../../app-test/servers/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import type { Endpoint } from '../../../../domain/target.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';

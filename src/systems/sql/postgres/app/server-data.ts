@@ -1,5 +1,5 @@
 /** Reads, saves and restores the data of a temporary PostgreSQL server. */
-import type { ServerData } from '../../../../app-test/server-data.ts';
+import type { ServerData } from '../../../../app-test/servers/server-data.ts';
 import { postgresCounters } from './counters.ts';
 import type { UseDatabase } from './databases.ts';
 import { snapshotPostgres } from './snapshot.ts';

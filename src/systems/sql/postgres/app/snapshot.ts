@@ -1,5 +1,5 @@
 /** Saves the rows and sequences of a temporary PostgreSQL server. Any other change invalidates the snapshot. */
-import type { RestoreData } from '../../../../app-test/server-data.ts';
+import type { RestoreData } from '../../../../app-test/servers/server-data.ts';
 import { unlessRefused } from '../../app/restore.ts';
 import type { PostgresConnection } from '../client/connection.ts';
 import { readSequences, setSequence, type SequenceState } from './counters.ts';

@@ -1,5 +1,5 @@
 /** Reads the tables of every database of a temporary PostgreSQL server. */
-import type { DataTable } from '../../../../app-test/server-data.ts';
+import type { DataTable } from '../../../../app-test/servers/server-data.ts';
 import { readTables, type CatalogQueries } from '../../app/read-tables.ts';
 import { escapeLiteral } from '../client/connection.ts';
 import { inEachDatabase, isOwn, rowsOf, type UseDatabase } from './databases.ts';

@@ -1,5 +1,5 @@
 /** Asks a PostgreSQL server what its replies do not show: whether a function may write, and whether it did. */
-import type { SqlRow, WatchWrites } from '../../../../app-test/services.ts';
+import type { SqlRow, WatchWrites } from '../../../../app-test/servers/services.ts';
 import type { MayWrite } from '../../statement-facts.ts';
 import type { PostgresPool } from '../client/connection.ts';
 

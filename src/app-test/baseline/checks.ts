@@ -1,0 +1,247 @@
+/** Evidence that fault-free runs must provide before a trial can mean anything. */
+import { isBusinessRequest } from '../engine/lock-model.ts';
+import { lockChannel, type AppProblem, type Violation } from '../../domain/run/app-report.ts';
+import { shortRequest } from '../../domain/run/short-request.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { AppFile } from '../file/read.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import type { Instance } from '../instance/instance.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import type { LockScope } from '../lock/grant.ts';
+
+export function changedData(exchange: Exchange, scope: LockScope): boolean {
+  const { request, reply } = exchange;
+  return (
+    request.effect === 'write' && reply?.status === 'accepted' && isBusinessRequest(exchange, scope)
+  );
+}
+
+export function hasCrashed({ program }: Instance): boolean {
+  return program.ended !== undefined && program.exitCode !== 0;
+}
+
+/** Such a run says nothing about the lock. */
+function neverRan(instance: Instance): boolean {
+  const { program, gate } = instance;
+  return program.couldNotRun || (hasCrashed(instance) && gate.trace.exchanges.length === 0);
+}
+
+export function crashed({ name, summary, program }: Instance): Inconclusive {
+  const hint = /EADDRINUSE|already in use/i.test(summary)
+    ? 'Give each instance its own port with ${port}, such as "PORT: ${port}" in app.env.'
+    : `${program.couldNotRun ? 'Correct app.command or its script, and check PATH.' : 'Pass the variables that it needs in app.env or with "env_file: .env", and create its tables in "prepare".'} Its output is in the run folder.`;
+  return new Inconclusive(
+    'program-crashed',
+    `the program crashed before it took the lock (instance ${name}, ${summary})`,
+    hint,
+  );
+}
+
+/** @param otherNames records that the program used like a lock */
+export function lockNotTaken(
+  instance: Instance,
+  { file: { lock, app }, environment }: TestContext,
+  otherNames: readonly string[],
+): Inconclusive {
+  if (neverRan(instance)) return crashed(instance);
+  if (environment.lock === undefined) return didNothing(instance, app);
+  const { tables } = environment.store;
+  const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
+  if (otherNames.length > 0) {
+    const names = otherNames.join(', ');
+    return lock.name === undefined
+      ? new Inconclusive(
+          'lock-not-taken',
+          `cannot tell whether the program takes a lock. The candidates are ${names}`,
+          `Set lock.name to the lock, such as "name: '${otherNames[0] ?? ''}'". To test without one, use --fault overlap.`,
+        )
+      : new Inconclusive(
+          'lock-not-taken',
+          message,
+          `It took ${names}. Correct lock.name, or remove it.`,
+        );
+  }
+  const reason = tables?.whyNoLock(instance.gate.trace.exchanges.map(({ request }) => request));
+  if (reason !== undefined)
+    return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, reason);
+  if (hasCrashed(instance)) return crashed(instance);
+  return new Inconclusive(
+    'lock-not-taken',
+    `${message} (${instance.summary})`,
+    hintForNoLock(instance, app),
+  );
+}
+
+function hintForNoLock(instance: Instance, app: AppFile['app']): string {
+  const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
+  const hints = [
+    hintForTrigger(instance) ?? hintForIdle(instance, app),
+    ...(mayBeStarting
+      ? ['If the program starts slowly, raise app.timeout, such as "timeout: 2m".']
+      : []),
+    ...(app.container
+      ? ['Run the container in the foreground, and check app.container.proxyAddress.']
+      : []),
+  ];
+  return hints.join(' ');
+}
+
+function didNothing(instance: Instance, { mode, trigger }: AppFile['app']): Inconclusive {
+  if (hasCrashed(instance)) return crashed(instance);
+  const untriggered = mode === 'service' && trigger === undefined;
+  return new Inconclusive(
+    'no-work',
+    `the program sent no request to its dependencies (${instance.summary})`,
+    hintForTrigger(instance) ??
+      `Pass the address of each dependency in app.env${untriggered ? ', and set app.trigger if the service acts on request' : ''}.`,
+  );
+}
+
+function hintForTrigger({ readiness, triggered }: Instance): string | undefined {
+  if (readiness?.ok === false)
+    return 'Check that the service listens on ${port}, and the URLs in app.ready and app.trigger.';
+  return triggered?.ok === false
+    ? 'Check the URL and method of app.trigger, and the output of the service.'
+    : undefined;
+}
+
+function hintForIdle({ gate }: Instance, { mode, trigger }: AppFile['app']): string {
+  const untriggered =
+    mode === 'service' && trigger === undefined
+      ? 'If the service acts on request, set app.trigger, such as "trigger: POST /path". '
+      : '';
+  return gate.trace.exchanges.some(({ channel }) => channel === lockChannel)
+    ? `${untriggered}Check that "setup" gives the program work to do, and set lock.name.`
+    : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env. With several servers, as in a failover test, both list comma-separated addresses.`;
+}
+
+/** @throws {Inconclusive} */
+export function requireDependenciesUsed(
+  { dependencies }: AppFile,
+  instance: Instance,
+  other: Instance | undefined,
+): void {
+  const exchanges = [instance, other].flatMap((one) => one?.gate.trace.exchanges ?? []);
+  for (const [name, { optional }] of Object.entries(dependencies)) {
+    if (optional === true) continue;
+    const sent = exchanges.filter(({ channel }) => channel === name);
+    if (sent.length === 0) {
+      throw new Inconclusive(
+        'dependency-unused',
+        `the program sent nothing to the dependency "${name}" (${instance.summary})`,
+        `It may bypass the proxy. Pass \${${name}.url} in app.env, and check that "setup" gives it work to do. If it needs no request, add "optional: true" to the dependency.`,
+      );
+    }
+    if (sent.every(({ reply }) => reply === undefined)) {
+      throw new Inconclusive(
+        'service-failed',
+        `the dependency "${name}" answered no request`,
+        'Check its url, and that the server is running.',
+      );
+    }
+  }
+}
+
+/**
+ * Detects work that the first run completed and that `setup` did not restore.
+ * @throws {Inconclusive}
+ */
+export function requireRepeatable(
+  first: readonly Exchange[],
+  later: readonly Exchange[],
+  scope: LockScope,
+): void {
+  const repeated = new Set(
+    later.filter((one) => changedData(one, scope)).map(({ signature }) => signature),
+  );
+  const lost = first.find((one) => changedData(one, scope) && !repeated.has(one.signature));
+  if (lost === undefined) return;
+  throw new Inconclusive(
+    'state-not-reset',
+    `only the first run of the program changed data with ${lost.channel} ${shortRequest(lost.request.text)}`,
+    'Make "setup" restore all the data that the program changes.',
+  );
+}
+
+/** Trials of a program that always fails would test only its error path. @param instance it ran first, alone */
+export function failsAlone(
+  { invariants, dependencies }: AppFile,
+  instance: Instance,
+): AppProblem | undefined {
+  const { triggered, name, gate } = instance;
+  const isServerError = (triggered?.response?.status ?? 0) >= 500;
+  // Other invariants say for themselves what the program must have done.
+  const exitsBadly =
+    instance.program.exitCode !== undefined &&
+    hasCrashed(instance) &&
+    invariants.some(({ serial }) => serial);
+  if (!isServerError && !exitsBadly) return undefined;
+  const stub = gate.trace.exchanges.findLast(
+    ({ channel, request }) => request.http && dependencies[channel]?.url === undefined,
+  )?.channel;
+  return {
+    code: 'program-crashed',
+    message: `instance ${name} fails even when it runs alone (${instance.summary})`,
+    hint:
+      stub === undefined
+        ? 'Its output is in the run folder. Correct the program, its data or its trigger.'
+        : `If the program needs another answer from the stub, write under "dependencies": ${stub}: { type: http, respond: { body: { id: 1 } } }`,
+  };
+}
+
+/** Invariants over data that the program never changes would pass under any fault. */
+export function missingWork(
+  { invariants }: AppFile,
+  exchanges: readonly Exchange[],
+  instance: Instance,
+  { scope, needsLock, hasLock }: { scope: LockScope; needsLock: boolean; hasLock: boolean },
+): AppProblem | undefined {
+  const writes = exchanges.filter(
+    (one) =>
+      (changedData(one, scope) &&
+        !one.request.transactional &&
+        (one.lockEffect === undefined || one.tableUse?.writesLease === true)) ||
+      // A GET may have side effects.
+      (one.request.http !== undefined && one.reply?.status === 'accepted'),
+  );
+  const hint =
+    'Declare the servers that it writes to under "dependencies", and give it work to do in "setup".';
+  const idle = invariants.find(
+    ({ sql }) => sql !== undefined && !writes.some(({ channel }) => channel === sql.on),
+  )?.sql;
+  if (idle !== undefined) {
+    return {
+      code: 'no-work',
+      message: `invariant ${idle.name} checks the dependency "${idle.on}", but the program changed nothing there (${instance.summary})`,
+      hint,
+    };
+  }
+  if (invariants.length === 0) {
+    const message =
+      'there is nothing to check: no lock was recognized, and no invariant is declared';
+    return hasLock
+      ? undefined
+      : {
+          code: 'no-work',
+          message,
+          hint: 'Add one under "invariants", such as: - serial: { name: same-as-serial }',
+        };
+  }
+  if (writes.some(({ occurrence }) => occurrence > 0 || !needsLock)) return undefined;
+  return {
+    code: 'no-work',
+    message: `fencepost saw no data writes from the program${needsLock ? ' while the program held the lock' : ''} (${instance.summary})`,
+    hint,
+  };
+}
+
+/** @throws {Inconclusive} */
+export function requireNone([violation]: readonly Violation[], situation: string): void {
+  if (violation === undefined) return;
+  const rows = violation.rows?.[0] === undefined ? '' : ` (${JSON.stringify(violation.rows[0])})`;
+  throw new Inconclusive(
+    'baseline-violation',
+    `${violation.invariant} is violated ${situation}: ${violation.detail}${rows}`,
+    'It must also hold after the work was requested twice. Correct the invariant, the data in "setup", or the program.',
+  );
+}

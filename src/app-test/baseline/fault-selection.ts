@@ -1,0 +1,94 @@
+/** Chooses the faults that apply to a test. */
+import { changeLeader } from '../../chaos/server-faults/change-leader.ts';
+import { whyUnavailable } from '../../chaos/server-faults/fault.ts';
+import { UsageError } from '../../domain/errors.ts';
+import {
+  appFaultNames,
+  defaultAppFaults,
+  minServers,
+  serverFaults,
+  type AppFaultName,
+  type SkippedFault,
+} from '../../domain/run/app-faults.ts';
+import type { EnvironmentRequest } from '../environment/environment.ts';
+import { strategies } from '../strategies/registry.ts';
+
+export interface FaultSelection {
+  readonly faults: readonly AppFaultName[];
+  /** Those that the user named. The others are skipped if they turn out not to apply. */
+  readonly namedFaults: readonly AppFaultName[];
+  readonly skippedFaults: readonly SkippedFault[];
+  /** The number of lock servers that the faults require. */
+  readonly minServers: number;
+}
+
+/**
+ * @param wanted fault names or `all`, or undefined for the default
+ * @throws {UsageError} a fault that is named does not apply
+ */
+export async function selectFaults(
+  wanted: readonly string[] | undefined,
+  request: EnvironmentRequest,
+): Promise<FaultSelection> {
+  const namedFaults = appFaultNames.filter((fault) => wanted?.includes(fault));
+  const implied = wanted?.includes('all') === true ? appFaultNames : namedFaults;
+  const faults: AppFaultName[] = [];
+  const skippedFaults: SkippedFault[] = [];
+  for (const fault of wanted === undefined ? defaultAppFaults : implied) {
+    const reason = await whyNot(fault, request);
+    if (reason === undefined) faults.push(fault);
+    else if (!namedFaults.includes(fault)) skippedFaults.push({ fault, reason });
+    else {
+      throw new UsageError(`cannot inject ${fault}: ${reason}`, {
+        code: 'fault-not-applicable',
+        hint: 'To run only the faults that apply, use --fault all.',
+      });
+    }
+  }
+  const needsServers = faults.some((fault) => serverFaults.includes(fault));
+  return { faults, namedFaults, skippedFaults, minServers: needsServers ? minServers : 1 };
+}
+
+function whyNot(
+  fault: AppFaultName,
+  request: EnvironmentRequest,
+): string | undefined | Promise<string | undefined> {
+  const { file, lockSystem } = request;
+  if (fault === 'stop' && file.app.container !== undefined)
+    return 'fencepost cannot send SIGTERM to a program in a container';
+  if (lockSystem === undefined)
+    return strategies[fault].needsLock ? 'the application file declares no lock' : undefined;
+  if (fault === 'lose-primary') return whyNoPrimary(lockSystem, request);
+  return fault === 'change-leader' ? whyNoElection(lockSystem, request) : undefined;
+}
+
+function whyNoPrimary(
+  kind: string,
+  { systems, target, file }: EnvironmentRequest,
+): string | undefined {
+  if (![...systems.values()].some(({ replicatedKinds }) => replicatedKinds?.includes(kind)))
+    return `${kind} has no primary with asynchronous replicas`;
+  if (target !== undefined)
+    return "this fault requires --lab, because it would lose other clients' writes";
+  return tooFewServers('lock.members is', file.lock.members);
+}
+
+async function whyNoElection(
+  kind: string,
+  { chaos, target, permissions, file }: EnvironmentRequest,
+): Promise<string | undefined> {
+  const support = chaos.supportOf(kind);
+  if (support.members === undefined) return `${kind} does not elect a leader`;
+  if (target === undefined) return tooFewServers('lock.members is', file.lock.members);
+  const protocol = await chaos.openProtocol('unfenced', kind);
+  return (
+    tooFewServers('the target names', target.endpoints.length) ??
+    whyUnavailable(changeLeader, { support, protocol, kind, live: permissions }, {})
+  );
+}
+
+function tooFewServers(source: string, count = minServers): string | undefined {
+  return count < minServers
+    ? `this fault requires ${minServers} servers, but ${source} ${count}`
+    : undefined;
+}

@@ -1,0 +1,162 @@
+/** Repeats the serial runs, to show which values are generated and what one process does with two triggers. */
+import { formatDuration } from '../../domain/duration.ts';
+import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import type { TestContext } from '../environment/context.ts';
+import { Execution, type ProgramModel } from '../engine/execution.ts';
+import { isData, type LockModel } from '../engine/lock-model.ts';
+import type { ObservedRun, SerialRuns } from '../engine/serial-runs.ts';
+import type { AppFile } from '../file/read.ts';
+import { serialRules } from '../file/schema.ts';
+import { variablesUnder } from '../file/templates.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { profileFor } from '../instance/profile.ts';
+import type { BaselineRecord } from '../record/result.ts';
+import {
+  advanceCounters,
+  movedCounters,
+  orderFrom,
+  pathOf,
+  readCounters,
+  SequenceRecorder,
+} from './serial-sequences.ts';
+import type { WarmUp } from './warm-up.ts';
+
+type Model = LockModel & { readonly serialRuns: SerialRuns };
+
+const slowStartMs = 3000;
+
+export async function executeBaseline<T>(
+  context: TestContext,
+  model: ProgramModel,
+  name: string,
+  work: (execution: Execution) => Promise<T>,
+): Promise<T> {
+  const { startupMs = 0 } = model.profile ?? {};
+  const cost = startupMs > slowStartMs ? ` (each start takes ${formatDuration(startupMs)})` : '';
+  context.onProgress(`baseline: ${name}${cost}`);
+  const execution = new Execution(context, model, `baselines/${name}`);
+  try {
+    await execution.setUp();
+    return await work(execution);
+  } finally {
+    await execution.close(model.scope);
+  }
+}
+
+export function serialSettings(
+  file: AppFile,
+  model: LockModel,
+  warmUps: readonly WarmUp[],
+): Omit<BaselineRecord, 'runs' | 'compared'> {
+  const { app, invariants } = file;
+  const leaderWork = warmUps.flatMap(({ section, profile: { keepsLock, routine, renewals } }) =>
+    section
+      .filter(
+        (one) => keepsLock && routine?.recurring.includes(one.signature) && isData(one, model),
+      )
+      .flatMap(({ signature }) => (renewals.includes(signature) ? [] : signature)),
+  );
+  return {
+    serial: serialRules(file),
+    noErrors: invariants.flatMap((one) => one['no-errors']?.name ?? []),
+    symmetric: app.b === undefined && !variablesUnder(app).includes('instance'),
+    lock:
+      model.lockNames.length === 0
+        ? 'none'
+        : model.scope.guessed === true
+          ? 'guessed'
+          : 'recognized',
+    renewals: profileFor(model.profile, 'A').renewals,
+    leaderWork: [...new Set(leaderWork)],
+  };
+}
+
+export class FurtherRuns {
+  readonly #context: TestContext;
+  /** The counters from which the first runs have drawn, by their names as JSON. */
+  readonly #counters = new Map<string, readonly [string, string]>();
+  /** What the first run in each order did, by its first instance. */
+  readonly #paths = new Map<InstanceName, string>();
+
+  constructor(context: TestContext) {
+    this.#context = context;
+  }
+
+  /** Call it before the first run in an order, and its result afterwards. */
+  async watch(): Promise<(runs: readonly ObservedRun[]) => Promise<void>> {
+    const context = this.#context;
+    if (serialRules(context.file).length === 0) return () => Promise.resolve();
+    const before = await readCounters(context);
+    return async (runs) => {
+      for (const counter of movedCounters(before, await readCounters(context)))
+        this.#counters.set(JSON.stringify(counter), counter);
+      const last = runs.at(-1);
+      if (last !== undefined) this.#paths.set(last.order === 'AB' ? 'A' : 'B', pathOf(last));
+    };
+  }
+
+  /** @throws {Inconclusive} */
+  async run(model: Model, sharesProcess: boolean): Promise<void> {
+    for (const first of this.#paths.keys()) await this.#again(this.#context, model, first);
+    for (const first of sharesProcess ? this.#paths.keys() : []) {
+      const runs = await this.#sequence(this.#context, model, first, true);
+      model.serialRuns.add(...runs.map((run) => ({ ...run, oneProcess: run.order.length === 2 })));
+    }
+  }
+
+  /**
+   * A value such as the current minute may have been equal in all the earlier serial runs.
+   * @returns whether one more run showed that something else varies
+   */
+  async repeat(context: TestContext, model: Model): Promise<boolean> {
+    const known = model.serialRuns.basis.reference.variation.size;
+    await this.#again(context, model, 'A');
+    return model.serialRuns.basis.reference.variation.size > known;
+  }
+
+  /** If the program does something else with other IDs, no counter is advanced from then on. */
+  async #again(context: TestContext, model: Model, first: InstanceName): Promise<void> {
+    const runs = await this.#sequence(context, model, first, false).catch((error: unknown) => {
+      if (error instanceof Inconclusive && this.#counters.size > 0) return [];
+      throw error;
+    });
+    const last = runs.at(-1);
+    if (
+      this.#counters.size === 0 ||
+      (last !== undefined && pathOf(last) === this.#paths.get(first))
+    ) {
+      model.serialRuns.add(...runs);
+      return;
+    }
+    this.#counters.clear();
+    await this.#again(context, model, first);
+  }
+
+  #sequence(
+    context: TestContext,
+    model: Model,
+    first: InstanceName,
+    oneProcess: boolean,
+  ): Promise<readonly ObservedRun[]> {
+    const { trigger, b } = context.file.app;
+    const second = otherInstance(first);
+    const name = `${oneProcess ? 'one-process' : 'again'}${first === 'B' ? '-b' : ''}`;
+    return executeBaseline(context, model, name, async (execution) => {
+      const recorder = new SequenceRecorder(context, execution, model, model.serialRuns.encoder);
+      const counters = [...this.#counters.values()];
+      await advanceCounters(context, counters);
+      if (!oneProcess) await recorder.record('');
+      const instance = await execution.start(first);
+      await execution.finish();
+      if (!oneProcess) await recorder.record(first);
+      const request = (second === 'B' ? b?.trigger : undefined) ?? trigger;
+      if (execution.tracker.heldBy(first).length === 0) {
+        if (oneProcess && request !== undefined) instance.triggerAs(second, request);
+        else await execution.start(second);
+        await execution.finish();
+      }
+      await recorder.record(orderFrom(first), async () => void (await execution.stop()));
+      return recorder.runs.map((run) => ({ ...run, advanced: counters.length > 0 }));
+    });
+  }
+}

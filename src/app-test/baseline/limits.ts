@@ -1,0 +1,57 @@
+/** What the runs without a fault show that a test cannot cover. */
+import { amount } from '../../domain/amount.ts';
+import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
+import type { AppFile } from '../file/read.ts';
+import type { TimingProfile } from '../instance/profile.ts';
+import type { WarmUp } from './warm-up.ts';
+
+interface Observed {
+  /** The connections that bypass the proxies. */
+  readonly direct: readonly Endpoint[];
+  /** The names of the `at-most-once` invariants over periodic work. */
+  readonly periodic: readonly string[];
+}
+
+export function* limitsOf(
+  { app, invariants }: AppFile,
+  a: WarmUp,
+  both: readonly WarmUp[],
+  observed: Observed,
+): Iterable<string> {
+  if (invariants.length === 0)
+    yield 'No business invariant is declared. Only the lock was checked.';
+  yield* lockLimits(a, both);
+  for (const name of observed.periodic)
+    yield `${name} checks periodic work, so it counts only identical requests as duplicates.`;
+  const direct = [...new Set(observed.direct.map(displayEndpoint))].slice(0, 5);
+  if (direct.length > 0)
+    yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
+  if (app.b !== undefined)
+    yield 'Faults were injected only into instance A. To test the other version, swap app and app.b in the application file.';
+  if (app.container !== undefined)
+    yield 'Connections from the container that bypass the proxies cannot be detected.';
+  if (app.mode === 'service') yield* serviceLimits(a.profile, app);
+}
+
+function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
+  const tested = both.flatMap(({ lockNames }) => lockNames);
+  const others = a.otherLockNames.filter((name) => !tested.includes(name));
+  if (tested.length === 0)
+    yield 'No lock was recognized, so leases and the ownership of locks were not checked.';
+  else if (both.some(({ scope }) => scope.guessed))
+    yield `${[...new Set(tested)].join(', ')} was used like a lock, but may be none, so its expiry and ownership were not checked. If it is the lock, set lock.name.`;
+  if (others.length > 0)
+    yield `These possible locks were not tested: ${others.join(', ')}. To test one of them, set lock.name.`;
+}
+
+function* serviceLimits(
+  { routine, keepsLock, takesLock }: TimingProfile,
+  { trigger, rounds }: AppFile['app'],
+): Iterable<string> {
+  if (routine !== undefined)
+    yield 'The service released no lock within app.timeout. Each run ended once it had repeated the writes of that time, and later writes were not seen.';
+  else if (keepsLock)
+    yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
+  else if (trigger === undefined && takesLock)
+    yield `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).`;
+}

@@ -1,0 +1,47 @@
+/**
+ * Checks that a container's `pause` command works. Silence alone proves nothing, because a program
+ * whose request is held is silent too. So the paused program gets its reply, and must react to it
+ * only after `resume`.
+ */
+import type { PausePoint } from '../../domain/run/app-report.ts';
+import type { Execution } from '../engine/execution.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import type { TimingProfile } from '../instance/profile.ts';
+
+const minSilenceMs = 1000;
+
+/** @throws {Inconclusive} */
+export async function requireEffectivePause(
+  execution: Execution,
+  point: PausePoint,
+  { sectionMs }: TimingProfile,
+): Promise<void> {
+  const instance = await execution.start('A', { breakpoint: { point, at: 'request' } });
+  const { gate, program } = instance;
+  await execution.waitFor(() => gate.isHolding || execution.completion.isFinished(instance));
+  if (!gate.isHolding) throw notProven(`the program did not send ${point.request}`);
+  const readEvidence = await program.pause();
+  const activity = (): unknown[] => [
+    program.container?.bytesSent,
+    program.ended,
+    instance.triggers.get('A'),
+  ];
+  const before = activity();
+  const hasReacted = (): boolean => activity().some((value, index) => value !== before[index]);
+  gate.proceed();
+  const keptRunning = await execution.waitFor(hasReacted, minSilenceMs + 2 * sectionMs);
+  const missing = (await readEvidence()).find(({ holds }) => !holds);
+  if (missing !== undefined) throw notProven(missing.fact);
+  if (keptRunning) throw notProven('the program finished its work during the pause');
+  await program.resume();
+  if (!(await execution.waitFor(hasReacted)))
+    throw notProven('the program did nothing after app.container.resume');
+}
+
+function notProven(reason: string): Inconclusive {
+  return new Inconclusive(
+    'pause-not-proven',
+    `the container failed the pause check: ${reason}`,
+    'app.container.pause must freeze the container named ${container}, and app.container.resume must unfreeze it.',
+  );
+}

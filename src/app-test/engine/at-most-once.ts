@@ -1,0 +1,115 @@
+/** The `at-most-once` invariant: a fault must not repeat an HTTP request. */
+import { amount } from '../../domain/amount.ts';
+import { globMatcher } from '../../domain/glob.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { RecordedViolation } from '../record/trial.ts';
+import type { Invariant } from '../file/schema.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import type { Exchange } from '../traffic/trace.ts';
+
+export type AtMostOnce = NonNullable<Invariant['at-most-once']>;
+
+export interface UsualRequests {
+  /** The requests of A and B when they ran one after the other. */
+  readonly faultFree: readonly Exchange[];
+  /** The invariants over periodic work, whose number of requests depends on the time. */
+  readonly periodic: readonly string[];
+}
+
+/** The matching requests, and their repetitions after a redirect. */
+function matching(
+  { on, request }: AtMostOnce,
+  exchanges: readonly Exchange[],
+): readonly Exchange[] {
+  const [method = '', path = ''] = request.split(/ +/);
+  const matchesPath = globMatcher([path], 'exact');
+  /** An instance and the path that it was sent to. */
+  const moved = new Set<string>();
+  return exchanges.filter(({ channel, instance, request: { http }, reply }) => {
+    if (channel !== on || http?.method !== method.toUpperCase()) return false;
+    if (!matchesPath(stringToText(http.path)) && !moved.has(instance + http.path)) return false;
+    if (reply?.movedTo !== undefined) moved.add(instance + reply.movedTo);
+    return true;
+  });
+}
+
+/** The digest of each matching request that took effect. Retries with one idempotency key count once. */
+function effects(spec: AtMostOnce, exchanges: readonly Exchange[]): readonly string[] {
+  const { idempotencyHeader = '' } = spec;
+  const digests = new Map<string | Exchange, string>();
+  for (const exchange of matching(spec, exchanges)) {
+    const { http } = exchange.request;
+    if (http === undefined || exchange.reply?.status !== 'accepted') continue;
+    const key = String(http.headers[idempotencyHeader.toLowerCase()] ?? '');
+    digests.set(key === '' ? exchange : `${http.digest} ${key}`, http.digest);
+  }
+  return [...digests.values()];
+}
+
+/**
+ * A duplicate may differ from the original, for example by a timestamp. So there must also be no
+ * more requests than without a fault, unless the work is periodic.
+ */
+export function checkAtMostOnce(
+  spec: AtMostOnce,
+  exchanges: readonly Exchange[],
+  { faultFree, periodic }: UsualRequests,
+): RecordedViolation | undefined {
+  const digests = effects(spec, exchanges);
+  const duplicates = digests.length - new Set(digests).size;
+  const allowed = periodic.includes(spec.name) ? Infinity : effects(spec, faultFree).length;
+  if (duplicates === 0 && digests.length <= allowed) return undefined;
+  const excess =
+    duplicates > 0
+      ? `including ${amount(duplicates, 'duplicate')}`
+      : `but only ${allowed} without a fault`;
+  return {
+    invariant: spec.name,
+    kind: 'at-most-once',
+    requestsMs: matching(spec, exchanges)
+      .filter(({ reply }) => reply?.status === 'accepted')
+      .map(({ repliedMs }) => repliedMs),
+    detail: `"${spec.on}" received ${spec.request} ${amount(digests.length, 'time')}, ${excess}`,
+  };
+}
+
+/**
+ * @param alone the requests of a baseline with one instance
+ * @param recurring for a service without a trigger, the signatures that it keeps sending
+ * @returns whether the requests are periodic work
+ * @throws {Inconclusive} the invariant could not detect a duplicate
+ */
+export function requireDetectable(
+  spec: AtMostOnce,
+  faultFree: readonly Exchange[],
+  alone: readonly Exchange[],
+  recurring: readonly string[] | undefined,
+): boolean {
+  const both = effects(spec, faultFree);
+  if (both.length === 0) {
+    const seen = faultFree
+      .filter(({ channel }) => channel === spec.on)
+      .map(({ request, reply }) => `${request.text} (${reply?.text ?? 'no reply'})`);
+    throw new Inconclusive(
+      'invariant-unchecked',
+      `cannot check invariant ${spec.name}: the dependency "${spec.on}" accepted no ${spec.request} request`,
+      `Correct "request" in the invariant. The program sent: ${[...new Set(seen)].slice(0, 5).join(', ')}.`,
+    );
+  }
+  const first = effects(
+    spec,
+    faultFree.filter(({ instance }) => instance === 'A'),
+  );
+  const differs =
+    both.length > first.length && !effects(spec, alone).every((digest) => first.includes(digest));
+  if (recurring !== undefined)
+    return differs || matching(spec, faultFree).some((one) => recurring.includes(one.signature));
+  if (differs) {
+    throw new Inconclusive(
+      'baseline-violation',
+      `cannot check invariant ${spec.name}: even without a fault, both program instances send ${spec.request}, with different content each time`,
+      'Give the program one item of work in "setup", so that a second request is a duplicate.',
+    );
+  }
+  return false;
+}

@@ -1,0 +1,34 @@
+/** Puts the servers into the state in which every run of the program begins. */
+import pLimit from 'p-limit';
+import { untilAborted } from '../../domain/waiting.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { RestoreData } from '../servers/server-data.ts';
+import { runSteps } from './setup-steps.ts';
+
+/** With `--jobs`, the steps run for several sets of servers, and a migration may also build files. */
+const oneAtATime = pLimit(1);
+
+/** Restores the snapshot of `prepare`, or else makes a new one, and runs `setup`. @throws {Inconclusive} */
+export async function resetServers(context: TestContext): Promise<void> {
+  const { environment, file, signal } = context;
+  const { prepared, temporary } = environment;
+  if (prepared.restore === undefined || !(await untilAborted(prepared.restore(), signal))) {
+    await untilAborted(Promise.all(temporary.map((service) => service.erase())), signal);
+    if (file.prepare.length > 0) {
+      await oneAtATime(() => runSteps(context, 'prepare'));
+      prepared.restore = await takeSnapshot(context);
+    }
+  }
+  await runSteps(context, 'setup');
+}
+
+/** @returns undefined if a temporary server has data that a snapshot cannot hold */
+export async function takeSnapshot({
+  environment,
+  signal,
+}: TestContext): Promise<RestoreData | undefined> {
+  const snapshots = environment.temporary.map(async ({ data }) => data?.snapshot());
+  const restores = await untilAborted(Promise.all(snapshots), signal);
+  if (!restores.every((restore) => restore !== undefined)) return undefined;
+  return async () => !(await Promise.all(restores.map((restore) => restore()))).includes(false);
+}

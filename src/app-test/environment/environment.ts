@@ -1,0 +1,254 @@
+/** Starts or connects to the lock service and the dependencies of an application. */
+import { lockChannel } from '../../domain/run/app-report.ts';
+import { InternalError, UsageError } from '../../domain/errors.ts';
+import type { Target } from '../../domain/target.ts';
+import { installServers } from '../../lab/install/install.ts';
+import type { Lab, LabSpec } from '../../lab/lab.ts';
+import { parseLabSpec, topologyOf } from '../../lab/lab-spec.ts';
+import { startLab } from '../../lab/start-lab.ts';
+import type { DeploymentServers } from '../../chaos/drivers/driver.ts';
+import { labServers as controlServers } from '../../chaos/drivers/lab.ts';
+import type { LivePermissions } from '../../chaos/drivers/live-permissions.ts';
+import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
+import type { Undoing } from '../../chaos/recovery/undoing.ts';
+import type { Listener } from '../../proxy/listen.ts';
+import { inheritedEnv, type AppFile } from '../file/read.ts';
+import type { Dependency } from '../file/schema.ts';
+import {
+  addressVariables,
+  environmentVariables,
+  expand,
+  lockVariables,
+  type Variables,
+} from '../file/templates.ts';
+import { httpServer, httpStub } from './http-service.ts';
+import type { RestoreData } from '../servers/server-data.ts';
+import type {
+  LockService,
+  LockStore,
+  Service,
+  AppSystem,
+  AppSystems,
+  DirectConnection,
+} from '../servers/services.ts';
+import type { LabRecipe } from '../../lab/recipe.ts';
+import { loadFeature } from '../../domain/feature.ts';
+
+export interface EnvironmentRequest {
+  readonly file: AppFile;
+  /** Undefined: the test has no lock service. */
+  readonly lockSystem: string | undefined;
+  /** Undefined: the lab starts the lock service. */
+  readonly target: Target | undefined;
+  /** What the user permits on the servers of `target`. */
+  readonly permissions: LivePermissions | undefined;
+  /** The lab starts at least this many lock servers. */
+  readonly minServers?: number;
+  readonly chaos: ChaosSystems;
+  readonly systems: AppSystems;
+  readonly parseTarget: (url: string) => Target;
+  readonly labRecipe: (topology: string) => Promise<LabRecipe>;
+  readonly env: Variables;
+  readonly onProgress: (text: string) => void;
+}
+
+export interface AppEnvironment {
+  readonly lock: (LockService & { readonly target: Target }) | undefined;
+  /** That of the lock service, or else an empty one. */
+  readonly store: LockStore;
+  /** The lock servers, if the lab started them. */
+  readonly labServers: DeploymentServers | undefined;
+  /** The lock service belongs to the user, and other clients may be using it. */
+  readonly live: boolean;
+  /** By channel, including the lock service. */
+  readonly services: ReadonlyMap<string, Service>;
+  /** The services that this test started. They are erased before every trial. */
+  readonly temporary: readonly Service[];
+  /** What `prepare` left in them, once it has run. */
+  readonly prepared: { restore?: RestoreData | undefined };
+  /** Template values with direct addresses. */
+  readonly variables: Variables;
+  /** Runs `work` with the same dependencies and new lock servers, which are then removed. */
+  withNewLockService<T>(work: (environment: AppEnvironment) => Promise<T>): Promise<T>;
+}
+
+/** What the tracker follows if a test has no lock service. */
+const emptyStore: LockStore = {
+  nameOf: (record) => record,
+  find: () => Promise.resolve([]),
+  read: () => Promise.resolve([]),
+  end: () => Promise.resolve(),
+};
+
+type LabEntry = readonly [channel: string, system: string];
+
+export async function openEnvironment(
+  request: EnvironmentRequest,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<AppEnvironment> {
+  return connect(request, await startLabs(request, undoing, signal), undoing, signal);
+}
+
+async function connect(
+  request: EnvironmentRequest,
+  labs: ReadonlyMap<string, Lab>,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<AppEnvironment> {
+  const { file, lockSystem = '', target, systems, env } = request;
+  const lockLab = labs.get(lockChannel);
+  const services = new Map<string, Service>();
+  const variables = { ...environmentVariables(inheritedEnv(file, env)) };
+  const add = (name: string, service: Service): void => {
+    undoing.push(`connection to ${name}`, () => service.close());
+    services.set(name, service);
+    Object.assign(variables, addressVariables(name, service));
+  };
+  const lock = await openLockService(request, lockLab);
+  if (lock !== undefined) {
+    Object.assign(variables, lockVariables(lock.target));
+    add(lockChannel, lock);
+  }
+  for (const [name, dependency] of Object.entries(file.dependencies)) {
+    const url =
+      dependency.url === undefined
+        ? labs.get(name)?.target
+        : expand(dependency.url, variables).trim();
+    add(name, await openDependency(dependency, url, systems));
+  }
+  const temporary = [...labs.keys()].flatMap((name) => services.get(name) ?? []);
+  const moved: Listener[] = [];
+  undoing.push('moved addresses', async () => {
+    await Promise.all(moved.map((address) => address.close()));
+  });
+  return {
+    lock,
+    store: lock?.store ?? emptyStore,
+    labServers: lockLab && controlServers(lockLab, moved),
+    live: target !== undefined,
+    services,
+    temporary,
+    prepared: {},
+    variables,
+    withNewLockService: (work) =>
+      undoing.scoped('lock service of a trial', async (scope) => {
+        const lab = await startLabFor(request, [lockChannel, lockSystem], scope, signal);
+        return work(await connect(request, new Map(labs).set(lockChannel, lab), scope, signal));
+      }),
+  };
+}
+
+async function openLockService(
+  { file, lockSystem, target: ownTarget, systems, parseTarget }: EnvironmentRequest,
+  lab: Lab | undefined,
+): Promise<AppEnvironment['lock']> {
+  if (lockSystem === undefined) return undefined;
+  const target = ownTarget ?? parseTarget(lab?.target ?? '');
+  const service = await openService(
+    [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
+    ({ openLock }) => openLock(target, file.lock.convention),
+  );
+  return { ...service, target };
+}
+
+/** @throws {UsageError} the lab cannot start `lock.members` servers */
+export async function labSpecOf(
+  { file, labRecipe, minServers = 1 }: EnvironmentRequest,
+  [channel, system]: LabEntry,
+): Promise<LabSpec> {
+  const recipe = await labRecipe(system);
+  const { members: possible } = topologyOf(recipe, system);
+  const members =
+    channel === lockChannel
+      ? (file.lock.members ?? Math.max(possible[0], minServers))
+      : possible[0];
+  if (possible.includes(members))
+    return parseLabSpec(recipe, system, String(members), recipe.applicationOptions ?? []);
+  throw new UsageError(`the lab cannot start ${system} with ${members} members`, {
+    code: 'bad-members',
+    hint: `Set lock.members to ${possible.join(' or ')}.`,
+  });
+}
+
+async function startLabFor(
+  request: EnvironmentRequest,
+  entry: LabEntry,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<Lab> {
+  const spec = await labSpecOf(request, entry);
+  const lab = await startLab(await request.labRecipe(spec.system), spec, {
+    env: request.env,
+    signal,
+  });
+  undoing.push(`lab ${lab.id}`, () => lab.stop());
+  return lab;
+}
+
+/** The system of each lab server that the test needs, by channel. */
+export function labServersFor({
+  file,
+  lockSystem,
+  target,
+}: EnvironmentRequest): ReadonlyMap<string, string> {
+  const systems = new Map<string, string>();
+  if (target === undefined && lockSystem !== undefined) systems.set(lockChannel, lockSystem);
+  for (const [name, { type, url }] of Object.entries(file.dependencies)) {
+    if (url === undefined && type !== 'http') systems.set(name, type);
+  }
+  return systems;
+}
+
+/** @returns the labs, by channel */
+async function startLabs(
+  request: EnvironmentRequest,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Lab>> {
+  const { env, onProgress, labRecipe } = request;
+  const servers = labServersFor(request);
+  const systems = [...new Set(servers.values())];
+  const recipes = new Set(await Promise.all(systems.map(labRecipe)));
+  await installServers([...recipes], {
+    env,
+    signal,
+    platform: process.platform,
+    report: onProgress,
+  });
+  if (systems.length > 0) onProgress(`starting ${systems.join(', ')}`);
+  const starts = [...servers].map(
+    async (entry) => [entry[0], await startLabFor(request, entry, undoing, signal)] as const,
+  );
+  // If one fails, the others must still be registered for cleanup.
+  await Promise.allSettled(starts);
+  return new Map(await Promise.all(starts));
+}
+
+async function openDependency(
+  { type, respond }: Dependency,
+  url: string | undefined,
+  systems: AppSystems,
+): Promise<Service> {
+  if (url === undefined) {
+    const headers = { 'content-type': 'application/json', ...respond?.headers };
+    return httpStub({ status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' });
+  }
+  return type === 'http'
+    ? httpServer(url)
+    : openService(systems.get(type), ({ dependency }) => dependency?.open(url));
+}
+
+async function openService<T extends DirectConnection>(
+  system: AppSystem | undefined,
+  connect: (system: AppSystem) => Promise<T> | undefined,
+): Promise<T & Pick<Service, 'openProxy'>> {
+  const openProxy = system && (await loadFeature(system.wire, 'start a proxy'));
+  const server = system && (await connect(system));
+  if (openProxy === undefined || server === undefined)
+    throw new InternalError('the file names an unsupported system', { code: 'bug' });
+  return {
+    ...server,
+    openProxy: (gate, routes) => openProxy({ ...server, endpoint: routes.server }, gate, routes),
+  };
+}

@@ -1,0 +1,51 @@
+/** The databases whose addresses a program can read from its environment or from `.env` files. */
+import { databaseAddresses, type DatabaseAddress } from '../../domain/database-addresses.ts';
+import { readEnvFiles } from '../../platform/files/env-files.ts';
+import { inheritedEnv, type AppFile } from '../file/read.ts';
+import { allSteps } from '../file/schema.ts';
+import { environmentVariables, expand, variablesIn, type Variables } from '../file/templates.ts';
+
+export interface OutsideDatabase extends DatabaseAddress {
+  /** `the environment`, `app.env`, or the path of a file. */
+  readonly source: string;
+  /** `app.env` sets the variable to something else. */
+  readonly overridden: boolean;
+}
+
+export function outsideDatabases(file: AppFile, env: Variables): readonly OutsideDatabase[] {
+  const { app, folder } = file;
+  const steps = allSteps(file).map((step) => step.command);
+  const commands = JSON.stringify([app.command, app.b?.command, steps]);
+  const named = commands.match(/[\w./-]*\.env\b[\w.-]*/g) ?? [];
+  const files = readEnvFiles(folder, named, env);
+  const others = Object.entries(file.envFromFiles).filter(([name, value]) =>
+    files.every(({ variables }) => variables[name] !== value),
+  );
+  const inherited = [
+    { path: 'the environment', variables: env },
+    ...files,
+    { path: 'app.env_file', variables: Object.fromEntries(others) },
+  ].flatMap(({ path, variables }) =>
+    databaseAddresses(variables)
+      .filter(({ variable }) => !/^(?:FENCEPOST|npm)_/.test(variable))
+      .map((address) => ({ ...address, source: path, overridden: address.variable in app.env })),
+  );
+  const written = [app.env, app.b?.env ?? {}]
+    .flatMap((variables) => databaseAddresses(fixedValues(variables, inheritedEnv(file, env))))
+    .filter(({ endpoint }) => !endpoint.host.endsWith('.invalid'))
+    .map((address) => ({ ...address, source: 'app.env', overridden: false }));
+  return [...inherited, ...written];
+}
+
+/** Omits the values that refer to a proxy, and a host whose port does. */
+function fixedValues(variables: Readonly<Record<string, string>>, env: Variables): Variables {
+  const isFixed = (value = ''): boolean =>
+    variablesIn(value).every((name) => name.startsWith('env.'));
+  return Object.fromEntries(
+    Object.entries(variables)
+      .filter(
+        ([name, value]) => isFixed(value) && isFixed(variables[name.replace(/HOST$/, 'PORT')]),
+      )
+      .map(([name, value]) => [name, expand(value, environmentVariables(env))]),
+  );
+}

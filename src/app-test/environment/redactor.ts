@@ -1,0 +1,50 @@
+/** Removes the credentials that a program was given from the text that it produces. */
+import { unescape } from 'node:querystring';
+import { findPasswords } from '../../domain/find-passwords.ts';
+import { blot, redactSecrets } from '../../domain/redact.ts';
+import type { AppFile } from '../file/read.ts';
+import { expandValues, type Variables } from '../file/templates.ts';
+
+const secretName =
+  /pass(?:word|wd|$)|_pwd$|secret|token|credential|key$|auth(?:orization)?$|cookie/i;
+/** Secrets that the program got elsewhere are recognized by their names. */
+const secretWord = String.raw`(?:password|passwd|secret|token|api[_-]?key|access[_-]?key|signature)`;
+const queryParameter = new RegExp(String.raw`([?&][\w.-]{0,40}${secretWord}=)[^&\s"']+`, 'gi');
+/** In JSON, or as Python and Node.js print a map. */
+const quotedMember = new RegExp(
+  String.raw`(${secretWord}\\?["']?\s?(?::|=>)\s?)(\\?["'])(?:(?!\2)(?:\\.|.))+\2`,
+  'gi',
+);
+/** Replacing a shorter value would damage ordinary text. */
+const minSecretChars = 4;
+
+export function isSecretName(name: string): boolean {
+  return secretName.test(name);
+}
+
+export function createRedactor({ app }: AppFile, variables: Variables): (text: string) => string {
+  const settings = [
+    app.env,
+    app.b?.env ?? {},
+    app.ready?.headers ?? {},
+    app.trigger?.headers ?? {},
+    app.b?.trigger?.headers ?? {},
+  ];
+  const secrets = [variables, ...settings.map((map) => expandValues(map, variables))]
+    .flatMap((map) => Object.entries(map))
+    .flatMap(([name, value = '']) => {
+      const passwords = findPasswords(value).flatMap(({ password }) => [
+        password,
+        unescape(password),
+      ]);
+      const named = secretName.test(name) ? value.replace(/^(?:Bearer|Basic) /i, '') : '';
+      return [...passwords, named];
+    })
+    .filter((secret) => secret.length >= minSecretChars && !/^(?:true|false)$/.test(secret))
+    .sort((a, b) => b.length - a.length);
+  return (text) =>
+    redactSecrets(secrets.reduce((rest, secret) => rest.replaceAll(secret, blot), text))
+      .replace(/(authorization["']?\s*[:=]\s*["']?)[^\r\n"']+/gi, `$1${blot}`)
+      .replace(queryParameter, `$1${blot}`)
+      .replace(quotedMember, `$1$2${blot}$2`);
+}

@@ -1,0 +1,60 @@
+/** Starts the servers of a test, and removes them and the program's processes afterwards. */
+import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
+import { Undoing } from '../../chaos/recovery/undoing.ts';
+import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
+import type { AppProblem } from '../../domain/run/app-report.ts';
+import { signalTagged } from '../../platform/processes/tagged-processes.ts';
+import type { TestContext } from './context.ts';
+import { openEnvironment, type EnvironmentRequest } from './environment.ts';
+import { createRedactor } from './redactor.ts';
+
+export type SessionRequest = EnvironmentRequest & Pick<TestContext, 'runId' | 'folder' | 'signal'>;
+
+interface TestSession {
+  readonly undoing: Undoing;
+  /** Each context has its own temporary servers. */
+  readonly openContext: () => Promise<TestContext>;
+  readonly killProgram: () => void;
+  /** @returns a problem for each change that was not undone */
+  close(): Promise<readonly AppProblem[]>;
+}
+
+/** @param signal replaces that of the request */
+export async function openSession(
+  request: SessionRequest,
+  signal: AbortSignal,
+): Promise<TestSession> {
+  const journal = await UndoJournal.open(request.env, request.runId, request.folder);
+  const watchdog = startWatchdog(journal.file, { password: undefined, resourceUrl: undefined });
+  const undoing = new Undoing(journal);
+  const tag = `${request.runId}/`;
+  const killProgram = (): void => {
+    signalTagged(tag, 'SIGKILL');
+  };
+  let isAnnounced = false;
+  return {
+    undoing,
+    killProgram,
+    async openContext() {
+      const environment = await openEnvironment(request, undoing, signal);
+      // Undo runs in reverse, so the program ends before its first servers.
+      if (!isAnnounced)
+        undoing.announce('processes of the program', { type: 'kill-tagged', tag }, () => {
+          killProgram();
+          return Promise.resolve();
+        });
+      isAnnounced = true;
+      const redact = createRedactor(request.file, environment.variables);
+      return { ...request, environment, journal, signal, redact };
+    },
+    async close() {
+      const failures = await undoing.run();
+      if (journal.close()) watchdog.stop();
+      return failures.map((failure) => ({
+        code: 'not-finished',
+        message: `cleanup failed: ${failure}`,
+        hint: 'Run: fencepost heal',
+      }));
+    },
+  };
+}

@@ -1,0 +1,310 @@
+/** Records the requests of one process on all its proxies, and holds them when a trial requires it. */
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { lockChannel, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
+import { maxMessageBytes } from '../../proxy/size-limits.ts';
+import type {
+  CompleteRequest,
+  ReplyLoss,
+  RequestGate,
+  WireReply,
+  WireRequest,
+} from '../../proxy/wire.ts';
+import { deferred } from '../../domain/deferred.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { Partition } from './partition.ts';
+import { isAtPoint, Trace, type Exchange } from '../traffic/trace.ts';
+import type { LockTracker } from '../lock/tracker.ts';
+import type { Breakpoint, Suspension } from '../record/action.ts';
+
+export interface GateRules {
+  /** Whether the request begins work beyond what a trial runs. It is never forwarded. */
+  readonly exceedsBound: (exchange: Exchange, trace: Trace) => boolean;
+  /** Whether the request may be needed to keep a lease. */
+  readonly mayRenew: (exchange: Exchange) => boolean;
+  /** Called before a request is forwarded. @returns a delay for it */
+  readonly delayMs?: ((exchange: Exchange) => number) | undefined;
+  /** Called before a request is forwarded, and its result after the reply. Undefined for most requests. */
+  readonly watch?: (exchange: Exchange) => Promise<() => Promise<void>> | undefined;
+  readonly onError: (error: unknown) => void;
+}
+
+/** A request or reply at a breakpoint. */
+export interface HeldMessage extends Breakpoint {
+  readonly exchange: Exchange;
+  readonly fromMs: number;
+  toMs?: number;
+  /** When the client closed the connection of the request. */
+  closedMs?: number;
+}
+
+/** Bounds the memory of a trace. */
+const maxRequests = 20_000;
+
+export class InstanceGate {
+  readonly trace = new Trace();
+  readonly partition = new Partition();
+  /** On whose behalf the process works. It differs from its name for a second trigger. */
+  actor: InstanceName;
+  breakpoint: Breakpoint | undefined;
+  /** The latest one. */
+  hold: HeldMessage | undefined;
+  /** The first keepalive under the lock. It is not part of the trace. */
+  keepalive: Exchange | undefined;
+  /** A request exceeded the bound. */
+  parked = false;
+  /** When it last sent any request, or received a reply. */
+  activeMs = 0;
+  /** When it last subscribed to notifications. */
+  subscribedMs = 0;
+  readonly #name: InstanceName;
+  readonly #tracker: LockTracker;
+  readonly #rules: GateRules;
+  readonly #closed = deferred<undefined>();
+  readonly #connections = new Set<Socket>();
+  readonly #suspended: (() => void)[] = [];
+  #suspension: Suspension | undefined;
+  #endHold: ((loss?: ReplyLoss) => void) | undefined;
+  #failing: WireRequest | undefined;
+  #open = true;
+  /** The connection of the held request, and what it had received when a second trigger was sent. */
+  #heldConnection: Socket | undefined;
+  #heldBytes = Infinity;
+
+  constructor(name: InstanceName, tracker: LockTracker, rules: GateRules) {
+    this.#name = name;
+    this.actor = name;
+    this.#tracker = tracker;
+    this.#rules = rules;
+  }
+
+  forChannel(channel: string): RequestGate {
+    return {
+      admit: (request, connection) => {
+        this.activeMs = performance.now();
+        return request.effect === 'control'
+          ? this.#admitControl(channel, request)
+          : this.#admit(channel, request, connection);
+      },
+      fails: (request) => request === this.#failing,
+      untilReachable: async () => {
+        // The tracker is waiting for the replies to requests from before the partition.
+        const draining = [...this.trace.inFlight].some(
+          (one) => one.channel === channel && one.request.blocking !== true,
+        );
+        if (!draining) await this.partition.untilReachable(channel);
+      },
+      connected: (client) => this.#connections.add(client),
+      subscribed: () => {
+        this.subscribedMs = performance.now();
+      },
+      undecodable: (reason) => {
+        const message = `cannot decode what program instance ${this.#name} sends to the dependency "${channel}": ${reason}`;
+        this.#rules.onError(
+          new Inconclusive(
+            'undecodable-traffic',
+            message,
+            'Check the dependency type, and connect to the proxy without TLS.',
+          ),
+        );
+      },
+      oversized: (what) => {
+        this.#exceed(`${maxMessageBytes / 2 ** 20} MiB for one ${what} ("${channel}")`);
+      },
+    };
+  }
+
+  get isHolding(): boolean {
+    return this.#endHold !== undefined;
+  }
+
+  get hasSuspendedRequests(): boolean {
+    return this.#suspended.length > 0;
+  }
+
+  /** Whether a second trigger has led to a request that must wait for the held one. */
+  get isQueuedBehindHold(): boolean {
+    return this.isHolding && (this.#heldConnection?.bytesRead ?? 0) > this.#heldBytes;
+  }
+
+  /** From now on, the process works for a second trigger. */
+  actAs(actor: InstanceName): void {
+    this.actor = actor;
+    this.#heldBytes = this.#heldConnection?.bytesRead ?? Infinity;
+  }
+
+  suspend(what: Suspension | undefined): void {
+    this.#suspension = what;
+    if (what === undefined) for (const resume of this.#suspended.splice(0)) resume();
+  }
+
+  /** Ends the hold and the suspension. @param outcome for the held request or reply */
+  proceed(outcome?: 'fail' | ReplyLoss): void {
+    const { hold } = this;
+    if (hold !== undefined && this.isHolding) {
+      hold.toMs = performance.now();
+      if (outcome === 'fail') this.#failing = hold.exchange.request;
+      if (hold.point.anywhere !== true) this.trace.restartRepetitions(hold.exchange);
+    }
+    if (this.isHolding || this.hasSuspendedRequests)
+      this.activeMs = this.trace.progressMs = performance.now();
+    this.#endHold?.(outcome === 'fail' ? undefined : outcome);
+    this.#endHold = undefined;
+    this.suspend(undefined);
+  }
+
+  /** Drops the held requests and all later ones. */
+  close(): void {
+    this.#open = false;
+    this.breakpoint = undefined;
+    this.partition.heal();
+    this.proceed();
+    this.#closed.resolve(undefined);
+  }
+
+  /** Whether the server answered the held request, or the client's retry on a new connection. */
+  get delivered(): boolean {
+    if (this.hold === undefined) return false;
+    const { exchange: held, suspends } = this.hold;
+    const { exchanges } = this.trace;
+    const reconnectedByMs =
+      suspends === 'requests' && held.channel === lockChannel ? (held.sentMs ?? 0) : 0;
+    // After a new grant, the same request is new work and not a retry.
+    const retries = exchanges
+      .slice(exchanges.indexOf(held))
+      .filter(
+        (one) =>
+          one.signature === held.signature &&
+          (one.occurrence === 0 || one.arrivedMs < reconnectedByMs),
+      );
+    return [held, ...retries].some(({ reply }) => reply !== undefined);
+  }
+
+  get openConnections(): number {
+    return [...this.#connections].filter(({ destroyed }) => !destroyed).length;
+  }
+
+  async #admitControl(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
+    if (this.#suspension === 'all') await this.#untilResumed();
+    await this.partition.holdRequest(channel);
+    if (!this.#open) return undefined;
+    const keepalive = this.#recordKeepalive(channel, request);
+    return async (reply) => {
+      if (reply?.session !== undefined)
+        this.#tracker.sessions.push({ ...reply.session, owner: this.#name });
+      return keepalive && this.#breakAt('reply', { ...keepalive, reply });
+    };
+  }
+
+  #recordKeepalive(channel: string, request: WireRequest): Exchange | undefined {
+    if (request.keepalive !== true || this.keepalive !== undefined) return undefined;
+    if (this.#tracker.heldBy(this.#name).length === 0) return undefined;
+    this.keepalive = {
+      ...new Trace().add(this.#name, channel, request, true),
+      lockEffect: 'renew',
+    };
+    return this.keepalive;
+  }
+
+  async #admit(
+    channel: string,
+    request: WireRequest,
+    connection?: Socket,
+  ): Promise<CompleteRequest | undefined> {
+    if (this.trace.exchanges.length >= maxRequests) {
+      this.#exceed(`${maxRequests} requests`);
+      return undefined;
+    }
+    const holdsLock = this.#tracker.heldBy(this.#name).length > 0;
+    const exchange = this.trace.add(this.#name, channel, request, holdsLock);
+    exchange.actor = this.actor;
+    if (this.#rules.exceedsBound(exchange, this.trace)) {
+      this.parked = true;
+      exchange.occurrence = exchange.ordinal = 0;
+      await this.#closed.promise;
+    }
+    while (this.#isSuspended(exchange)) await this.#untilResumed();
+    const hold = this.#breakAt('request', exchange);
+    if (hold !== undefined) this.#watchHeld(connection);
+    await hold;
+    const delayMs = this.#rules.delayMs?.(exchange) ?? 0;
+    if (delayMs > 0) await sleep(delayMs);
+    await this.partition.holdRequest(channel);
+    return this.#open ? this.#forward(exchange) : undefined;
+  }
+
+  #exceed(limit: string): void {
+    this.#rules.onError(
+      new Inconclusive(
+        'not-finished',
+        `program instance ${this.#name} exceeded the limit of ${limit}`,
+        'Give the program less data in "setup".',
+      ),
+    );
+  }
+
+  #watchHeld(connection: Socket | undefined): void {
+    const { hold } = this;
+    this.#heldConnection = connection;
+    for (const event of ['end', 'close'])
+      connection?.once(event, () => hold && (hold.closedMs ??= performance.now()));
+  }
+
+  #isSuspended(exchange: Exchange): boolean {
+    if (this.#suspension !== 'work') return this.#suspension !== undefined;
+    return (exchange.original ?? exchange).ordinal > 0 && !this.#rules.mayRenew(exchange);
+  }
+
+  #untilResumed(): Promise<void> {
+    return new Promise((resolve) => this.#suspended.push(resolve));
+  }
+
+  #breakAt(at: Breakpoint['at'], exchange: Exchange): Promise<ReplyLoss | undefined> | undefined {
+    const { breakpoint } = this;
+    const isAt = at === 'request' ? isAtPoint : isReplyAt;
+    if (breakpoint?.at !== at || !isAt(breakpoint.point, exchange)) return undefined;
+    this.breakpoint = undefined;
+    this.hold = { ...breakpoint, exchange, fromMs: performance.now() };
+    this.#suspension = breakpoint.suspends;
+    return new Promise((resolve) => (this.#endHold = resolve));
+  }
+
+  async #forward(exchange: Exchange): Promise<CompleteRequest | undefined> {
+    const admitted = deferred<boolean>();
+    const replied = deferred<WireReply | undefined>();
+    const send = async (): Promise<void> => {
+      const watching = this.#rules.watch?.(exchange);
+      const readEffect = watching && (await watching);
+      admitted.resolve(true);
+      exchange.sentMs = performance.now();
+      exchange.reply = await replied.promise;
+      exchange.repliedMs = performance.now();
+      if (readEffect !== undefined) await readEffect();
+    };
+    this.trace.inFlight.add(exchange);
+    const finished = (
+      exchange.channel === lockChannel ? this.#tracker.observe(exchange, send) : send()
+    )
+      .catch(this.#rules.onError)
+      .finally(() => {
+        this.trace.complete(exchange);
+        this.activeMs = performance.now();
+        this.#tracker.noteWork(exchange);
+        admitted.resolve(false);
+      });
+    if (!(await admitted.promise)) return undefined;
+    return async (reply) => {
+      replied.resolve(reply);
+      await finished;
+      return this.#breakAt('reply', exchange);
+    };
+  }
+}
+
+/** On several servers, this is the reply that completes the majority of an acquire or a release. */
+function isReplyAt(point: PausePoint, exchange: Exchange): boolean {
+  const operation = exchange.original ?? exchange;
+  const { lockEffect } = point;
+  if (!isAtPoint(point, operation)) return false;
+  return lockEffect === undefined || lockEffect === 'renew' || operation.lockEffect === lockEffect;
+}

@@ -1,0 +1,69 @@
+/** What the trials of a test may share: a process, or the time in which they run. */
+import type { AppFile } from '../file/read.ts';
+import type { CommandLine } from '../file/schema.ts';
+import { variablesUnder } from '../file/templates.ts';
+import type { TimingProfile } from './profile.ts';
+
+const databaseClient =
+  /^(?:\S*\/)?(?:(?:redis|valkey)-cli|psql|mysql|mariadb|etcdctl) [^;&|>`\n]*$/;
+const fixedPort = /(?:\b|_)port\W{1,4}\d{2,5}\b|(?:localhost|127\.0\.0\.1|0\.0\.0\.0):\d+/i;
+const moveToPrepare =
+  'If it changes only the temporary servers, move it from "setup" to "prepare".';
+
+export function wantsReuse({ app }: AppFile): boolean {
+  return app.reuse && app.trigger !== undefined;
+}
+
+export function writesAtStartup(profile: TimingProfile): boolean {
+  return profile.writesAtStartup || profile.b?.writesAtStartup === true;
+}
+
+/** Why a service with a trigger must be started for every trial. */
+export function reuseObstacle(file: AppFile, profile: TimingProfile): string | undefined {
+  if (profile.keepsLock) return 'it keeps its lock.';
+  if (profile.consumesQueue === true) return 'it takes its work from a queue.';
+  if (writesAtStartup(profile) && file.setup.length > 0)
+    return `it writes at start-up, and a step would undo that. ${moveToPrepare}`;
+  // A process could go on writing to a file that has been deleted.
+  if (mayResetFiles(file) && mayCheckFiles(file))
+    return `a command may reset a file that an invariant reads. ${moveToPrepare}`;
+  return undefined;
+}
+
+/** Why trials must run one at a time. */
+export function parallelObstacle(
+  file: AppFile,
+  { live, hasDirectConnections }: Readonly<Record<'live' | 'hasDirectConnections', boolean>>,
+): string | undefined {
+  const { app, dependencies, invariants } = file;
+  const [own] = Object.entries(dependencies).find(([, { url }]) => url !== undefined) ?? [];
+  if (live) return 'they would share your lock service. Use --lab.';
+  if (own !== undefined)
+    return `they would share the server of "${own}". Remove its url to use a temporary one.`;
+  if (hasDirectConnections)
+    return 'the program uses a server without a proxy. Declare it under "dependencies".';
+  if (fixedPort.test(JSON.stringify([app, invariants.map(({ http }) => http)])))
+    return 'they could share a fixed port. Use ${port} or ${port.NAME}.';
+  if (mayResetFiles(file)) return `a command could reset a file that they share. ${moveToPrepare}`;
+  if (mayCheckFiles(file))
+    return 'a command invariant could read a file that they share. If it reads only a server, pass it the address, such as ${lock.url}.';
+  return undefined;
+}
+
+function mayResetFiles({ setup }: AppFile): boolean {
+  return setup.some(
+    ({ command }) =>
+      command !== undefined &&
+      !(namesServer(command) && databaseClient.test([command].flat().join(' '))),
+  );
+}
+
+function mayCheckFiles({ invariants }: AppFile): boolean {
+  return invariants.some(({ command }) => command !== undefined && !namesServer(command.run));
+}
+
+function namesServer(command: CommandLine): boolean {
+  return variablesUnder(command).some((name) =>
+    /^(?!env\.|files\.).+\.(?:url|hosts?|port|jdbcUrl)$/.test(name),
+  );
+}

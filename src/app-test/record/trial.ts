@@ -1,0 +1,142 @@
+/**
+ * Everything that happened in a trial, without values. Reports and explanations are made from it.
+ * Times are from `performance.now()` and, once saved, from the start of the trial.
+ */
+import type { AppFaultName, FaultNeed } from '../../domain/run/app-faults.ts';
+import type { SessionLockCall, SqlFacts, WriteEffect } from '../../proxy/facts.ts';
+import type { RunResult } from './result.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type {
+  InstanceName,
+  LockEffect,
+  PausePoint,
+  TrialEvent,
+  TrialReport,
+  Violation,
+} from '../../domain/run/app-report.ts';
+import type { WireReply } from '../../proxy/wire.ts';
+import type { Action } from './action.ts';
+
+/**
+ * - `setup`: start-up and session setup
+ * - `timer`: a background read
+ * - `lock`: it concerns only a recognized lock
+ * - `transaction`: BEGIN, COMMIT and the like
+ * - `data`: anything else
+ */
+export type RequestRole = 'setup' | 'timer' | 'lock' | 'transaction' | 'data';
+
+export interface RecordedRequest {
+  readonly instance: InstanceName;
+  readonly channel: string;
+  readonly text: string;
+  readonly signature: string;
+  readonly role: RequestRole;
+  /** It may change data. A read that locks rows does not. */
+  readonly writes: boolean;
+  /** The tables or masked keys that it names. Empty if they are unknown. */
+  readonly objects: readonly string[];
+  /** Its names as a point: under the lock, and anywhere in the work. */
+  readonly point?: PausePoint | undefined;
+  readonly anyPoint?: PausePoint | undefined;
+  readonly arrivedMs: number;
+  /** Absent if it was never forwarded. */
+  readonly sentMs?: number | undefined;
+  readonly repliedMs?: number | undefined;
+  /** When it took effect: usually, when the server answered. */
+  readonly atMs: number;
+  readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
+  /** For a request that may write: what it did, before any rollback. */
+  readonly effect?: WriteEffect | undefined;
+  readonly sql?: Pick<SqlFacts, 'control' | 'changesSchema' | 'verbs'> | undefined;
+  readonly sessionLock?: SessionLockCall | undefined;
+  /** What its names suggest that it does to a lock. It never causes a violation. */
+  readonly apparentLock?: 'use' | 'release' | undefined;
+  /** When its write became visible. Absent if it had no effect, or was rolled back. */
+  readonly committedMs?: number | undefined;
+  /** When the first statement of its transaction was sent. */
+  readonly snapshotMs?: number | undefined;
+  readonly lockEffect?: LockEffect | undefined;
+  /** The server's ID of its connection to a database. */
+  readonly connection?: number | undefined;
+  /** Its connection is still in a transaction afterwards. */
+  readonly inTransaction?: boolean | undefined;
+  /** For an apparent lock: a number that is equal for requests with equal keys or values. */
+  readonly values?: number | undefined;
+  /** The lock that it addressed while the other instance held it. */
+  readonly busyLock?: string | undefined;
+  /** It names the record of a lock that A held when the fault began, or a lease table. */
+  readonly contests?: boolean;
+  /** An instance without work sends it too. */
+  readonly idle?: boolean;
+  readonly awaitsReplicas?: boolean | undefined;
+  /** It belongs to a run after the others had stopped. */
+  readonly rerun?: boolean;
+}
+
+export interface RecordedGrant {
+  readonly instance: InstanceName;
+  readonly name: string;
+  readonly fromMs: number;
+  readonly toMs?: number | undefined;
+  /** `taken`: a request of the other instance removed or replaced it. */
+  readonly end?: 'released' | 'taken' | 'expired' | undefined;
+  readonly expires?: boolean;
+  /** The longest that it had. Absent if it had no expiry, or one of unknown length. */
+  readonly leaseMs?: number | undefined;
+}
+
+export interface RecordedViolation extends Violation {
+  /** For a built-in invariant: the time of the request that caused it. */
+  readonly atMs?: number | undefined;
+  /** It had already occurred when A resumed. */
+  readonly beforeResume?: boolean;
+  /** For `at-most-once`: those of the requests that count. */
+  readonly requestsMs?: readonly (number | undefined)[];
+}
+
+/** The text of the event in which an instance waits for a database. */
+export const databaseLock = "the other instance's database lock";
+
+/** How the schedule ended. `passed` means only that it took place. */
+export interface ScheduleEnding extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
+  /** If it is not the usual one of the fault. */
+  readonly need?: FaultNeed | undefined;
+  /** Holding an instance has itself become a fault, so nothing that followed counts. */
+  readonly disturbed?: boolean | undefined;
+}
+
+/** What a verdict is made from. */
+export interface TrialFacts {
+  readonly fault: AppFaultName;
+  /** B was a second trigger to the process of A. */
+  readonly oneProcess: boolean;
+  /** `lock.maxLease`, unless an earlier trial has already violated it. */
+  readonly maxLeaseMs?: number | undefined;
+  /** The record of the serial runs, relative to the run folder. */
+  readonly baseline: string;
+  readonly schedule: readonly Action[];
+  readonly ending: ScheduleEnding;
+  /** In the order of `atMs`. */
+  readonly requests: readonly RecordedRequest[];
+  readonly grants: readonly RecordedGrant[];
+  /** What the actions did. */
+  readonly events: readonly TrialEvent[];
+  readonly evidence: readonly Evidence[];
+  /** Before any instance ran again. Absent if the trial ended early. */
+  readonly result?: RunResult | undefined;
+  /** The instances that ran again, each with the invariants that were violated before it did. */
+  readonly reruns: readonly {
+    readonly instance: InstanceName;
+    readonly violated: readonly string[];
+  }[];
+  /** What the user's own invariants and the reads of the lock showed. */
+  readonly observed: readonly RecordedViolation[];
+  /** The invariants that those could have shown to be violated. */
+  readonly checked: readonly string[];
+}
+
+/** With the violations that the verdict found. */
+export interface TrialRecord extends TrialFacts {
+  readonly violations: readonly RecordedViolation[];
+}

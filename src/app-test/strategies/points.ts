@@ -1,0 +1,92 @@
+/** Chooses the points of trials from the requests of fault-free runs. */
+import { shortRequest } from '../../domain/run/short-request.ts';
+import type { PausePoint } from '../../domain/run/app-report.ts';
+import { signatureOf } from '../traffic/trace.ts';
+
+export interface PointSelection {
+  readonly points: readonly PausePoint[];
+  /** The points that every run reached alike. A trial must reach them too. */
+  readonly stable: readonly PausePoint[];
+  /** Descriptions by signature. */
+  readonly background: ReadonlyMap<string, string>;
+  /** A note for each request of which some occurrences are left out, by signature. */
+  readonly skipped: ReadonlyMap<string, string>;
+}
+
+/**
+ * The work sends the same requests in every run, whereas a timer sends more of them in a slower run.
+ * So a repeated read whose count varies is background traffic. A write is always kept. Of a loop,
+ * the first two occurrences and the last are kept.
+ * @param runs each request as a point. Those with occurrence 0 are not candidates.
+ */
+export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSelection {
+  const sections = runs.map((run) => run.filter(({ occurrence }) => occurrence > 0));
+  const counts = sections.map(
+    (run) => new Map(run.map((one) => [signatureOf(one), one.occurrence])),
+  );
+  const renewals = new Set(
+    runs.flat().flatMap((one) => (one.lockEffect === 'renew' ? signatureOf(one) : [])),
+  );
+  const points = new Map<string, PausePoint>();
+  const stable: PausePoint[] = [];
+  const background = new Map<string, string>();
+  const skipped = new Map<string, string>();
+  for (const point of sections.flat()) {
+    const { occurrence, channel, request, lockEffect } = point;
+    const signature = signatureOf(point);
+    const perRun = counts.map((run) => run.get(signature) ?? 0);
+    const [min, max] = [Math.min(...perRun), Math.max(...perRun)];
+    const kept = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
+    if (min < max && max > 1 && !point.writes) background.set(signature, `${channel} ${request}`);
+    else if (!kept.includes(occurrence)) {
+      const tested = [...new Set(kept)]
+        .filter(Boolean)
+        .map((number) => `#${number}`)
+        .join(', ');
+      skipped.set(
+        signature,
+        `${channel} ${shortRequest(request)} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
+      );
+    } else if (!points.has(point.id)) {
+      points.set(point.id, point);
+      if (min === max && !isRenewal(point, renewals)) stable.push(point);
+    }
+  }
+  return { points: [...points.values()], stable, background, skipped };
+}
+
+export function isSamePoint(a: PausePoint, b: PausePoint): boolean {
+  return a.id === b.id && a.anywhere === b.anywhere;
+}
+
+/**
+ * A renewal timer can fire equally often in every run, by chance. Its request may have had no effect
+ * in one run, so `renewals` has the signatures from all runs.
+ */
+function isRenewal(point: PausePoint, renewals: ReadonlySet<string>): boolean {
+  if (point.lockEffect !== undefined) return point.lockEffect === 'renew';
+  return renewals.has(signatureOf(point));
+}
+
+/** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones, and the work before the release. */
+export function priority({ writes, occurrence, lockEffect }: PausePoint): number {
+  return (writes ? 0 : 4) + (occurrence === 1 ? 0 : 2) + (lockEffect === 'release' ? 1 : 0);
+}
+
+/** Keeps at most `limit` items, in their order: by rank, and evenly spaced within the last rank. */
+export function limitByRank<T>(
+  items: readonly T[],
+  limit: number,
+  rankOf: (item: T) => number,
+): readonly T[] {
+  const kept = new Set<T>();
+  for (const rank of new Set(items.map(rankOf).sort((a, b) => a - b))) {
+    const equals = items.filter((item) => rankOf(item) === rank);
+    const room = Math.min(equals.length, limit - kept.size);
+    // Counted from the end, where the commit and the release are.
+    equals.reverse().forEach((item, index) => {
+      if ((index * room) % equals.length < room) kept.add(item);
+    });
+  }
+  return items.filter((item) => kept.has(item));
+}

@@ -1,0 +1,76 @@
+/** What a strategy sees of a trial after each action. It is plain data. */
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type { LockEntry } from '../servers/services.ts';
+import type { RecordedRequest } from '../record/trial.ts';
+
+/** What an instance is waiting for. */
+export interface BlockedBy {
+  /**
+   * - `lock`, `database`: the other instance holds what it needs
+   * - `polling`, `silence`: it makes no progress, for an unknown reason
+   * - `lease`: it was still running when the lease of the held instance was about to end
+   */
+  readonly kind: 'lock' | 'database' | 'polling' | 'silence' | 'lease';
+  readonly text: string;
+}
+
+export interface HeldLock extends Pick<LockEntry, 'expiry'> {
+  readonly name: string;
+  /** The time left, or the timeout of its session. */
+  readonly leftMs: number | undefined;
+  /** Only the program knows the length of its lease, so `leftMs` is merely a lower bound. */
+  readonly unknownLease?: boolean;
+  readonly inSession: boolean;
+}
+
+export interface HeldRequest extends Pick<RecordedRequest, 'channel' | 'text'> {
+  /** The server has answered it, or its retry. */
+  readonly delivered: boolean;
+  /** The program exited while it was held. */
+  readonly abandoned?: boolean;
+}
+
+export interface InstanceState {
+  readonly started: boolean;
+  /** It is at a breakpoint now. */
+  readonly held: boolean;
+  /** The request at its latest breakpoint. */
+  readonly lastHeld?: HeldRequest | undefined;
+  readonly finished: boolean;
+  readonly exited: boolean;
+  /** Its trigger has returned. */
+  readonly answered: boolean;
+  /** It exited with an error, or its trigger failed. */
+  readonly failed: boolean;
+  /** An invariant of the user's is violated, and it may have skipped its work and said so. */
+  readonly gaveUp?: boolean;
+  /** As of the latest wait for this instance. */
+  readonly blockedBy?: BlockedBy | undefined;
+  readonly locks: readonly HeldLock[];
+  readonly requests: readonly RecordedRequest[];
+  /** How it ended, for a message. */
+  readonly summary: string;
+}
+
+export interface WorldState extends Readonly<Record<InstanceName, InstanceState>> {
+  /** The latest wait reached its limit. */
+  readonly timedOut: boolean;
+  /** At the `during` check, B had acquired a record that A held when the fault began. */
+  readonly takeover: boolean;
+  readonly takeoverMs?: number | undefined;
+  /** B is polling for the work that A has lost, and a timer of its own may yet recover it. */
+  readonly recovering?: boolean;
+  /** Why the latest `expire` did not end the lease. `no-expiry` is a violation. */
+  readonly unexpired?: 'no-expiry' | 'row-locked' | undefined;
+  /** Why a lease may have ended, or a request timed out, although no action caused it. */
+  readonly disturbance?: string | undefined;
+  readonly deadlocked: boolean;
+  /** The lock service has sessions, whose end closes a connection. */
+  readonly hasSessions: boolean;
+  /** An `expire` has ended a database session. */
+  readonly endedSession?: boolean;
+  readonly evidence: readonly Evidence[];
+  /** The declared invariants that the latest `after` check found violated. */
+  readonly violated: readonly Violation[];
+}

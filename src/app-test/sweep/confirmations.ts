@@ -1,0 +1,51 @@
+/** Chooses the trials to repeat with natural expiry, because they ran with a shortened lease. */
+import type { TrialReport, Unrepeated, Violation } from '../../domain/run/app-report.ts';
+import { isConfirmed } from '../explain/findings.ts';
+import { priority } from '../strategies/points.ts';
+
+/** Each attempt waits for a whole lease. */
+const maxConfirmationsPerInvariant = 4;
+const maxWaitMs = 120_000;
+
+/** @param leftMs the time that the deadline leaves for the wait */
+export function whyNotRepeat(leaseMs: number | undefined, leftMs: number): Unrepeated | undefined {
+  if (leaseMs === undefined) return 'unknown-lease';
+  if (leaseMs >= maxWaitMs) return 'long-lease';
+  return leaseMs >= leftMs ? 'deadline' : undefined;
+}
+
+/** The violations that fail the test. */
+export function failures(trials: readonly TrialReport[]): readonly Violation[] {
+  return trials.flatMap((trial) =>
+    trial.violations.filter((one) => one.tolerated === undefined && isConfirmed(trial, one)),
+  );
+}
+
+/** @param trials of one fault. An accepted risk needs no confirmation. */
+export function unconfirmedInvariants(trials: readonly TrialReport[]): readonly string[] {
+  const confirmed = failures(trials).map(({ invariant }) => invariant);
+  const open = trials
+    .flatMap(({ violations }) => violations)
+    .filter(
+      ({ invariant, tolerated }) => tolerated === undefined && !confirmed.includes(invariant),
+    );
+  return [...new Set(open.map(({ invariant }) => invariant))];
+}
+
+/** One trial per point before a second. Later points first: fewer checks can follow them. */
+export function confirmationCandidates(
+  trials: readonly TrialReport[],
+  invariant: string,
+): readonly TrialReport[] {
+  const violating = trials.filter(({ violations }) =>
+    violations.some((one) => one.invariant === invariant),
+  );
+  const rank = (trial: TrialReport): number =>
+    100 * violating.filter(({ point }) => point.id === trial.point.id).indexOf(trial) +
+    (trial.pair === undefined ? 0 : 10) +
+    priority(trial.point);
+  return violating
+    .toReversed()
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, maxConfirmationsPerInvariant);
+}

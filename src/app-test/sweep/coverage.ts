@@ -1,0 +1,45 @@
+/** What a test did not cover. */
+import { shortRequest } from '../../domain/run/short-request.ts';
+import { amount } from '../../domain/amount.ts';
+import { placeText, type TrialReport } from '../../domain/run/app-report.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import { signatureOf } from '../traffic/trace.ts';
+import type { SweepOptions } from './sweep.ts';
+
+export function coverageGaps(
+  baseline: Baseline,
+  trials: readonly TrialReport[],
+  { only, shard }: SweepOptions,
+): readonly string[] {
+  const isPartial = only !== undefined || shard !== undefined || trials.length === 0;
+  return [
+    ...baseline.notCovered,
+    ...untested(trials),
+    ...(isPartial ? [] : unreachedWrites(baseline, trials)),
+  ];
+}
+
+function untested(trials: readonly TrialReport[]): readonly string[] {
+  const pairs = trials.filter(({ pair, note }) => pair !== undefined && note !== undefined);
+  return [
+    ...trials.flatMap((trial) =>
+      trial.pair === undefined && trial.note !== undefined
+        ? `${trial.fault}, ${trial.point.channel} ${placeText(trial)}: ${trial.note}.`
+        : [],
+    ),
+    ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(
+      (note) => `${amount(pairs.filter((one) => one.note === note).length, 'pair')}: ${note}.`,
+    ),
+  ];
+}
+
+/** Those that have a trial of their own are reported with it. */
+function unreachedWrites({ work }: Baseline, trials: readonly TrialReport[]): readonly string[] {
+  const tried = new Set(trials.map(({ point }) => signatureOf(point)));
+  const writes = work.filter(
+    ({ request, signature }) => request.effect === 'write' && !tried.has(signature),
+  );
+  return [
+    ...new Set(writes.map(({ channel, request }) => `${channel} ${shortRequest(request.text)}`)),
+  ].map((write) => `No trial held or interrupted this write: ${write}.`);
+}

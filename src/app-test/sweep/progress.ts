@@ -1,0 +1,77 @@
+/** One line about the whole sweep: the trials done, the violations so far and the time left. */
+import { amount } from '../../domain/amount.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { FinishedTrial } from '../strategies/strategy.ts';
+
+interface FaultCounts {
+  /** The trials that are known so far. */
+  planned: number;
+  done: number;
+  /** The pairs that the finished trials call for. Undefined once they are part of `planned`. */
+  pairs: number | undefined;
+}
+
+/** The first trials include the start of the processes, so they say little about the rest. */
+const minTrialsForEstimate = 3;
+
+export class SweepProgress {
+  /** What is happening now. */
+  activity = '';
+  readonly #counts = new Map<AppFaultName, FaultCounts>();
+  readonly #violated = new Set<string>();
+  readonly #maxPairs: number;
+  readonly #startedMs: number;
+
+  constructor(maxPairs: number, nowMs: number) {
+    this.#maxPairs = maxPairs;
+    this.#startedMs = nowMs;
+  }
+
+  /** @param expectsPairs the results of these trials may call for pairs */
+  plan(fault: AppFaultName, trials: number, expectsPairs: boolean): void {
+    const { planned = 0, done = 0, pairs = 0 } = this.#counts.get(fault) ?? {};
+    this.#counts.set(fault, {
+      planned: planned + trials,
+      done,
+      pairs: expectsPairs ? pairs : undefined,
+    });
+  }
+
+  finish({ report, outcome }: FinishedTrial): void {
+    const counts = this.#counts.get(report.fault);
+    if (counts === undefined) return;
+    counts.done += 1;
+    if (counts.pairs !== undefined && report.variant === undefined)
+      counts.pairs += outcome.pairs?.length ?? 0;
+    for (const { invariant, tolerated } of report.violations)
+      if (tolerated === undefined) this.#violated.add(`${report.fault} ${invariant}`);
+  }
+
+  text(nowMs: number): string {
+    const counts = [...this.#counts.values()];
+    const sum = (valueOf: (one: FaultCounts) => number): number =>
+      counts.reduce((total, one) => total + valueOf(one), 0);
+    const done = sum((one) => one.done);
+    const total = sum((one) => one.planned + this.#expectedPairs(one));
+    const isExact = counts.every(({ pairs }) => pairs === undefined) || this.#maxPairs === 0;
+    const leftMs = ((nowMs - this.#startedMs) / done) * (total - done);
+    const parts = [
+      `${done}/${isExact ? '' : '~'}${total} trials`,
+      amount(this.#violated.size, 'violation'),
+      ...(done < minTrialsForEstimate
+        ? []
+        : [`about ${formatDuration(Math.ceil(leftMs / 1000 || 1) * 1000)} left`]),
+    ];
+    return [parts.join(', '), this.activity].filter(Boolean).join(' · ');
+  }
+
+  /** Before any result, each point is assumed to pair with a third of the points. */
+  #expectedPairs({ planned, done, pairs }: FaultCounts): number {
+    if (pairs === undefined) return 0;
+    return Math.min(
+      this.#maxPairs,
+      Math.round(planned * (done === 0 ? planned / 3 : pairs / done)),
+    );
+  }
+}

@@ -1,0 +1,87 @@
+/** One set of servers, with the processes that it keeps between trials. It runs one trial at a time. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { Undoing } from '../../chaos/recovery/undoing.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import type { TestContext } from '../environment/context.ts';
+import { KeptProcesses, type PathVerdicts } from '../reuse/kept-processes.ts';
+import { parallelObstacle, reuseObstacle, wantsReuse, writesAtStartup } from '../instance/sharing.ts';
+import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
+import { runTrial, type TrialOptions } from './trial.ts';
+
+/** How many sandboxes a test can use, and what makes it slower than it could be. */
+export function sharingOf(
+  { file, environment: { live } }: TestContext,
+  { profile, hasDirectConnections }: Baseline,
+  jobs: number,
+): { readonly jobs: number; readonly hints: readonly string[] } {
+  const restarts = wantsReuse(file) ? reuseObstacle(file, profile) : undefined;
+  const waits = jobs > 1 ? parallelObstacle(file, { live, hasDirectConnections }) : undefined;
+  const hints = [
+    restarts && `The service was started for every trial, because ${restarts}`,
+    waits && `--jobs had no effect. The trials ran one at a time, because ${waits}`,
+  ];
+  return {
+    jobs: waits === undefined ? jobs : 1,
+    hints: hints.filter((hint) => hint !== undefined),
+  };
+}
+
+export function openSandboxes(
+  contexts: readonly Promise<TestContext>[],
+  baseline: Baseline,
+  undoing: Undoing,
+): readonly Promise<Sandbox>[] {
+  const paths: PathVerdicts = new Map();
+  return contexts.map(async (context) => {
+    const sandbox = new Sandbox(await context, baseline, paths);
+    undoing.push('processes between trials', () => sandbox.close());
+    return sandbox;
+  });
+}
+
+export class Sandbox {
+  readonly #context: TestContext;
+  readonly #baseline: Baseline;
+  readonly #pool: KeptProcesses | undefined;
+  /** The faults under which B has been started, or need not be. */
+  readonly #faults = new Set<AppFaultName>(['overlap']);
+
+  constructor(context: TestContext, baseline: Baseline, paths: PathVerdicts) {
+    const { file } = context;
+    const reuses = wantsReuse(file) && reuseObstacle(file, baseline.profile) === undefined;
+    this.#context = context;
+    this.#baseline = baseline;
+    this.#pool = reuses ? new KeptProcesses(context, baseline, paths) : undefined;
+  }
+
+  /** @param fresh starts new processes */
+  async run(
+    plan: TrialPlan,
+    options: Omit<TrialOptions, 'pool'>,
+    fresh: boolean,
+  ): Promise<FinishedTrial> {
+    const [context, baseline, pool] = [this.#context, this.#baseline, this.#pool];
+    // The primary does not survive its trial.
+    if (plan.fault === 'lose-primary') {
+      await pool?.clear();
+      return context.environment.withNewLockService((environment) =>
+        runTrial({ ...context, environment }, baseline, plan, { ...options, pool: undefined }),
+      );
+    }
+    // What B writes when it starts during a fault can be the bug, such as a cleanup of stale locks.
+    const testsStartup = writesAtStartup(baseline.profile) && !this.#faults.has(plan.fault);
+    this.#faults.add(plan.fault);
+    await (fresh || testsStartup ? pool?.clear() : pool?.prepare());
+    return runTrial(context, baseline, plan, { ...options, pool });
+  }
+
+  /** @returns whether the run showed that something more varies between serial runs */
+  async repeatSerialRun(): Promise<boolean> {
+    await this.#pool?.clear();
+    return this.#baseline.furtherRuns.repeat(this.#context, this.#baseline);
+  }
+
+  async close(): Promise<void> {
+    await this.#pool?.clear();
+  }
+}

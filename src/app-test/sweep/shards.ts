@@ -1,0 +1,105 @@
+/** Merges the shards of `test`. */
+import { exitCodes } from '../../domain/errors.ts';
+import {
+  trialId,
+  type AppProblem,
+  type AppReport,
+  type TrialSpec,
+} from '../../domain/run/app-report.ts';
+import { shardName } from '../../domain/run/shard.ts';
+import { isInShard } from '../../chaos/store/shard-share.ts';
+import {
+  bestFindings,
+  invariantVerdicts,
+  isFailure,
+  untestedFaults,
+} from '../../domain/run/app-verdicts.ts';
+import { mergedHeader, type NonEmpty, type ShardReport } from '../../chaos/store/shard-set.ts';
+
+export type TrialShard = AppReport & ShardReport<string>;
+
+function unique<T>(items: readonly T[], keyOf: (item: T) => string = String): readonly T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+}
+
+export function mergeTrialShards(shards: NonEmpty<TrialShard>): AppReport {
+  const header = mergedHeader(shards);
+  const first = shards.find(({ planned }) => planned.length > 0) ?? shards[0];
+  const trials = shards.flatMap((shard) => shard.trials);
+  const findings = bestFindings(shards.flatMap((shard) => shard.findings));
+  const problems: AppProblem[] = [
+    ...header.merged.problems,
+    ...shards.flatMap((shard) => shard.problems),
+  ];
+  if (problems.length === 0 && !findings.some(isFailure))
+    problems.push(...lostTrials(shards), ...untestedFaults(first.faults, trials));
+  const outcome = outcomeOf(shards, problems);
+  const undoFailed = shards.some(({ exitCode }) => exitCode === exitCodes.undo);
+  return {
+    ...first,
+    ...header,
+    outcome,
+    exitCode: undoFailed ? exitCodes.undo : { ...exitCodes, passed: exitCodes.ok }[outcome],
+    ...coverageOf(shards),
+    verdicts: first.verdicts && invariantVerdicts(first.verdicts, { trials, findings }),
+    findings,
+    problems: unique(problems, ({ message }) => message),
+    trials,
+    confirmations: shards.flatMap((shard) => shard.confirmations),
+  };
+}
+
+function outcomeOf(
+  shards: readonly TrialShard[],
+  problems: readonly AppProblem[],
+): 'passed' | 'violated' | 'inconclusive' {
+  if (shards.some(({ findings }) => findings.some(isFailure))) return 'violated';
+  const finished = shards.every(({ outcome }) => outcome === 'passed' || outcome === 'empty');
+  return finished && problems.length === 0 ? 'passed' : 'inconclusive';
+}
+
+/** Trials that one shard expected and their own shard did not run. */
+function lostTrials(shards: readonly TrialShard[]): readonly AppProblem[] {
+  const ran = new Set(shards.flatMap(({ trials }) => trials.map(({ id }) => id)));
+  return unique(shards.flatMap(({ shard }) => shard.planned))
+    .filter((id) => !ran.has(id))
+    .map((id) => ({
+      code: 'shard-mismatched',
+      message: `no shard ran trial ${id}, because the program sent different requests on different shards`,
+      hint: 'Make the program do the same work on every machine, or run without --shard.',
+    }));
+}
+
+function coverageOf(
+  shards: readonly TrialShard[],
+): Pick<AppReport, 'points' | 'planned' | 'background' | 'notCovered'> {
+  const planned = unique(
+    shards.flatMap((shard) => shard.planned),
+    trialId,
+  );
+  const isUnseen = (spec: TrialSpec): boolean =>
+    shards.some(
+      (owner) =>
+        isInShard(spec, owner.shard) && !owner.planned.map(trialId).includes(trialId(spec)),
+    );
+  const notes = shards.flatMap(({ shard, notCovered }) =>
+    notCovered.map(
+      (note) =>
+        `${shards.every((one) => one.notCovered.includes(note)) ? 'Each shard' : `Shard ${shardName(shard)}`}: ${note}`,
+    ),
+  );
+  return {
+    points: unique(
+      shards.flatMap((shard) => shard.points),
+      ({ id }) => id,
+    ),
+    planned: planned.filter((spec) => !isUnseen(spec)),
+    background: unique(shards.flatMap((shard) => shard.background)),
+    notCovered: [
+      ...unique(notes),
+      ...planned
+        .filter(isUnseen)
+        .map((spec) => `${trialId(spec)} was not run: its shard did not see the request.`),
+    ],
+  };
+}

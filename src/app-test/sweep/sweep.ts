@@ -1,0 +1,361 @@
+/** Runs the trials of a test: for each fault, its points, follow-ups and confirmations. */
+import pLimit from 'p-limit';
+import { isInShard } from '../../chaos/store/shard-share.ts';
+import { amount } from '../../domain/amount.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import {
+  placeText,
+  plannedId,
+  trialId,
+  type PausePoint,
+  type TrialReport,
+  type Unrepeated,
+} from '../../domain/run/app-report.ts';
+import type { Shard } from '../../domain/run/shard.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import {
+  confirmationCandidates,
+  failures,
+  unconfirmedInvariants,
+  whyNotRepeat,
+} from './confirmations.ts';
+import type { TestContext } from '../environment/context.ts';
+import { TakeoverTimes } from '../engine/takeover.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
+import { isBestEvidence, isDoubtful } from './repeats.ts';
+import type { Sandbox } from './sandbox.ts';
+import { planTrials, strategies } from '../strategies/registry.ts';
+import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
+import { SweepProgress } from './progress.ts';
+import { TrialQueue } from './trial-queue.ts';
+
+export interface SweepOptions {
+  /** Trial IDs, separated by commas. */
+  readonly only: string | undefined;
+  readonly shard: Shard | undefined;
+  readonly naturalExpiry: boolean;
+  readonly failFast: boolean;
+  readonly maxPoints: number;
+  readonly maxPairs: number;
+}
+
+type Options = SweepOptions & {
+  /** The deadline, from `performance.now()`. */
+  readonly endsAtMs: number;
+};
+
+/** The same problem is likely to recur, and each timeout is expensive. */
+const maxTimeouts = 3;
+const progressEveryMs = 500;
+/** The rank of a repetition or a confirmation. */
+const urgent = -1;
+
+type Trials = Promise<readonly FinishedTrial[]>;
+
+/** Its results stay available if `run` is interrupted. */
+export class Sweep {
+  readonly confirmations: TrialReport[] = [];
+  readonly notCovered: string[] = [];
+  /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
+  readonly expected: string[] = [];
+  readonly #context: TestContext;
+  readonly #baseline: Baseline;
+  readonly #options: Options;
+  readonly #takeovers = new TakeoverTimes();
+  readonly #queue: TrialQueue<Sandbox>;
+  readonly #progress: SweepProgress;
+  /** By fault, in the order of their plans. A trial that has not run leaves a gap. */
+  readonly #reports: ReadonlyMap<AppFaultName, (TrialReport | undefined)[]>;
+  readonly #confirming = pLimit(1);
+  #isParallel = false;
+
+  constructor(context: TestContext, baseline: Baseline, options: Options) {
+    this.#context = context;
+    this.#baseline = baseline;
+    this.#options = options;
+    this.#queue = new TrialQueue(baseline.faults, options.failFast);
+    this.#progress = new SweepProgress(options.maxPairs, performance.now());
+    this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
+  }
+
+  get trials(): readonly TrialReport[] {
+    return [...this.#reports.values()].flat().filter((report) => report !== undefined);
+  }
+
+  /** @param sandboxes each runs trials as soon as it is ready */
+  async run(sandboxes: readonly Promise<Sandbox>[]): Promise<void> {
+    const { faults } = this.#baseline;
+    const { only } = this.#options;
+    if (only !== undefined) this.notCovered.push(`--only restricted the test to ${only}.`);
+    this.#isParallel = sandboxes.length > 1;
+    const ticker = setInterval(() => {
+      this.#show();
+    }, progressEveryMs);
+    const opened = sandboxes.map(async (sandbox) => {
+      this.#queue.add(await sandbox);
+    });
+    try {
+      await this.#all([...opened, ...faults.map((fault) => this.#runFault(fault))]);
+    } finally {
+      clearInterval(ticker);
+      if (performance.now() >= this.#options.endsAtMs)
+        for (const fault of faults) this.#acceptUnrepeated(fault, () => 'deadline');
+    }
+  }
+
+  /** After a failure, it starts no further trial, and waits for those that are running. */
+  async #all<T>(promises: readonly Promise<T>[]): Promise<T[]> {
+    try {
+      return await Promise.all(promises);
+    } catch (error) {
+      this.#queue.fail(error);
+      await Promise.allSettled(promises);
+      throw error;
+    }
+  }
+
+  #show(activity = this.#progress.activity): void {
+    this.#progress.activity = activity;
+    this.#context.onProgress(this.#progress.text(performance.now()));
+  }
+
+  async #runFault(fault: AppFaultName): Promise<void> {
+    const { only } = this.#options;
+    if (only === undefined) await this.#followUp(fault, await this.#runPlanned(fault));
+    else {
+      const plans: TrialPlan[] = [];
+      for (const id of new Set(only.split(','))) {
+        if (id.startsWith(`${fault}:`)) plans.push(await this.#findPlan(fault, id));
+      }
+      await this.#runEach(fault, 'trial', plans);
+    }
+    this.#progress.plan(fault, 0, false);
+    await this.#confirming(() => this.#confirm(fault));
+  }
+
+  #runPlanned(fault: AppFaultName): Trials {
+    const { maxPoints, shard } = this.#options;
+    const planned = planTrials([fault], this.#baseline);
+    const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
+    this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
+    const isStable = ({ point }: TrialPlan): boolean =>
+      this.#baseline.stable.some((one) => isSamePoint(one, point));
+    this.expected.push(...specs.filter(isStable).map(trialId));
+    return this.#runEach(
+      fault,
+      'point',
+      specs.filter((spec) => isInShard(spec, shard)),
+    );
+  }
+
+  async #followUp(fault: AppFaultName, singles: readonly FinishedTrial[]): Promise<void> {
+    const finished = [...singles];
+    const seen = new Set<string>();
+    if (['pause', 'lose-primary'].includes(fault)) this.#noteUnreached(fault, singles);
+    for (;;) {
+      const plans = (strategies[fault].followUps?.(finished, this.#baseline) ?? []).filter(
+        (plan) => !seen.has(trialId(plan)),
+      );
+      if (plans.length === 0) return;
+      for (const plan of plans) seen.add(trialId(plan));
+      const arePairs = plans.some(({ pair }) => pair !== undefined);
+      const noun = arePairs ? 'pair' : 'follow-up';
+      const chosen = limitByRank(
+        plans,
+        arePairs ? this.#options.maxPairs : Infinity,
+        ({ point, pair = point }) => priority(point) + priority(pair),
+      );
+      const ran = await this.#runEach(fault, noun, chosen);
+      finished.push(...ran);
+      if (ran.length < chosen.length) return;
+      this.#noteLimit(chosen.length, plans.length, `${fault} ${noun}`, '--max-pairs');
+    }
+  }
+
+  /** @returns those that ran, in the order of `plans` */
+  async #runEach(fault: AppFaultName, noun: string, plans: readonly TrialPlan[]): Trials {
+    const reports = this.#reports.get(fault) ?? [];
+    const first = reports.length;
+    reports.length += plans.length;
+    const expectsPairs =
+      strategies[fault].followUps !== undefined && ['point', 'follow-up'].includes(noun);
+    this.#progress.plan(fault, plans.length, expectsPairs);
+    const runs = plans.map(async (plan, index) => {
+      const result = await this.#runOne(plan);
+      if (result === undefined) return [];
+      reports[first + index] = result.report;
+      this.#progress.finish(result);
+      if (this.#options.failFast) await this.#confirming(() => this.#confirm(fault));
+      return [result];
+    });
+    try {
+      return (await this.#all(runs)).flat();
+    } finally {
+      const left = plans.filter((_, index) => reports[first + index] === undefined).length;
+      const reason = this.#reasonToStop() ?? 'the test ended early';
+      if (left > 0)
+        this.notCovered.push(`${amount(left, `${fault} ${noun}`)} not run (${reason}).`);
+    }
+  }
+
+  /** @returns undefined if the sweep has stopped */
+  async #runOne(plan: TrialPlan): Promise<FinishedTrial | undefined> {
+    const { fault } = plan;
+    const result = await this.#queue.submit({ fault, rank: rankOf(plan) }, async (sandbox) => {
+      if (this.#reasonToStop() !== undefined) return undefined;
+      this.#show(`${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`);
+      return this.#runTrial(sandbox, plan, { shares: true });
+    });
+    if (result === undefined) return undefined;
+    const needsSerialRun = ({ report }: FinishedTrial): boolean =>
+      report.violations.some(({ kind }) => kind === 'serial') &&
+      isBestEvidence(report, this.trials);
+    const needsRepeat = ({ report, outcome, keptState }: FinishedTrial): boolean =>
+      keptState === true ||
+      outcome.disturbed === true ||
+      // A program may give up while it is on standby.
+      (plan.standby === true && ['inconclusive', 'not-reached'].includes(report.outcome)) ||
+      isDoubtful(report, this.trials);
+    if (!needsRepeat(result) && !needsSerialRun(result)) return result;
+    return this.#queue.submit({ fault, rank: urgent, alone: true }, async (sandbox) => {
+      this.#show(`repeating ${result.report.id}`);
+      const repeat = (): Promise<FinishedTrial> =>
+        this.#runTrial(sandbox, { ...plan, standby: false });
+      const second = needsRepeat(result) ? await repeat() : result;
+      if (result.keptState !== true) this.#noteUnrepeated(result.report, second.report);
+      return needsSerialRun(second) && (await sandbox.repeatSerialRun()) ? repeat() : second;
+    });
+  }
+
+  /** Unless it `shares`, the trial has new processes, and counts as evidence. */
+  async #runTrial(
+    sandbox: Sandbox,
+    plan: TrialPlan,
+    { shares = false, naturalExpiry = this.#options.naturalExpiry } = {},
+  ): Promise<FinishedTrial> {
+    const isReported = this.trials.some(({ violations }) =>
+      violations.some(({ cause }) => cause?.code === 'lease-too-long'),
+    );
+    const leftMs = this.#options.endsAtMs - performance.now();
+    const options = {
+      naturalExpiry,
+      maxLeaseMs: isReported ? undefined : this.#context.file.lock.maxLease,
+      takeovers: this.#takeovers,
+      checksBeforeResume: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
+    };
+    const result = await sandbox.run(plan, options, !shares);
+    const { report } = result;
+    const isShared = shares && (this.#isParallel || report.instances.some(({ reused }) => reused));
+    return isShared ? { ...result, report: { ...report, shared: true } } : result;
+  }
+
+  #reasonToStop(): string | undefined {
+    if (this.trials.filter(({ problem }) => problem?.code === 'timeout').length >= maxTimeouts)
+      return `${maxTimeouts} trials timed out`;
+    const hasFailed = failures([...this.trials, ...this.confirmations]).length > 0;
+    return this.#options.failFast && hasFailed ? '--fail-fast' : undefined;
+  }
+
+  async #findPlan(fault: AppFaultName, id: string): Promise<TrialPlan> {
+    const { points, setupPoints, anyPoints } = this.#baseline;
+    const unknown = new Inconclusive(
+      'unknown-trial',
+      `no trial of this program has the ID ${id}`,
+      "A trial ID changes when the program's request changes. List the current IDs with --list.",
+    );
+    const underLock = [...setupPoints, ...points];
+    const plan = [this.#baseline, { ...this.#baseline, points: underLock }]
+      .flatMap((program) => planTrials([fault], program))
+      .find((one) => trialId(one) === plannedId(id));
+    if (plan === undefined) throw unknown;
+    if (trialId(plan) === id) return plan;
+    if (fault === 'overlap' && !id.includes('+') && plan.variant === undefined)
+      return { ...plan, variant: 'gives-up' };
+    if (strategies[fault].followUps === undefined || plan.variant !== undefined) throw unknown;
+    const isPair = (pair: PausePoint): boolean => trialId({ ...plan, pair }) === id;
+    // The instance that runs second may send requests that no baseline sends.
+    const pair =
+      (plan.point.anywhere === true ? anyPoints : underLock).find(isPair) ??
+      (
+        await this.#queue.submit({ fault, rank: urgent }, (sandbox) =>
+          this.#runTrial(sandbox, plan),
+        )
+      ).outcome.pairs?.find(isPair);
+    if (pair === undefined) throw unknown;
+    return { ...plan, pair };
+  }
+
+  async #confirm(fault: AppFaultName): Promise<void> {
+    const { leaseMs } = this.#baseline.profile;
+    const obstacle = ({ tookMs }: TrialReport): Unrepeated | undefined =>
+      whyNotRepeat(leaseMs, this.#options.endsAtMs - performance.now() - tookMs);
+    const own = (): readonly TrialReport[] =>
+      [...this.trials, ...this.confirmations].filter((trial) => trial.fault === fault);
+    for (const invariant of unconfirmedInvariants(own())) {
+      for (const trial of confirmationCandidates(own(), invariant)) {
+        const { id, point, timing, variant, pair } = trial;
+        if (!unconfirmedInvariants(own()).includes(invariant)) break;
+        if (obstacle(trial) || this.confirmations.some((done) => done.id === id)) continue;
+        const { report } = await this.#queue.submit({ fault, rank: urgent }, (sandbox) => {
+          this.#show(
+            `confirming ${invariant}: waiting for the ${formatDuration(leaseMs ?? 0)} lease to expire`,
+          );
+          return this.#runTrial(
+            sandbox,
+            { fault, point, timing, variant, pair },
+            { naturalExpiry: true },
+          );
+        });
+        this.confirmations.push(report);
+      }
+    }
+    this.#acceptUnrepeated(fault, obstacle);
+  }
+
+  /** Marks the violations that must stand on their shortened lease. */
+  #acceptUnrepeated(
+    fault: AppFaultName,
+    obstacle: (trial: TrialReport) => Unrepeated | undefined,
+  ): void {
+    const reports = this.#reports.get(fault) ?? [];
+    for (const [index, trial] of reports.entries()) {
+      if (trial?.expiry !== 'shortened' || trial.violations.length === 0) continue;
+      if (this.confirmations.some(({ id }) => id === trial.id)) continue;
+      reports[index] = { ...trial, unrepeated: trial.unrepeated ?? obstacle(trial) };
+    }
+  }
+
+  #noteUnrepeated({ id, shared, violations }: TrialReport, repeated: TrialReport): void {
+    const [first] = violations;
+    if (shared === true && first !== undefined && repeated.violations.length === 0)
+      this.notCovered.push(
+        `${id} violated ${first.invariant} with reused processes or beside other trials, but not alone with new processes.`,
+      );
+  }
+
+  #noteLimit(kept: number, total: number, noun: string, flag: string): void {
+    if (kept < total)
+      this.notCovered.push(
+        `${total - kept} of ${amount(total, noun)} not run. Raise ${flag} to include them.`,
+      );
+  }
+
+  #noteUnreached(fault: AppFaultName, singles: readonly FinishedTrial[]): void {
+    const unreached = singles
+      .filter(({ report }) => report.takeover && report.timing === undefined)
+      .flatMap(({ outcome: { pairs = [] } }) =>
+        this.#baseline.points.filter((point) => !pairs.some((one) => isSamePoint(one, point))),
+      );
+    if (unreached.length > 0)
+      this.notCovered.push(
+        `${amount(unreached.length, `${fault} pair`)} not reached: instance B did not send the expected request, or was blocked.`,
+      );
+  }
+}
+
+/** Two instances before one write is the classic race. */
+function rankOf({ point, pair = point }: TrialPlan): number {
+  return priority(point) + priority(pair) + (pair.id === point.id ? 0 : 1);
+}

@@ -1,0 +1,96 @@
+/** Assigns waiting trials to free sandboxes, the most promising first. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+
+export interface Ticket {
+  readonly fault: AppFaultName;
+  /** Among the trials of a fault, the lowest runs first. A negative one goes before any other fault. */
+  readonly rank: number;
+  /** Nothing else may run meanwhile. */
+  readonly alone?: boolean;
+}
+
+interface Entry<Sandbox> extends Ticket {
+  readonly run: (sandbox: Sandbox) => Promise<void>;
+  readonly cancel: (error: unknown) => void;
+}
+
+/** A turn lasts at least this long and this many trials, whose first may have to start the program. */
+const turnMs = 60_000;
+const turnTrials = 3;
+
+export class TrialQueue<Sandbox> {
+  readonly #faults: readonly AppFaultName[];
+  readonly #free: Sandbox[] = [];
+  readonly #waiting: Entry<Sandbox>[] = [];
+  readonly #running = new Set<Entry<Sandbox>>();
+  readonly #takesTurns: boolean;
+  readonly #used = new Map<AppFaultName, { readonly ms: number; readonly trials: number }>();
+  readonly #failure = new AbortController();
+
+  /** @param takesTurns the faults take turns, so that a long sweep hides no other */
+  constructor(faults: readonly AppFaultName[], takesTurns = false) {
+    this.#takesTurns = takesTurns;
+    this.#faults = faults;
+  }
+
+  add(sandbox: Sandbox): void {
+    this.#free.push(sandbox);
+    this.#dispatchSoon();
+  }
+
+  /** Once any `work` has failed, nothing more starts, and everything that waits rejects with its error. */
+  submit<T>(ticket: Ticket, work: (sandbox: Sandbox) => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const run = (sandbox: Sandbox): Promise<void> => work(sandbox).then(resolve);
+      this.#waiting.push({ ...ticket, run, cancel: reject });
+      this.#dispatchSoon();
+    });
+  }
+
+  fail(error: unknown): void {
+    this.#failure.abort(error);
+    this.#dispatchSoon();
+  }
+
+  /** The result of a trial may first lead to a more urgent one. */
+  #dispatchSoon(): void {
+    setImmediate(() => {
+      this.#dispatch();
+    });
+  }
+
+  #dispatch(): void {
+    const { aborted } = this.#failure.signal;
+    if (aborted)
+      for (const { cancel } of this.#waiting.splice(0)) cancel(this.#failure.signal.reason);
+    if (this.#free.length === 0) return;
+    this.#waiting.sort((a, b) => this.#turnOf(a) - this.#turnOf(b) || a.rank - b.rank);
+    for (const entry of [...this.#waiting]) {
+      const isExclusive = [entry, ...this.#running].some(({ alone }) => alone === true);
+      const sandbox = isExclusive && this.#running.size > 0 ? undefined : this.#free.pop();
+      if (sandbox === undefined) return;
+      this.#waiting.shift();
+      void this.#run(entry, sandbox);
+    }
+  }
+
+  #turnOf({ fault, rank }: Ticket): number {
+    if (rank < 0) return -1;
+    const { ms = 0, trials = 0 } = this.#used.get(fault) ?? {};
+    const turns = this.#takesTurns ? Math.floor(Math.min(ms / turnMs, trials / turnTrials)) : 0;
+    return turns * this.#faults.length + this.#faults.indexOf(fault);
+  }
+
+  async #run(entry: Entry<Sandbox>, sandbox: Sandbox): Promise<void> {
+    const startedMs = performance.now();
+    this.#running.add(entry);
+    await entry.run(sandbox).catch((error: unknown) => {
+      entry.cancel(error);
+      this.fail(error);
+    });
+    this.#running.delete(entry);
+    const { ms = 0, trials = 0 } = this.#used.get(entry.fault) ?? {};
+    this.#used.set(entry.fault, { ms: ms + performance.now() - startedMs, trials: trials + 1 });
+    this.add(sandbox);
+  }
+}

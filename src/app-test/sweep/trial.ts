@@ -1,0 +1,162 @@
+/** Runs one trial: applies the actions of a strategy to a world, and saves the record. */
+import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
+import { writeRunFile } from '../../chaos/store/run-folder.ts';
+import { faultNeeds } from '../../domain/run/app-faults.ts';
+import { trialId, type TrialReport, type Violation } from '../../domain/run/app-report.ts';
+import { toJsonText } from '../../platform/terminal/json.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import type { TestContext } from '../environment/context.ts';
+import { Execution, type ProcessPool } from '../engine/execution.ts';
+import type { TrialFacts, TrialRecord } from '../record/trial.ts';
+import { Scene } from '../engine/scene.ts';
+import { World, type WorldOptions } from '../engine/world.ts';
+import { wasAlreadySent } from '../explain/already-sent.ts';
+import { explain } from '../explain/explain.ts';
+import { trialTimeline } from '../explain/timeline.ts';
+import { invariantsOf } from '../file/schema.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { hasKeptState } from '../reuse/kept-state.ts';
+import { strategies } from '../strategies/registry.ts';
+import { requireProof } from '../strategies/steps.ts';
+import type { FinishedTrial, StrategyResult, TrialPlan } from '../strategies/strategy.ts';
+import { withDetails } from './trial-details.ts';
+
+export interface TrialOptions extends WorldOptions {
+  /** `lock.maxLease`, unless an earlier trial has already violated it. */
+  readonly maxLeaseMs: number | undefined;
+  readonly pool: ProcessPool | undefined;
+}
+
+export async function runTrial(
+  context: TestContext,
+  baseline: Baseline,
+  plan: TrialPlan,
+  options: TrialOptions,
+): Promise<FinishedTrial> {
+  const { naturalExpiry, maxLeaseMs, pool } = options;
+  const startedMs = performance.now();
+  // CI artifact stores reject a colon in a file name.
+  const folder = `trials/${trialId(plan).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}`;
+  const scene = new Scene(
+    context,
+    baseline,
+    plan.fault,
+    new Execution(context, baseline, folder, pool),
+  );
+  const world = new World(scene, options);
+  try {
+    await scene.execution.setUp();
+    const outcome = await play(world, scene, plan);
+    const facts = { ...completed(world.record(), outcome), maxLeaseMs };
+    const verdict = judgeTrial(facts, world.result.basis.reference, (cell) =>
+      world.result.reveal(cell),
+    );
+    const record = { ...facts, violations: verdict.violations };
+    const originMs = scene.execution.instances[0]?.startedMs ?? startedMs;
+    const { fault, point, timing, variant, pair } = plan;
+    const report: TrialReport = {
+      id: trialId(plan),
+      ...{ fault, point, timing, variant, pair },
+      ...resultOf(record, verdict, context),
+      expiry: scene.expiry,
+      takeover: world.takeoverMs !== undefined,
+      delivered: scene.actors.get('A')?.gate.delivered === true,
+      blocked: world.blocked,
+      exercised: verdict.exercised,
+      warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,
+      record: `${folder}/record.json`,
+      evidence: record.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
+      ...trialTimeline(record, originMs),
+      instances: await scene.execution.stop(),
+      tookMs: Math.round(performance.now() - startedMs),
+    };
+    saveRecord(context, report, record, originMs);
+    return { report: withDetails(report, context), outcome, keptState: hasKeptState(scene) };
+  } finally {
+    await world.close();
+  }
+}
+
+async function play(world: World, scene: Scene, plan: TrialPlan): Promise<StrategyResult> {
+  try {
+    const script = strategies[plan.fault].run(plan, scene.baseline);
+    let step = script.next();
+    while (step.done !== true) step = script.next(await world.apply(step.value));
+    const { outcome, evidence = [] } = step.value;
+    if (outcome === 'passed') requireProof({ evidence: [...scene.evidence, ...evidence] }, plan);
+    return step.value;
+  } catch (error) {
+    if (!(error instanceof Inconclusive)) throw error;
+    return { outcome: 'inconclusive', problem: error.problem };
+  }
+}
+
+/** Adds what the strategy established. */
+function completed(
+  record: Omit<TrialFacts, 'ending'>,
+  {
+    outcome,
+    note,
+    problem,
+    need,
+    disturbed,
+    violation,
+    evidence = [],
+    exercised = [],
+  }: StrategyResult,
+): TrialFacts {
+  return {
+    ...record,
+    ending: { outcome, note, problem, need, disturbed },
+    evidence: [...record.evidence, ...evidence],
+    observed: [record.observed, violation ?? []].flat(),
+    checked: [...exercised, ...record.checked],
+  };
+}
+
+function resultOf(
+  record: TrialRecord,
+  { outcome, note, problem, need }: TrialVerdict,
+  { file }: TestContext,
+): Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'> {
+  if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
+  const { fault } = record;
+  const { violations, steps } = explain(record);
+  const reasonFor = ({ invariant }: Violation): string | undefined =>
+    file.tolerate.find((risk) => risk.invariant === invariant && risk.fault === fault)?.reason;
+  const isAlreadySent = ({ invariant }: Violation): boolean =>
+    record.violations.some((one) => one.invariant === invariant && wasAlreadySent(record, one));
+  const reported = violations.map((one): Violation => ({
+    ...one,
+    ...(isAlreadySent(one) && { alreadySent: true }),
+    tolerated: reasonFor(one),
+  }));
+  // A risk that is accepted must not hide that the trial was incomplete.
+  const isAccepted = reported.every(({ tolerated }) => tolerated !== undefined);
+  return {
+    outcome: 'violated',
+    ...(isAccepted && { note: note ?? problem?.message, problem }),
+    violations: reported,
+    need: need ?? faultNeeds[fault],
+    steps,
+  };
+}
+
+function saveRecord(
+  { folder, file }: TestContext,
+  { id, outcome, violations, exercised = [], record: name = '' }: TrialReport,
+  record: TrialRecord,
+  originMs: number,
+): void {
+  const verdicts = invariantsOf(file).map(({ invariant }) => {
+    const held = exercised.includes(invariant) ? 'held' : 'not-exercised';
+    const isViolated = violations.some((one) => one.invariant === invariant);
+    return { invariant, verdict: isViolated ? 'violated' : held };
+  });
+  const times = /^(?:at|from|to|arrived|sent|replied|committed|snapshot)Ms$/;
+  const whole = { schemaVersion: 1, id, outcome, verdicts, ...record, violations };
+  const relative: unknown = JSON.parse(toJsonText(whole), (key, value: unknown) =>
+    typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value,
+  );
+  writeRunFile(folder, name, `${toJsonText(relative)}\n`);
+}

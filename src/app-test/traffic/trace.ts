@@ -1,0 +1,170 @@
+/** The requests of one instance. All times are from `performance.now()`. */
+import type { WriteEffect } from '../../proxy/facts.ts';
+import { createHash } from 'node:crypto';
+import type { InstanceName, LockEffect, PausePoint } from '../../domain/run/app-report.ts';
+import type { WireReply, WireRequest } from '../../proxy/wire.ts';
+import type { TableUse } from '../servers/services.ts';
+
+/** A request and its reply. */
+export interface Exchange {
+  /** The process that sent it. */
+  readonly instance: InstanceName;
+  /** On whose behalf: B, if it followed a second trigger to the process of A. */
+  actor: InstanceName;
+  readonly channel: string;
+  readonly request: WireRequest;
+  /** The channel and a digest of the text, such as `db:3fa2c1`. */
+  readonly signature: string;
+  /** Set if this is a copy for another server. The original represents the operation. */
+  readonly original?: Exchange | undefined;
+  readonly arrivedMs: number;
+  /** Counted from 1 since the instance started or resumed. */
+  readonly repetition: number;
+  /** Counted from 1 while the instance holds the lock; otherwise 0. */
+  occurrence: number;
+  /** Counted from 1 since the start or the trigger. It is 0 for start-up and session setup. */
+  ordinal: number;
+  sentMs?: number;
+  repliedMs?: number;
+  reply?: WireReply | undefined;
+  /** What the server showed that it did, where the reply leaves that open. */
+  effect?: WriteEffect;
+  /** It may as well have been sent for the other trigger to its process. */
+  actorUncertain?: boolean;
+  lockEffect?: LockEffect;
+  /** The record of a lock that it addressed while the other actor held it. */
+  busyRecord?: string | undefined;
+  /** Set if the lock is a row in the database that received this request. */
+  tableUse?: TableUse;
+  /** There, the writes of the transaction that this request committed, including itself. */
+  committed?: readonly Exchange[];
+}
+
+/** Further repetitions of a request are polling or retries, and do not show progress. */
+const novelRepetitions = 2;
+
+export function isNovel({ repetition }: Exchange): boolean {
+  return repetition <= novelRepetitions;
+}
+
+/** The longest silence from the first of these requests until `untilMs`. */
+export function longestGapMs(exchanges: readonly Exchange[], untilMs: number): number {
+  const timesMs = exchanges.map(({ arrivedMs }) => arrivedMs).filter((atMs) => atMs < untilMs);
+  return timesMs.reduce((max, atMs, at) => Math.max(max, (timesMs[at + 1] ?? untilMs) - atMs), 0);
+}
+
+export function pointOf(exchange: Exchange): PausePoint {
+  return numberedPoint(exchange, exchange.occurrence);
+}
+
+/** The request as a point that does not depend on a lock. */
+export function anyPointOf(exchange: Exchange): PausePoint {
+  return Object.assign(numberedPoint(exchange, exchange.ordinal), { anywhere: true } as const);
+}
+
+function numberedPoint(
+  { channel, request, signature, lockEffect }: Exchange,
+  occurrence: number,
+): PausePoint {
+  const id = occurrence === 1 ? signature : `${signature}.${occurrence}`;
+  return {
+    id,
+    channel,
+    request: request.text,
+    occurrence,
+    writes: request.effect === 'write',
+    lockEffect,
+    ...(request.sql?.control === 'begin' && { begins: true }),
+  };
+}
+
+export function isAtPoint({ id, anywhere }: PausePoint, exchange: Exchange): boolean {
+  return (anywhere === true ? anyPointOf : pointOf)(exchange).id === id;
+}
+
+export function signatureOf({ id }: PausePoint): string {
+  return id.replace(/\.\d+$/, '');
+}
+
+export class Trace {
+  /** A service that has not been triggered yet is starting up. */
+  startingUp = false;
+  /** In order of arrival, without control requests. */
+  readonly exchanges: Exchange[] = [];
+  /** Forwarded and not yet answered. */
+  readonly inFlight = new Set<Exchange>();
+  /** The last time that a novel request arrived or was answered. */
+  progressMs = performance.now();
+  /** The same for any write. */
+  writeMs = performance.now();
+  readonly #occurrences = new Map<string, number>();
+  readonly #digests = new Map<string, string>();
+  readonly #ordinals = new Map<string, number>();
+  readonly #repetitions = new Map<string, number>();
+
+  add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
+    const signature = `${channel}:${this.#digestOf(request.text)}`;
+    const original =
+      request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
+    const isWork = original === undefined && !this.startingUp && request.setup !== true;
+    const exchange = {
+      original,
+      instance,
+      actor: instance,
+      channel,
+      request,
+      signature,
+      arrivedMs: performance.now(),
+      repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
+      occurrence: holdsLock && original === undefined ? count(this.#occurrences, signature, 1) : 0,
+      ordinal: isWork ? count(this.#ordinals, signature, 1) : 0,
+    };
+    this.exchanges.push(exchange);
+    this.#touch(exchange);
+    return exchange;
+  }
+
+  complete(exchange: Exchange): void {
+    this.inFlight.delete(exchange);
+    this.#touch(exchange);
+    if (exchange.reply?.status !== 'resend') return;
+    if (exchange.occurrence > 0) count(this.#occurrences, exchange.signature, -1);
+    if (exchange.ordinal > 0) count(this.#ordinals, exchange.signature, -1);
+    exchange.occurrence = exchange.ordinal = 0;
+  }
+
+  /** @param held the request at which the instance resumes */
+  restartRepetitions(held: Exchange): void {
+    this.#repetitions.clear();
+    this.#repetitions.set(held.signature, 1);
+  }
+
+  /** Whether the request was part of its work so far. */
+  hasSent(signature: string): boolean {
+    return (this.#ordinals.get(signature) ?? 0) > 0;
+  }
+
+  /** How often any of these requests was sent since the instance started or resumed. */
+  repetitions(signatures: readonly string[]): number {
+    return signatures.reduce((sum, signature) => sum + (this.#repetitions.get(signature) ?? 0), 0);
+  }
+
+  #digestOf(text: string): string {
+    const digest =
+      this.#digests.get(text) ?? createHash('sha256').update(text).digest('hex').slice(0, 6);
+    this.#digests.set(text, digest);
+    return digest;
+  }
+
+  #touch(exchange: Exchange): void {
+    const changesLock = exchange.lockEffect !== undefined && exchange.lockEffect !== 'renew';
+    if (isNovel(exchange) || changesLock) this.progressMs = performance.now();
+    if (exchange.request.effect === 'write') this.writeMs = performance.now();
+  }
+}
+
+function count(counts: Map<string, number>, key: string, change: number): number {
+  const value = (counts.get(key) ?? 0) + change;
+  counts.set(key, value);
+  return value;
+}
