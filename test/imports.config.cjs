@@ -11,6 +11,23 @@ const layers = [
 
 /** The same inside a folder. Its own files, which no subfolder imports, come first. */
 const subfolders = {
+  'app-test': [
+    'detect',
+    'sweep',
+    'reuse',
+    'baseline',
+    'engine',
+    'explain',
+    'strategies',
+    'instance',
+    'lock',
+    'traffic',
+    'environment',
+    'file',
+    'servers',
+    'verdict',
+    'record',
+  ],
   chaos: ['store', 'server-faults', 'live', 'drivers', 'recovery', 'protocol'],
   'scenario-run': ['engine', 'plan', 'file', 'faults', 'workers', 'resource'],
 };
@@ -85,6 +102,17 @@ module.exports = {
       'invariants-are-pure',
       { path: '^src/history/invariants/' },
       { pathNot: inFolders(['history/invariants', 'history/model', 'domain']) },
+    ),
+    rule(
+      'verdicts-are-pure',
+      { path: '^src/app-test/(verdict|record)/' },
+      {
+        pathNot: [
+          inFolders(['app-test/verdict', 'app-test/record', 'domain']),
+          '^src/proxy/(facts|mask|wire)[.]ts$',
+          '^crypto$',
+        ],
+      },
     ),
     rule('no-dev-package-in-src', { path: '^src' }, { dependencyTypes: ['npm-dev'] }),
   ],
