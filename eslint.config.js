@@ -60,6 +60,14 @@ export default tseslint.config(
     languageOptions: { globals: { console: 'readonly', fetch: 'readonly' } },
   },
   {
+    files: ['test/fixtures/apps/verdicts/**/*.{js,cjs,mjs}'],
+    languageOptions: {
+      globals: Object.fromEntries(
+        ['require', 'module', 'process', 'console', 'crypto', 'fetch', 'URL', 'setInterval'].map((name) => [name, 'readonly']),
+      ),
+    },
+  },
+  {
     // Runs in the browser, inside the report.
     files: ['src/reports/page/*.js'],
     languageOptions: {

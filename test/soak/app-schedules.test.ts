@@ -69,17 +69,3 @@ it.each([
   await expectCause(example(`${name}/faulty`), cause);
   await expectExit(0, example(`${name}/fixed`));
 });
-
-describe('programs that model public bug reports', () => {
-  const rows = readFileSync(fixture('reports/expected.tsv'), 'utf8')
-    .trim()
-    .split('\n')
-    .slice(1)
-    .map((line) => line.split('\t'));
-
-  it.each(rows)('%s %s: %s', async (file = '', faults = '', cause = '') => {
-    const args = faults === 'default' ? [] : ['--fault', faults];
-    const spec = fixture(`reports/${file}`);
-    await (cause === 'passes' ? expectExit(0, spec, ...args) : expectCause(spec, cause, ...args));
-  });
-});

@@ -73,7 +73,7 @@ export interface AppEnvironment {
 }
 
 /** What the tracker follows if a test has no lock service. */
-const emptyStore: LockStore = {
+export const emptyStore: LockStore = {
   nameOf: (record) => record,
   find: () => Promise.resolve([]),
   read: () => Promise.resolve([]),

@@ -3,14 +3,16 @@ import { expect, test } from 'vitest';
 import type { RecordedGrant, RecordedRequest } from '../../../src/app-test/record/trial.ts';
 import { explain } from '../../../src/app-test/explain/explain.ts';
 import { fixes } from '../../../src/app-test/explain/fixes.ts';
-import { leaseViolations } from '../../../src/app-test/explain/lock-invariants.ts';
-import { request } from './fake-world.ts';
+import { leaseViolations } from '../../../src/app-test/verdict/lock-invariants.ts';
+import { request, trialFacts } from './fake-world.ts';
+
+const sessionLock = (action: 'try' | 'wait' | 'release') => ({ sessionLock: { action, endsWithTransaction: false }, apparentLock: action === 'release' ? 'release' : 'use' }) as const;
 
 /**
  * Builds a record from steps such as `A acquire x, A read, B write, B release`. `update` is a write
  * that waits for `commit`.
  */
-function recordOf(steps: string) {
+function recordOf(steps: string, oneProcess = false) {
   const requests: RecordedRequest[] = [];
   const grants: RecordedGrant[] = [];
   const begun = new Map<string, number>();
@@ -41,15 +43,15 @@ function recordOf(steps: string) {
           Object.assign(one, { committedMs: one.committedMs ?? atMs });
         add('COMMIT', { role: 'transaction', writes: false });
       },
-      check: () => add('SELECT held FROM job_lock'),
-      lock: () => add('BEGIN; CALL pg_advisory_lock(?)', { values: name.length }),
-      try: () => add('CALL GET_LOCK(?)', { connection: Number(name) }),
-      unlock: () => add('CALL pg_advisory_unlock(?)'),
+      check: () => add('SELECT held FROM job_lock', { apparentLock: 'use' }),
+      lock: () => add('BEGIN; CALL pg_advisory_lock(?)', { ...sessionLock('wait'), values: name.length }),
+      try: () => add('CALL GET_LOCK(?)', { ...sessionLock('try'), connection: Number(name) }),
+      unlock: () => add('CALL pg_advisory_unlock(?)', sessionLock('release')),
     };
     verbs[verb]?.();
   }
   const violations = [{ invariant: 'sum', kind: 'sql', detail: '' } as const];
-  return { schedule: [], requests, grants, events: [], evidence: [], violations, exercised: [] };
+  return { ...trialFacts({ requests, grants, oneProcess }), violations };
 }
 
 const wholeB = 'B acquire, B read, B write, B release';
@@ -84,25 +86,25 @@ test.each([
   [undefined, `A acquire, A read, A write, A release, ${wholeB}`],
   [undefined, `A acquire, A read, A write, A expire, ${wholeB}`],
 ])('%s: %s', (code, steps) => {
-  expect(explain(recordOf(steps), false).violations[0]?.cause?.code).toBe(code);
+  expect(explain(recordOf(steps)).violations[0]?.cause?.code).toBe(code);
 });
 
 test('a check before the lock is not the cause if the data is read again under it', () => {
-  const { violations } = explain(recordOf(`A read, B read, ${commitsLate}`), false);
+  const { violations } = explain(recordOf(`A read, B read, ${commitsLate}`));
   expect(violations[0]?.cause?.code).toBe('commit-after-release');
 });
 
 test.each(['A acquire, A read, B busy', 'A try 1, A read, B try 1'])(
   'a second request to a process shares the owner: %s',
   (steps) => {
-    const record = recordOf(`${steps}, B read, B write, A write`);
-    expect(explain(record, true).violations[0]?.cause?.code).toBe('shared-owner');
+    const record = recordOf(`${steps}, B read, B write, A write`, true);
+    expect(explain(record).violations[0]?.cause?.code).toBe('shared-owner');
   },
 );
 
 test('the schedule marks the conflict, includes reads before the grant, and folds the rest', () => {
   const steps = `A read, B acquire, B read, B read, B read, B write, B release, A acquire, A write`;
-  expect(explain(recordOf(steps), false).steps).toEqual([
+  expect(explain(recordOf(steps)).steps).toEqual([
     { instance: 'A', text: 'db: SELECT', conflict: true },
     { instance: 'B', text: 'acquired x' },
     { instance: 'B', text: 'sent 3 other requests', folded: 3 },
@@ -118,7 +120,7 @@ test.each([
   [3000, 0],
   [2000, 1],
 ])('with a maxLease of %s ms, a lease of 3 s gives %i violations', (maxLeaseMs, count) => {
-  expect(leaseViolations(recordOf('A acquire'), maxLeaseMs)).toHaveLength(count);
+  expect(leaseViolations({ ...recordOf('A acquire'), maxLeaseMs })).toHaveLength(count);
 });
 
 test('every cause has a section on the page about fixes', () => {

@@ -1,6 +1,6 @@
 /** A world without processes. A test states how the instances react, and gets the schedule. */
 import type { Action } from '../../../src/app-test/record/action.ts';
-import type { RecordedRequest } from '../../../src/app-test/record/trial.ts';
+import type { RecordedRequest, TrialFacts } from '../../../src/app-test/record/trial.ts';
 import type { InstanceState, WorldState } from '../../../src/app-test/strategies/state.ts';
 import { strategies } from '../../../src/app-test/strategies/registry.ts';
 import type { ProgramFacts, TrialPlan } from '../../../src/app-test/strategies/strategy.ts';
@@ -42,6 +42,8 @@ export function program({
     keepalivePoints: [],
     kind: 'job',
     canShareProcess: false,
+    leaderWork: [],
+    recoveryMs: 30_000,
     timeoutMs: 30_000,
     ...more,
   };
@@ -56,6 +58,15 @@ export function request(text: string, more: Partial<RecordedRequest> = {}): Reco
     ...{ point: point(text), anyPoint: point(text, { anywhere: true }) },
     reply: { text: 'ok', status: 'accepted' },
     committedMs: writes ? atMs : undefined,
+    ...more,
+  };
+}
+
+export function trialFacts(more: Partial<TrialFacts>): TrialFacts {
+  return {
+    ...{ fault: 'overlap', oneProcess: false, baseline: '', ending: { outcome: 'passed' } },
+    ...{ schedule: [], requests: [], grants: [], events: [], evidence: [] },
+    ...{ reruns: [], observed: [], checked: [] },
     ...more,
   };
 }

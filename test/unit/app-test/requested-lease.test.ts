@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { requestedLeaseMs } from '../../../src/app-test/instance/profile.ts';
+import { requestedLeaseMs } from '../../../src/app-test/record/requested-lease.ts';
 
 it.each([
   [120, 120],

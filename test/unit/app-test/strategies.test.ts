@@ -77,7 +77,7 @@ describe('overlap', () => {
     const lapsed = { 'check A after': { disturbance: 'the lease expired', violated } };
     expect(play(at('overlap'), program(), lapsed)).toMatchObject({
       outcome: 'not-reached',
-      invalid: 'disturbed',
+      disturbed: true,
     });
     const slow = play(at('overlap'), program({ profile: { outlivesLease: true } }), lapsed);
     expect([slow.need, slow.invalid]).toEqual(['lost-lease', undefined]);
@@ -111,14 +111,11 @@ describe('overlap', () => {
   });
 
   test.each([
-    ['gave up', [request('SELECT')], ['rerun B']],
-    ['rolled back', [request('UPDATE', { committedMs: undefined })], ['rerun B']],
-    ['wrote to a table with the name of a lock', [request('UPDATE leases SET owed = ?')], []],
-    ['wrote with a script that checks the lock', [request('EVAL 0a1b2c3d lock:* sum')], []],
-    ['wrote', [request('UPDATE')], []],
-  ])('before it reports a violation, runs B again or not if B %s', (_, requests, reruns) => {
+    [true, ['rerun B']],
+    [false, []],
+  ])('before it reports a violation, runs B again only if it gave up: %s', (gaveUp, reruns) => {
     const { schedule } = play(at('overlap'), program(), {
-      'check A after': { violated, B: { requests } },
+      'check A after': { violated, B: { gaveUp } },
     });
     expect(schedule.filter((action) => action.startsWith('rerun'))).toEqual(reruns);
   });
@@ -272,13 +269,4 @@ test('lose-reply reports a session that keeps the lock of a lost acquire alive',
     'wait A works': [{ timedOut: true }, { timedOut: true }],
   });
   expect(violation?.invariant).toBe('lock-expires');
-});
-
-test('a crash is no violation if B only waits for a lock that fencepost cannot see', () => {
-  const refusal = { text: 'nil', status: 'rejected' } as const;
-  const refused = request('SET lock:job', { reply: refusal, committedMs: undefined, rerun: true });
-  const { invalid } = play(at('crash'), program({ lockNames: [] }), {
-    'check A after': { violated, B: { requests: [refused] } },
-  });
-  expect(invalid).toBe('unknown-lock');
 });

@@ -1,7 +1,8 @@
 import { Socket } from 'node:net';
 import { expect, it, vi } from 'vitest';
 import { InstanceGate } from '../../../src/app-test/instance/gate.ts';
-import { emptyStore, joinScopes } from '../../../src/app-test/lock/no-locks.ts';
+import { emptyStore } from '../../../src/app-test/environment/environment.ts';
+import { joinScopes } from '../../../src/app-test/lock/grant.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
 import { splitterBy } from '../../../src/proxy/framing.ts';
 import { boundedPayloads, maxKeptBytes } from '../../../src/proxy/size-limits.ts';

@@ -1,0 +1,58 @@
+/** The programs whose right verdicts are known, and the saved records of their trials. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import type { BaselineRecord } from '../../src/app-test/record/result.ts';
+import type { TrialFacts } from '../../src/app-test/record/trial.ts';
+import type { AppReport } from '../../src/domain/run/app-report.ts';
+
+const fixture = (path: string) => fileURLToPath(new URL(`../fixtures/${path}`, import.meta.url));
+
+export const knownVerdicts = ['verdicts', 'reports'].flatMap((group) =>
+  readFileSync(fixture(`apps/${group}/expected.tsv`), 'utf8')
+    .split('\n')
+    .filter((line) => line !== '' && !line.startsWith('#'))
+    .map((line) => {
+      const [folder = '', file = '', options, exit = '', invariant, cause] = line
+        .split('\t')
+        .map((field) => (field === '-' ? undefined : field));
+      const name = `${group}/${folder}/${file.replace('.yaml', '')}`;
+      return {
+        ...{ name, invariant, cause, file: fixture(`apps/${name}.yaml`) },
+        options: options?.split(' ') ?? [],
+        exitCodes: exit.split('|').map(Number),
+      };
+    }),
+);
+
+export interface SavedTest {
+  faults: string[];
+  trials: (TrialFacts & { id: string })[];
+  /** By the path that a trial names. */
+  baselines: Record<string, BaselineRecord>;
+}
+
+const savedPath = (name: string) => fixture(`trial-records/${name.replaceAll('/', '.')}.json.br`);
+
+export function readRecords(runFolder: string): SavedTest {
+  const read = (path: string): unknown => JSON.parse(readFileSync(join(runFolder, path), 'utf8'));
+  const report = read('run.json') as AppReport;
+  const trials = report.trials.map(({ record = '' }) => read(record) as SavedTest['trials'][0]);
+  const baselines = trials.map(({ baseline }) => [baseline, read(baseline) as BaselineRecord] as const);
+  return { faults: [...report.faults], trials, baselines: Object.fromEntries(baselines) };
+}
+
+/** Leaves out the verdicts, so that a test cannot take them from the file. */
+export function saveRecords(name: string, { trials, ...test }: SavedTest) {
+  const conclusions = ['outcome', 'verdicts', 'violations'];
+  const facts = trials.map((trial) =>
+    Object.fromEntries(Object.entries(trial).filter(([key]) => !conclusions.includes(key))),
+  );
+  mkdirSync(dirname(savedPath(name)), { recursive: true });
+  writeFileSync(savedPath(name), brotliCompressSync(JSON.stringify({ ...test, trials: facts })));
+}
+
+export function savedRecords(name: string) {
+  return JSON.parse(brotliDecompressSync(readFileSync(savedPath(name))).toString()) as SavedTest;
+}

@@ -1,0 +1,62 @@
+/** Judges the saved trials of the programs whose right verdicts are known. It starts no server. */
+import { expect, it } from 'vitest';
+import { explain } from '../../../src/app-test/explain/explain.ts';
+import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
+import { Reference } from '../../../src/app-test/verdict/reference.ts';
+import type { TrialReport } from '../../../src/domain/run/app-report.ts';
+import { untestedFaults } from '../../../src/domain/run/app-verdicts.ts';
+import { knownVerdicts, savedRecords, type SavedTest } from '../../helpers/known-verdicts.ts';
+
+function judge({ faults, trials, baselines }: SavedTest, change: object = {}) {
+  const references = new Map(
+    Object.entries(baselines).map(([path, baseline]) => {
+      const serial = baseline.serial.map((rule) => ({ ...rule, ...change }));
+      return [path, new Reference({ ...baseline, serial })];
+    }),
+  );
+  const verdicts = trials.map((trial) => {
+    const reference = references.get(trial.baseline);
+    if (reference === undefined) throw new Error(`${trial.baseline} was not saved`);
+    const verdict = judgeTrial(trial, reference);
+    const { violations } = explain({ ...trial, violations: verdict.violations });
+    return { ...verdict, violations, fault: trial.fault, point: {} } as unknown as TrialReport;
+  });
+  const violations = verdicts.flatMap((one) => one.violations);
+  const isOpen = verdicts.some(({ problem }) => problem) || untestedFaults(faults, verdicts).length > 0;
+  const warnings = verdicts.flatMap((one) => one.warnings ?? []);
+  return { violations, warnings, exitCode: violations.length > 0 ? 1 : isOpen ? 3 : 0 };
+}
+
+it.each(knownVerdicts.map((row) => [row.name, row] as const))('%s', (name, row) => {
+  const { exitCode, violations } = judge(savedRecords(name));
+  expect(row.exitCodes).toContain(exitCode);
+  if (row.invariant) expect(violations.map((one) => one.invariant)).toContain(row.invariant);
+  if (row.cause) expect(violations.map((one) => one.cause?.code)).toContain(row.cause);
+});
+
+it('names what to ignore if a refusal leaves an audit row, and not for a lost update', () => {
+  const logged = savedRecords('verdicts/logged-409/fixed');
+  expect(new Set(judge(logged).violations.map(({ ignore }) => ignore?.join()))).toEqual(new Set(['audit']));
+  expect(judge(logged, { ignore: ['audit'] }).exitCode).toBe(0);
+  for (const name of ['sequence-gap/faulty', 'uuid-list/faulty', 'redis-hset-zero/app'])
+    expect(judge(savedRecords(`verdicts/${name}`)).violations[0]?.ignore).toBeUndefined();
+});
+
+it('ignores a field of a response, or all of it', () => {
+  const tornRead = savedRecords('verdicts/torn-read/faulty');
+  expect(judge(tornRead, { ignore: ['response.total'] }).violations).toEqual([]);
+  expect(judge(tornRead, { ignore: ['response.other'] }).exitCode).toBe(1);
+  const twice = savedRecords('verdicts/both-answered-ok/faulty');
+  expect(judge(twice, { ignore: ['response'] }).violations).toEqual([]);
+});
+
+it('counts the trials that held only after a second run', () => {
+  expect(judge(savedRecords('verdicts/savepoint-rollback/app')).warnings).not.toEqual([]);
+});
+
+it('only warns about errors without no-errors', () => {
+  const saved = savedRecords('verdicts/only-crashes/fencepost.app');
+  for (const baseline of Object.values(saved.baselines)) Object.assign(baseline, { noErrors: [] });
+  const { exitCode, warnings } = judge(saved);
+  expect([exitCode, warnings.length > 0]).toEqual([0, true]);
+});
