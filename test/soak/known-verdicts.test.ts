@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { AppReport } from '../../src/domain/run/app-report.ts';
-import { startTest } from '../e2e/app/harness.ts';
+import { expectExit, startTest } from '../e2e/app/harness.ts';
 import { knownVerdicts, readRecords, saveRecords } from '../helpers/known-verdicts.ts';
 
 it.each(knownVerdicts.map((row) => [row.name, row] as const))('%s', async (name, row) => {
@@ -13,7 +13,16 @@ it.each(knownVerdicts.map((row) => [row.name, row] as const))('%s', async (name,
   const folder = join(out, 'latest');
   expect(exitCodes, stdout + stderr).toContain(code);
   const { findings } = JSON.parse(readFileSync(join(folder, 'run.json'), 'utf8')) as AppReport;
-  if (invariant) expect(findings.map((one) => one.invariant), stdout).toContain(invariant);
-  if (cause) expect(findings.map((one) => one.cause?.code), stdout).toContain(cause);
+  if (invariant)
+    expect(
+      findings.map((one) => one.invariant),
+      stdout,
+    ).toContain(invariant);
+  if (cause) {
+    const { trial = '' } = findings.find((one) => one.cause?.code === cause) ?? {};
+    expect(trial, stdout).not.toBe('');
+    const replay = await expectExit(1, file, '--only', trial);
+    expect(replay.findings.map((one) => one.cause?.code)).toContain(cause);
+  }
   if (process.env.WRITE_FIXTURES === '1') saveRecords(name, readRecords(folder));
 });

@@ -1,4 +1,5 @@
 /** Compares the tables of a run with those of a serial run, up to the names of generated values. */
+import { groupBy } from '../../domain/group-by.ts';
 import { wordsOf } from '../record/cells.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
 import { TablePatterns, tokenAt, type RowPattern } from './patterns.ts';
@@ -54,11 +55,10 @@ export function compareTables(
       const patterns = new TablePatterns(table, variation, serial, actual);
       return goalsOf(table, sides, patterns, covers);
     });
-  const unpaired = tables.flatMap(unpairedRows);
   const hasSurplus = tables.some(({ goals, found }) => goals.length !== found.length);
   const unmet = hasSurplus ? undefined : unmetGoals(tables.flatMap(({ goals }) => goals));
-  // Pairing is greedy, so the search may succeed where it has failed.
   if (unmet?.length === 0) return { rows: [] };
+  const unpaired = tables.flatMap(unpairedRows);
   if (unmet === undefined || unpaired.length > 0) return { rows: unpaired };
   if (unmet === 'undecided') return { rows: [], undecided: true };
   return { rows: tables.flatMap((one) => rowsOfGoals(one, new Set(unmet))), byReference: true };
@@ -88,14 +88,7 @@ function goalsOf(
     JSON.stringify(
       Object.entries(row).map(([name, cell]) => (generated.has(name) ? name : [name, cell])),
     );
-  const groups = new Map<string, EncodedRow[]>();
-  for (const row of found) {
-    const shape = shapeOf(row);
-    groups
-      .set(shape, groups.get(shape) ?? [])
-      .get(shape)
-      ?.push(row);
-  }
+  const groups = groupBy(found, shapeOf);
   const goals = made
     .filter(({ open, row }) => open.size > 0 || missing.has(row))
     .map((pattern): Goal => ({

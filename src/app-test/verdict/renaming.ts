@@ -1,4 +1,5 @@
 /** Searches for one renaming of the generated values under which every pattern has a row of its own. */
+import { groupBy } from '../../domain/group-by.ts';
 import type { EncodedRow } from '../record/result.ts';
 import { tokenAt, type RowPattern, type Term } from './patterns.ts';
 
@@ -13,16 +14,20 @@ export interface Goal {
 /** `undecided`: the search was too long. Otherwise, the goals that cannot be met together. */
 export type Unmet = readonly Goal[] | 'undecided';
 
-const maxSteps = 2_000_000;
+/** The choices that a search may take back. */
+const maxRetreats = 20_000;
 
 export function unmetGoals(goals: readonly Goal[]): Unmet {
   const links = linksOf(goals);
   const components = componentsOf(goals, links);
-  const whole = new Search(components.flat(), links).run();
-  if (whole === true) return [];
-  const failed = components.find((one) => new Search(one, links).run() === false);
+  const index = new CandidateIndex();
+  // Equal components are interchangeable, so each can usually keep its first solution.
+  const greedy = new Search(links, index);
+  if (components.every((one) => greedy.run(one) === true)) return [];
+  const failed = components.find((one) => new Search(links, index).run(one) === false);
   if (failed !== undefined) return failed;
-  if (whole === undefined) return 'undecided';
+  const whole = new Search(links, index).run(components.flat());
+  if (whole !== false) return whole === true ? [] : 'undecided';
   const linked = goals.filter((goal) => links.get(goal)?.length);
   return linked.length > 0 ? linked : goals;
 }
@@ -77,29 +82,43 @@ function componentsOf(
   });
 }
 
+/** Finds the rows that have a given token, without reading all the others. */
+class CandidateIndex {
+  readonly #groups = new Map<readonly EncodedRow[], Map<string, Map<string, EncodedRow[]>>>();
+
+  withToken(candidates: readonly EncodedRow[], term: Term, token: string): readonly EncodedRow[] {
+    const places = this.#groups.get(candidates) ?? new Map<string, Map<string, EncodedRow[]>>();
+    this.#groups.set(candidates, places);
+    const place = `${term.slot} ${term.part ?? ''}`;
+    const rows = places.get(place) ?? groupBy(candidates, (row) => tokenAt(row, term));
+    places.set(place, rows);
+    return rows.get(token) ?? [];
+  }
+}
+
 /** Backtracks without recursion, because a batch may have thousands of rows. */
 class Search {
-  readonly #goals: readonly Goal[];
   readonly #links: ReadonlyMap<Goal, readonly Term[]>;
+  readonly #index: CandidateIndex;
   readonly #used = new Set<EncodedRow>();
   /** The value of each variable, and the variable of each value in a slot. */
   readonly #bindings = new Map<string, string>();
-  #steps = 0;
 
-  constructor(goals: readonly Goal[], links: ReadonlyMap<Goal, readonly Term[]>) {
-    this.#goals = goals;
+  constructor(links: ReadonlyMap<Goal, readonly Term[]>, index: CandidateIndex) {
     this.#links = links;
+    this.#index = index;
   }
 
-  /** @returns undefined if it gave up */
-  run(): boolean | undefined {
+  /** A solution stays in force for later goals. @returns undefined if it gave up */
+  run(goals: readonly Goal[]): boolean | undefined {
     const stack: Iterator<undefined>[] = [];
-    for (let depth = 0; depth >= 0;) {
-      const goal = this.#goals[depth];
+    for (let [depth, retreats] = [0, 0]; depth >= 0;) {
+      const goal = goals[depth];
       if (goal === undefined) return true;
-      if (this.#steps > maxSteps) return undefined;
+      if (retreats > maxRetreats) return undefined;
       const choices = (stack[depth] ??= this.#choices(goal));
-      if (choices.next().done === true) stack.length = depth--;
+      if (choices.next().done === true)
+        [stack.length, depth, retreats] = [depth, depth - 1, retreats + 1];
       else depth += 1;
     }
     return false;
@@ -107,10 +126,12 @@ class Search {
 
   /** Each choice is in force until the next one is asked for. */
   *#choices(goal: Goal): Generator<undefined> {
-    for (const row of goal.candidates) {
-      if (this.#used.has(row)) continue;
-      this.#steps += 1;
-      if (!goal.fits(row)) continue;
+    const bound = this.#links.get(goal)?.find(({ variable = '' }) => this.#bindings.has(variable));
+    const token = this.#bindings.get(bound?.variable ?? '') ?? '';
+    for (const row of bound
+      ? this.#index.withToken(goal.candidates, bound, token)
+      : goal.candidates) {
+      if (this.#used.has(row) || !goal.fits(row)) continue;
       const added: string[] = [];
       const isConsistent = (this.#links.get(goal) ?? []).every((term) => {
         const [variable, token] = [term.variable ?? '', tokenAt(row, term)];

@@ -26,7 +26,9 @@ export function describeStatements(
       reads: [...new Set(statements.flatMap(({ reads }) => reads))],
       writes: statements.flatMap(({ writes }) => writes),
       opaque: statements.some(
-        ({ kind, callsWriter }) => kind === 'program' || kind === 'schema' || callsWriter,
+        ({ kind, callsWriter = false, writes }) =>
+          callsWriter ||
+          (kind === 'write' ? writes.length === 0 : kind === 'program' || kind === 'schema'),
       ),
     },
     unreported: statements.some(isUnreported),

@@ -18,7 +18,7 @@ interface Token {
 const tokenPattern = /`[^`]*`|[\p{L}\d_$@]+|\S/gu;
 const modifiers = /^(?:low_priority|high_priority|delayed|quick|ignore|into|table|lateral|\()$/;
 const afterTables =
-  /^(?:select|set|where|group|order|having|limit|union|for|lock|into|values?|returning|window)$/;
+  /^(?:select|set|where|group|order|having|limit|union|for|lock|values?|returning|window)$/;
 /** By the first words of a statement. */
 const kindsByWords: readonly (readonly [RegExp, StatementKind])[] = [
   [/^(?:begin not atomic|set (?:statement|password))\b/, 'program'],
@@ -92,6 +92,7 @@ function tablesAfter(tokens: readonly Token[], keyword: number): readonly string
     if (expectsTable && (modifiers.test(text) || text === '.' || tokens[at + 1]?.text === '.'))
       continue;
     if (expectsTable && text !== 'select') tables.push(nameOf(tokens[at]));
+    if (text === 'into') break;
     expectsTable = text.endsWith('join') || (text === ',' && own === depth);
   }
   return tables;

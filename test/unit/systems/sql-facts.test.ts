@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest';
+import { parseStatements as parseMysql } from '../../../src/systems/sql/mysql/app/parse.ts';
+import { parseStatements as parsePostgres } from '../../../src/systems/sql/postgres/app/parse.ts';
+import { describeStatements } from '../../../src/systems/sql/request.ts';
+import { effectOf } from '../../../src/systems/sql/statement-facts.ts';
+import { TransactionLog } from '../../../src/systems/sql/transaction-log.ts';
+
+const mayWrite = (name: string) => name === 'debit';
+const postgres = (sql: string) => parsePostgres(sql, mayWrite);
+const mysql = (sql: string) => parseMysql(sql, 'mysql', mayWrite);
+
+function accessOf(parse: typeof postgres, sql: string) {
+  const { reads = [], writes = [] } = describeStatements([sql], parse(sql)).access ?? {};
+  const written = writes.map(({ name, columns }) => [name, ...(columns ?? [])].join(' '));
+  return `${reads
+    .filter((name) => !writes.some((one) => one.name === name))
+    .sort()
+    .join()} > ${written.join()}`;
+}
+
+describe.each([
+  ['PostgreSQL', postgres],
+  ['MySQL', mysql],
+])('%s', (_, parse) => {
+  it.each([
+    [
+      'SELECT a.n FROM shop.Orders a JOIN line l ON l.o = a.id, stock WHERE x IN (SELECT 1 FROM sale)',
+      'line,orders,sale,stock > ',
+    ],
+    ["SELECT 'UPDATE a SET n = 1; COMMIT' FROM b -- DELETE FROM c", 'b > '],
+    [
+      'UPDATE account SET n = greatest(n, 1), seen = now() WHERE id = 1 AND m = 2',
+      ' > account n seen',
+    ],
+    ['INSERT INTO log (a, b) SELECT a, b FROM event', 'event > log'],
+    ['DELETE FROM shop.code WHERE id IN (SELECT id FROM used)', 'used > code'],
+    ['TRUNCATE TABLE scratch', ' > scratch'],
+  ])('finds what %s reads and writes', (sql, access) => {
+    expect(accessOf(parse, sql)).toBe(access);
+  });
+
+  it.each([
+    ['UPDATE t SET n = 1', 1, 'wrote'],
+    ['UPDATE t SET n = 1', 0, 'wrote-nothing'],
+    ['SELECT lower(a) FROM t FOR UPDATE', 0, 'wrote-nothing'],
+    ['TRUNCATE t', 0, 'wrote'],
+    ['SELECT debit(1)', 0, 'unknown'],
+    ['CALL pay(1)', 0, 'unknown'],
+    ['no SQL at all', 0, 'unknown'],
+  ])('knows the effect of %s with %i rows', (sql, rows, effect) => {
+    expect(parse(sql).map((one) => effectOf(one, rows))).toEqual([effect]);
+  });
+
+  it.each([
+    ['BEGIN|a|b|COMMIT', 'a,b'],
+    ['BEGIN|a|ROLLBACK|BEGIN|b|COMMIT', 'b'],
+    ['BEGIN|a|SAVEPOINT s1234|b|SAVEPOINT s5678|c|ROLLBACK TO SAVEPOINT s1234|d|COMMIT', 'a,d'],
+    ['BEGIN|SAVEPOINT s|a|SAVEPOINT s|b|RELEASE SAVEPOINT s|ROLLBACK TO s|c|COMMIT', 'c'],
+  ])('follows %s', (script, durable) => {
+    const log = new TransactionLog();
+    const committed = script.split('|').flatMap((text) => {
+      const request = { text, effect: 'write' } as const;
+      const isWrite = text.length === 1;
+      for (const one of parse(isWrite ? `DELETE FROM ${text}` : text))
+        log.executed(request, one, Number(isWrite));
+      return log.take(request).committed ?? [];
+    });
+    expect(committed.map(({ text }) => text).join()).toBe(durable);
+  });
+});
+
+it('does not take the rows that a query returns for those that its WITH clause wrote', () => {
+  const sql = 'WITH gone AS (DELETE FROM job RETURNING id) SELECT 1 FROM gone WHERE false';
+  expect(postgres(sql).map((one) => effectOf(one, 0))).toEqual(['unknown']);
+  expect(accessOf(postgres, sql)).toBe('gone > job');
+});
+
+it.each([
+  ['INSERT INTO t VALUES (1, 90) ON DUPLICATE KEY UPDATE n = 90', 'wrote'],
+  ['INSERT INTO `t` VALUES (1, 90) ON DUPLICATE KEY UPDATE `id` = `t`.`id`', 'wrote-nothing'],
+  ['INSERT IGNORE t VALUES (1, 90)', 'wrote-nothing'],
+])('knows what 0 rows mean for %s', (sql, effect) => {
+  expect(mysql(sql).map((one) => effectOf(one, 0))).toEqual([effect]);
+  expect(accessOf(mysql, sql)).toBe(' > t');
+});
