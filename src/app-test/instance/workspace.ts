@@ -1,11 +1,10 @@
 /** The free ports, the empty folder and the rendered files of one start of a program. */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { systemReason, UsageError } from '../../domain/errors.ts';
-import { listenOnLoopback, type Listener } from '../../proxy/listen.ts';
+import { releasePorts, reservePorts, thisProcess } from '../../lab/ports.ts';
 import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { TestContext } from '../context.ts';
 import { fileNameOf, userIdsOf } from '../file/rendered-files.ts';
@@ -20,7 +19,6 @@ export interface Workspace {
   remove(): Promise<void>;
 }
 
-/** A port stays free until its program listens, so the system could offer it to the other instance. */
 const assignedPorts = new Set<number>();
 
 /** Whether an instance was given this port to listen on. */
@@ -42,29 +40,32 @@ export async function openWorkspace(context: TestContext, given: Variables): Pro
     ...Object.fromEntries(names.map((name, index) => [name, String(ports[index])])),
   };
   const needsFolder = used.includes('dir') || Object.keys(app.files ?? {}).length > 0;
-  const folder = needsFolder ? await openFolder(context, variables) : undefined;
+  const release = (): void => {
+    for (const port of ports) assignedPorts.delete(port);
+    releasePorts(ports.splice(0));
+  };
+  const folder = needsFolder
+    ? await openFolder(context, variables).catch((error: unknown) => {
+        release();
+        throw error;
+      })
+    : undefined;
   return {
     context,
     variables,
     ...folder,
     async remove() {
-      for (const port of ports) assignedPorts.delete(port);
+      release();
       await folder?.remove();
     },
   };
 }
 
-async function assignPorts(count: number): Promise<readonly number[]> {
-  const listeners: Listener[] = [];
+/** A port stays free until its program listens. A proxy that took it would get the program's requests. */
+async function assignPorts(count: number): Promise<number[]> {
   const ports: number[] = [];
-  while (ports.length < count) {
-    const listener = await listenOnLoopback(createServer());
-    listeners.push(listener);
-    const { port } = listener.endpoint;
-    if (!assignedPorts.has(port)) ports.push(port);
-  }
+  while (ports.length < count) ports.push(...(await reservePorts(thisProcess)));
   for (const port of ports) assignedPorts.add(port);
-  await Promise.all(listeners.map((listener) => listener.close()));
   return ports;
 }
 

@@ -86,7 +86,7 @@ async function isOwnerDead(owner: string, file: string): Promise<boolean> {
   return Date.now() - (await stat(file)).mtimeMs > namelessMs;
 }
 
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
