@@ -1,0 +1,38 @@
+/** The application under test: `app-main PROGRAM.json A|B|prepare`. The variables named after the systems hold their URLs. */
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { Session } from './drivers.ts';
+import { runOperation } from './interpreter.ts';
+import { operationOf, type Program, type Reply } from './program.ts';
+
+const [file = '', task = ''] = process.argv.slice(2);
+const program = JSON.parse(readFileSync(file, 'utf8')) as Program;
+const idle = [await Session.open(program, process.env)];
+
+async function perform(instance: string): Promise<Reply> {
+  const session = idle.pop() ?? (await Session.open(program, process.env));
+  const reply = await runOperation(program, operationOf(program, instance), {
+    send: (request, values) => session.to(request.on).send(request, values),
+    random: randomUUID,
+  });
+  idle.push(session);
+  return reply;
+}
+
+if (task === 'prepare') {
+  for (const words of program.redisData) await idle[0]?.to('redis').raw(...words);
+  await idle[0]?.close();
+} else if (program.mode === 'job') {
+  process.exitCode = (await perform(task)).code;
+  await idle[0]?.close();
+} else {
+  createServer((request, response) => {
+    void perform(request.url?.slice(1) ?? '').then(({ code, body = {} }) => {
+      const json = JSON.stringify(body, (_, value: unknown) =>
+        typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value,
+      );
+      response.writeHead(code, { 'content-type': 'application/json' }).end(json);
+    });
+  }).listen(Number(process.env.PORT), '127.0.0.1');
+}
