@@ -1,8 +1,8 @@
 /** A hold on a lock record, and the records that count as the lock. */
 import { GuardRefused } from '../../domain/errors.ts';
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
-import type { Exchange } from '../instance/trace.ts';
-import type { LockEntry } from '../services.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import type { LockEntry } from '../servers/services.ts';
 
 /** The time during which an instance held a record. */
 export interface InstanceGrant {
@@ -67,4 +67,14 @@ export function lockInUse(name: string): GuardRefused {
     code: 'lock-in-use',
     hint: 'Stop the other client or use --lab. If fencepost detected the wrong lock, set lock.name in the application file.',
   });
+}
+
+export function joinScopes(scopes: readonly LockScope[]): LockScope {
+  return {
+    records: [...new Set(scopes.flatMap(({ records }) => records))],
+    includes: (record) => scopes.some((scope) => scope.includes(record)),
+    isLock: (record, expires) => scopes.some((scope) => scope.isLock(record, expires)),
+    undeclared: scopes.some(({ undeclared }) => undeclared),
+    guessed: scopes.some(({ guessed }) => guessed),
+  };
 }

@@ -3,18 +3,18 @@
  * shown that the path of its last run leaves no state: it runs once alone, and must act like a new one.
  */
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Baseline } from '../baseline.ts';
-import type { TestContext } from '../context.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import type { TestContext } from '../environment/context.ts';
 import { Execution, type ProcessPool } from '../engine/execution.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { LockTracker } from '../lock/tracker.ts';
-import { resetServers, takeSnapshot } from '../reset.ts';
-import type { RestoreData } from '../server-data.ts';
+import { resetServers, takeSnapshot } from '../engine/reset.ts';
+import type { RestoreData } from '../servers/server-data.ts';
 import { behavesAsNew, codePathOf } from './kept-state.ts';
-import { writesAtStartup } from './sharing.ts';
+import { writesAtStartup } from '../instance/sharing.ts';
 
 /** Whether each path has left a process like new. All the pools of a test share it. */
 export type PathVerdicts = Map<string, boolean>;
@@ -145,8 +145,12 @@ export class KeptProcesses implements ProcessPool {
       return false;
     if (!behavesAsNew(name, instance.gate.trace.exchanges, baseline)) return false;
     // A value in its memory can change what it writes, and not how.
-    if (serialRuns.count(name) < 2) return true;
-    return serialRuns.differences(await execution.readData(), [name], () => false).length === 0;
+    const { basis } = serialRuns;
+    const state = await execution.readData(false);
+    if (state === undefined || basis.reference.alone(name).length < 2) return true;
+    const changes = basis.changesOf(state, serialRuns.newEncoder());
+    const times = { fromEpochMs: execution.fromEpochMs, toEpochMs: Date.now() };
+    return basis.reference.hasData({ ...times, operations: {}, changes }, [name], () => true);
   }
 
   /** If that fails, the trial starts its own processes, and reports the cause. */

@@ -1,9 +1,8 @@
 /** Pairs: a trial is repeated with a second hold, at a request that the first run showed. */
 import type { PausePoint, TrialReport } from '../../domain/run/app-report.ts';
-import type { RecordedRequest } from '../engine/record.ts';
-import type { WorldState } from '../engine/state.ts';
-import { onlyBegins } from '../instance/transactions.ts';
-import { selectPoints } from '../points.ts';
+import type { RecordedRequest } from '../record/trial.ts';
+import type { WorldState } from './state.ts';
+import { selectPoints } from './points.ts';
 import type { FinishedTrial, ProgramFacts, TrialPlan } from './strategy.ts';
 
 /** A longer wait could trigger B's connection timeouts. */
@@ -26,11 +25,11 @@ export function anyPointsOf(requests: readonly RecordedRequest[]): readonly Paus
   const candidates = inOrder(requests).filter(({ role, idle }) => !idle && role !== 'timer');
   const isUseful = ({ id }: PausePoint): boolean =>
     candidates.some(
-      ({ role, text, lockEffect, busyLock, anyPoint }) =>
+      ({ role, lockEffect, busyLock, anyPoint }) =>
         anyPoint?.id === id &&
         role !== 'setup' &&
         lockEffect !== 'renew' &&
-        !onlyBegins(text) &&
+        anyPoint.begins !== true &&
         (busyLock === undefined || anyPoint.occurrence === 1),
     );
   return selectPoints([candidates.flatMap(({ anyPoint }) => anyPoint ?? [])]).points.filter(

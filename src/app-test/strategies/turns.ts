@@ -1,7 +1,7 @@
 /** Runs the instances in turns while both keep their leases, so that a schedule can be repeated. */
 import { amount } from '../../domain/amount.ts';
-import type { Breakpoint } from '../engine/action.ts';
-import type { WorldState } from '../engine/state.ts';
+import type { Breakpoint } from '../record/action.ts';
+import type { WorldState } from './state.ts';
 import { notReached, undelivered } from './outcomes.ts';
 import { conclude, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
@@ -51,7 +51,7 @@ export function notInterleaved(
 ): StrategyResult | undefined {
   if (end.deadlocked) return { outcome: 'violated' };
   if (end.disturbance !== undefined) {
-    if (!profile.outlivesLease) return { ...notReached(end.disturbance), invalid: 'disturbed' };
+    if (!profile.outlivesLease) return { ...notReached(end.disturbance), disturbed: true };
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
   }
   if (turn.B.blockedBy?.kind === 'lease')

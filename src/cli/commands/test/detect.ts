@@ -25,8 +25,8 @@ import type { ProbeResult } from '../../../app-test/detect/probe.ts';
 import { readProject, type Project } from '../../../app-test/detect/project.ts';
 import { parseAppFile } from '../../../app-test/file/read.ts';
 import { isSqlFile } from '../../../app-test/file/spellings.ts';
-import { Inconclusive } from '../../../app-test/inconclusive.ts';
-import { isSecretName } from '../../../app-test/redactor.ts';
+import { Inconclusive } from '../../../app-test/servers/inconclusive.ts';
+import { isSecretName } from '../../../app-test/environment/redactor.ts';
 import { requireCleanJournals } from '../../../chaos/heal.ts';
 import { newRunId } from '../../../chaos/store/run-folder.ts';
 import { formatDuration } from '../../../domain/duration.ts';
@@ -194,7 +194,10 @@ function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly st
       variablesOf((server) => !channels.has(server)).replace(/.$/, '$& (pointed at nothing)'),
     ],
     ['Variables', draft.envFile === undefined ? '' : `all others come from ${draft.envFile}`],
-    ['Invariants', ['same-as-serial', ...draft.atMostOnce.map(({ name }) => name)].join(', ')],
+    [
+      'Invariants',
+      ['same-as-serial', 'no-new-errors', ...draft.atMostOnce.map(({ name }) => name)].join(', '),
+    ],
     ...(baseline?.notCovered ?? [])
       .filter((text) => text.includes('without a proxy'))
       .map((text) => ['Warning', text] as const),

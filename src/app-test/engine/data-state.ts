@@ -1,0 +1,191 @@
+/** The data that a run left in the temporary servers, and its HTTP writes, as tables. */
+import { lockChannel } from '../../domain/run/app-report.ts';
+import { maskName } from '../../proxy/mask.ts';
+import type { HttpRequestFacts } from '../../proxy/wire.ts';
+import type { TestContext } from '../environment/context.ts';
+import { serialRules } from '../file/schema.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import type { CellEncoder } from '../record/cells.ts';
+import { tableId, type EncodedRow, type TableChange } from '../record/result.ts';
+import { encodeRow, keyColumn } from '../record/rows.ts';
+import type { DataRow, DataTable } from '../servers/server-data.ts';
+import type { LockStore } from '../servers/services.ts';
+import { ignoreMatcher, without } from '../verdict/tables.ts';
+
+/** Keys and paths that differ only in their IDs are rows of one table. */
+export interface StateTable extends Pick<TableChange, 'channel' | 'name' | 'keys' | 'isLock'> {
+  readonly rows: readonly DataRow[];
+  /** Each row has the exact name of its Redis key. */
+  readonly areKeys?: boolean;
+}
+
+/** By `tableId`. */
+export type DataState = ReadonlyMap<string, StateTable>;
+
+export const maxStateRows = 100_000;
+
+/**
+ * @param isLock whether a record of the lock service is a lock
+ * @throws {Inconclusive} there is too much data
+ */
+export async function readDataState(
+  context: TestContext,
+  exchanges: readonly Exchange[],
+  isLock: (record: string) => boolean,
+): Promise<DataState> {
+  const { services, temporary, store } = context.environment;
+  const ignores = serialRules(context.file).map(({ ignore }) => ignoreMatcher(ignore));
+  const isIgnored = (channel: string, name: string): boolean =>
+    ignores.length > 0 && ignores.every((matches) => matches(channel, name));
+  const belongsToLock = lockMatcher(store, exchanges, isLock);
+  const tables = httpWrites(context, exchanges).filter(
+    ({ channel, name }) => !isIgnored(channel, name),
+  );
+  for (const [channel, service] of services) {
+    if (!temporary.includes(service)) continue;
+    const read = await service.data?.read?.(maxStateRows, (name) => isIgnored(channel, name));
+    for (const table of read ?? [])
+      tables.push({ ...table, channel, isLock: channel === lockChannel && belongsToLock(table) });
+  }
+  requireBounded(tables);
+  return merged(tables);
+}
+
+type ReadTable = DataTable & StateTable;
+
+function requireBounded(tables: readonly ReadTable[]): void {
+  if (tables.reduce((sum, { rows }) => sum + rows.length, 0) <= maxStateRows) return;
+  const largest = tables.reduce((a, b) => (b.rows.length > a.rows.length ? b : a));
+  throw new Inconclusive(
+    'invariant-unchecked',
+    `cannot compare the data with a serial run: it exceeds the limit of ${maxStateRows} rows`,
+    `Load less data, or add to the serial invariant: ignore: ['${maskName(largest.name)}']`,
+  );
+}
+
+/** The lock, what its acquire also writes, such as a fencing counter, and the keys named after it. */
+function lockMatcher(
+  store: LockStore,
+  exchanges: readonly Exchange[],
+  isLock: (record: string) => boolean,
+): (table: DataTable) => boolean {
+  const acquires = exchanges.filter(({ lockEffect }) => lockEffect === 'acquire');
+  const named = new Set(acquires.flatMap(({ request }) => request.records ?? []));
+  return ({ name, record }) => {
+    if (record === undefined)
+      return store.tables?.isLeaseTable(name) === true && !writesBusiness(name);
+    const kind = store.kindOf?.(record, { id: '', waiting: false, expiry: 'never' });
+    return isLock(record) || named.has(record) || kind === 'auxiliary';
+  };
+
+  /** A job table has its lease and its business data in one row. */
+  function writesBusiness(table: string): boolean {
+    return exchanges.some(
+      ({ tableUse, request }) =>
+        tableUse?.writesLease === true &&
+        tableUse.business &&
+        request.access?.writes.some(({ name }) => table.toLowerCase().endsWith(name)),
+    );
+  }
+}
+
+export function isIdempotencyHeader(name: string): boolean {
+  return /idempoten/i.test(name);
+}
+
+export function idempotencyKeyOf(
+  { file }: TestContext,
+  http: HttpRequestFacts | undefined,
+): unknown {
+  const declared = file.invariants.map((one) =>
+    one['at-most-once']?.idempotencyHeader?.toLowerCase(),
+  );
+  return Object.entries(http?.headers ?? {}).find(
+    ([name]) => isIdempotencyHeader(name) || declared.includes(name),
+  )?.[1];
+}
+
+/** The requests that took effect. Those with one idempotency key count once. */
+function httpWrites(context: TestContext, exchanges: readonly Exchange[]): ReadTable[] {
+  const writes = new Map<string | Exchange, ReadTable>();
+  for (const exchange of exchanges) {
+    const { channel, request, reply, ordinal } = exchange;
+    const { http, effect, text } = request;
+    if (http === undefined || effect !== 'write' || reply?.status !== 'accepted') continue;
+    if (ordinal === 0 || reply.injected === true) continue;
+    const key = idempotencyKeyOf(context, http);
+    const rows = [{ path: http.path, ...contentOf(http) }];
+    const id = key === undefined ? exchange : JSON.stringify([channel, http.path, key]);
+    if (!writes.has(id)) writes.set(id, { channel, name: text, rows, isLock: false });
+  }
+  return [...writes.values()];
+}
+
+/** Without a body, or with one that is too long to keep, the digest stands for the query and the body. */
+function contentOf({ body, digest, headers }: HttpRequestFacts): DataRow {
+  if (body === undefined || body === '') return { digest: digest.slice(0, 12) };
+  const isForm = String(headers['content-type']).includes('x-www-form-urlencoded');
+  return { body: isForm ? JSON.stringify(Object.fromEntries(new URLSearchParams(body))) : body };
+}
+
+function merged(tables: readonly ReadTable[]): DataState {
+  const state = new Map<string, StateTable & { readonly rows: DataRow[] }>();
+  for (const { channel, record, rows, keys, isLock, name: exact } of tables) {
+    const areKeys = record !== undefined;
+    const name = areKeys ? maskName(exact) : exact;
+    const id = tableId(channel, name);
+    const table = state.get(id) ?? { channel, name, keys, isLock, areKeys, rows: [] };
+    state.set(id, table);
+    for (const row of rows) table.rows.push(areKeys ? keyRow(exact, row) : row);
+  }
+  return state;
+}
+
+/** The fields of a hash are in no particular order, and one may have the name of the key's column. */
+function keyRow(key: string, row: DataRow): DataRow {
+  const fields = Object.entries(row).map(
+    ([name, value]) => [name === keyColumn ? `(${name})` : name, value] as const,
+  );
+  return { [keyColumn]: key, ...Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1))) };
+}
+
+/** The rows that are in all of these states. */
+export function commonRows([first = new Map(), ...others]: readonly DataState[]): DataState {
+  const shared = (id: string, rows: readonly DataRow[]): readonly DataRow[] =>
+    others.reduce((rest, other) => without(rest, without(rest, other.get(id)?.rows ?? [])), rows);
+  return new Map(
+    [...(first as DataState)].map(([id, table]) => [
+      id,
+      { ...table, rows: shared(id, table.rows) },
+    ]),
+  );
+}
+
+export function changesOf(
+  state: DataState,
+  initial: DataState,
+  encoder: CellEncoder,
+): readonly TableChange[] {
+  return [...new Map([...initial, ...state])].flatMap(([id, table]) => {
+    const [before = [], after = []] = [initial.get(id)?.rows, state.get(id)?.rows];
+    const encode = (row: DataRow): readonly EncodedRow[] => {
+      if (table.areKeys !== true) return encodeRow(row, encoder);
+      const { [keyColumn]: key = null, ...fields } = row;
+      return encodeRow(fields, encoder, key);
+    };
+    const [added = [], removed = []] = [without(after, before), without(before, after)].map(
+      (rows) => rows.flatMap(encode),
+    );
+    if (added.length + removed.length === 0) return [];
+    const { channel, name, keys, isLock } = table;
+    return {
+      channel,
+      name,
+      keys,
+      isLock,
+      added: without(added, removed),
+      removed: without(removed, added),
+    };
+  });
+}
