@@ -5,8 +5,6 @@ import { waiterCount } from '../../../domain/lock/diagnosis.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
-const destroysData = /(?:^|; ?)(?:truncate|drop (?:table|schema|database))\b/i;
-
 export function formatRecognized({
   detail,
   preview,
@@ -130,19 +128,15 @@ function onceWords(others: number): string {
 }
 
 /** A blocker can be all that stands between a queued statement and the data. */
-export function noDataLoss({ detail: { chain = [], notes } }: GuardInput): Guard | undefined {
-  const isRoot = !notes.some(({ code }) => code === 'holder-blocked');
-  const queued = chain.slice(1).find(({ statement = '' }) => destroysData.test(statement));
+export function noDataLoss({ detail: { notes } }: GuardInput): Guard | undefined {
   const risks = [
     ...(notes.some(({ code }) => code === 'backup-blocks')
       ? ['the session seems to be a backup, which would be lost']
       : []),
-    ...(isRoot && queued !== undefined
-      ? [`session ${queued.session} would then run ${queued.statement?.slice(0, 120) ?? ''}`]
-      : []),
+    ...notes.filter(({ code }) => code === 'waiter-may-lose-data').map(({ text }) => text),
   ];
   if (risks.length === 0) return undefined;
-  const remedy = 'to cancel a waiting statement instead, end its session: blocker:ID';
+  const remedy = 'end the waiting session, unless its statement is meant to run';
   return { name: 'no-data-loss', level: 'soft', state: 'refused', text: risks.join('; '), remedy };
 }
 

@@ -43,7 +43,7 @@ export function unnamedRoots(graph: WaitGraph, named: readonly SessionLock[]): r
 }
 
 /**
- * Undefined unless the session blocks others or has an open transaction. Waiters with a lock
+ * Undefined unless the session blocks others, waits or has an open transaction. Waiters with a lock
  * timeout come and go, so their absence does not end the hold.
  */
 export function blockerLock(graph: WaitGraph, id: string): SessionLock | undefined {
@@ -51,7 +51,7 @@ export function blockerLock(graph: WaitGraph, id: string): SessionLock | undefin
   const session = id === preparedId ? preparedTransaction : graph.sessions.get(id);
   if (session === undefined) return undefined;
   const { condition = 'FALSE', transaction } = 'id' in session ? session : {};
-  if (blocked.length === 0 && transaction === undefined) return undefined;
+  if (blocked.length === 0 && transaction === undefined && !graph.waits.has(id)) return undefined;
   const base = { name: blockerName(id), shared: false, condition };
   const waiting = blocked.flatMap((link): SessionClaim[] => {
     const waiter = graph.sessions.get(link.session);
@@ -109,6 +109,7 @@ export function withChain(lock: LockSnapshot, graph: WaitGraph): LockSnapshot {
       isStuck ? warning('blocker', migrationTitle(lock) + blockingText(chain, own)) : undefined,
       others.length > 0 ? holderBlocksNote(lock, chain, others) : undefined,
       backupNote(chain, isStuck),
+      dataLossNote(graph, id),
     ],
   );
 }
@@ -133,6 +134,26 @@ function backupNote(chain: readonly ChainLink[], isStuck: boolean): LockNote | u
       : `; to let the sessions behind it continue, end the statement that waits for the backup: fencepost release ${blockerName(queued.session)} --end-session`;
   const text = `the holder seems to be a backup, and blocks ${amount(chain.length - 1, 'session')}${advice}`;
   return { code: 'backup-blocks', severity: isStuck ? 'warn' : 'info', text };
+}
+
+/** The server runs a waiting statement even if its client was killed. */
+function dataLossNote(graph: WaitGraph, id: string): LockNote | undefined {
+  const risky = graph
+    .tree(id)
+    .filter(({ session, depth }) => depth > 0 && mayLoseData(graph, session));
+  // The last in the queue comes first, because ending an earlier one could let it run.
+  const last = risky.at(-1);
+  if (last === undefined) return undefined;
+  const statement = last.statement?.slice(0, 120) ?? 'a statement that this account cannot see';
+  const others = risky.length > 1 ? ` (and ${amount(risky.length - 1, 'other session')})` : '';
+  const text = `session ${last.session}${others} waits to run ${statement}, which may lose data, and can run even if its client has stopped; to cancel it: fencepost release ${blockerName(last.session)} --end-session`;
+  return { code: 'waiter-may-lose-data', severity: 'info', text };
+}
+
+function mayLoseData({ sessions, waits }: WaitGraph, id: string): boolean {
+  const { losesNothing, isExecuting } = sessions.get(id) ?? {};
+  // A hidden statement that waits for a session lock is taken to be the request for it.
+  return !(isExecuting === undefined ? waits.get(id)?.name !== undefined : losesNothing);
 }
 
 function migrationTitle({ notes, recognition }: LockSnapshot): string {
@@ -171,13 +192,15 @@ function withBlockedHolder(
   const path = graph.pathTo(id);
   const root = path[0]?.session ?? id;
   const hasRoot = root !== id && !graph.isInCycle(root);
+  // Ending the root would run the statement that the operator wants to cancel.
+  const offersRoot = hasRoot && !isBackup(path) && !(isBlocker && mayLoseData(graph, id));
   return withNotes(
     {
       ...lock,
       chain: isBlocker && !hasRoot ? graph.tree(id) : path,
-      ...(hasRoot && !isBackup(path) && { blockedBy: blockerName(root) }),
+      ...(offersRoot && { blockedBy: blockerName(root) }),
     },
-    [blockedNote(lock, graph, id, root)],
+    [blockedNote(lock, graph, id, root), dataLossNote(graph, id)],
   );
 }
 

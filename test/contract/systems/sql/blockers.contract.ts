@@ -6,7 +6,7 @@ import { Triage } from '../../../../src/inspect/triage/triage.ts';
 import { relay } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { objections } from '../../inspect/release/dialogue-plan.ts';
+import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
 import { operatorOf, sessionGuards } from './command-line.ts';
 import {
   inspect,
@@ -132,6 +132,27 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
       expect(await backend.release(seen, ending, forever)).toMatchObject({ outcome: 'released' });
       expect([await truncated.done, await read.done]).toEqual([false, true]);
       await dump.query('COMMIT');
+    });
+
+    test('objects to letting a column be dropped, and offers to end the waiter', async () => {
+      await database.query('CREATE TABLE notes (id int, note text)');
+      const [root, alter] = [await database.session(), await database.session()];
+      await root.query('BEGIN; SELECT * FROM notes');
+      const altered = await block(
+        alter,
+        "ALTER TABLE notes ADD COLUMN a varchar(9) DEFAULT 'x', DROP COLUMN note",
+      );
+      const backend = await database.backend();
+      const { refusedBy } = await dialoguePlan(backend, `blocker:${root.id}`, { endSession: true });
+      expect(refusedBy).toMatchObject([
+        { name: 'no-data-loss', text: containing(`release blocker:${alter.id} --end-session`) },
+      ]);
+      const seen = await inspect(backend, `blocker:${alter.id}`);
+      expect(seen.blockedBy).toBeUndefined();
+      expect(await backend.release(seen, ending, forever)).toMatchObject({ outcome: 'released' });
+      expect(await altered.done).toBe(false);
+      await root.query('COMMIT');
+      expect((await database.query('SELECT note FROM notes')).rows).toEqual([]);
     });
 
     if (withCommands)

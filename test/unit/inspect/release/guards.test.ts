@@ -157,14 +157,7 @@ const refusals: readonly (readonly [string, Guard['level'], Guard['state'], Inpu
     'no-data-loss',
     'soft',
     'refused',
-    {
-      detail: {
-        chain: [
-          { session: stringToText('7'), depth: 0 },
-          { session: stringToText('8'), depth: 1, statement: stringToText('DROP TABLE orders') },
-        ],
-      },
-    },
+    { detail: { notes: [{ code: 'waiter-may-lose-data', severity: 'info', text: 'session 8' }] } },
   ],
   ['not-many', 'soft', 'refused', { recentReleases: 5 }],
   ['not-again', 'soft', 'refused', { lastReleaseAgoMs: 599_000 }],

@@ -1,8 +1,9 @@
 /** What sessions are doing, from the process list. Other users' sessions require PROCESS. */
 import { formatDuration } from '../../../../domain/duration.ts';
 import { known, partial, type Known } from '../../../../domain/known.ts';
+import { losesNothing } from '../../backend/data-loss.ts';
 import type { Activity, Reader, DatabaseSession } from '../../backend/dialect.ts';
-import { normalizeStatement } from '../../statement.ts';
+import { normalizeStatement, withExecutableComments } from '../../statement.ts';
 import { readPrivileges } from './grants.ts';
 import { isMariaDb } from './version.ts';
 
@@ -28,6 +29,7 @@ export async function readProcessList(
       statement: query && firstWords(query),
     },
     isExecuting: query !== null,
+    losesNothing: query !== null && losesNothing(query, withExecutableComments(query, 'mysql')),
     idleMs: command === 'Sleep' ? Number(ms) : undefined,
   }));
 }

@@ -1,6 +1,7 @@
 /** What sessions are doing, from pg_stat_activity under the alias `a`. */
 import { formatDuration } from '../../../../domain/duration.ts';
 import { known, partial, type Known } from '../../../../domain/known.ts';
+import { losesNothing } from '../../backend/data-loss.ts';
 import type { Activity, DatabaseInfo, Reader, DatabaseSession } from '../../backend/dialect.ts';
 import type { Row } from '../../client/connection.ts';
 import { normalizeStatement } from '../../statement.ts';
@@ -37,6 +38,7 @@ export function toSession(id: string, columns: Row): DatabaseSession {
     transactionMs,
   ] = columns;
   const isExecuting = state === null ? undefined : /^(?:active|fastpath)/.test(state);
+  const statement = query && normalizeStatement(query);
   return {
     id,
     incarnation,
@@ -45,9 +47,10 @@ export function toSession(id: string, columns: Row): DatabaseSession {
       user,
       application,
       state: state && `${state} for ${formatDuration(Number(stateMs))}`,
-      statement: query && normalizeStatement(query),
+      statement,
     },
     isExecuting,
+    losesNothing: isExecuting === true && losesNothing(query ?? '', statement ?? ''),
     idleMs: isExecuting === false ? Number(stateMs) : undefined,
     transactionAgeMs: transactionMs === null ? undefined : Number(transactionMs),
   };
