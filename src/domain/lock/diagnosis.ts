@@ -37,7 +37,7 @@ const causes: readonly StuckCause[] = [
     action: 'release',
     advice: 'If the session is not making progress, end it. An open transaction is rolled back.',
   },
-  { code: 'no-session', action: 'show', advice: 'Its coordinator knows whether it must commit.' },
+  { code: 'no-session', action: 'show', advice: 'Commit or roll back its transaction.' },
   { code: 'holder-blocked', action: 'show', advice: 'End the session that blocks the holder.' },
   { code: 'holder-blocks', action: 'show', advice: 'Stop the migration, and run it again.' },
   { code: 'schema-changing', action: 'show', advice: 'Let the migration finish.' },
