@@ -13,7 +13,7 @@ import { blockerConvention } from '../conventions/built-in.ts';
 import type { SqlContext } from './context.ts';
 import { preparedId, preparedTransaction, type SessionClaim, type Wait } from './dialect.ts';
 import { recognitionOf } from './row-snapshot.ts';
-import { describeSession, type SessionLock } from './session-snapshot.ts';
+import { describeSession, ownerOf, type SessionLock } from './session-snapshot.ts';
 import { longIdleMs, longWaitMs, WaitGraph } from './wait-graph.ts';
 
 const diagnosisDelayMs = 400;
@@ -38,8 +38,13 @@ export async function readWaitGraph(context: SqlContext, id?: string): Promise<W
 
 /** The roots, except those whose waiters are all in the queues of the named locks. */
 export function unnamedRoots(graph: WaitGraph, named: readonly SessionLock[]): readonly string[] {
-  const names = new Set<string | undefined>(named.map(({ ref }) => ref.name));
-  return graph.roots().filter((id) => graph.waitsOn(id).some(({ name }) => !names.has(name)));
+  const byName = new Map<string | undefined, SessionLock>(
+    named.map((lock) => [lock.ref.name, lock]),
+  );
+  const isNamed = (id: string, { name, table }: Wait): boolean =>
+    byName.has(name) ||
+    byName.get(table)?.claims.some((claim) => claim.granted && ownerOf(claim) === id) === true;
+  return graph.roots().filter((id) => graph.waitsOn(id).some((wait) => !isNamed(id, wait)));
 }
 
 /**
@@ -92,7 +97,7 @@ export function withChain(lock: LockSnapshot, graph: WaitGraph): LockSnapshot {
   const chain = graph.tree(id);
   const { idleMs } = graph.sessions.get(id) ?? {};
   const waits = graph.waitsOn(id);
-  const own = waits.filter(({ name }) => isBlocker || name === lock.ref.name);
+  const own = waits.filter(({ name, table }) => isBlocker || (name ?? table) === lock.ref.name);
   // A prepared transaction has its own note, because no session can be ended.
   const isStuck =
     own.length > 0 && isLong(own[0], idleMs) && !isElection(lock) && id !== preparedId;

@@ -1,14 +1,13 @@
 /** What one listing or inspection works with. */
 import { groupBy } from '../../../domain/group-by.ts';
 import { known } from '../../../domain/known.ts';
-import type { LockRef, ServerView } from '../../../domain/lock/lock.ts';
+import type { ServerView } from '../../../domain/lock/lock.ts';
 import type { SqlConnection } from '../client/connection.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
 import type { Claims, DatabaseInfo, Dialect, Reader } from './dialect.ts';
-import { recognitionOf, tableRecognition, type Origin } from './row-snapshot.ts';
-import { isClaimed, rowFilters } from './row-statements.ts';
+import { recognitionOf, type Origin } from './row-snapshot.ts';
 import type { SessionLock } from './session-snapshot.ts';
-import type { Catalogue, LeaseTable } from './tables.ts';
+import type { Catalogue } from './tables.ts';
 
 export interface SqlContext extends Reader, Origin {
   readonly dialect: Dialect;
@@ -53,29 +52,4 @@ export function sessionLocks(
       isMigration: tool !== undefined,
     };
   });
-}
-
-/** The lock of a migration table, if an open transaction holds its row. */
-export async function uncommittedLock(
-  context: SqlContext,
-  table: LeaseTable,
-): Promise<SessionLock | undefined> {
-  if (table.description.migration !== true) return undefined;
-  const ref: LockRef = { name: table.name };
-  const claims = await context.dialect.sessions.readUncommitted(context, {
-    ...ref,
-    sql: table.sql,
-    isHeld: isClaimed(table),
-    isLock: ['TRUE', ...rowFilters(table)].join(' AND '),
-  });
-  const holder = claims.find(({ granted }) => granted)?.session;
-  if (holder === undefined) return undefined;
-  const waitersGap = 'id' in holder ? undefined : { reason: holder.reason, remedy: holder.remedy };
-  return {
-    ref,
-    recognition: tableRecognition(table),
-    claims,
-    waitersGap,
-    isMigration: true,
-  };
 }

@@ -31,6 +31,8 @@ export interface Syntax {
   now(column: SqlColumn, offsetMs: number | undefined): string;
   msBetween(from: string, to: string): string;
   readonly epochMs: string;
+  /** A number that changes with the text. */
+  checksum(text: string): string;
 }
 
 export interface DatabaseInfo {
@@ -83,6 +85,8 @@ export interface Wait {
   readonly awaited: string;
   /** Set if it waits for a session lock. */
   readonly name?: string | undefined;
+  /** Set if it waits for a row. It has its schema, unless that is the default. */
+  readonly table?: string | undefined;
   readonly waitedMs: number | undefined;
   /** The sessions that hold the lock, or are ahead in its queue. Empty if they are unknown. */
   readonly blockers: readonly string[];
@@ -102,7 +106,7 @@ export const preparedTransaction = {
   label: 'prepared transaction',
   reason: 'a prepared transaction holds the lock, and has no session',
   remedy:
-    "on PostgreSQL, find it in pg_prepared_xacts, then run COMMIT PREPARED or ROLLBACK PREPARED; on MySQL, XA RECOVER CONVERT XID (MariaDB: XA RECOVER FORMAT='SQL') prints the ID for XA COMMIT or XA ROLLBACK",
+    "its coordinator knows whether it must commit; on PostgreSQL, find it in pg_prepared_xacts, then run COMMIT PREPARED or ROLLBACK PREPARED; on MySQL, XA RECOVER CONVERT XID (MariaDB: XA RECOVER FORMAT='SQL') prints the ID for XA COMMIT or XA ROLLBACK",
 };
 
 /** A client session of the current database. */

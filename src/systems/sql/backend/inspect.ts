@@ -12,13 +12,14 @@ import { withNamedHolder } from '../../../locks/named-holder.ts';
 import { orUnknown } from '../client/connection.ts';
 import { blockerConvention, sessionLockId } from '../conventions/built-in.ts';
 import { blockerIdIn, blockerLock, namingBlocker, readWaitGraph, withChain } from './blockers.ts';
-import { sessionLocks, uncommittedLock, type SqlContext } from './context.ts';
+import { sessionLocks, type SqlContext } from './context.ts';
 import type { Claims, Gap, DatabaseSession } from './dialect.ts';
 import { migrationEvidence } from './migration-activity.ts';
 import { migrationSnapshot, rowSnapshot } from './row-snapshot.ts';
 import { isNameOf, migrationRows, rowsNamed } from './rows.ts';
 import { describeSession, sessionSnapshot, type SessionLock } from './session-snapshot.ts';
 import { everyTable, type LeaseTable } from './tables.ts';
+import { uncommittedLock } from './uncommitted.ts';
 import type { WaitGraph } from './wait-graph.ts';
 
 const sessionsKey = stringToText('(sessions)');
@@ -151,7 +152,7 @@ async function inspectMigration(
   const uncommitted = await uncommittedLock(context, table);
   if (uncommitted !== undefined) {
     const all = await context.dialect.sessions.read(context);
-    return sessionDetail(context, uncommitted, { all, graph: await readWaitGraph(context) }, ref);
+    return sessionDetail(context, uncommitted.lock, { all, graph: uncommitted.graph }, ref);
   }
   const lock = migrationSnapshot(table, await migrationRows(context, table), context);
   if (lock === undefined) return undefined;

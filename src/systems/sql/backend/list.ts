@@ -1,10 +1,11 @@
 /** Lists the session locks, and then each lease table. */
 import { globMatcher, isWholeName } from '../../../domain/glob.ts';
+import { valueOf } from '../../../domain/known.ts';
 import { markMaybeData, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import { sleep } from '../../../domain/waiting.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
-import { Rejected } from '../client/connection.ts';
+import { orUnknown, Rejected } from '../client/connection.ts';
 import { blockerConvention, sessionLockId } from '../conventions/built-in.ts';
 import {
   blockerLock,
@@ -14,12 +15,13 @@ import {
   unnamedRoots,
   withChain,
 } from './blockers.ts';
-import { sessionLocks, uncommittedLock, type SqlContext } from './context.ts';
+import { sessionLocks, type SqlContext } from './context.ts';
 import type { Claims, Gap } from './dialect.ts';
 import { migrationSnapshot, rowSnapshot } from './row-snapshot.ts';
 import { migrationRows, rowPages } from './rows.ts';
 import { sessionSnapshot, type SessionLock } from './session-snapshot.ts';
 import { everyTable, type LeaseTable } from './tables.ts';
+import { uncommittedLock } from './uncommitted.ts';
 import type { WaitGraph } from './wait-graph.ts';
 
 const maxPageRows = 1000;
@@ -97,9 +99,27 @@ async function sessionPage(
   if (claims.locksGap !== undefined) addGap(tally, claims.locksGap);
   tally.hints = [...(claims.hints ?? [])];
   const named = sessionLocks(context, claims);
-  return [...(readsBlockers ? blockersOf(graph, named, tally) : []), ...named].map((lock) =>
+  const migrations = await awaitedMigrations(context, graph, isWanted);
+  const blockers = readsBlockers ? blockersOf(graph, [...named, ...migrations], tally) : [];
+  return [...blockers, ...named].map((lock) =>
     withChain(sessionSnapshot(lock, context, graph), graph),
   );
+}
+
+/** These are listed with their tables, and so their holders are not also listed as blockers. */
+async function awaitedMigrations(
+  context: SqlContext,
+  { waits }: WaitGraph,
+  isWanted: (id: string) => boolean,
+): Promise<readonly SessionLock[]> {
+  const awaited = new Set([...waits.values()].map(({ table }) => table));
+  const locks: SessionLock[] = [];
+  for (const table of context.catalogue.tables) {
+    if (!awaited.has(table.name) || !isWanted(table.convention.id)) continue;
+    const { lock } = valueOf(await orUnknown(uncommittedLock(context, table))) ?? {};
+    if (lock !== undefined) locks.push(lock);
+  }
+  return locks;
 }
 
 function blockersOf(
@@ -134,8 +154,8 @@ async function* tablePages(
 ): Pages {
   const uncommitted = await uncommittedLock(context, table);
   if (uncommitted !== undefined) {
-    const graph = await readWaitGraph(context);
-    yield [withChain(sessionSnapshot(uncommitted, context, graph), graph)];
+    const { lock, graph } = uncommitted;
+    yield [withChain(sessionSnapshot(lock, context, graph), graph)];
     return;
   }
   if (table.description.migration === true) {

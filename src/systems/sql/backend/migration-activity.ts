@@ -8,7 +8,7 @@ import type { Activity } from './dialect.ts';
 import { describeSession } from './session-snapshot.ts';
 
 const maxNamedSessions = 5;
-const schemaChange =
+export const schemaChange =
   /(?:^|; ?)(?:create|alter|drop|rename|truncate|reindex) (?!(?:global |local )?temp(?:orary)? )/i;
 
 export async function migrationEvidence(

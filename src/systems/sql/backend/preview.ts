@@ -34,9 +34,25 @@ export function previewRelease(
       ...sessionPreview(seen, grant, how),
       warnings: [sessionWarning, ...base.warnings],
     };
-  return table === undefined
-    ? base
-    : { ...base, ...rowPreview(seen, grant, table), possible: rowAbility(table, how) };
+  if (table === undefined) return base;
+  const { refusal, warning } = table.recovery[grant.row.outcome ?? -1] ?? {};
+  if (refusal !== undefined) return { ...base, possible: { can: false, reason: refusal } };
+  return {
+    ...base,
+    ...rowPreview(seen, grant, table),
+    warnings: [warning ?? [], base.warnings, ignoredWarning(table)].flat(),
+    possible: rowAbility(table, how),
+  };
+}
+
+function ignoredWarning({ ignored, description }: LeaseTable): readonly string[] {
+  if (ignored.length === 0 || description.queue === true) return [];
+  const names = stringToText(ignored.map(({ sql }) => sql).join(', '));
+  return [
+    deletesRow(description)
+      ? `the convention ignores ${names}, which the release deletes with the row`
+      : `the convention ignores ${names}; if the application locks with such a column, the lock stays held`,
+  ];
 }
 
 const sessionWarning =
@@ -118,7 +134,7 @@ function rowPreview(
       {
         record,
         condition: stringToText(['it is still held', ...compared].join(' and ')),
-        ...(!deletesRow(table.description) && { writes: stringToText(assignments(table)) }),
+        ...(!deletesRow(table.description) && { writes: stringToText(assignments(table, row)) }),
       },
     ],
     atomicity: 'one conditional statement',

@@ -121,7 +121,7 @@ export async function endSession(
   try {
     const allowed = await sessions.mayEnd(context, session);
     if (allowed.result === 'denied') return refusedRelease(allowed.reason, allowed.remedy);
-    const changed = await changedTransaction(context, seen, reread);
+    const changed = await changedTransaction(context, seen, grant, reread);
     if (changed !== undefined) return changed;
     if (!(await sessions.end(context, session, condition, generation)))
       return unmatched(seen, await reread());
@@ -155,9 +155,11 @@ export async function endSession(
 async function changedTransaction(
   { dialect, signal }: SqlContext,
   seen: LockSnapshot,
+  { condition }: SessionGrant,
   reread: () => Promise<LockSnapshot | undefined>,
 ): Promise<ReleaseResult | undefined> {
-  if (seen.recognition.convention !== blockerConvention.id) return undefined;
+  if (seen.recognition.convention !== blockerConvention.id && condition !== 'TRUE')
+    return undefined;
   await sleep(dialect.waitsCacheMs, signal);
   const now = await reread();
   return now?.identity?.expect === seen.identity?.expect ? undefined : unmatched(seen, now);

@@ -199,10 +199,12 @@ function endedNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
 
 function heldNotes(table: LeaseTable): readonly LockNote[] {
   const { owner } = table.columns;
+  const { unless, migration } = table.description;
+  if (unless !== undefined) return [{ code: 'no-owner', severity: 'warn', text: unless.note }];
   if (table.description.isFailureFlag === true)
     return [{ code: 'failed-migration', severity: 'warn', text: table.convention.forbidden ?? '' }];
   const notes: LockNote[] = [];
-  if (table.description.migration === true) {
+  if (migration === true) {
     notes.push({
       code: 'migration-lock',
       severity: 'warn',
@@ -214,6 +216,10 @@ function heldNotes(table: LeaseTable): readonly LockNote[] {
       (owner ?? renewalColumn(table)) === undefined
         ? "the lock's row stores no owner or time, so a release cannot check that the holder is unchanged"
         : 'the row has no fencing token or acquire time, so a new acquisition by the same owner looks like a renewal';
+    notes.push({ code: 'weak-owner', severity: 'warn', text });
+  } else if (migration === true && owner === undefined) {
+    const text =
+      "the lock's row stores no owner, so nothing shows whether its migration is still running";
     notes.push({ code: 'weak-owner', severity: 'warn', text });
   }
   return notes;

@@ -20,6 +20,8 @@ export interface LeaseRow {
   readonly acquiredMs: number | undefined;
   /** Set if the lease is a duration after the heartbeat or the acquisition. */
   readonly leaseMs?: number | undefined;
+  /** The index of the outcome in the table's `recovery`, if it has any. */
+  readonly outcome?: number | undefined;
 }
 
 const grantRoles = ['owner', 'acquired', 'fence', 'version'] as const;
@@ -95,7 +97,10 @@ export function isClaimed({ columns, syntax, description }: LeaseTable): string 
   const { held, owner, expiry = columns.acquired } = columns;
   if (description['row-is-lock'] === true) return 'TRUE';
   if (held !== undefined && description.values !== undefined)
-    return `${syntax.text(held)} = ${syntax.literal(description.values.held)}`;
+    return `${syntax.text(held)} IN (${[description.values.held]
+      .flat()
+      .map((one) => syntax.literal(one))
+      .join(', ')})`;
   if (held !== undefined) return isTrue(held);
   return owner === undefined
     ? `${expiry?.sql ?? 'NULL'} IS NOT NULL`
@@ -103,8 +108,8 @@ export function isClaimed({ columns, syntax, description }: LeaseTable): string 
 }
 
 /** The conditions that make a row a lock. Every read and every write has them. */
-export function rowFilters({ filters, syntax }: LeaseTable): readonly string[] {
-  return filters.map(([column, filter]) => {
+export function rowFilters({ filters, isOrphan, syntax }: LeaseTable): readonly string[] {
+  const conditions = filters.map(([column, filter]) => {
     if (filter === null) return `${column.sql} IS NULL`;
     if (typeof filter === 'boolean') return `${filter ? '' : 'NOT '}(${isTrue(column)})`;
     if (!('prefix' in filter))
@@ -112,6 +117,7 @@ export function rowFilters({ filters, syntax }: LeaseTable): readonly string[] {
     const start = `LEFT(${syntax.text(column)}, CHAR_LENGTH(${syntax.literal(filter.prefix)}))`;
     return syntax.equals({ ...column, kind: 'text', sql: start }, filter.prefix);
   });
+  return isOrphan === undefined ? conditions : [...conditions, isOrphan];
 }
 
 export function hasKey({ keys, syntax }: LeaseTable, key: readonly string[]): string {
@@ -135,6 +141,11 @@ export function isAfter(table: LeaseTable, key: readonly string[] | undefined): 
   return `${named} AND (${keys.map(({ sql }) => sql).join(', ')}) > (${values.join(', ')}) AND (${alternatives.join(' OR ')})`;
 }
 
+function outcomeIndex({ recovery }: LeaseTable): string {
+  const cases = recovery.map(({ when }, index) => `WHEN ${when} THEN ${index}`);
+  return cases.length === 0 ? 'NULL' : `CASE ${cases.join(' ')} END`;
+}
+
 export function selectRows(table: LeaseTable, condition: string, limit: number): string {
   const { syntax, columns, keys } = table;
   const text = (column: SqlColumn | undefined): string =>
@@ -146,6 +157,7 @@ export function selectRows(table: LeaseTable, condition: string, limit: number):
     msFromNow(table, renewalColumn(table)),
     msFromNow(table, columns.acquired),
     leaseMs(table),
+    outcomeIndex(table),
     ...keys.map(text),
   ];
   // The alias makes ORDER BY use the indexed column, and not its text of the same name.
@@ -157,7 +169,7 @@ export function parseRow(row: Row): LeaseRow {
   const [claimed, owner = null, acquired = null, fence = null, version = null, renewal = null] =
     row;
   return {
-    key: row.slice(9).map(String),
+    key: row.slice(10).map(String),
     claimed: claimed !== null,
     owner,
     acquired,
@@ -167,6 +179,7 @@ export function parseRow(row: Row): LeaseRow {
     renewalMs: row[6] === null ? undefined : Math.round(Number(row[6])),
     acquiredMs: row[7] === null ? undefined : Math.round(Number(row[7])),
     leaseMs: row[8] === null ? undefined : Math.round(Number(row[8])),
+    outcome: row[9] === null ? undefined : Number(row[9]),
   };
 }
 
@@ -193,7 +206,14 @@ function justPast(table: LeaseTable, column: SqlColumn): string {
 }
 
 /** The SET list of a release. */
-export function assignments(table: LeaseTable): string {
+export function assignments(table: LeaseTable, row: LeaseRow): string {
+  const recovered = table.recovery[row.outcome ?? -1]?.set.map(
+    ([column, value]) => `${column.sql} = ${value.replace('{now}', now(table, column))}`,
+  );
+  return recovered?.join(', ') ?? clearingAssignments(table);
+}
+
+function clearingAssignments(table: LeaseTable): string {
   const clears = table.description.release !== 'expire';
   const cleared = ({ nullable, kind }: SqlColumn): string | undefined => {
     if (!clears) return undefined;
@@ -213,7 +233,7 @@ export function assignments(table: LeaseTable): string {
     ['heartbeat', (column) => (table.owners === undefined ? cleared(column) : undefined)],
     ['expiry', (column) => justPast(table, column)],
     ['fence', raised],
-    ['version', (column) => (table.description.keepsVersion === true ? undefined : raised(column))],
+    ['version', raised],
   ];
   return values
     .flatMap(([role, valueFor]) => {
@@ -236,6 +256,7 @@ function hasGrant(table: LeaseTable, row: LeaseRow): string {
     hasKey(table, row.key),
     isClaimed(table),
     ...rowFilters(table),
+    ...(row.outcome === undefined ? [] : [`${outcomeIndex(table)} = ${row.outcome}`]),
     ...comparedColumns(table, row).map(([column, value]) =>
       value === null ? `${column.sql} IS NULL` : syntax.equals(column, value),
     ),
@@ -270,6 +291,6 @@ export function backdateStatement(table: LeaseTable, row: LeaseRow, byMs: number
 export function releaseStatement(table: LeaseTable, row: LeaseRow): string {
   const action = deletesRow(table.description)
     ? `DELETE FROM ${table.sql}`
-    : `UPDATE ${table.sql} t SET ${assignments(table)}`;
+    : `UPDATE ${table.sql} t SET ${assignments(table, row)}`;
   return `${action} WHERE ${hasGrant(table, row)}`;
 }

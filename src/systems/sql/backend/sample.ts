@@ -1,7 +1,8 @@
-/** Observes a lease row. Any change of its expiry or heartbeat by the same grant is a renewal. */
+/** Observes a lease row. A change of its expiry, its heartbeat or an ignored column is a renewal. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
+import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { sleep } from '../../../domain/waiting.ts';
 import {
@@ -14,7 +15,10 @@ import {
 import type { SqlContext } from './context.ts';
 import { GrantIdentity, type RowGrant } from './grant.ts';
 import { rereadRow } from './release.ts';
+import { hasKey, renewalColumn, rowFilters } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
+
+export const noLease = noSample('not-applicable', 'this lock has no lease to renew');
 
 export async function sampleRow(
   context: SqlContext,
@@ -26,13 +30,19 @@ export async function sampleRow(
   forMs: number | 'auto',
   onProgress?: (elapsedMs: number, totalMs: number) => void,
 ): Promise<RenewalSample> {
+  const hasLease = renewalColumn(table) !== undefined;
+  if (!hasLease && table.ignored.length === 0) return noLease;
   let { renewal } = grant.row;
+  let checksum = await readChecksum(context, table, grant);
   const read = async (): Promise<LeaseReading> => {
     const now = await rereadRow(context, table, grant);
     const current = now && GrantIdentity.of(now);
-    const previous = renewal;
+    const previous = { renewal, checksum };
     if (current !== undefined && 'row' in current) renewal = current.row.renewal;
-    return { ...compare(seen, now), rewritten: renewal !== previous };
+    checksum = await readChecksum(context, table, grant);
+    const reading = compare(seen, now);
+    const hasChanged = reading.end === undefined && checksum !== previous.checksum;
+    return { ...reading, rewritten: renewal !== previous.renewal || hasChanged };
   };
   const source: LeaseSource = {
     inspected: { maxTtlMs: 0, epoch: undefined },
@@ -46,9 +56,24 @@ export async function sampleRow(
     pause: (ms) => sleep(ms, context.signal),
   };
   const sample = await sampleTtl(source, forMs, onProgress);
+  if (sample.outcome === 'not-renewed' && !hasLease) return noLease;
   return sample.outcome === 'not-renewed' && seen.lease.kind !== 'ttl'
     ? { ...sample, note: `the row did not change in ${formatDuration(sample.windowMs)}` }
     : sample;
+}
+
+/** Of the ignored columns, whose values never leave the server. */
+async function readChecksum(
+  { connection, signal }: SqlContext,
+  table: LeaseTable,
+  { row }: RowGrant,
+): Promise<string | null | undefined> {
+  const { ignored, syntax } = table;
+  if (ignored.length === 0) return undefined;
+  const texts = ignored.map((column) => syntax.text(column)).join(', ');
+  const condition = [hasKey(table, row.key), ...rowFilters(table)].join(' AND ');
+  const statement = `SELECT ${syntax.checksum(`CONCAT_WS('|', ${texts})`)} FROM ${table.sql} t WHERE ${condition} ORDER BY 1 LIMIT 1`;
+  return (await connection.readRow(statement, signal))[0];
 }
 
 function compare(seen: LockSnapshot, now: LockSnapshot | undefined): LeaseReading {

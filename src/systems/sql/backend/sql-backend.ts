@@ -2,7 +2,6 @@
 import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
-import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
 import type {
   Preflight,
@@ -39,8 +38,7 @@ import { inspectLock } from './inspect.ts';
 import { listPages } from './list.ts';
 import { noHold, previewRelease } from './preview.ts';
 import { endSession, preflightRow, releaseRow } from './release.ts';
-import { renewalColumn } from './row-statements.ts';
-import { sampleRow } from './sample.ts';
+import { noLease, sampleRow } from './sample.ts';
 import { everyTable, findTables, type Catalogue, type LeaseTable } from './tables.ts';
 
 /** How long `watch` takes to notice a new lease table. */
@@ -192,14 +190,7 @@ export class SqlBackend implements Backend {
     onProgress?: (elapsedMs: number, totalMs: number) => void,
   ): Promise<RenewalSample> {
     const [grant, table] = [GrantIdentity.of(seen), this.#tableOf(seen)];
-    if (
-      grant === undefined ||
-      'session' in grant ||
-      table === undefined ||
-      renewalColumn(table) === undefined
-    ) {
-      return noSample('not-applicable', 'this lock has no lease to renew');
-    }
+    if (grant === undefined || 'session' in grant || table === undefined) return noLease;
     return sampleRow(await this.#contextOfRead(signal), { seen, table, grant }, forMs, onProgress);
   }
 

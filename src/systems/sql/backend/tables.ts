@@ -14,6 +14,7 @@ import {
   type TableDescription,
 } from '../conventions/lease-table.ts';
 import type { SqlColumn, Dialect, Gap, Reader, Syntax } from './dialect.ts';
+import { bindRecovery, type RecoveryOutcome } from './recovery.ts';
 import { asUndescribed, lockLikePattern } from './undescribed-tables.ts';
 
 export interface LeaseTable {
@@ -30,6 +31,11 @@ export interface LeaseTable {
   readonly columns: Readonly<Partial<Record<ColumnRole, SqlColumn>>>;
   /** The conditions of `where`. */
   readonly filters: readonly (readonly [SqlColumn, ColumnFilter])[];
+  /** The condition of `unless`. */
+  readonly isOrphan: string | undefined;
+  readonly recovery: readonly RecoveryOutcome[];
+  /** The columns to which a user's convention gives no meaning. */
+  readonly ignored: readonly SqlColumn[];
   /** Where the heartbeats are, if each owner has one for all its rows. */
   readonly owners: OwnerTable | undefined;
   /** Why this may be application data. Undefined for a library's usual table, or a described one. */
@@ -57,6 +63,7 @@ interface CatalogueTable {
   readonly sql: string;
   readonly columns: Map<string, SqlColumn>;
   readonly owners?: OwnerTable;
+  readonly isOrphan?: string;
 }
 
 export async function findTables(
@@ -87,9 +94,7 @@ export async function findTables(
     .filter(({ sql }) => !described.has(sql))
     .flatMap(
       (table) =>
-        asUndescribed(dialect.system, displayName(table, defaultSchema), [
-          ...table.columns.keys(),
-        ]) ?? [],
+        asUndescribed(dialect.system, displayName(table, defaultSchema), table.columns) ?? [],
     );
   return { ...bound, undescribed };
 }
@@ -98,13 +103,16 @@ function displayName({ schema, name }: CatalogueTable, defaultSchema: string): s
   return schema === defaultSchema ? name : `${schema}.${name}`;
 }
 
-/** One column of each table of a convention. */
+/** One column of each table of a convention. The longest name is the least likely to be common. */
 function distinctiveColumns({ columns, owners, where = {} }: TableDescription): readonly string[] {
-  const { lease, held, expiry, heartbeat, owner, acquired } = columns;
+  const own = [...columnRoles.flatMap((role) => columns[role] ?? []), ...Object.keys(where)];
   const names = owners
-    ? [owner, heartbeat]
-    : [lease ?? held ?? expiry ?? heartbeat ?? owner ?? acquired ?? Object.keys(where)[0]];
-  return names.flatMap((name) => name?.toLowerCase() ?? []);
+    ? [columns.owner, columns.heartbeat]
+    : own.toSorted((a, b) => b.length - a.length).slice(0, 1);
+  // Nearly every table of a Rails application has these.
+  return names
+    .flatMap((name) => name?.toLowerCase() ?? [])
+    .filter((name) => !/^(?:id|updated_at)$/.test(name));
 }
 
 function bindConventions(
@@ -116,6 +124,8 @@ function bindConventions(
     gaps,
   }: { readonly syntax: Syntax; readonly defaultSchema: string; readonly gaps: Gap[] },
 ): Omit<Catalogue, 'undescribed'> {
+  // Only a complete catalogue shows that a table does not exist.
+  const isComplete = gaps.length === 0;
   const taken = new Set<CatalogueTable>();
   const [tables, lookalikes]: [LeaseTable[], LeaseTable[]] = [[], []];
   for (const convention of conventions.all) {
@@ -123,7 +133,7 @@ function bindConventions(
     if (description === undefined) continue;
     const isCustom = conventions.custom.includes(convention);
     const named = candidates.filter(nameMatcher(description));
-    if (isCustom && named.length === 0)
+    if (isCustom && named.length === 0 && isComplete)
       gaps.push({
         reason: stringToText(
           `table ${description.table.join(' or ')} does not exist, or lacks the columns that the convention "${id}" requires`,
@@ -134,17 +144,22 @@ function bindConventions(
     // Several filters can each select their own rows of one table.
     const sharesTable = isCustom && description.where !== undefined;
     for (const candidate of named.filter((one) => sharesTable || !taken.has(one))) {
-      const table = withOwners(candidate, description, candidates);
+      const table = withOtherTable(candidate, description, candidates);
       const problem = misfit(table, convention);
       if (problem === undefined) {
         taken.add(candidate);
         const { doubt, isLookalike } = rate(table, convention);
         const bound = bind(table, description, defaultSchema);
+        const described = columnNames(convention);
+        const ignored = [...table.columns].filter(
+          ([name]) => isCustom && !described.includes(name),
+        );
         (isLookalike ? lookalikes : tables).push({
           convention,
           description,
           syntax,
           doubt,
+          ignored: ignored.map(([, column]) => column),
           ...bound,
         });
       } else if (isCustom)
@@ -157,21 +172,34 @@ function bindConventions(
   return { tables, lookalikes, gaps };
 }
 
-/** Adds the columns of the owners' table, as subqueries of a statement in which the table is `t`. */
-function withOwners(
+/** One schema may have several sets of tables, each with its own prefix. */
+function siblingOf(
   table: CatalogueTable,
-  { owners, columns }: TableDescription,
+  glob: string,
   candidates: readonly CatalogueTable[],
-): CatalogueTable {
-  if (owners === undefined) return table;
-  const matches = globMatcher([owners.table]);
+): CatalogueTable | undefined {
+  const matches = globMatcher([glob]);
   const named = candidates.filter(
     ({ schema, name }) => schema === table.schema && matches(stringToText(name)),
   );
-  // One schema may have several sets of tables, each with its own prefix.
   const prefix = (one: CatalogueTable): string =>
-    one.name.slice(0, Math.max(0, one.name.length - owners.table.replace('*', '').length));
-  const other = named.find((one) => table.name.startsWith(prefix(one))) ?? named[0];
+    one.name.slice(0, Math.max(0, one.name.length - glob.replace('*', '').length));
+  return named.find((one) => table.name.startsWith(prefix(one))) ?? named[0];
+}
+
+/** Adds what `owners` or `unless` reads, as subqueries of a statement in which the table is `t`. */
+function withOtherTable(
+  table: CatalogueTable,
+  { owners, unless, columns }: TableDescription,
+  candidates: readonly CatalogueTable[],
+): CatalogueTable {
+  if (unless !== undefined) {
+    const { sql } = siblingOf(table, unless.table, candidates) ?? {};
+    const isOrphan = sql && `NOT EXISTS (SELECT 1 FROM ${sql} o WHERE ${unless.matches})`;
+    return { ...table, isOrphan: isOrphan ?? 'FALSE' };
+  }
+  if (owners === undefined) return table;
+  const other = siblingOf(table, owners.table, candidates);
   const find = (one: CatalogueTable | undefined, name = ''): SqlColumn | undefined =>
     one?.columns.get(name.toLowerCase());
   const [own, owner, heartbeat] = [
@@ -300,7 +328,7 @@ function bind(
   table: CatalogueTable,
   description: TableDescription,
   defaultSchema: string,
-): Omit<LeaseTable, 'convention' | 'description' | 'syntax' | 'doubt'> {
+): Omit<LeaseTable, 'convention' | 'description' | 'syntax' | 'doubt' | 'ignored'> {
   const qualified = `${table.schema}.${table.name}`;
   const name = stringToText(displayName(table, defaultSchema));
   const isPrimary = [name, qualified].some(
@@ -310,6 +338,8 @@ function bind(
   return {
     sql: table.sql,
     owners: table.owners,
+    isOrphan: table.isOrphan,
+    recovery: bindRecovery(description.recovery ?? [], table.columns),
     name,
     filters: Object.entries(description.where ?? {}).flatMap(([name, filter]) => {
       const column = find(name);

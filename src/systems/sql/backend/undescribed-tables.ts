@@ -3,6 +3,7 @@ import { stringToText } from '../../../domain/text.ts';
 import type { UndescribedTable } from '../../../domain/lock/undescribed-table.ts';
 import { hasLockWord, namesAccount } from '../../../locks/conventions/lock-names.ts';
 import { guessRoles } from '../conventions/column-roles.ts';
+import type { SqlColumn } from './dialect.ts';
 
 /** A regular expression for both databases. Tables with such a name or column are examined. */
 export const lockLikePattern = 'lock|mutex|semaphore|lease|leader|claim|reserved|picked|worker';
@@ -10,15 +11,22 @@ export const lockLikePattern = 'lock|mutex|semaphore|lease|leader|claim|reserved
 const claimColumn = /^(?:is_?)?(?:lock|leas|claim|reserved|picked|worker)/;
 const nameColumns = [/^(?:lock_?)?(?:name|key)$|^resource/, /^(?:lock_?)?id$/, /name$|key$/];
 
-/** @param columns in lower case, in the order of the table */
+const migrationWord = /migrat|schema|change_?log|upgrade|evolution/i;
+const counterColumn = /version|revision|counter|^rvn$/;
+/** The other tables of known libraries hold no lock that can get stuck. */
+const libraryTable = /(?:^|\.)(?:river|oban|good_job|solid_queue|kysely)_/;
+
+/** @param types by their names in lower case, in the order of the table */
 export function asUndescribed(
   system: string,
   table: string,
-  columns: readonly string[],
+  types: ReadonlyMap<string, SqlColumn>,
 ): UndescribedTable | undefined {
+  const columns = [...types.keys()];
   const name = stringToText(table);
   // Quartz only locks the rows of its table with SELECT FOR UPDATE, which shows as a blocker.
-  if (namesAccount(name) || columns.includes('sched_name')) return undefined;
+  if (namesAccount(name) || columns.includes('sched_name') || libraryTable.test(table))
+    return undefined;
   const roles = guessRoles([...columns.filter((one) => claimColumn.test(one)), ...columns]);
   const claims = [...roles.values()].filter((one) => claimColumn.test(one));
   // Words such as "lease" count only if the columns agree.
@@ -30,7 +38,7 @@ export function asUndescribed(
   );
   // The values of a status column are not known without reading rows.
   const usable = [...roles].filter(([, column]) => !column.startsWith('stat'));
-  const marksRows = usable.some(([role]) => ['owner', 'held', 'expiry'].includes(role));
+  const ignored = columns.filter((one) => one !== key && !usable.some(([, used]) => used === one));
   const quote = (text: string): string =>
     /^[a-z_][\w.]*$/i.test(text) ? text : JSON.stringify(text);
   const list = [['name', key], ...usable].map(([role, column = '']) => `${role}: ${quote(column)}`);
@@ -45,8 +53,27 @@ export function asUndescribed(
     `system: ${system}`,
     `table: ${quote(table)}`,
     `columns: { ${list.join(', ')} }`,
-    ...(isLockTable && !marksRows ? ['row-is-lock: true'] : []),
-    'never-release: this description has not been checked',
+    ...(isLockTable && !marksFreeRows(new Map(usable), ignored, types)
+      ? ['row-is-lock: true']
+      : []),
+    ...(isLockTable && migrationWord.test(table.replace(/.*\./, '')) ? ['migration: true'] : []),
+    `never-release: ${JSON.stringify(uncheckedReason(ignored))}`,
   ];
   return { table: name, convention: stringToText(`{ ${entry.join(', ')} }`) };
+}
+
+/** An empty owner does not show a free row if the owner is required, or if a counter may be the lock. */
+function marksFreeRows(
+  roles: ReadonlyMap<string, string>,
+  ignored: readonly string[],
+  types: ReadonlyMap<string, SqlColumn>,
+): boolean {
+  if (roles.has('held') || roles.has('expiry')) return true;
+  const isOptional = types.get(roles.get('owner') ?? '')?.nullable === true;
+  return isOptional && !ignored.some((one) => counterColumn.test(one));
+}
+
+function uncheckedReason(ignored: readonly string[]): string {
+  const names = ignored.slice(0, 8).join(', ') + (ignored.length > 8 ? ', …' : '');
+  return `this description has not been checked${names === '' ? '' : `, and it ignores ${names}`}`;
 }

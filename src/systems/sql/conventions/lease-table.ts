@@ -18,6 +18,19 @@ export type ColumnRole = (typeof columnRoles)[number];
 /** Selects rows by one column: its value, one of several, the start of its text, or NULL. */
 export type ColumnFilter = readonly string[] | { readonly prefix: string } | boolean | null;
 
+/**
+ * One outcome of a library's own recovery. In its SQL, `{name}` is a column and `{now}` the current
+ * time. A condition or assignment is left out if this version of the table lacks one of its columns.
+ */
+export interface Recovery {
+  /** Without it, the outcome applies to every remaining row. */
+  readonly when?: string;
+  readonly set?: Readonly<Record<string, string>>;
+  readonly warning?: string;
+  /** Why one statement cannot do what the library does, and what to do instead. */
+  readonly refusal?: string;
+}
+
 export interface TableDescription {
   readonly name: string;
   readonly title?: string | undefined;
@@ -31,7 +44,8 @@ export interface TableDescription {
   /** A row is held for as long as it exists, and a release deletes it. */
   readonly 'row-is-lock'?: boolean | undefined;
   /** For a status column as `held`: its value while the row is held, and after a release. */
-  readonly values?: { readonly held: string; readonly free: string } | undefined;
+  readonly values?:
+    { readonly held: string | readonly string[]; readonly free: string } | undefined;
   /** How long a grant lasts after its heartbeat or its start, in ms. `columns.lease` is added to it. */
   readonly lease?: number | undefined;
   /** The unit of a numeric `columns.lease`. Default: seconds. */
@@ -53,9 +67,11 @@ export interface TableDescription {
   readonly usual?: { readonly names: readonly string[]; readonly otherColumns?: readonly string[] };
   /** The rows are jobs. Those that are waiting or done are not listed, and none is ever deleted. */
   readonly queue?: boolean | undefined;
-  /** `columns.version` counts attempts, so a release must not raise it. */
-  readonly keepsVersion?: boolean;
-  /** A row is no lock, but a record of a failed migration. `never-release` explains it. */
+  /** What a release writes instead of clearing the row. The first outcome that applies is used. */
+  readonly recovery?: readonly Recovery[];
+  /** A row `t` is listed only if no row `o` of this other table matches it. `note` explains that. */
+  readonly unless?: { readonly table: string; readonly matches: string; readonly note: string };
+  /** A row is no lock, but a mark that a failure left. `never-release` or `unless` explains it. */
   readonly isFailureFlag?: boolean;
   /** A migration table may have further rows. */
   readonly allowsExtraRows?: boolean;

@@ -1,5 +1,6 @@
 /** Data is not a lock, a live holder is protected, and "free" requires evidence. */
 import { hostname } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { isOtherRecord } from '../../../../src/domain/lock/lock.ts';
 import { executeRelease } from '../../../../src/inspect/release/execute.ts';
@@ -214,6 +215,32 @@ export function describeEvidence(server: TestDatabase) {
       expect(await inspect(backend, name)).toMatchObject({ state: 'free' });
     });
 
+    test('a row lock that another migration waits for is listed once, with its session', async () => {
+      const [holder, waiter] = [await database.session(), await database.session()];
+      const backend = await database.backend();
+      const lockRow = `BEGIN; SELECT id FROM ${name} WHERE id = 1000 FOR UPDATE`;
+      await holder.query(lockRow);
+      const proceeds = waiter.query(`${lockRow}; COMMIT`);
+      const locks = await until('the waiter is listed', async () => {
+        // InnoDB refreshes its tables only after 100 ms without a read.
+        await delay(isMysql ? 120 : 0);
+        const all = (await listAll(backend)).locks;
+        return all.every(({ chain }) => chain?.length === 2) && all;
+      });
+      expect(locks).toMatchObject([
+        {
+          ref: { name },
+          holders: { value: [{ owner: holder.id }] },
+          notes: [{ code: 'migration-lock' }],
+          chain: [{ session: holder.id }, { session: waiter.id, waitsFor: `a row of ${name}` }],
+        },
+      ]);
+      expect(
+        await backend.release(await inspect(backend, name), { ...how, endSession: true }, forever),
+      ).toMatchObject({ outcome: 'released' });
+      await proceeds;
+    });
+
     test('a Knex table with two free rows is not free', async () => {
       await database.query(`CREATE TABLE knex_migrations_lock (${isMysql ? '`index`' : 'index'} int, is_locked int);
         INSERT INTO knex_migrations_lock VALUES (1, 0), (2, 0)`);
@@ -233,6 +260,13 @@ export function describeEvidence(server: TestDatabase) {
         `/* change set 7 */ CREATE TABLE slow AS SELECT 1 AS n FROM (SELECT ${sleep}) s`,
       );
       expect(await objections(backend, name)).toEqual(['owner-connection', 'no-migration']);
+      // MariaDB cannot report the columns of the new table until the statement ends.
+      const entry = `table: ${name}, columns: { name: id, held: locked }, migration: true`;
+      const { locks, tally } = await listAll(await database.backend(entry), name);
+      expect(locks).toMatchObject([{ recognition: { convention: 'jobs' } }]);
+      expect(tally.outOfReach).toEqual(
+        isMysql ? [expect.stringMatching(/^table slow .* locked by session \d+/)] : undefined,
+      );
       const options = { ...how, operator: { user: 'u', host: 'h' }, verifyMs: 0, notifyMs: 0 };
       // A release that got as far as this log would fail differently.
       const { result } = await executeRelease(

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { causeOf, diagnose } from '../../../../src/domain/lock/diagnosis.ts';
+import { causeOf, diagnose, isOverdue } from '../../../../src/domain/lock/diagnosis.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { objections } from '../../inspect/release/dialogue-plan.ts';
@@ -81,6 +81,68 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
       expect(await objections(backend, 'delayed_jobs:4')).toEqual([]);
     });
 
+    if (!isMysql)
+      test("a release gives each job the outcome of its library's recovery", async () => {
+        await database.query(`CREATE TYPE job_state AS ENUM ('active', 'retry', 'failed');
+          CREATE TABLE job (name text, id int, state job_state, started_on timestamptz, expire_seconds int, retry_count int, retry_limit int, dead_letter text);
+          INSERT INTO job SELECT 'q', n, 'active', now(), 900, 1, l, d FROM (VALUES (1, 2, 'dead'), (2, 1, NULL), (3, 1, 'dead'), (4, 2, NULL)) v (n, l, d)`);
+        const backend = await database.backend();
+        const outcomes = [];
+        for (const id of [1, 2, 3, 4]) {
+          const seen = await inspect(backend, `job:q/${id}`);
+          if (id === 4) await database.query('UPDATE job SET retry_limit = 1 WHERE id = 4');
+          outcomes.push((await backend.release(seen, how, forever)).outcome);
+        }
+        expect(outcomes).toEqual(['released', 'released', 'refused', 'refused']);
+        expect(
+          await rowsOf(
+            'SELECT state, retry_count FROM job WHERE started_on IS NOT NULL ORDER BY id',
+          ),
+        ).toEqual(['retry', 'failed', 'active', 'active'].map((state) => [state, 1]));
+      });
+
+    test('a Quartz trigger is stuck if it is blocked and no node runs its job', async () => {
+      const names =
+        'sched_name text, trigger_group text, trigger_name text, job_group text, job_name text';
+      await database.query(`CREATE TABLE qrtz_triggers (${names}, trigger_state text, prev_fire_time bigint);
+        CREATE TABLE qrtz_fired_triggers (${names}, instance_name text);
+        INSERT INTO qrtz_triggers VALUES ('s', 'g', 'a', 'g', 'lost', 'BLOCKED', 1), ('s', 'g', 'b', 'g', 'running', 'BLOCKED', 1),
+          ('s', 'g', 'c', 'g', 'next', 'ACQUIRED', 1), ('s', 'g', 'd', 'g', 'lost', 'PAUSED_BLOCKED', 1), ('s', 'g', 'e', 'g', 'idle', 'WAITING', 1);
+        INSERT INTO qrtz_fired_triggers VALUES ('s', 'g', 'x', 'g', 'running', 'node'), ('s', 'g', 'c', NULL, NULL, 'node')`);
+      const backend = await database.backend();
+      const { locks } = await listAll(backend, 'qrtz*');
+      expect(locks).toMatchObject(
+        ['a', 'd'].map((one) => ({
+          ref: { name: `qrtz_triggers:s/g/${one}` },
+          notes: [{ code: 'no-owner' }],
+        })),
+      );
+      for (const lock of locks) await backend.release(lock, how, forever);
+      expect(
+        (await rowsOf('SELECT trigger_state FROM qrtz_triggers ORDER BY trigger_name')).flat(),
+      ).toEqual(['WAITING', 'BLOCKED', 'ACQUIRED', 'PAUSED', 'WAITING']);
+    });
+
+    test('the jobs of Solid Queue and GoodJob are judged by the heartbeat of their process, and never released', async () => {
+      await database.query(`CREATE TABLE solid_queue_processes (id int, last_heartbeat_at ${time});
+        CREATE TABLE solid_queue_claimed_executions (id int, job_id int, process_id int, created_at ${time});
+        CREATE TABLE good_job_processes (id int, updated_at ${time}, lock_type int);
+        CREATE TABLE good_jobs (id int, locked_by_id int, locked_at ${time}, updated_at ${time}, finished_at ${time});
+        INSERT INTO solid_queue_processes VALUES (1, ${ago(0)}), (2, ${ago(600)});
+        INSERT INTO good_job_processes SELECT id, last_heartbeat_at, 0 FROM solid_queue_processes;
+        INSERT INTO solid_queue_claimed_executions SELECT n, n, n, ${ago(900)} FROM (SELECT 1 n UNION SELECT 2 UNION SELECT 3) s;
+        INSERT INTO good_jobs SELECT id, id, created_at, created_at, NULL FROM solid_queue_claimed_executions`);
+      const backend = await database.backend();
+      for (const table of ['solid_queue_claimed_executions', 'good_jobs']) {
+        const { locks, tally } = await listAll(backend, `${table}:*`);
+        expect(locks.map(isOverdue)).toEqual([false, true, true]);
+        expect(tally.undescribedTables).toEqual([]);
+        expect(
+          await backend.release(await inspect(backend, `${table}:2`), how, forever),
+        ).toMatchObject({ outcome: 'refused' });
+      }
+    });
+
     test('a filter selects the rows that are listed and released', async () => {
       await database.query(`CREATE TABLE settings (name varchar(40) PRIMARY KEY, value text, kind int);
         INSERT INTO settings VALUES ('lock_a', 'w', 1), ('lock_b', 'w', 1), ('lockXc', 'w', 1), ('theme', 'dark', 2)`);
@@ -146,6 +208,40 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
       await database.query(`CREATE TABLE lock_keys (key_id varchar(64) PRIMARY KEY, key_token text, key_expiration int);
         INSERT INTO lock_keys VALUES ('${hash}', 'token', 2100000000)`);
       expect(await (await database.backend()).locate?.(parseText('abc'), forever)).toContain(hash);
+    });
+  });
+
+  describe('a guessed convention', () => {
+    const database = useOwnDatabase(server, 'guessed');
+    /** Without the key that the manual says to remove. */
+    async function guessed(table: string) {
+      const { tally } = await listAll(await database.backend());
+      const { convention = '' } = tally.undescribedTables?.find((one) => one.table === table) ?? {};
+      const [, entry, reason] = /(table: .*), never-release: (.*) }/.exec(convention) ?? [];
+      return { reason, backend: await database.backend(entry) };
+    }
+
+    test.each(['migrations_lock', 'schema_lock'])('%s is a migration lock', async (table) => {
+      await database.query(`CREATE TABLE ${table} (lock_key varchar(191) PRIMARY KEY, locked boolean, acquired_at ${time}, released_at ${time});
+        INSERT INTO ${table} VALUES ('km01', TRUE, ${ago(1)}, NULL)`);
+      const { backend } = await guessed(table);
+      expect(causeOf(await inspect(backend, table)).code).toBe('migration-lock');
+      expect(await objections(backend, table)).toContain('owner-distinct');
+    });
+
+    test('names the columns that it ignores, and a row that changes has a live holder', async () => {
+      await database.query(`CREATE TABLE locks (name varchar(255) PRIMARY KEY, record_version_number bigint, data ${isMysql ? 'blob' : 'bytea'}, owner varchar(255));
+        INSERT INTO locks VALUES ('report', 1, NULL, 'a')`);
+      const { reason, backend } = await guessed('locks');
+      expect(reason).toContain('record_version_number, data');
+      const seen = await inspect(backend, 'report');
+      const renew = () =>
+        void database.query('UPDATE locks SET record_version_number = record_version_number + 1');
+      expect(await backend.sample(seen, 'auto', forever, renew)).toMatchObject({
+        outcome: 'renewed',
+      });
+      expect(await backend.release(seen, how, forever)).toMatchObject({ outcome: 'released' });
+      expect((await database.query('SELECT * FROM locks')).rows).toEqual([]);
     });
   });
 

@@ -1,13 +1,13 @@
-import { partial, valueOf } from '../../../../domain/known.ts';
+import { valueOf } from '../../../../domain/known.ts';
 import type { OpenBackend } from '../../../../locks/backend.ts';
 import type { Dialect } from '../../backend/dialect.ts';
 import { SqlBackend } from '../../backend/sql-backend.ts';
 import { orUnknown } from '../../client/connection.ts';
 import { driver } from '../client/driver.ts';
 import { activityRemedy, readActivity } from './activity.ts';
-import { readPrivileges } from './grants.ts';
+import { readColumns } from './columns.ts';
 import { namedLocks } from './named-locks.ts';
-import { syntax, systemSchemas } from './syntax.ts';
+import { syntax } from './syntax.ts';
 import { readWaits } from './waits.ts';
 
 export const dialect: Dialect = {
@@ -43,29 +43,7 @@ export const dialect: Dialect = {
       clockMs: Number(clockMs),
     };
   },
-  async readColumns(reader, names, pattern) {
-    const { connection, database, signal } = reader;
-    const schemas = database.name === '' ? `NOT IN ${systemSchemas}` : '= DATABASE()';
-    const columns = await orUnknown(
-      connection.read(
-        `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, IS_NULLABLE FROM information_schema.COLUMNS
-        JOIN (SELECT DISTINCT TABLE_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA ${schemas} 
-          AND (LOWER(COLUMN_NAME) IN (${names}) OR LOWER(CONCAT(TABLE_NAME, ' ', COLUMN_NAME)) REGEXP '${pattern}')) t USING (TABLE_NAME)
-        WHERE TABLE_SCHEMA ${schemas} ORDER BY 1, 2, ORDINAL_POSITION`,
-        signal,
-      ),
-    );
-    if (
-      columns.kind !== 'known' ||
-      (await readPrivileges(reader))('database', 'SELECT', 'REFERENCES')
-    )
-      return columns;
-    return partial(
-      columns.value,
-      'lease tables may be hidden from this account',
-      'name the database in the URL, and grant SELECT on DATABASE.*',
-    );
-  },
+  readColumns,
 };
 
 export const openMysqlBackend: OpenBackend<SqlBackend> = (target, options) =>

@@ -71,7 +71,7 @@ function blockersOf(mode: string, others: readonly Request[]): readonly Request[
   return queued.length === 0 && granted.length === 1 && writes.includes(mode) ? granted : queued;
 }
 
-export type Conflict = Pick<Wait, 'awaited' | 'name' | 'blockers'>;
+export type Conflict = Pick<Wait, 'awaited' | 'name' | 'table' | 'blockers'>;
 
 /** By waiter. */
 export function metadataConflicts(rows: readonly Row[]): ReadonlyMap<string, Conflict> {

@@ -30,5 +30,6 @@ export const syntax: Syntax = {
   now: (_column, offsetMs) =>
     offsetMs === undefined ? 'NOW(6)' : `(UTC_TIMESTAMP(6)${plusInterval(offsetMs)})`,
   msBetween: (from, to) => `(TIMESTAMPDIFF(MICROSECOND, ${from}, ${to}) / 1000)`,
+  checksum: (text) => `CRC32(${text})`,
   epochMs: "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) / 1000)",
 };

@@ -93,8 +93,10 @@ async function rowConflicts(
 ): Promise<Conflicts> {
   const source =
     isMariaDb(database) || database.version.startsWith('MySQL 5.')
-      ? 'requested_lock_id, blocking_trx_id FROM information_schema.INNODB_LOCK_WAITS'
-      : 'REQUESTING_ENGINE_LOCK_ID, BLOCKING_ENGINE_TRANSACTION_ID FROM performance_schema.data_lock_waits';
+      ? `requested_lock_id, blocking_trx_id, REPLACE(lock_table, '\`', '') FROM information_schema.INNODB_LOCK_WAITS
+          LEFT JOIN information_schema.INNODB_LOCKS ON lock_id = requested_lock_id`
+      : `REQUESTING_ENGINE_LOCK_ID, BLOCKING_ENGINE_TRANSACTION_ID, CONCAT(OBJECT_SCHEMA, '.', OBJECT_NAME) FROM performance_schema.data_lock_waits w
+          LEFT JOIN performance_schema.data_locks l ON l.ENGINE_LOCK_ID = w.REQUESTING_ENGINE_LOCK_ID AND l.ENGINE = w.ENGINE`;
   const edges = await orUnknown(connection.read(`SELECT ${source} LIMIT ${maxRows * 5}`, signal));
   if (edges.kind === 'unknown') {
     const gap = { reason: edges.reason, remedy: 'grant SELECT on performance_schema.*' };
@@ -102,16 +104,21 @@ async function rowConflicts(
   }
   const holders = holdersById(transactions);
   const blockers = new Map(transactions.map((one) => [one.requestedLock, new Set<string>()]));
-  for (const [lock = null, transaction] of edges.value) {
+  const tables = new Map<string | null, string>();
+  const ownSchema = `${database.name}.`;
+  for (const [lock = null, transaction, table = null] of edges.value) {
+    if (table !== null)
+      tables.set(lock, table.slice(table.startsWith(ownSchema) ? ownSchema.length : 0));
     const holder = holders.get(transaction);
     if (holder !== undefined) blockers.get(lock)?.add(holder);
   }
   return {
     byWaiter: new Map(
-      transactions.map(({ sessionId, requestedLock }) => [
-        sessionId,
-        { awaited: 'a row lock', blockers: [...(blockers.get(requestedLock) ?? [])] },
-      ]),
+      transactions.map(({ sessionId, requestedLock }) => {
+        const table = tables.get(requestedLock);
+        const awaited = table === undefined ? 'a row lock' : `a row of ${table}`;
+        return [sessionId, { awaited, table, blockers: [...(blockers.get(requestedLock) ?? [])] }];
+      }),
     ),
   };
 }

@@ -37,6 +37,7 @@ const syntax: Syntax = {
   // Unlike a subtraction of timestamps, this accepts `infinity`.
   msBetween: (from, to) =>
     `round((date_part('epoch', ${to}) - (SELECT date_part('epoch', ${from}))) * 1000)`,
+  checksum: (text) => `hashtext(${text})`,
   epochMs: "(date_part('epoch', now()) * 1000)",
 };
 

@@ -48,6 +48,7 @@ export async function readWaits(
       sessionId: id,
       awaited: describeLock(String(type), table, key),
       name: key ?? undefined,
+      table: isRowWait(String(type)) ? table?.replaceAll('"', '') : undefined,
       waitedMs: ms === null ? undefined : Number(ms),
       blockers: String(pids)
         .split(',')
@@ -57,10 +58,14 @@ export async function readWaits(
   return { sessions, waits };
 }
 
+function isRowWait(type: string): boolean {
+  return type === 'tuple' || type === 'transactionid';
+}
+
 function describeLock(type: string, table: string | null, key: string | null): string {
   if (key !== null) return `advisory lock ${key}`;
   if (type === 'virtualxid' || (type === 'transactionid' && table === null))
     return 'the end of a transaction';
   if (table === null) return `a lock of type ${type}`;
-  return type === 'tuple' || type === 'transactionid' ? `a row of ${table}` : `table ${table}`;
+  return isRowWait(type) ? `a row of ${table}` : `table ${table}`;
 }
