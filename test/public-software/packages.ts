@@ -71,6 +71,7 @@ export async function installRelease(
   { registry, name }: Pick<NonNullable<Reproduction['releases']>, 'registry' | 'name'>,
   version: string,
   parent: string,
+  python = '/usr/bin/python3',
 ) {
   const folder = join(parent, `${name}-${version}`);
   if (registry === 'npm') {
@@ -78,7 +79,7 @@ export async function installRelease(
     return { PACKAGES: folder };
   }
   const pip = ['-m', 'pip', 'install', '--target', folder];
-  await download('/usr/bin/python3', [...pip, `${name}==${version}`]);
+  await download(python, [...pip, `${name}==${version}`]);
   return { PYTHONPATH: folder };
 }
 

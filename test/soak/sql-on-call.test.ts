@@ -1,5 +1,5 @@
-/** Real libraries whose worker was killed or stopped: after our release, the next worker proceeds. */
-import { execFileSync, spawn } from 'node:child_process';
+/** Blocking sessions of real programs, and the slow SQL contracts on MariaDB. */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,35 +10,13 @@ import { connect, useDatabase } from '../contract/systems/sql/database.ts';
 import { describeJobTables } from '../contract/systems/sql/job-tables.contract.ts';
 import { lightJvmOptions } from '../helpers/maven.ts';
 import { until } from '../helpers/until.ts';
-import { installRelease, pathOf } from '../public-software/packages.ts';
+import { startDriver } from '../public-software/drivers.ts';
+import { pathOf } from '../public-software/packages.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'fencepost-jobs-'));
 afterAll(() => {
   rmSync(scratch, { recursive: true, force: true });
 });
-
-/** A driver prints `inside` when it has the job, and `idle` when it found none. With FIRST, it creates the job. */
-function start([file = '', ...args]: readonly string[], env: Record<string, string | undefined>) {
-  const child = spawn(file, args, { cwd: pathOf('job-tables'), env: { ...process.env, ...env } });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  let output = '';
-  child.on('error', (error) => (output += error.message));
-  for (const stream of [child.stdout, child.stderr])
-    stream.on('data', (text: Buffer) => (output += text.toString()));
-  const hasPrinted = (word: string) => output.split('\n').includes(word);
-  const prints = (word: string) =>
-    until(`it prints ${word}`, () => hasPrinted(word), 90_000).catch((cause: unknown) => {
-      throw new Error(output, { cause });
-    });
-  return { child, hasPrinted, prints };
-}
-
-/** @param spec registry, name and version; empty for a Debian package */
-async function installed(spec: string) {
-  const [registry, name, version = ''] = spec.split(' ');
-  if (name === undefined) return {};
-  return installRelease({ registry: registry === 'npm' ? 'npm' : 'PyPI', name }, version, scratch);
-}
 
 describe('PostgreSQL', () => {
   const server = useDatabase('postgres');
@@ -60,7 +38,7 @@ describe('PostgreSQL', () => {
     const schema = 'org/quartz/impl/jdbcjobstore/tables_postgres.sql';
     await admin.query(execFileSync('unzip', ['-p', jars[0] ?? '', schema], { encoding: 'utf8' }));
     const node = (name: string, FIRST?: string) =>
-      start(['java', ...lightJvmOptions, ...classpath, 'QuartzNode'], {
+      startDriver(['java', ...lightJvmOptions, ...classpath, 'QuartzNode'], {
         JDBC_URL: `jdbc:${url.replace('postgres://postgres@', 'postgresql://')}?ApplicationName=${name}`,
         FIRST,
       });
@@ -98,42 +76,6 @@ describe('PostgreSQL', () => {
     });
     const naming = [expect.stringContaining(`blocker:${idle.id}`)];
     expect({ holes, hints }).toEqual({ holes: naming, hints: naming });
-  });
-
-  test.each([
-    ['delayed-job', ['ruby', 'delayed-job.rb'], '', []],
-    ['symfony-lock', ['php', 'symfony-lock.php'], '', []],
-    ['laravel-queue', ['php', 'laravel-queue.php'], '', []],
-    ['pg-boss-10', ['node', 'pg-boss.cjs'], 'npm pg-boss 10.4.2', []],
-    ['pg-boss', ['node', 'pg-boss.cjs'], 'npm pg-boss 12.35.0', []],
-    ['graphile-worker', ['node', 'graphile-worker.cjs'], 'npm graphile-worker 0.16.6', []],
-    [
-      'procrastinate',
-      ['/usr/bin/python3', 'procrastinate_worker.py'],
-      'PyPI procrastinate 3.10.0',
-      ['expires-soon'],
-    ],
-  ])('the next worker of %s proceeds', async (convention, command, packages, guards) => {
-    const url = await newDatabase();
-    const env = { ...(await installed(packages)), DATABASE_URL: url };
-    const first = start(command, { ...env, FIRST: '1' });
-    await first.prints('inside');
-    first.child.kill('SIGKILL');
-    const next = start(command, env);
-    await next.prints('idle');
-    const operator = operatorOf(url);
-    const { locks, summary } = await operator.ls();
-    expect(locks).toContainEqual(
-      expect.objectContaining({
-        recognition: expect.objectContaining({ convention, confidence: 'high' }) as object,
-      }),
-    );
-    expect([summary.holes, summary.undescribedTables]).toEqual([[], undefined]);
-    for (const lock of locks) {
-      expect(next.hasPrinted('inside')).toBe(false);
-      await operator.release(lock, ['owner-connection', 'no-renewal', ...guards]);
-    }
-    await next.prints('inside');
   });
 });
 

@@ -7,7 +7,7 @@ ActiveRecord::Base.establish_connection(ENV['DATABASE_URL'])
 Work = Struct.new(:order) do
   def perform
     puts 'inside'
-    sleep
+    $stdin.read
   end
 end
 
@@ -20,7 +20,7 @@ if ENV['FIRST']
 end
 worker = Delayed::Worker.new
 loop do
-  worker.work_off
+  break if worker.work_off.sum > 0
   puts 'idle'
   sleep 0.2
 end

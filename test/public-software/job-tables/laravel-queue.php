@@ -14,9 +14,10 @@ if (getenv('FIRST')) {
     (new CreateJobsTable())->up();
     $queue->pushRaw('{}');
 }
-while ($queue->pop() === null) {
+while (($job = $queue->pop()) === null) {
     echo "idle\n";
     usleep(200000);
 }
 echo "inside\n";
-sleep(600);
+fgets(STDIN);
+$job->delete();

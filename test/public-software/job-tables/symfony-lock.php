@@ -10,4 +10,5 @@ while (!$lock->acquire()) {
     usleep(200000);
 }
 echo "inside\n";
-sleep(600);
+fgets(STDIN);
+$lock->release();

@@ -18,9 +18,13 @@ export interface Session {
   readonly query: (
     statement: string,
     ...values: string[]
-  ) => Promise<{ rows: unknown[][]; count: number }>;
+  ) => Promise<{ rows: unknown[][]; count: number; columns?: readonly string[] | undefined }>;
   readonly close: () => Promise<void>;
 }
+
+/** Several statements in one query have no common columns. */
+const namesOf = (fields?: readonly ({ name: string } | undefined)[]) =>
+  fields?.map((field) => field?.name ?? '');
 
 export async function connect(url: string, application = 'app'): Promise<Session> {
   if (url.startsWith('mysql')) {
@@ -34,9 +38,9 @@ export async function connect(url: string, application = 'app'): Promise<Session
     return {
       id: String(client.threadId),
       async query(statement, ...values) {
-        const [result] = await client.query(statement, values);
+        const [result, fields] = await client.query(statement, values);
         return Array.isArray(result)
-          ? { rows: result as unknown[][], count: result.length }
+          ? { rows: result as unknown[][], count: result.length, columns: namesOf(fields) }
           : { rows: [], count: result.affectedRows };
       },
       close() {
@@ -53,12 +57,12 @@ export async function connect(url: string, application = 'app'): Promise<Session
   }).on('error', () => undefined);
   const query: Session['query'] = async (statement, ...values) => {
     let number = 0;
-    const { rows, rowCount } = await client.query({
+    const { rows, rowCount, fields } = await client.query({
       text: statement.replaceAll('?', () => `$${++number}`),
       values,
       rowMode: 'array',
     });
-    return { rows, count: rowCount ?? 0 };
+    return { rows, count: rowCount ?? 0, columns: namesOf(fields) };
   };
   const sockets: pg.PoolClient[] = [];
   client.on('connect', (socket) => sockets.push(socket));
