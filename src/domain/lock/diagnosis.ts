@@ -42,6 +42,7 @@ const causes: readonly StuckCause[] = [
   { code: 'holder-blocks', action: 'show', advice: 'Stop the migration, and run it again.' },
   { code: 'schema-changing', action: 'show', advice: 'Let the migration finish.' },
   { code: 'failed-migration', action: 'show', advice: 'fencepost never clears this flag.' },
+  { code: 'missing-row', action: 'show', advice: 'Repair the table.' },
   { code: 'extra-rows', action: 'show', advice: 'Repair the table.' },
   {
     code: 'migration-lock',
