@@ -152,6 +152,13 @@ export const sqlLibraries: readonly SqlLibrary[] = [
     hasMysql: true,
   },
   {
+    convention: 'knex-legacy',
+    install: npm('knex', '3.3.0', 'knex.cjs', 'knex'),
+    table: 'knex_migrations_lock',
+    after: 'ALTER TABLE knex_migrations_lock DROP COLUMN index',
+    fences: false,
+  },
+  {
     convention: 'knex-migrator',
     install: npm('knex-migrator', '5.4.1', 'knex.cjs', 'knex-migrator'),
     ...times('migrations_lock', 'acquired_at'),

@@ -18,6 +18,7 @@ import { longIdleMs, longWaitMs, WaitGraph } from './wait-graph.ts';
 
 const diagnosisDelayMs = 400;
 const maxDiagnoses = 3;
+const concurrentIndex = /\bconcurrently\b/i;
 const backupSigns =
   /\b(?:pg_dump(?:all)?|pgbackrest|mysqldump|mariadb-dump|mydumper|(?:maria|xtra)backup|sql_no_cache|with read lock|global read lock)\b/i;
 
@@ -94,6 +95,50 @@ export function withChain(lock: LockSnapshot, graph: WaitGraph): LockSnapshot {
   if (blocked !== undefined) return withBlockedHolder(lock, graph, blocked, isBlocker);
   const id = ids.find((one) => isBlocker || graph.waitsOn(one).length > 0);
   if (id === undefined) return lock;
+  const waiter = isBlocker ? undefined : waiterBeforeOwnIndex(graph, id);
+  return waiter === undefined
+    ? withWaiters(lock, graph, id, isBlocker)
+    : withBlockedIndex(lock, graph.tree(id), waiter);
+}
+
+/**
+ * A concurrent index build waits for every running statement, including a request for the lock. If
+ * the holder builds it over a second connection, the server cannot see that this is a deadlock.
+ */
+function waiterBeforeOwnIndex(graph: WaitGraph, holderId: string): string | undefined {
+  const holder = graph.sessions.get(holderId);
+  const isOwnIndex = ({ sessionId }: Wait): boolean => {
+    const { host, details } = graph.sessions.get(sessionId) ?? {};
+    const isSameClient = host === holder?.host && details?.['user'] === holder?.details['user'];
+    return isSameClient && concurrentIndex.test(details?.['statement'] ?? '');
+  };
+  if (holder?.isExecuting !== false) return undefined;
+  return graph
+    .waitsOn(holderId)
+    .find(({ name, sessionId }) => name !== undefined && graph.waitsOn(sessionId).some(isOwnIndex))
+    ?.sessionId;
+}
+
+function withBlockedIndex(
+  lock: LockSnapshot,
+  chain: readonly ChainLink[],
+  waiter: string,
+): LockSnapshot {
+  return withNotes({ ...lock, chain, blockedBy: blockerName(waiter) }, [
+    warning(
+      'holder-blocked',
+      `the holder seems to build an index over a second connection, and the index waits for session ${waiter}, which waits for this lock`,
+    ),
+    warning('schema-changing', "a session from the holder's host is building an index"),
+  ]);
+}
+
+function withWaiters(
+  lock: LockSnapshot,
+  graph: WaitGraph,
+  id: string,
+  isBlocker: boolean,
+): LockSnapshot {
   const chain = graph.tree(id);
   const { idleMs } = graph.sessions.get(id) ?? {};
   const waits = graph.waitsOn(id);
@@ -179,7 +224,7 @@ function holderBlocksNote(
   others: readonly Wait[],
 ): LockNote {
   const isOwnIndex =
-    recognition.title.startsWith('Flyway') && /\bconcurrently\b/i.test(first?.statement ?? '');
+    recognition.title.startsWith('Flyway') && concurrentIndex.test(first?.statement ?? '');
   const advice = isOwnIndex
     ? '; Flyway waits for its own lock session: set flyway.postgresql.transactional.lock=false'
     : '';
@@ -197,8 +242,9 @@ function withBlockedHolder(
   const path = graph.pathTo(id);
   const root = path[0]?.session ?? id;
   const hasRoot = root !== id && !graph.isInCycle(root);
-  // Ending the root would run the statement that the operator wants to cancel.
-  const offersRoot = hasRoot && !isBackup(path) && !(isBlocker && mayLoseData(graph, id));
+  const isBetterToEnd =
+    isBlocker && (mayLoseData(graph, id) || waiterBeforeOwnIndex(graph, root) === id);
+  const offersRoot = hasRoot && !isBackup(path) && !isBetterToEnd;
   return withNotes(
     {
       ...lock,

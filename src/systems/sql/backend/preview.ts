@@ -62,7 +62,9 @@ function basePreview(
   { waiters, notes, mode }: LockSnapshot,
   table: LeaseTable | undefined,
 ): ReleasePreview {
-  const obstacle = notes.find(({ code }) => code === 'no-session' || code === 'extra-rows');
+  const obstacle = notes.find(({ code }) =>
+    ['no-session', 'extra-rows', 'missing-row'].includes(code),
+  );
   return {
     deletes: [],
     wakes: [],

@@ -14,7 +14,9 @@ import {
   hasKnownZone,
   identifiesGrant,
   leaseStart,
+  parseRow,
   renewalColumn,
+  rowValueCount,
   type LeaseRow,
 } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
@@ -275,12 +277,24 @@ function skewNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
   return [];
 }
 
-/** A migration table is one lock, however many rows it has. Undefined if it has none. */
+function emptyTableSnapshot(table: LeaseTable, origin: Origin): LockSnapshot | undefined {
+  const { missingRow } = table.description;
+  if (missingRow === undefined) return undefined;
+  const text = `the table has no row, so every migration fails as if it were locked; when no migration is running, run: ${missingRow}`;
+  return {
+    ...rowSnapshot(table, parseRow(Array<null>(rowValueCount).fill(null)), origin),
+    state: 'unknown',
+    notes: [{ code: 'missing-row', severity: 'warn', text }],
+  };
+}
+
+/** A migration table is one lock, however many rows it has. Undefined if it has and needs none. */
 export function migrationSnapshot(
   table: LeaseTable,
   rows: readonly LeaseRow[],
   origin: Origin,
 ): LockSnapshot | undefined {
+  if (rows.length === 0) return emptyTableSnapshot(table, origin);
   const locks = rows.map((row) => rowSnapshot(table, row, origin));
   const held = locks.filter(({ state }) => state !== 'free');
   const lock = held[0] ?? locks[0];

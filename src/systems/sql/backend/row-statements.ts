@@ -164,12 +164,15 @@ export function selectRows(table: LeaseTable, condition: string, limit: number):
   return `SELECT ${values.join(', ')} FROM ${table.sql} t WHERE ${[condition, ...rowFilters(table)].join(' AND ')} ORDER BY ${keys.map(({ sql }) => `t.${sql}`).join(', ')} LIMIT ${limit}`;
 }
 
+/** The values that `selectRows` reads before the key. */
+export const rowValueCount = 10;
+
 /** Parses a row of `selectRows`. */
 export function parseRow(row: Row): LeaseRow {
   const [claimed, owner = null, acquired = null, fence = null, version = null, renewal = null] =
     row;
   return {
-    key: row.slice(10).map(String),
+    key: row.slice(rowValueCount).map(String),
     claimed: claimed !== null,
     owner,
     acquired,

@@ -33,9 +33,18 @@ export function asUndescribed(
   const isLockTable = hasLockWord(name, roles.size > 1) || /semaphore/i.test(name);
   if (!isLockTable && claims.length < 2) return undefined;
   const others = columns.filter((one) => ![...roles.values()].includes(one));
-  const [key = others[0] ?? 'id'] = nameColumns.flatMap((form) =>
-    others.filter((one) => form.test(one)),
-  );
+  // A row without a name is never listed, and the optional key of a job is usually null.
+  const named = [
+    ...nameColumns.flatMap((form) => others.filter((one) => form.test(one))),
+    ...others.slice(0, 1),
+  ];
+  const key =
+    named.find((one) => isLockTable || types.get(one)?.nullable === false) ??
+    named[0] ??
+    columns[0] ??
+    '';
+  // A table without a name column is one lock.
+  const isMigration = others.length === 0 || migrationWord.test(table.replace(/.*\./, ''));
   // The values of a status column are not known without reading rows.
   const usable = [...roles].filter(([, column]) => !column.startsWith('stat'));
   const ignored = columns.filter((one) => one !== key && !usable.some(([, used]) => used === one));
@@ -56,7 +65,7 @@ export function asUndescribed(
     ...(isLockTable && !marksFreeRows(new Map(usable), ignored, types)
       ? ['row-is-lock: true']
       : []),
-    ...(isLockTable && migrationWord.test(table.replace(/.*\./, '')) ? ['migration: true'] : []),
+    ...(isLockTable && isMigration ? ['migration: true'] : []),
     `never-release: ${JSON.stringify(uncheckedReason(ignored))}`,
   ];
   return { table: name, convention: stringToText(`{ ${entry.join(', ')} }`) };

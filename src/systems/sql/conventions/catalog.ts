@@ -108,7 +108,10 @@ export function sqlCatalog(system: string): ConventionCatalog {
       const description = entry.check(entryShape, value);
       if (description === undefined) return undefined;
       const { columns, release } = description;
-      const names = Object.values(columns).flat();
+      // The single row of a migration table needs no column of its own as a name.
+      const names = Object.values(
+        description.migration === true ? { ...columns, name: [] } : columns,
+      ).flat();
       if (new Set(names).size < names.length) {
         entry.report(
           ['columns'],

@@ -115,7 +115,7 @@ export const jobTables: readonly TableDescription[] = [
     ...graphile,
     name: 'graphile-worker',
     title: 'Graphile Worker job',
-    table: ['_private_jobs'],
+    table: ['_private_jobs', 'graphile_worker.jobs'],
     columns: { name: ['id'], owner: 'locked_by', acquired: 'locked_at', version: 'attempts' },
     recovery: [
       { set: { locked_by: 'NULL', locked_at: 'NULL', run_at: 'GREATEST({run_at}, {now})' } },
@@ -129,7 +129,7 @@ export const jobTables: readonly TableDescription[] = [
     ...graphile,
     name: 'graphile-worker-queue',
     title: 'Graphile Worker queue',
-    table: ['_private_job_queues'],
+    table: ['_private_job_queues', 'graphile_worker.job_queues'],
     columns: { name: ['queue_name'], owner: 'locked_by', acquired: 'locked_at' },
     warnings: ["release the owner's job first, or the next job of the queue will run before it"],
   },

@@ -73,6 +73,8 @@ export interface TableDescription {
   readonly unless?: { readonly table: string; readonly matches: string; readonly note: string };
   /** A row is no lock, but a mark that a failure left. `never-release` or `unless` explains it. */
   readonly isFailureFlag?: boolean;
+  /** The library takes an empty migration table as locked. This statement repairs it. */
+  readonly missingRow?: string;
   /** A migration table may have further rows. */
   readonly allowsExtraRows?: boolean;
 }

@@ -24,11 +24,21 @@ export const migrationTables: readonly TableDescription[] = [
     migration: true,
   },
   {
+    // Knex never adds the column `index` to a table that an early version created.
+    name: 'knex-legacy',
+    title: 'Knex migration lock',
+    table: ['knex_migrations_lock', '*migration*_lock'],
+    columns: { name: ['is_locked'], held: 'is_locked' },
+    usual: { names: ['*migration*_lock'] },
+    migration: true,
+  },
+  {
     name: 'knex-migrator',
     title: 'Ghost migration lock',
     table: ['migrations_lock'],
     columns: { name: ['lock_key'], held: 'locked', acquired: 'acquired_at' },
     migration: true,
+    missingRow: "INSERT INTO migrations_lock (lock_key, locked) VALUES ('km01', FALSE)",
     recovery: [{ set: { locked: 'FALSE', released_at: '{now}' } }],
   },
   {

@@ -200,6 +200,25 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         ]);
       });
 
+    if (!isMysql)
+      test("a waiter that blocks the holder's own index is the session to end", async () => {
+        const [holder, waiter, index] = [
+          await database.session(),
+          await database.session(),
+          await database.session(),
+        ];
+        await holder.query(server.lock(77));
+        await block(waiter, server.lock(77));
+        const built = await block(index, 'CREATE INDEX CONCURRENTLY ON qrtz_locks (sched_name)');
+        const backend = await database.backend();
+        expect((await inspect(backend, '77')).blockedBy).toBe(`blocker:${waiter.id}`);
+        expect(await objections(backend, '77', { endSession: true })).toContain('no-migration');
+        const seen = await inspect(backend, `blocker:${waiter.id}`);
+        expect(seen.blockedBy).toBeUndefined();
+        await backend.release(seen, ending, forever);
+        expect(await built.done).toBe(true);
+      });
+
     test
       .runIf(isMysql)
       .each([

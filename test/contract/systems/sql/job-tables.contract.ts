@@ -229,6 +229,35 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
       expect(await objections(backend, table)).toContain('owner-distinct');
     });
 
+    test("Ghost's table is not free if it has no row", async () => {
+      await database.query('DELETE FROM migrations_lock');
+      const backend = await database.backend();
+      const { code, text } = causeOf(await inspect(backend, 'migrations_lock'));
+      expect(code).toBe('missing-row');
+      await database.query(text.slice(text.indexOf('INSERT')));
+      expect(await inspect(backend, 'migrations_lock')).toMatchObject({ state: 'free' });
+    });
+
+    test.each([
+      ['app_migrations_lock', 'is_locked int', '1', 'app_migrations_lock'],
+      ['import_lock', 'locked int', '1', 'import_lock'],
+      [
+        'exports',
+        `id int NOT NULL, name text, locked_by text, locked_at ${time}`,
+        "7, NULL, 'a', NULL",
+        '7',
+      ],
+    ])('a row of %s needs no name', async (table, columns, row, name) => {
+      await database.query(
+        `CREATE TABLE ${table} (${columns}); INSERT INTO ${table} VALUES (${row})`,
+      );
+      const { backend } = await guessed(table);
+      expect(await backend.release(await inspect(backend, name), how, forever)).toMatchObject({
+        outcome: 'released',
+      });
+      expect(await inspect(backend, name)).toMatchObject({ state: 'free' });
+    });
+
     test('names the columns that it ignores, and a row that changes has a live holder', async () => {
       await database.query(`CREATE TABLE locks (name varchar(255) PRIMARY KEY, record_version_number bigint, data ${isMysql ? 'blob' : 'bytea'}, owner varchar(255));
         INSERT INTO locks VALUES ('report', 1, NULL, 'a')`);
