@@ -16,10 +16,11 @@ const additiveAction =
   /^ ?(?:add|validate|algorithm|lock|alter (?:column )?\S+ (?:set|drop) (?:default|not null))\b/;
 
 /**
- * @param reported the text as the server reports it
+ * @param reported the text as the server reports it, or null if it is hidden
  * @param normalized the same text without values and comments
  */
-export function losesNothing(reported: string, normalized: string): boolean {
+export function losesNothing(reported: string | null, normalized: string | null): boolean {
+  if (reported === null || normalized === null) return false;
   const isWhole = Buffer.byteLength(reported) < reportedBytes;
   return normalized
     .toLowerCase()

@@ -64,7 +64,7 @@ export interface DatabaseSession {
   readonly details: Readonly<Record<string, string | null>>;
   /** Undefined if this account may not see it. */
   readonly isExecuting?: boolean | undefined;
-  /** The statement that it executes is known to lose no data. */
+  /** Its statement is known to lose no data. */
   readonly losesNothing?: boolean | undefined;
   /** The time since its last statement ended. Undefined while it executes one. */
   readonly idleMs?: number | undefined;

@@ -63,7 +63,6 @@ interface CatalogueTable {
   readonly sql: string;
   readonly columns: Map<string, SqlColumn>;
   readonly owners?: OwnerTable;
-  readonly isOrphan?: string;
 }
 
 export async function findTables(
@@ -144,7 +143,7 @@ function bindConventions(
     // Several filters can each select their own rows of one table.
     const sharesTable = isCustom && description.where !== undefined;
     for (const candidate of named.filter((one) => sharesTable || !taken.has(one))) {
-      const table = withOtherTable(candidate, description, candidates);
+      const table = withOwners(candidate, description, candidates);
       const problem = misfit(table, convention);
       if (problem === undefined) {
         taken.add(candidate);
@@ -159,6 +158,7 @@ function bindConventions(
           description,
           syntax,
           doubt,
+          isOrphan: orphanCondition(table, description, candidates),
           ignored: ignored.map(([, column]) => column),
           ...bound,
         });
@@ -187,17 +187,24 @@ function siblingOf(
   return named.find((one) => table.name.startsWith(prefix(one))) ?? named[0];
 }
 
-/** Adds what `owners` or `unless` reads, as subqueries of a statement in which the table is `t`. */
-function withOtherTable(
+function orphanCondition(
   table: CatalogueTable,
-  { owners, unless, columns }: TableDescription,
+  { unless }: TableDescription,
+  candidates: readonly CatalogueTable[],
+): string | undefined {
+  if (unless === undefined) return undefined;
+  const other = siblingOf(table, unless.table, candidates);
+  return other === undefined
+    ? 'FALSE'
+    : `NOT EXISTS (SELECT 1 FROM ${other.sql} o WHERE ${unless.matches})`;
+}
+
+/** Adds the columns of the owners' table, as subqueries of a statement in which the table is `t`. */
+function withOwners(
+  table: CatalogueTable,
+  { owners, columns }: TableDescription,
   candidates: readonly CatalogueTable[],
 ): CatalogueTable {
-  if (unless !== undefined) {
-    const { sql } = siblingOf(table, unless.table, candidates) ?? {};
-    const isOrphan = sql && `NOT EXISTS (SELECT 1 FROM ${sql} o WHERE ${unless.matches})`;
-    return { ...table, isOrphan: isOrphan ?? 'FALSE' };
-  }
   if (owners === undefined) return table;
   const other = siblingOf(table, owners.table, candidates);
   const find = (one: CatalogueTable | undefined, name = ''): SqlColumn | undefined =>
@@ -328,7 +335,7 @@ function bind(
   table: CatalogueTable,
   description: TableDescription,
   defaultSchema: string,
-): Omit<LeaseTable, 'convention' | 'description' | 'syntax' | 'doubt' | 'ignored'> {
+): Omit<LeaseTable, 'convention' | 'description' | 'syntax' | 'doubt' | 'ignored' | 'isOrphan'> {
   const qualified = `${table.schema}.${table.name}`;
   const name = stringToText(displayName(table, defaultSchema));
   const isPrimary = [name, qualified].some(
@@ -338,7 +345,6 @@ function bind(
   return {
     sql: table.sql,
     owners: table.owners,
-    isOrphan: table.isOrphan,
     recovery: bindRecovery(description.recovery ?? [], table.columns),
     name,
     filters: Object.entries(description.where ?? {}).flatMap(([name, filter]) => {

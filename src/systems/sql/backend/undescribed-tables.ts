@@ -24,51 +24,65 @@ export function asUndescribed(
 ): UndescribedTable | undefined {
   const columns = [...types.keys()];
   const name = stringToText(table);
-  // Quartz only locks the rows of its table with SELECT FOR UPDATE, which shows as a blocker.
-  if (namesAccount(name) || columns.includes('sched_name') || libraryTable.test(table))
-    return undefined;
+  if (namesAccount(name) || belongsToLibrary(table, columns)) return undefined;
   const roles = guessRoles([...columns.filter((one) => claimColumn.test(one)), ...columns]);
   const claims = [...roles.values()].filter((one) => claimColumn.test(one));
   // Words such as "lease" count only if the columns agree.
   const isLockTable = hasLockWord(name, roles.size > 1) || /semaphore/i.test(name);
   if (!isLockTable && claims.length < 2) return undefined;
   const others = columns.filter((one) => ![...roles.values()].includes(one));
-  // A row without a name is never listed, and the optional key of a job is usually null.
-  const named = [
-    ...nameColumns.flatMap((form) => others.filter((one) => form.test(one))),
-    ...others.slice(0, 1),
-  ];
-  const key =
-    named.find((one) => isLockTable || types.get(one)?.nullable === false) ??
-    named[0] ??
-    columns[0] ??
-    '';
-  // A table without a name column is one lock.
-  const isMigration = others.length === 0 || migrationWord.test(table.replace(/.*\./, ''));
+  const key = nameColumn(others, isLockTable ? undefined : types) ?? columns[0] ?? '';
   // The values of a status column are not known without reading rows.
   const usable = [...roles].filter(([, column]) => !column.startsWith('stat'));
   const ignored = columns.filter((one) => one !== key && !usable.some(([, used]) => used === one));
   const quote = (text: string): string =>
     /^[a-z_][\w.]*$/i.test(text) ? text : JSON.stringify(text);
   const list = [['name', key], ...usable].map(([role, column = '']) => `${role}: ${quote(column)}`);
-  const id =
+  const cautiousKeys = [
+    marksFreeRows(new Map(usable), ignored, types) ? [] : 'row-is-lock: true',
+    isSingleLock(table, others) ? 'migration: true' : [],
+  ].flat();
+  const entry = [
+    `name: ${conventionId(table)}-table`,
+    `system: ${system}`,
+    `table: ${quote(table)}`,
+    `columns: { ${list.join(', ')} }`,
+    ...(isLockTable ? cautiousKeys : []),
+    `never-release: ${JSON.stringify(uncheckedReason(ignored))}`,
+  ];
+  return { table: name, convention: stringToText(`{ ${entry.join(', ')} }`) };
+}
+
+function belongsToLibrary(table: string, columns: readonly string[]): boolean {
+  // Quartz only locks the rows of its table with SELECT FOR UPDATE, which shows as a blocker.
+  return columns.includes('sched_name') || libraryTable.test(table);
+}
+
+function conventionId(table: string): string {
+  return (
     table
       .toLowerCase()
       .match(/[a-z0-9]+/g)
       ?.join('-')
-      .slice(0, 50) ?? 'lock';
-  const entry = [
-    `name: ${id}-table`,
-    `system: ${system}`,
-    `table: ${quote(table)}`,
-    `columns: { ${list.join(', ')} }`,
-    ...(isLockTable && !marksFreeRows(new Map(usable), ignored, types)
-      ? ['row-is-lock: true']
-      : []),
-    ...(isLockTable && isMigration ? ['migration: true'] : []),
-    `never-release: ${JSON.stringify(uncheckedReason(ignored))}`,
+      .slice(0, 50) ?? 'lock'
+  );
+}
+
+/** @param types prefers a required column: a row without a name is never listed, and a job's key is often null */
+function nameColumn(
+  others: readonly string[],
+  types: ReadonlyMap<string, SqlColumn> | undefined,
+): string | undefined {
+  const named = [
+    ...nameColumns.flatMap((form) => others.filter((one) => form.test(one))),
+    ...others.slice(0, 1),
   ];
-  return { table: name, convention: stringToText(`{ ${entry.join(', ')} }`) };
+  return named.find((one) => types?.get(one)?.nullable === false) ?? named[0];
+}
+
+/** @param others the columns that could name a row */
+function isSingleLock(table: string, others: readonly string[]): boolean {
+  return others.length === 0 || migrationWord.test(table.replace(/.*\./, ''));
 }
 
 /** An empty owner does not show a free row if the owner is required, or if a counter may be the lock. */

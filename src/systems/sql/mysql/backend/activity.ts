@@ -29,7 +29,7 @@ export async function readProcessList(
       statement: query && firstWords(query),
     },
     isExecuting: query !== null,
-    losesNothing: query !== null && losesNothing(query, withExecutableComments(query, 'mysql')),
+    losesNothing: losesNothing(query, query && withExecutableComments(query, 'mysql')),
     idleMs: command === 'Sleep' ? Number(ms) : undefined,
   }));
 }

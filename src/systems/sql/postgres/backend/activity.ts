@@ -50,7 +50,7 @@ export function toSession(id: string, columns: Row): DatabaseSession {
       statement,
     },
     isExecuting,
-    losesNothing: isExecuting === true && losesNothing(query ?? '', statement ?? ''),
+    losesNothing: losesNothing(query, statement),
     idleMs: isExecuting === false ? Number(stateMs) : undefined,
     transactionAgeMs: transactionMs === null ? undefined : Number(transactionMs),
   };

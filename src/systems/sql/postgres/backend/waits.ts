@@ -48,7 +48,7 @@ export async function readWaits(
       sessionId: id,
       awaited: describeLock(String(type), table, key),
       name: key ?? undefined,
-      table: isRowWait(String(type)) ? table?.replaceAll('"', '') : undefined,
+      table: tableOfRow(String(type), table),
       waitedMs: ms === null ? undefined : Number(ms),
       blockers: String(pids)
         .split(',')
@@ -60,6 +60,10 @@ export async function readWaits(
 
 function isRowWait(type: string): boolean {
   return type === 'tuple' || type === 'transactionid';
+}
+
+function tableOfRow(type: string, table: string | null): string | undefined {
+  return isRowWait(type) ? table?.replaceAll('"', '') : undefined;
 }
 
 function describeLock(type: string, table: string | null, key: string | null): string {
