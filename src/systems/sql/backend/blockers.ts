@@ -13,11 +13,12 @@ import { blockerConvention } from '../conventions/built-in.ts';
 import type { SqlContext } from './context.ts';
 import { preparedId, preparedTransaction, type SessionClaim, type Wait } from './dialect.ts';
 import { recognitionOf } from './row-snapshot.ts';
-import { describeSession, type SessionLock } from './session-snapshot.ts';
+import { describeSession, ownerOf, type SessionLock } from './session-snapshot.ts';
 import { longIdleMs, longWaitMs, WaitGraph } from './wait-graph.ts';
 
 const diagnosisDelayMs = 400;
 const maxDiagnoses = 3;
+const concurrentIndex = /\bconcurrently\b/i;
 const backupSigns =
   /\b(?:pg_dump(?:all)?|pgbackrest|mysqldump|mariadb-dump|mydumper|(?:maria|xtra)backup|sql_no_cache|with read lock|global read lock)\b/i;
 
@@ -38,12 +39,17 @@ export async function readWaitGraph(context: SqlContext, id?: string): Promise<W
 
 /** The roots, except those whose waiters are all in the queues of the named locks. */
 export function unnamedRoots(graph: WaitGraph, named: readonly SessionLock[]): readonly string[] {
-  const names = new Set<string | undefined>(named.map(({ ref }) => ref.name));
-  return graph.roots().filter((id) => graph.waitsOn(id).some(({ name }) => !names.has(name)));
+  const byName = new Map<string | undefined, SessionLock>(
+    named.map((lock) => [lock.ref.name, lock]),
+  );
+  const isNamed = (id: string, { name, table }: Wait): boolean =>
+    byName.has(name) ||
+    byName.get(table)?.claims.some((claim) => claim.granted && ownerOf(claim) === id) === true;
+  return graph.roots().filter((id) => graph.waitsOn(id).some((wait) => !isNamed(id, wait)));
 }
 
 /**
- * Undefined unless the session blocks others or has an open transaction. Waiters with a lock
+ * Undefined unless the session blocks others, waits or has an open transaction. Waiters with a lock
  * timeout come and go, so their absence does not end the hold.
  */
 export function blockerLock(graph: WaitGraph, id: string): SessionLock | undefined {
@@ -51,7 +57,7 @@ export function blockerLock(graph: WaitGraph, id: string): SessionLock | undefin
   const session = id === preparedId ? preparedTransaction : graph.sessions.get(id);
   if (session === undefined) return undefined;
   const { condition = 'FALSE', transaction } = 'id' in session ? session : {};
-  if (blocked.length === 0 && transaction === undefined) return undefined;
+  if (blocked.length === 0 && transaction === undefined && !graph.waits.has(id)) return undefined;
   const base = { name: blockerName(id), shared: false, condition };
   const waiting = blocked.flatMap((link): SessionClaim[] => {
     const waiter = graph.sessions.get(link.session);
@@ -89,10 +95,54 @@ export function withChain(lock: LockSnapshot, graph: WaitGraph): LockSnapshot {
   if (blocked !== undefined) return withBlockedHolder(lock, graph, blocked, isBlocker);
   const id = ids.find((one) => isBlocker || graph.waitsOn(one).length > 0);
   if (id === undefined) return lock;
+  const waiter = isBlocker ? undefined : waiterBeforeOwnIndex(graph, id);
+  return waiter === undefined
+    ? withWaiters(lock, graph, id, isBlocker)
+    : withBlockedIndex(lock, graph.tree(id), waiter);
+}
+
+/**
+ * A concurrent index build waits for every running statement, including a request for the lock. If
+ * the holder builds it over a second connection, the server cannot see that this is a deadlock.
+ */
+function waiterBeforeOwnIndex(graph: WaitGraph, holderId: string): string | undefined {
+  const holder = graph.sessions.get(holderId);
+  const isOwnIndex = ({ sessionId }: Wait): boolean => {
+    const { host, details } = graph.sessions.get(sessionId) ?? {};
+    const isSameClient = host === holder?.host && details?.['user'] === holder?.details['user'];
+    return isSameClient && concurrentIndex.test(details?.['statement'] ?? '');
+  };
+  if (holder?.isExecuting !== false) return undefined;
+  return graph
+    .waitsOn(holderId)
+    .find(({ name, sessionId }) => name !== undefined && graph.waitsOn(sessionId).some(isOwnIndex))
+    ?.sessionId;
+}
+
+function withBlockedIndex(
+  lock: LockSnapshot,
+  chain: readonly ChainLink[],
+  waiter: string,
+): LockSnapshot {
+  return withNotes({ ...lock, chain, blockedBy: blockerName(waiter) }, [
+    warning(
+      'holder-blocked',
+      `the holder seems to build an index over a second connection, and the index waits for session ${waiter}, which waits for this lock`,
+    ),
+    warning('schema-changing', "a session from the holder's host is building an index"),
+  ]);
+}
+
+function withWaiters(
+  lock: LockSnapshot,
+  graph: WaitGraph,
+  id: string,
+  isBlocker: boolean,
+): LockSnapshot {
   const chain = graph.tree(id);
   const { idleMs } = graph.sessions.get(id) ?? {};
   const waits = graph.waitsOn(id);
-  const own = waits.filter(({ name }) => isBlocker || name === lock.ref.name);
+  const own = waits.filter(({ name, table }) => isBlocker || (name ?? table) === lock.ref.name);
   // A prepared transaction has its own note, because no session can be ended.
   const isStuck =
     own.length > 0 && isLong(own[0], idleMs) && !isElection(lock) && id !== preparedId;
@@ -109,6 +159,7 @@ export function withChain(lock: LockSnapshot, graph: WaitGraph): LockSnapshot {
       isStuck ? warning('blocker', migrationTitle(lock) + blockingText(chain, own)) : undefined,
       others.length > 0 ? holderBlocksNote(lock, chain, others) : undefined,
       backupNote(chain, isStuck),
+      dataLossNote(graph, id),
     ],
   );
 }
@@ -135,6 +186,26 @@ function backupNote(chain: readonly ChainLink[], isStuck: boolean): LockNote | u
   return { code: 'backup-blocks', severity: isStuck ? 'warn' : 'info', text };
 }
 
+/** The server runs a waiting statement even if its client was killed. */
+function dataLossNote(graph: WaitGraph, id: string): LockNote | undefined {
+  const risky = graph
+    .tree(id)
+    .filter(({ session, depth }) => depth > 0 && mayLoseData(graph, session));
+  // The last in the queue comes first, because ending an earlier one could let it run.
+  const last = risky.at(-1);
+  if (last === undefined) return undefined;
+  const statement = last.statement?.slice(0, 120) ?? 'a statement that this account cannot see';
+  const others = risky.length > 1 ? ` (and ${amount(risky.length - 1, 'other session')})` : '';
+  const text = `session ${last.session}${others} waits to run ${statement}, which may lose data, and can run even if its client has stopped; to cancel it: fencepost release ${blockerName(last.session)} --end-session`;
+  return { code: 'waiter-may-lose-data', severity: 'info', text };
+}
+
+function mayLoseData({ sessions, waits }: WaitGraph, id: string): boolean {
+  const { losesNothing, isExecuting } = sessions.get(id) ?? {};
+  // A hidden statement that waits for a session lock is taken to be the request for it.
+  return !(isExecuting === undefined ? waits.get(id)?.name !== undefined : losesNothing);
+}
+
 function migrationTitle({ notes, recognition }: LockSnapshot): string {
   return notes.some(({ code }) => code === 'migration-lock') ? `${recognition.title}: ` : '';
 }
@@ -153,7 +224,7 @@ function holderBlocksNote(
   others: readonly Wait[],
 ): LockNote {
   const isOwnIndex =
-    recognition.title.startsWith('Flyway') && /\bconcurrently\b/i.test(first?.statement ?? '');
+    recognition.title.startsWith('Flyway') && concurrentIndex.test(first?.statement ?? '');
   const advice = isOwnIndex
     ? '; Flyway waits for its own lock session: set flyway.postgresql.transactional.lock=false'
     : '';
@@ -171,13 +242,16 @@ function withBlockedHolder(
   const path = graph.pathTo(id);
   const root = path[0]?.session ?? id;
   const hasRoot = root !== id && !graph.isInCycle(root);
+  const isBetterToEnd =
+    isBlocker && (mayLoseData(graph, id) || waiterBeforeOwnIndex(graph, root) === id);
+  const offersRoot = hasRoot && !isBackup(path) && !isBetterToEnd;
   return withNotes(
     {
       ...lock,
       chain: isBlocker && !hasRoot ? graph.tree(id) : path,
-      ...(hasRoot && !isBackup(path) && { blockedBy: blockerName(root) }),
+      ...(offersRoot && { blockedBy: blockerName(root) }),
     },
-    [blockedNote(lock, graph, id, root)],
+    [blockedNote(lock, graph, id, root), dataLossNote(graph, id)],
   );
 }
 

@@ -31,6 +31,8 @@ export interface Syntax {
   now(column: SqlColumn, offsetMs: number | undefined): string;
   msBetween(from: string, to: string): string;
   readonly epochMs: string;
+  /** A number that changes with the text. */
+  checksum(text: string): string;
 }
 
 export interface DatabaseInfo {
@@ -62,6 +64,8 @@ export interface DatabaseSession {
   readonly details: Readonly<Record<string, string | null>>;
   /** Undefined if this account may not see it. */
   readonly isExecuting?: boolean | undefined;
+  /** Its statement is known to lose no data. */
+  readonly losesNothing?: boolean | undefined;
   /** The time since its last statement ended. Undefined while it executes one. */
   readonly idleMs?: number | undefined;
   readonly transactionAgeMs?: number | undefined;
@@ -81,6 +85,8 @@ export interface Wait {
   readonly awaited: string;
   /** Set if it waits for a session lock. */
   readonly name?: string | undefined;
+  /** Set if it waits for a row. It has its schema, unless that is the default. */
+  readonly table?: string | undefined;
   readonly waitedMs: number | undefined;
   /** The sessions that hold the lock, or are ahead in its queue. Empty if they are unknown. */
   readonly blockers: readonly string[];
@@ -100,7 +106,7 @@ export const preparedTransaction = {
   label: 'prepared transaction',
   reason: 'a prepared transaction holds the lock, and has no session',
   remedy:
-    "on PostgreSQL, find it in pg_prepared_xacts, then run COMMIT PREPARED or ROLLBACK PREPARED; on MySQL, XA RECOVER CONVERT XID (MariaDB: XA RECOVER FORMAT='SQL') prints the ID for XA COMMIT or XA ROLLBACK",
+    "its coordinator knows whether it must commit; on PostgreSQL, find it in pg_prepared_xacts, then run COMMIT PREPARED or ROLLBACK PREPARED; on MySQL, XA RECOVER CONVERT XID (MariaDB: XA RECOVER FORMAT='SQL') prints the ID for XA COMMIT or XA ROLLBACK",
 };
 
 /** A client session of the current database. */

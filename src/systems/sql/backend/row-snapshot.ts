@@ -14,7 +14,9 @@ import {
   hasKnownZone,
   identifiesGrant,
   leaseStart,
+  parseRow,
   renewalColumn,
+  rowValueCount,
   type LeaseRow,
 } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
@@ -199,10 +201,12 @@ function endedNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
 
 function heldNotes(table: LeaseTable): readonly LockNote[] {
   const { owner } = table.columns;
+  const { unless, migration } = table.description;
+  if (unless !== undefined) return [{ code: 'no-owner', severity: 'warn', text: unless.note }];
   if (table.description.isFailureFlag === true)
     return [{ code: 'failed-migration', severity: 'warn', text: table.convention.forbidden ?? '' }];
   const notes: LockNote[] = [];
-  if (table.description.migration === true) {
+  if (migration === true) {
     notes.push({
       code: 'migration-lock',
       severity: 'warn',
@@ -214,6 +218,10 @@ function heldNotes(table: LeaseTable): readonly LockNote[] {
       (owner ?? renewalColumn(table)) === undefined
         ? "the lock's row stores no owner or time, so a release cannot check that the holder is unchanged"
         : 'the row has no fencing token or acquire time, so a new acquisition by the same owner looks like a renewal';
+    notes.push({ code: 'weak-owner', severity: 'warn', text });
+  } else if (migration === true && owner === undefined) {
+    const text =
+      "the lock's row stores no owner, so nothing shows whether its migration is still running";
     notes.push({ code: 'weak-owner', severity: 'warn', text });
   }
   return notes;
@@ -269,12 +277,24 @@ function skewNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
   return [];
 }
 
-/** A migration table is one lock, however many rows it has. Undefined if it has none. */
+function emptyTableSnapshot(table: LeaseTable, origin: Origin): LockSnapshot | undefined {
+  const { missingRow } = table.description;
+  if (missingRow === undefined) return undefined;
+  const text = `the table has no row, so every migration fails as if it were locked; when no migration is running, run: ${missingRow}`;
+  return {
+    ...rowSnapshot(table, parseRow(Array<null>(rowValueCount).fill(null)), origin),
+    state: 'unknown',
+    notes: [{ code: 'missing-row', severity: 'warn', text }],
+  };
+}
+
+/** A migration table is one lock, however many rows it has. Undefined if it has and needs none. */
 export function migrationSnapshot(
   table: LeaseTable,
   rows: readonly LeaseRow[],
   origin: Origin,
 ): LockSnapshot | undefined {
+  if (rows.length === 0) return emptyTableSnapshot(table, origin);
   const locks = rows.map((row) => rowSnapshot(table, row, origin));
   const held = locks.filter(({ state }) => state !== 'free');
   const lock = held[0] ?? locks[0];

@@ -6,7 +6,7 @@ import { Triage } from '../../../../src/inspect/triage/triage.ts';
 import { relay } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { objections } from '../../inspect/release/dialogue-plan.ts';
+import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
 import { operatorOf, sessionGuards } from './command-line.ts';
 import {
   inspect,
@@ -134,6 +134,27 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
       await dump.query('COMMIT');
     });
 
+    test('objects to letting a column be dropped, and offers to end the waiter', async () => {
+      await database.query('CREATE TABLE notes (id int, note text)');
+      const [root, alter] = [await database.session(), await database.session()];
+      await root.query('BEGIN; SELECT * FROM notes');
+      const altered = await block(
+        alter,
+        "ALTER TABLE notes ADD COLUMN a varchar(9) DEFAULT 'x', DROP COLUMN note",
+      );
+      const backend = await database.backend();
+      const { refusedBy } = await dialoguePlan(backend, `blocker:${root.id}`, { endSession: true });
+      expect(refusedBy).toMatchObject([
+        { name: 'no-data-loss', text: containing(`release blocker:${alter.id} --end-session`) },
+      ]);
+      const seen = await inspect(backend, `blocker:${alter.id}`);
+      expect(seen.blockedBy).toBeUndefined();
+      expect(await backend.release(seen, ending, forever)).toMatchObject({ outcome: 'released' });
+      expect(await altered.done).toBe(false);
+      await root.query('COMMIT');
+      expect((await database.query('SELECT note FROM notes')).rows).toEqual([]);
+    });
+
     if (withCommands)
       test('for a migration that waits behind an idle transaction, every command offers to end that transaction', async () => {
         const [root, migration] = [await database.session(), await database.session()];
@@ -177,6 +198,25 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
           { ref: { name: `blocker:${lock.id}` }, chain },
           { chain, notes: [{ code: 'migration-lock' }, note] },
         ]);
+      });
+
+    if (!isMysql)
+      test("a waiter that blocks the holder's own index is the session to end", async () => {
+        const [holder, waiter, index] = [
+          await database.session(),
+          await database.session(),
+          await database.session(),
+        ];
+        await holder.query(server.lock(77));
+        await block(waiter, server.lock(77));
+        const built = await block(index, 'CREATE INDEX CONCURRENTLY ON qrtz_locks (sched_name)');
+        const backend = await database.backend();
+        expect((await inspect(backend, '77')).blockedBy).toBe(`blocker:${waiter.id}`);
+        expect(await objections(backend, '77', { endSession: true })).toContain('no-migration');
+        const seen = await inspect(backend, `blocker:${waiter.id}`);
+        expect(seen.blockedBy).toBeUndefined();
+        await backend.release(seen, ending, forever);
+        expect(await built.done).toBe(true);
       });
 
     test
