@@ -1,62 +1,45 @@
 /**
- * Writes a node on condition that it has not been re-created. ZooKeeper compares only data versions,
+ * Deletes or writes a node on condition that it has not been re-created. ZooKeeper compares only data versions,
  * which restart at 0. But a parent counts every child created under it, and names sequential nodes
  * by that counter. A transaction that creates a sequential marker and deletes it by its predicted
  * name therefore commits only if no child has been created since the parent was read.
  */
 import { randomUUID } from 'node:crypto';
-import { isNodeError, isRefused, NodeError, zooKeeperCodes } from '../client/errors.ts';
+import { isNoNode, isRefused, NodeError, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { TransactionOperation } from '../client/transaction.ts';
 import type { NodeIdentity } from './identity.ts';
 import { parentOf } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
-export interface Writes {
-  readonly data: Buffer;
-  /** The data version that the first write expects. */
-  readonly version: number;
-  readonly times: number;
-  readonly timeoutMs: number;
-}
-
 /** A re-created parent counts from 0 again, so a low counter is first advanced to this value. */
 const minCounter = 8;
-const maxAttempts = 6;
-/** Keeps the transaction well below the server's default request limit of 1 MiB. */
-const maxDataBytes = 16_384;
+const maxAttempts = 20;
 
 /**
- * @returns the stat after the last write, or undefined if nothing was written because the node is
- *   gone or the guard cannot be used
- * @throws {FencepostError} BAD_VERSION if the node's data changed, or a connection error
+ * Sends one operation on the grant's node. The node's watchers see only that operation.
+ * @returns undefined if nothing was changed, because the node is gone or the guard cannot be used
+ * @throws {FencepostError} BAD_VERSION or NOT_EMPTY if the node changed, or a connection error
  */
 export async function guardedWrite(
   session: ZooKeeperSession,
   grant: NodeIdentity,
-  { data, version, times, timeoutMs }: Writes,
-): Promise<NodeStat | undefined> {
-  if (data.length > maxDataBytes) return undefined;
-  const { path } = grant;
-  const parent = parentOf(path) ?? '/';
-  const writes = Array.from({ length: times }, (_, at): TransactionOperation => ({
-    kind: 'setData',
-    path,
-    data,
-    version: version + at,
-  }));
+  operation: TransactionOperation,
+  timeoutMs: number,
+): Promise<{ readonly stat: NodeStat | undefined } | undefined> {
+  const parent = parentOf(grant.path) ?? '/';
   for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
     const counter = await readCounter(session, parent, grant);
     if (counter === undefined) return undefined;
-    const operations =
-      counter < minCounter
-        ? markers(parent, counter, minCounter - counter)
-        : [...markers(parent, counter, 1), ...writes];
+    const isLow = counter < minCounter;
+    const operations = isLow
+      ? markers(parent, counter, minCounter - counter)
+      : [...markers(parent, counter, 1), operation];
     try {
-      const stat = await session.multi(path, operations, timeoutMs);
-      if (stat !== undefined) return stat;
+      const stat = await session.multi(grant.path, operations, timeoutMs);
+      if (!isLow) return { stat };
     } catch (error) {
-      if (isNodeError(error, zooKeeperCodes.noNode)) continue;
+      if (isNoNode(error)) continue;
       if (isUnsupported(error)) return undefined;
       throw error;
     }
@@ -64,11 +47,27 @@ export async function guardedWrite(
   return undefined;
 }
 
+/** Whether this account can use the guard. The transaction that it sends always fails. */
+export async function canGuard(
+  session: ZooKeeperSession,
+  { path }: NodeIdentity,
+): Promise<boolean> {
+  const parent = parentOf(path) ?? '/';
+  try {
+    await session.exists(parent);
+    // No sequence number is spelled like this one.
+    await session.multi(path, markers(parent, -1, 1));
+  } catch (error) {
+    if (isNoNode(error)) return true;
+    if (!isUnsupported(error)) throw error;
+  }
+  return false;
+}
+
 /** An ACL or a quota forbids the marker, or the server has no transactions. */
 function isUnsupported(error: unknown): boolean {
-  return (
-    isRefused(error) || (error instanceof NodeError && error.number !== zooKeeperCodes.badVersion)
-  );
+  const aboutNode: readonly number[] = [zooKeeperCodes.badVersion, zooKeeperCodes.notEmpty];
+  return isRefused(error) || (error instanceof NodeError && !aboutNode.includes(error.number));
 }
 
 /** The parent's counter at a time when the grant's node existed. Undefined: unreadable, or no node. */

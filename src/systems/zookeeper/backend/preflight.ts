@@ -1,5 +1,12 @@
 /** Checks during planning that the ACLs allow every request of a release. */
-import { isNodeError, isRefused, loginHint, zooKeeperCodes, isNoNode } from '../client/errors.ts';
+import {
+  ifReadable,
+  isNodeError,
+  isRefused,
+  loginHint,
+  zooKeeperCodes,
+  isNoNode,
+} from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
@@ -7,7 +14,9 @@ import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { anyone, permissions } from './acl.ts';
 import type { FindContext } from './find.ts';
-import { readIdentity } from './identity.ts';
+import { canGuard } from './guarded-write.ts';
+import { readIdentity, type NodeIdentity } from './identity.ts';
+import { changeBeforeDelete } from './preview.ts';
 import { parentOf } from './records.ts';
 
 /** Versions count up from 0, and -1 matches any. The server checks the ACL before the version. */
@@ -20,18 +29,33 @@ export async function preflightRelease(
   if (identity === undefined) return { result: 'ok' };
   const grant = readIdentity(identity);
   const deletes = conventions.byId(grant.convention).freedBy === undefined;
-  const writes = !deletes || !grant.uniqueName;
+  const isUnguarded = deletes && !grant.uniqueName && !(await isGuarded(session, grant));
+  const writes = !deletes || isUnguarded;
   const missing: string[] = [];
   if (writes && !(await isAllowed(session, 'write', grant.path)))
     missing.push(`WRITE on ${grant.path}`);
   if (deletes && !(await isAllowed(session, 'delete', grant.path)))
     missing.push(`DELETE on ${parentOf(grant.path) ?? '/'}`);
-  if (missing.length === 0) return { result: 'ok' };
+  if (missing.length === 0) return isUnguarded ? unguarded(grant) : { result: 'ok' };
   return {
     result: 'denied',
     reason: `this account lacks ${stringToText(missing.join(' and '))}`,
     remedy: loginHint(target),
   };
+}
+
+function unguarded({ path }: NodeIdentity): Preflight {
+  return {
+    result: 'incomplete',
+    reason: `this account lacks READ or CREATE on ${stringToText(parentOf(path) ?? '/')}, so the release must write the node before it deletes it: ${changeBeforeDelete}`,
+    remedy: 'use an account with these permissions, or restart any waiter that does not proceed',
+  };
+}
+
+async function isGuarded(session: ZooKeeperSession, grant: NodeIdentity): Promise<boolean> {
+  const acl = (await ifReadable(session.getAcl(parentOf(grant.path) ?? '/'))) ?? [];
+  const needed = permissions.read | permissions.create;
+  return (anyone(acl) & needed) === needed || canGuard(session, grant);
 }
 
 /** Only the server can evaluate a restricted ACL, so this sends a request that cannot succeed. */

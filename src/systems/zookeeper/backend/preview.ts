@@ -83,18 +83,21 @@ export function previewRelease(
 
 const uniqueStep =
   'the delete atomically checks the data version, and a name with a GUID is never reused';
-const bumpedStep =
-  'conditional writes raise the data version by 16 and confirm the czxid; the delete then requires the raised version';
+const guardedStep =
+  'one transaction deletes the node, and fails if its data version changed or its parent has a new child';
 const freeingStep = 'the write compares the data version and confirms the czxid';
 
+export const changeBeforeDelete =
+  'a waiter that watches the node is notified of a data change, not of the deletion';
+
 const reusableNameWarnings: readonly string[] = [
-  'this node name can be reused, so the release writes the node and requires WRITE on it; a transaction cancels the write if the node was replaced, and uses up to 9 of the parent’s sequence numbers',
-  'the protection against a replaced node is lost without READ and CREATE on the parent, if siblings are created continuously, if the data exceeds 16 KiB, or if the parent is re-created with the same counter: a new owner that takes the name at that moment keeps its node, but its version is raised and its data may be overwritten; the result reports this',
+  'this node name can be reused, so a transaction cancels the release if the node was replaced; it uses up to 9 of the parent’s sequence numbers',
+  `without READ and CREATE on the parent, or if siblings are created continuously, the release writes the node first: ${changeBeforeDelete}; a new owner that takes the name at that moment keeps its node, but its data may be overwritten; the result reports this`,
 ];
 
 function atomicity(grant: NodeIdentity | undefined, freedBy: Text | undefined): string {
   if (freedBy !== undefined) return freeingStep;
-  return grant?.uniqueName === true ? uniqueStep : bumpedStep;
+  return grant?.uniqueName === true ? uniqueStep : guardedStep;
 }
 
 function releasedRecord(grant: NodeIdentity, freedBy: Text | undefined): ReleasedRecord {

@@ -1,9 +1,9 @@
 /**
  * Rereads the lock and deletes only the inspected node. A name with a GUID needs one conditional
- * delete. Other names can be recreated at the same data version, so conditional writes first raise
- * the version and confirm the czxid. A lock whose state is in its data is released by a write
- * instead. Writes are guarded against recreation where possible (guarded-write.ts). An unanswered
- * request is never resent.
+ * delete. Other names can be recreated at the same data version, so the delete is guarded by the
+ * parent's counter (guarded-write.ts). Without that guard, conditional writes first raise the version
+ * and confirm the czxid. A lock whose state is in its data is released by a write instead. An
+ * unanswered request is never resent.
  */
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -24,7 +24,7 @@ import type { ZooKeeperSession } from '../client/session.ts';
 import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import { readGrantState, namesBefore, type GrantState } from './grant-state.ts';
-import { impossible, noFloor } from './preview.ts';
+import { changeBeforeDelete, impossible, noFloor } from './preview.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
@@ -62,7 +62,7 @@ export async function releaseNode(
   if (freedBy !== undefined) return free(act, freedBy, before.stat.version);
   return grant.uniqueName
     ? remove(act, before.stat.version, '')
-    : bumpAndRemove(act, before.data, before.stat.version);
+    : guardedRemove(act, before.data, before.stat.version);
 }
 
 function resultOfState(seen: Exclude<GrantState, { kind: 'same' }>, reply: string): ReleaseResult {
@@ -84,9 +84,17 @@ async function remove(act: Act, version: number, before: string): Promise<Releas
   } catch (error) {
     return afterRemove(act, error, before);
   }
+  return deleted(version, before);
+}
+
+function deleted(version: number, before: string): ReleaseResult {
   return {
     outcome: 'released',
-    woken: unknown('ZooKeeper notifies waiters itself, and does not report how many'),
+    woken: unknown(
+      before === ''
+        ? 'ZooKeeper notifies waiters itself, and does not report how many'
+        : `${changeBeforeDelete}; restart any waiter that does not proceed`,
+    ),
     reply: `${before}deleted at data version ${version}`,
     fenceRaisedTo: undefined,
   };
@@ -98,10 +106,17 @@ async function remove(act: Act, version: number, before: string): Promise<Releas
  */
 const raises = 16;
 
-async function bumpAndRemove(act: Act, data: Buffer, version: number): Promise<ReleaseResult> {
-  const written = await write(act, data, version, raises);
+async function guardedRemove(act: Act, data: Buffer, version: number): Promise<ReleaseResult> {
+  const { session, grant, timeoutMs } = act;
+  try {
+    const operation = { kind: 'delete', path: grant.path, version } as const;
+    if ((await guardedWrite(session, grant, operation, timeoutMs)) !== undefined)
+      return deleted(version, '');
+  } catch (error) {
+    return afterRemove(act, error, '');
+  }
+  const written = await rereadAndWrite(act, data, version, raises);
   if ('outcome' in written) return written;
-  const { grant } = act;
   const raised = grant.version === undefined ? grant : { ...grant, version: written.version };
   const before = `version raised to ${written.version}, `;
   return remove({ ...act, grant: raised }, written.version, before);
@@ -109,7 +124,7 @@ async function bumpAndRemove(act: Act, data: Buffer, version: number): Promise<R
 
 /** Releases the lock by conditionally writing the library's "free" value. */
 async function free(act: Act, data: Text, version: number): Promise<ReleaseResult> {
-  const written = await write(act, textToBuffer(data), version, 1);
+  const written = await write(act, textToBuffer(data), version);
   if ('outcome' in written) return written;
   return {
     outcome: 'released',
@@ -120,22 +135,26 @@ async function free(act: Act, data: Text, version: number): Promise<ReleaseResul
 }
 
 /** @returns the node's stat if only the grant's own node was written */
-async function write(
+async function write(act: Act, data: Buffer, version: number): Promise<NodeStat | ReleaseResult> {
+  const { session, grant, timeoutMs } = act;
+  let stat: NodeStat | undefined;
+  try {
+    const operation = { kind: 'setData', path: grant.path, data, version } as const;
+    stat = (await guardedWrite(session, grant, operation, timeoutMs))?.stat;
+  } catch (error) {
+    return afterWrite(act, error);
+  }
+  if (stat === undefined) return rereadAndWrite(act, data, version, 1);
+  return stat.czxid === grant.czxid ? stat : wroteOtherNode(act, stat, data, undefined);
+}
+
+async function rereadAndWrite(
   act: Act,
   data: Buffer,
   version: number,
   times: number,
 ): Promise<NodeStat | ReleaseResult> {
-  const { session, grant, timeoutMs } = act;
-  let stat: NodeStat | undefined;
-  try {
-    stat = await guardedWrite(session, grant, { data, version, times, timeoutMs });
-  } catch (error) {
-    return afterWrite(act, error);
-  }
-  if (stat !== undefined)
-    return stat.czxid === grant.czxid ? stat : wroteOtherNode(act, stat, data, undefined);
-  const now = await readGrantState(act, grant, act.seen);
+  const now = await readGrantState(act, act.grant, act.seen);
   if (now.kind !== 'same') return resultOfState(now, 'the node was not written');
   // Send one write first, and the rest only if it reached the right node.
   const first = await writeUnguarded(act, data, version, 1);

@@ -258,7 +258,7 @@ export class ZooKeeperSession {
   multi(
     path: string,
     operations: readonly TransactionOperation[],
-    timeoutMs: number,
+    timeoutMs?: number,
   ): Promise<NodeStat | undefined> {
     return this.#call(
       path,

@@ -1,7 +1,8 @@
 /** Builds transactions for node-zookeeper-client, whose own builder turns version 0 into "any". */
 
 export type TransactionOperation =
-  | { readonly kind: 'createSequential' | 'delete'; readonly path: string }
+  | { readonly kind: 'createSequential'; readonly path: string }
+  | { readonly kind: 'delete'; readonly path: string; readonly version?: number }
   | {
       readonly kind: 'setData';
       readonly path: string;
@@ -12,11 +13,12 @@ export type TransactionOperation =
 export interface RawTransaction<Stat> {
   readonly ops: object[];
   create(path: string, mode: number): unknown;
-  remove(path: string): unknown;
   commit(callback: (error: unknown, results: readonly { readonly stat?: Stat }[]) => void): void;
 }
 
 const persistentSequential = 2;
+const deleteOpcode = 2;
+const anyVersion = -1;
 const setDataOpcode = 5;
 
 export function addOperation(
@@ -32,7 +34,7 @@ export function addOperation(
       version: operation.version,
     });
   } else if (operation.kind === 'delete') {
-    transaction.remove(path);
+    transaction.ops.push({ type: deleteOpcode, path, version: operation.version ?? anyVersion });
   } else {
     transaction.create(path, persistentSequential);
   }

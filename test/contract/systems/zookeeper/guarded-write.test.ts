@@ -1,4 +1,4 @@
-/** A release does not write the node of a new owner that takes the name at the last moment. */
+/** A release wakes watchers, and does not touch the node of a new owner that takes the name at the last moment. */
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
@@ -36,13 +36,13 @@ function beforeWrite(node: string, act: () => Promise<unknown>): void {
 async function release(
   name: string,
   url = relay.url(),
-): Promise<{ outcome: string; warnings: string }> {
+): Promise<{ outcome: string; woken?: unknown; warnings: string }> {
   const backend = await openTarget(url);
   onTestFinished(() => backend.close());
   const seen = await backend.inspect({ name: parseText(name) }, forever);
   if (seen === undefined) throw new Error(`${name} does not exist`);
-  const { outcome } = await backend.release(seen, { timeoutMs: 5000 }, forever);
-  return { outcome, warnings: backend.preview(seen, {}).warnings.join('\n') };
+  const result = await backend.release(seen, { timeoutMs: 5000 }, forever);
+  return { ...result, warnings: backend.preview(seen, {}).warnings.join('\n') };
 }
 
 test.each([
@@ -57,6 +57,16 @@ test.each([
     beforeWrite(node, () => raw.removeTree(removed).then(() => take(node, 'w2')));
     expect((await release(node)).outcome).not.toBe('released');
     expect(await raw.read(node)).toMatchObject({ data: 'w2', version: 0 });
+  },
+);
+
+test.each(['/app/lock', '/locks/orders/lock-0000000000'])(
+  'a watcher of %s sees only the deletion, as after an expired session',
+  async (node) => {
+    if (node !== path) await take(node, 'w1');
+    const { event } = await raw.watch(node);
+    expect((await release(node)).outcome).toBe('released');
+    expect(await event).toBe('NODE_DELETED');
   },
 );
 
@@ -80,10 +90,11 @@ test('the guard works below a chroot', async () => {
 });
 
 test('a busy parent falls back to unguarded writes, as the plan warns', async () => {
-  for (let at = 0; at < 10; at += 1) {
+  for (let at = 0; at < 20; at += 1) {
     relay.next('multi', '/app', () => raw.create(`/app/n${at}`, '').then(() => 'passes'));
   }
-  const { outcome, warnings } = await release(path);
+  const { outcome, warnings, woken } = await release(path);
+  expect(woken).toMatchObject({ reason: expect.stringContaining('data change') as unknown });
   expect(outcome).toBe('released');
   expect(relay.count('setData')).toBe(16);
   expect(warnings).toContain('its data may be overwritten');

@@ -103,6 +103,33 @@ describe('a reusable name, without CREATE on the parent', () => {
     await admin.close();
   });
 
+  test('requires an override, because watchers would miss the deletion', async () => {
+    await take(solo);
+    expect(await backend.preflight(await look(solo), {}, forever)).toMatchObject({
+      result: 'incomplete',
+    });
+  });
+
+  test('is refused without WRITE permission, and never deleted unguarded', async () => {
+    const acl = aclOf('owner:pw', 'world-reads');
+    const app = await RawZooKeeper.open(lab.target, { auth: 'owner:pw', acl });
+    await take(solo, 'w1', app);
+    const seen = await look(solo);
+    expect(await backend.preflight(seen, {}, forever)).toMatchObject({ result: 'denied' });
+    expect(await release(seen)).toMatchObject({ outcome: 'refused' });
+    expect(relay.count('delete')).toBe(0);
+    await app.close();
+  });
+
+  test('is not deleted after a lost reply to the write', async () => {
+    await take(solo);
+    const seen = await look(solo);
+    relay.next('setData', solo, () => Promise.resolve('reply-lost'));
+    expect(await release(seen, 1_000)).toMatchObject({ outcome: 'refused' });
+    expect(await owner.read(solo)).toMatchObject({ data: 'w1', version: 1 });
+    expect(relay.count('delete')).toBe(0);
+  });
+
   test('is written sixteen times, then deleted at the resulting version', async () => {
     await take(solo);
     const result = await release(await look(solo));
@@ -217,32 +244,28 @@ describe('lost messages', () => {
     expect(relay.count('delete')).toBe(1);
   });
 
-  test('after a lost reply to the write no delete is sent', async () => {
+  test('a lost reply to the guarded delete gives an unknown outcome and no retry', async () => {
     await take('/solo-lock');
     const seen = await look('/solo-lock');
     relay.next('multi', '/solo-lock', () => Promise.resolve('reply-lost'));
-    const result = await release(seen, 1_000);
-    expect(result).toMatchObject({ outcome: 'refused' });
-    expect(result.outcome === 'refused' && result.reason).toContain('node was not deleted');
-    expect(await owner.read('/solo-lock')).toMatchObject({ data: 'w1', version: 16 });
+    expect(await release(seen, 1_000)).toMatchObject({ outcome: 'unknown' });
+    expect(await owner.read('/solo-lock')).toBeUndefined();
     expect([relay.count('setData'), relay.count('delete')]).toEqual([0, 0]);
   });
 });
 
 describe('refused releases', () => {
-  test('does not fall back to a plain delete without WRITE permission', async () => {
+  test('a node that the account cannot write is released by the guarded delete', async () => {
     const app = await RawZooKeeper.open(lab.target, {
       auth: 'app:pw',
       acl: aclOf('app:pw', 'world-reads'),
     });
     await owner.makePath('/locks/w');
     await take('/locks/w/lock-0000000000', 'w1', app);
-    const result = await release(await look('/locks/w'));
-    expect(result).toMatchObject({ outcome: 'refused' });
-    expect(result.outcome === 'refused' && result.reason).toContain('cannot write the node');
-    expect([relay.count('setData'), relay.count('delete')]).toEqual([1, 0]);
-    // The parent has an open ACL, so a plain versioned delete would have succeeded.
-    await owner.remove('/locks/w/lock-0000000000', 0);
+    const seen = await look('/locks/w');
+    expect(await backend.preflight(seen, {}, forever)).toEqual({ result: 'ok' });
+    expect(await release(seen)).toMatchObject({ outcome: 'released' });
+    expect([relay.count('setData'), relay.count('delete')]).toEqual([0, 0]);
     await app.close();
   });
 

@@ -1,4 +1,5 @@
 /** Raw ZooKeeper access for tests, including a lock seeder. */
+import { deferred } from '../../../../src/domain/deferred.ts';
 import { createHash, randomUUID } from 'node:crypto';
 import zookeeper, { type Client } from 'node-zookeeper-client';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -116,12 +117,20 @@ export class RawZooKeeper {
   }
 
   /** Watches for a change or deletion, as a waiter does on its predecessor. */
-  watch(path: string): Promise<void> {
-    return ask((done) => {
-      this.client.exists(path, ignoreEvent, (error) => {
-        done(error, undefined);
-      });
+  async watch(path: string): Promise<{ readonly event: Promise<string> }> {
+    const { promise: event, resolve } = deferred<string>();
+    await ask((done) => {
+      this.client.exists(
+        path,
+        (seen) => {
+          resolve(seen.getName());
+        },
+        (error) => {
+          done(error, undefined);
+        },
+      );
     });
+    return { event };
   }
 
   /** Runs a client library transaction. The library sends version 0 as "any version". */
@@ -175,10 +184,6 @@ function ask<T>(send: (done: (error: Failure, value: T) => void) => void): Promi
       else reject(error instanceof Error ? error : new Error(String(error)));
     });
   });
-}
-
-function ignoreEvent(): void {
-  // The watch only needs to be registered on the server.
 }
 
 function codeOf(error: unknown): unknown {
