@@ -68,7 +68,7 @@ export interface ListTally {
   hidden: number;
   /** A sample of the other records that have a lock name but match no convention. */
   alike?: Text[];
-  /** Other records that may be locks: they have a random token, lease or session, but no lock name. */
+  /** Other records that may be locks: they have a lock name, a random token, a lease or a session. */
   perhaps?: PossibleLocks;
   /** Tables that have the columns of a lock table, but probably hold application data. */
   unreadTables?: Text[];

@@ -17,7 +17,8 @@ export function countOther(tally: ListTally, name: Text, signs: OtherSigns, keys
   if (signs.isLockName) {
     tally.alike ??= [];
     if (tally.alike.length < maxAlike) tally.alike.push(name);
-  } else if (signs.isClaimed) {
+  }
+  if (signs.isLockName || signs.isClaimed) {
     tally.perhaps ??= { count: 0, names: [] };
     tally.perhaps.count += 1;
     if (tally.perhaps.names.length < maxPerhaps) tally.perhaps.names.push(name);

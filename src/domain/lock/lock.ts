@@ -24,6 +24,8 @@ export interface Recognition {
   readonly candidates: readonly ConventionId[];
   /** The caller named the convention. */
   readonly forced: boolean;
+  /** The record lacks the shape of the convention that the caller named. */
+  readonly mismatch?: true;
 }
 
 /** Identifies one lock on one target. `name` is the key, prefix or parent path that users type. */

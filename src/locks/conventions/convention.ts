@@ -56,6 +56,16 @@ export interface Convention<R> extends ConventionInfo {
   /** Returns the match confidence, or undefined for no match. Must not throw on any input. */
   matches(record: R): Confidence | undefined;
   /**
+   * Whether the library can have written a record that `matches` does not claim, such as one with
+   * a custom prefix or token. Such a record is released only if the caller names the convention.
+   */
+  fits?(record: R): boolean;
+  /**
+   * For a match that rests on a common name: another record that the library always writes. If it
+   * is absent, the match is withdrawn. See witness.ts.
+   */
+  witness?(record: R): Text | undefined;
+  /**
    * Called only after `matches`, or when the caller forces this convention on a compatible type.
    */
   decode(record: R): Decoded;

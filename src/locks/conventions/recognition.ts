@@ -18,6 +18,7 @@ export interface Claim<C> {
 export interface ConventionMatch<C> extends Claim<C> {
   readonly candidates: readonly ConventionId[];
   readonly forced: boolean;
+  readonly mismatch?: true;
 }
 
 export const confidenceRank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
@@ -46,8 +47,11 @@ export function forcedMatch<R, C extends Convention<R>>(
   convention: C,
   record: R,
 ): ConventionMatch<C> {
-  const confidence = convention.matches(record) ?? 'low';
-  return { convention, confidence, candidates: [], forced: true };
+  const confidence = convention.matches(record);
+  const match = { convention, confidence: confidence ?? 'low', candidates: [], forced: true };
+  return confidence !== undefined || convention.fits?.(record) === true
+    ? match
+    : { ...match, mismatch: true };
 }
 
 /** Converts a match to its displayed form. @param title replaces the convention's */
@@ -64,13 +68,14 @@ export function toRecognition(
       forced: false,
     };
   }
-  const { convention, confidence, candidates, forced } = match;
+  const { convention, confidence, candidates, forced, mismatch } = match;
   return {
     convention: convention.id,
     title: title ?? convention.title,
     confidence,
     candidates,
     forced,
+    ...(mismatch && { mismatch }),
   };
 }
 
@@ -81,7 +86,7 @@ export function undecoded(kind: string): Decoded {
     mode: 'exclusive',
     holders: unknown(
       `a ${kind} in an unrecognized format`,
-      'if this is a lock, specify its format with --convention',
+      'if this is a lock, describe its format in a conventions file',
     ),
     waiters: { kind: 'unknown', reason: 'not recognized as a lock' },
     fence: { kind: 'unknown', reason: 'not recognized as a lock' },

@@ -144,7 +144,8 @@ function heading(
   paint: Paint,
 ): readonly string[] {
   const { recognition } = lock;
-  const sure = recognition.forced ? 'set by --convention' : `${recognition.confidence} confidence`;
+  const named = recognition.mismatch === true && lock.state !== 'free' ? ', but the record does not match' : '';
+  const sure = recognition.forced ? `set by --convention${named}` : `${recognition.confidence} confidence`;
   const others =
     recognition.candidates.length === 0
       ? ''

@@ -2,6 +2,8 @@
 import { amount } from '../../../domain/amount.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { waiterCount } from '../../../domain/lock/diagnosis.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
@@ -10,9 +12,19 @@ const destroysData = /(?:^|; ?)(?:truncate|drop (?:table|schema|database))\b/i;
 export function formatRecognized({
   detail,
   preview,
-}: Pick<GuardInput, 'detail' | 'preview'>): Guard {
+}: Pick<GuardInput, 'preview'> & { readonly detail: LockSnapshot }): Guard {
   const name = 'format-recognised';
   const { recognition } = detail;
+  if (recognition.mismatch === true && !isOperatorHold(detail)) {
+    return {
+      name,
+      level: 'hard',
+      state: 'refused',
+      text: `the record does not have the format of the convention ${recognition.convention}`,
+      remedy:
+        'run the command without --convention; if the record is a lock in another format, describe it in a conventions file',
+    };
+  }
   if (!preview.possible.can) {
     const { reason, remedy } = preview.possible;
     const base = { name, level: 'hard', state: 'refused', text: reason } as const;
@@ -37,6 +49,11 @@ export function formatRecognized({
     state: 'ok',
     text: `${recognition.title}, ${recognition.confidence} confidence`,
   };
+}
+
+/** `--hold` writes an owner value of its own into the library's record. */
+function isOperatorHold({ holders }: LockSnapshot): boolean {
+  return valueOf(holders)?.[0]?.owner.startsWith(operatorHoldPrefix) === true;
 }
 
 /** The server repeats this comparison atomically with the delete. */

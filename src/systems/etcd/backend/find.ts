@@ -3,6 +3,7 @@ import { FencepostError, UsageError } from '../../../domain/errors.ts';
 import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { confidenceRank, forcedMatch } from '../../../locks/conventions/recognition.ts';
+import { withWitness } from '../../../locks/conventions/witness.ts';
 import { queueRange } from '../client/key-range.ts';
 import { statusCall, type ReplyHeader } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
@@ -36,13 +37,24 @@ export async function findLock(
   }
   const { key, queue } = seen;
   const places: Places = {
-    single: key === undefined ? undefined : toRecord(ref.name, [key]),
+    single: key && (await witnessed(context, toRecord(ref.name, [key]), signal)),
     queued: queue.length === 0 ? undefined : toRecord(ref.name, queue),
   };
   const chosen =
     forced === undefined ? choose(places, conventions) : force(ref.name, places, forced);
   const notes = [...bothNotes(places), ...hiddenNotes(seen.hidden)];
   return chosen && { ...seen.answer, ...chosen, notes };
+}
+
+export function witnessed(
+  { connection, conventions }: EtcdContext,
+  record: EtcdRecord,
+  signal: AbortSignal,
+): Promise<EtcdRecord> {
+  return withWitness(record, conventions.all, async (name) => {
+    const read = await orRefusal(readKey(connection, name, signal));
+    return !(read instanceof FencepostError) && read.key === undefined;
+  });
 }
 
 /** If the name is a contender's key, returns the name of its lock. */

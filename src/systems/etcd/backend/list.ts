@@ -10,7 +10,8 @@ import { bytesToText, textToBytes, type Text, parseText } from '../../../domain/
 import type { EtcdConnection } from '../client/connection.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
-import { findLock } from './find.ts';
+import { witnessOf } from '../../../locks/conventions/witness.ts';
+import { findLock, witnessed } from './find.ts';
 import { Grouper } from './groups.ts';
 import { LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from '../../../locks/pacer.ts';
@@ -101,6 +102,14 @@ async function* listRanges(
 ): AsyncGenerator<readonly LockSnapshot[]> {
   const grouper = new Grouper();
   const choose = chooser(context.conventions, query, tally);
+  const candidates = async (records: readonly EtcdRecord[]): Promise<readonly Candidate[]> => {
+    const whole = records.filter(isWhole);
+    for (const [at, record] of whole.entries()) {
+      if (witnessOf(record, context.conventions.all) !== undefined)
+        whole[at] = await witnessed(context, record, signal);
+    }
+    return choose(whole);
+  };
   const pace = pacer(query.ratePerSecond, signal);
   const leases =
     query.withoutLeases === true ? undefined : new LeaseMemory(context.connection, signal);
@@ -111,11 +120,11 @@ async function* listRanges(
       for (let at = 0; at < page.keys.length; at += batchSize) {
         const records: EtcdRecord[] = [];
         for (const key of page.keys.slice(at, at + batchSize)) records.push(...grouper.add(key));
-        yield* described(leases, view, choose(records.filter(isWhole)), query);
+        yield* described(leases, view, await candidates(records), query);
       }
     }
   }
-  yield* described(leases, view, choose(grouper.end().filter(isWhole)), query);
+  yield* described(leases, view, await candidates(grouper.end()), query);
 }
 
 /** Rereads the locks. Omits those that are gone or do not match the query. */

@@ -16,6 +16,7 @@ export const etcdConcurrency: EtcdConvention = {
   system: 'etcd',
   layout: 'prefix',
   matches: (record) => (record.keys.some(({ value }) => value !== '') ? undefined : sure(record)),
+  fits: (record) => sure(record) !== undefined,
   decode: decodeQueue,
 };
 
@@ -28,6 +29,7 @@ export const etcdElection: EtcdConvention = {
   system: 'etcd',
   layout: 'prefix',
   matches: (record) => (record.keys.some(({ value }) => value !== '') ? sure(record) : undefined),
+  fits: (record) => sure(record) !== undefined,
   decode: decodeQueue,
 };
 

@@ -16,13 +16,15 @@ export function customEtcd(description: CustomEtcd): EtcdConvention {
     layout: type === 'queue' ? 'prefix' : 'key',
     warnings,
     ...(neverRelease === undefined ? {} : { forbidden: neverRelease }),
-    matches: (record) => (fits(description, record) ? confidence : undefined),
+    matches: (record) => 
+      matchTemplate(description.key, record.name) !== undefined && fits(description, record) ? confidence : undefined,
+    fits: (record) => fits(description, record),
     decode: (record) => decode(description, record),
   };
 }
 
-function fits({ key, type, owner }: CustomEtcd, record: EtcdRecord): boolean {
-  if (record.keys.length === 0 || matchTemplate(key, record.name) === undefined) return false;
+function fits({ type, owner }: CustomEtcd, record: EtcdRecord): boolean {
+  if (record.keys.length === 0) return false;
   // Mutex contenders have no value, so the lease ID in the name is the owner.
   if (type === 'queue') return record.keys.every((one) => queueOf(one) === record.name);
   const [only, ...others] = record.keys;

@@ -5,6 +5,7 @@ import { parseText, stringToText, textToBytes, type Text } from '../../../domain
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, isOnOwnLease, leaseHex } from './queue.ts';
 import { machineOf } from '../../../locks/conventions/time-uuid.ts';
+import { isInDefaultNamespace, isLeaderPath, patroniWitness } from '../../../locks/conventions/patroni.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from './types.ts';
 
@@ -107,9 +108,6 @@ export const shedLockEtcd: EtcdConvention = {
   },
 };
 
-/** Excludes `optime/leader`, which stores the leader's log position. */
-const patroniKey = /^\/(?:[^/]+\/)*(?!optime\/)[^/]+\/leader$/;
-
 /**
  * Patroni's leader key. Deleting it triggers a failover.
  * @see patroni de6b22c: patroni/dcs/etcd3.py
@@ -124,10 +122,11 @@ export const patroniEtcd: EtcdConvention = {
     'this looks like the leader key of a Patroni cluster, and deleting it triggers a PostgreSQL failover; use patronictl, or specify --convention if it is not a Patroni key',
   matches(record) {
     const key = onlyKey(record);
-    if (key === undefined || key.value === '' || !patroniKey.test(key.key)) return undefined;
-    if (key.key.startsWith('/service/')) return 'high';
-    return key.lease === 0n ? undefined : 'medium';
+    if (key === undefined || key.value === '' || !isLeaderPath(key.key)) return undefined;
+    if (isInDefaultNamespace(key.key)) return 'high';
+    return key.lease === 0n || record.lacksWitness === true ? undefined : 'medium';
   },
+  witness: ({ name }) => patroniWitness(name),
   decode: (record) => decodeKey(record, record.keys[0]?.value ?? stringToText(''), watched),
 };
 

@@ -1,10 +1,11 @@
 /** The records and conventions of etcd. */
 import type { Text } from '../../../domain/text.ts';
 import type { Convention } from '../../../locks/conventions/convention.ts';
+import type { Witnessed } from '../../../locks/conventions/witness.ts';
 import type { CustomDescription } from '../../../locks/conventions/custom/description.ts';
 
 /** All etcd keys of one candidate lock, by create revision. */
-export interface EtcdRecord {
+export interface EtcdRecord extends Witnessed {
   readonly system: 'etcd';
   /** The lock's name: the prefix without its last slash, or the single key. */
   readonly name: Text;

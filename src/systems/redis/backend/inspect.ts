@@ -117,8 +117,8 @@ async function readRecognized(
   }
   if (recognized === undefined) return { record: first, recognized };
   const record = await complement(backendContext, first, recognized.convention);
-  const refuted =
-    forced === undefined && isPartial(first) && recognized.convention.matches(record) === undefined;
+  if (forced !== undefined) return { record, recognized: forcedMatch(forced, record) };
+  const refuted = isPartial(first) && recognized.convention.matches(record) === undefined;
   return { record, recognized: refuted ? undefined : recognized };
 }
 

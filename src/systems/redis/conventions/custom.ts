@@ -33,6 +33,7 @@ export function customRedis(description: CustomRedis): RedisConvention {
       captures(record.key) !== undefined && mayHaveOwner(description, record)
         ? description.confidence
         : undefined,
+    fits: (record) => mayHaveOwner(description, record),
     siblings: ({ key }) => [
       ...filled(helpers, captures(key)).map((one) => ({ key: one, what: 'key' as const })),
       ...filled(channelTemplates(description), captures(key)).map((one) => ({

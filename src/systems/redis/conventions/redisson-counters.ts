@@ -24,6 +24,7 @@ export const redissonSemaphore: RedisConvention = {
   system: 'redis',
   types: ['string', 'none'],
   isAmbiguous: isCounter,
+  fits: (record) => record.type === 'none' || isCounter(record),
   matches: (record) => sureOfWaiters(record, semaphoreChannel),
   siblings: ({ key }) => [{ key: semaphoreChannel(key), what: 'channel' }],
   decode(record) {
@@ -53,6 +54,7 @@ export const redissonLatch: RedisConvention = {
   system: 'redis',
   types: ['string', 'none'],
   isAmbiguous: isCounter,
+  fits: (record) => record.type === 'none' || isCounter(record),
   matches: (record) => sureOfWaiters(record, latchChannel),
   siblings: ({ key }) => [{ key: latchChannel(key), what: 'channel' }],
   decode(record) {

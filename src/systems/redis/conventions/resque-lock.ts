@@ -6,11 +6,12 @@
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { stringLock } from './string-lock.ts';
+import type { RedisConvention } from './types.ts';
 
 /** A Ruby class name, with an optional Resque namespace. */
 const jobKey = /^(?:.+:)?lock:[A-Z][\w:]*-/;
 
-export const resqueLock = stringLock({
+const base = stringLock({
   id: 'resque-lock',
   title: 'resque-lock',
   recognises: 'lock:<Class>-<args> → true',
@@ -22,6 +23,9 @@ export const resqueLock = stringLock({
     'resque-lock releases without checking the owner, so the old job may delete the next holder’s lock',
   ],
 });
+
+/** A job can override the key name. */
+export const resqueLock: RedisConvention = { ...base, fits: ({ value }) => value === 'true' };
 
 function matches(value: Text, key: Text): Confidence | undefined {
   if (value !== 'true' || !jobKey.test(key)) return undefined;

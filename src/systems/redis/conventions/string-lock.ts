@@ -7,7 +7,7 @@ import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
+import { looksLikeOwner, placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import { bareRelease } from './parts.ts';
 import type { RedisConvention, RedisHold, RedisRecord } from './types.ts';
 
@@ -15,6 +15,8 @@ type Description = 'id' | 'title' | 'recognises' | 'wakes' | 'shapeOnly' | 'rene
 
 export interface StringLayout extends Pick<RedisConvention, Description> {
   matches(value: Text, key: Text): Confidence | undefined;
+  /** The library generates the whole value. Otherwise, applications can choose their own token. */
+  readonly hasFixedValue?: true;
   /** Extracts the owner, or undefined if the value has none. Default: the whole value. */
   owner?(value: Text): Text | undefined;
   place?(value: Text): Known<OwnerPlace>;
@@ -49,6 +51,8 @@ export function stringLock(layout: StringLayout): RedisConvention {
     system: 'redis',
     types: ['string'],
     matches: ({ value, key }) => (value === undefined ? undefined : layout.matches(value, key)),
+    fits: ({ value }) =>
+      value !== undefined && layout.hasFixedValue !== true && looksLikeOwner(value),
     siblings: () => [],
     decode: (record) => decodeString(layout, record),
     release: () => ({

@@ -44,6 +44,9 @@ function mayHaveReaders(record: RedisRecord): boolean {
   return expiresAt(record, members.at(-1)?.score ?? 0) && (hasLockWord(key) || !namesData(key));
 }
 
+const fits = (record: RedisRecord): boolean =>
+  hasTimedTokens(record, looksLikeOwner, [1, 1e3, 1e6, 1e9]);
+
 const libraries: readonly TokenSetLibrary[] = [
   // madelson/DistributedLock@3da3eaf RedisSemaphorePrimitive.cs
   {
@@ -104,11 +107,13 @@ const libraries: readonly TokenSetLibrary[] = [
     score: 'activity',
     shapeOnly: { confidence: 'medium', maxTtlMs: -1, names: semaphoreName },
     matches: (record) =>
-      (record.ttlMs !== undefined || semaphoreName.test(record.key)) &&
-      hasTimedTokens(record, looksLikeOwner, [1, 1e3, 1e6, 1e9])
+      (record.ttlMs !== undefined || semaphoreName.test(record.key)) && fits(record)
         ? 'medium'
         : undefined,
   },
 ];
 
-export const redisTokenSets: readonly RedisConvention[] = libraries.map(tokenSet);
+export const redisTokenSets: readonly RedisConvention[] = libraries.map((library) => ({
+  ...tokenSet(library),
+  fits,
+}));

@@ -2,6 +2,7 @@
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
+import { withWitness } from '../../../locks/conventions/witness.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { namesAt, withGate } from './gate.ts';
 import {
@@ -13,6 +14,7 @@ import {
 } from './recognize.ts';
 import { nodeName, parentOf, rawPath, readLockRecord, type ReadRecord } from './records.ts';
 import type { Recognized } from './snapshot.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
 export interface FindContext {
   readonly session: ZooKeeperSession;
@@ -38,7 +40,17 @@ export async function findLock(context: FindContext, ref: LockRef): Promise<Foun
   if (own === undefined) return undefined;
   const contender =
     own.record.children.length === 0 ? await asContender(context, path, ref) : undefined;
-  return complete(context, contender ?? asLock(context, own, ref));
+  const read = { ...own, record: await witnessed(context, own.record) };
+  return complete(context, contender ?? asLock(context, read, ref));
+}
+
+export function witnessed(
+  { session, conventions }: FindContext,
+  record: ZooKeeperRecord,
+): Promise<ZooKeeperRecord> {
+  return withWitness(record, conventions.all, async (name) => {
+    return (await namesAt(session, rawPath(name))) === undefined;
+  });
 }
 
 async function complete({ session }: FindContext, found: Found): Promise<Found> {
@@ -56,23 +68,30 @@ function checkedPath(name: Text): string {
 }
 
 /** The requested convention. IDs that mean "no convention" are ignored. */
-function named({ conventions }: FindContext, { convention }: LockRef): Recognized | undefined {
+function requested(
+  { conventions }: FindContext,
+  { convention }: LockRef,
+): ZooKeeperConvention | undefined {
   return convention === undefined || isNoLayout(convention)
     ? undefined
-    : forced(conventions.byId(convention));
+    : conventions.byId(convention);
+}
+
+function named(context: FindContext, ref: LockRef, record: ZooKeeperRecord): Recognized | undefined {
+  const convention = requested(context, ref);
+  return convention && forced(convention, record);
 }
 
 /** Some conventions store their records in a child of the lock's path. */
 async function byOtherName(context: FindContext, ref: LockRef): Promise<Found | undefined> {
-  const requested = named(context, ref);
-  const candidates = requested === undefined ? context.conventions.all : [requested.convention];
-  for (const convention of candidates) {
+  const only = requested(context, ref);
+  for (const convention of only === undefined ? context.conventions.all : [only]) {
     const other = convention.pathOf?.(ref.name);
     if (other === undefined) continue;
     const path = rawPath(other);
     const names = await namesAt(context.session, path);
     if (names === undefined || names === 'refused') continue;
-    const recognized = requested ?? recognize(names, context.conventions, [convention.id]);
+    const recognized = named(context, ref, names) ?? recognize(names, context.conventions, [convention.id]);
     if (recognized === undefined) continue;
     const read = await readLockRecord(context.session, path);
     if (read !== undefined) return { read, recognized, focus: undefined };
@@ -90,7 +109,7 @@ async function asContender(
   if (parent === undefined) return undefined;
   const names = await namesAt(context.session, parent);
   if (names === undefined || names === 'refused') return undefined;
-  const recognized = named(context, ref) ?? recognize(names, context.conventions, undefined);
+  const recognized = named(context, ref, names) ?? recognize(names, context.conventions, undefined);
   const focus = stringToText(nodeName(path));
   if (recognized === undefined || recognized.recognition.confidence === 'low') return undefined;
   if (recognized.convention.contender(focus) === undefined) return undefined;
@@ -101,7 +120,7 @@ async function asContender(
 /** Retries recognition, because a previously unrecognized node may now have contenders. */
 function asLock(context: FindContext, read: ReadRecord, ref: LockRef): Found {
   const recognized =
-    named(context, ref) ??
+    named(context, ref, read.record) ??
     recognize(read.record, context.conventions, undefined) ??
     unclaimed(read.record);
   return { read, recognized, focus: undefined };

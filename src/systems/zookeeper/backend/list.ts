@@ -5,6 +5,7 @@
 import { Interrupted } from '../../../domain/errors.ts';
 import type { LockQuery, ListTally } from '../../../locks/backend.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
+import { plainPersistent } from '../conventions/plain-ephemeral.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { valueOf, unknown } from '../../../domain/known.ts';
 import {
@@ -16,6 +17,7 @@ import {
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isRefused, ifReadable } from '../client/errors.ts';
+import { witnessed } from './find.ts';
 import { isGate, withGate, withGateNames } from './gate.ts';
 import { recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
@@ -228,7 +230,10 @@ async function readAsNeeded(
   { session, conventions }: ListContext,
   node: WalkedNode,
 ): Promise<Seen | undefined> {
-  const bare = bareRecord(node.path, node.children, { data: noData, stat: node.stat });
+  const bare = await witnessed(
+    { session, conventions },
+    bareRecord(node.path, node.children, { data: noData, stat: node.stat }),
+  );
   const names: Seen = { record: bare, hidden: 0, complete: false };
   if (!conventions.all.some((convention) => convention.needsData?.(bare) === true)) return names;
   try {
@@ -262,7 +267,8 @@ function claim(
   const named = conventions.lockNames(query.lockPatterns)(record.path, true);
   const found = recognize(record, conventions, query.conventions);
   if (found !== undefined) {
-    return found.recognition.confidence !== 'low' || named || query.all ? found : undefined;
+    const isSupported = named && found.convention !== plainPersistent;
+    return found.recognition.confidence !== 'low' || isSupported || query.all ? found : undefined;
   }
   const free = unclaimed(record);
   const lock = free.recognition.convention !== unrecognized && query.conventions === undefined;

@@ -2,7 +2,7 @@
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { unrecognized, type ConventionId } from '../../../domain/lock/lock.ts';
-import { toRecognition, surestClaim } from '../../../locks/conventions/recognition.ts';
+import { forcedMatch, toRecognition, surestClaim } from '../../../locks/conventions/recognition.ts';
 import type { Recognized } from './snapshot.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
@@ -33,12 +33,9 @@ function surest(
 }
 
 /** The convention that the caller named. */
-export function forced(convention: ZooKeeperConvention): Recognized {
-  const { id, title } = convention;
-  return {
-    convention,
-    recognition: { convention: id, title, confidence: 'high', candidates: [], forced: true },
-  };
+export function forced(convention: ZooKeeperConvention, record: ZooKeeperRecord): Recognized {
+  const recognition = toRecognition(forcedMatch(convention, record));
+  return { convention, recognition: { ...recognition, confidence: 'high' } };
 }
 
 const emptyParent: ConventionId = 'empty-parent';

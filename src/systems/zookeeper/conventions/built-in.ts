@@ -14,7 +14,7 @@ import { goZookeeperLock } from './go-zookeeper.ts';
 import { hadoopElector } from './hadoop-elector.ts';
 import { kazooLock, kazooSemaphore } from './kazoo.ts';
 import { patroniZooKeeper } from './patroni.ts';
-import { plainEphemeral } from './plain-ephemeral.ts';
+import { plainEphemeral, plainPersistent } from './plain-ephemeral.ts';
 import { bareLock, bareReadWriteLock, sequentialNodes, zookeeperWriteLock } from './plain.ts';
 import { shedLockZooKeeper } from './shedlock.ts';
 import type { ZooKeeperConvention } from './types.ts';
@@ -40,4 +40,5 @@ export const zookeeperConventions: readonly ZooKeeperConvention[] = [
   patroniZooKeeper,
   sequentialNodes,
   plainEphemeral,
+  plainPersistent,
 ];

@@ -35,6 +35,10 @@ export function customZooKeeper(description: CustomZooKeeper): ZooKeeperConventi
       ? { needsData: (names: ZooKeeperRecord) => isLeafAt(description, names) }
       : {}),
     matches: (record) => (fits(description, record, contender) ? confidence : undefined),
+    fits: (record) =>
+      description.type === 'node'
+        ? hasOwner(description, record)
+        : record.children.some(({ name }) => contender(name) !== undefined),
     decode: (record) => decode(description, record, contender),
   };
 }
@@ -56,16 +60,16 @@ function isLeafAt({ key }: CustomZooKeeper, record: ZooKeeperRecord): boolean {
   return record.children.length === 0 && matchTemplate(key, record.path) !== undefined;
 }
 
+function hasOwner({ owner }: CustomZooKeeper, { children, node }: ZooKeeperRecord): boolean {
+  return children.length === 0 && readOwner(owner, node.data) !== undefined;
+}
+
 function fits(
   description: CustomZooKeeper,
   record: ZooKeeperRecord,
   contender: ZooKeeperConvention['contender'],
 ): boolean {
-  if (description.type === 'node') {
-    return (
-      isLeafAt(description, record) && readOwner(description.owner, record.node.data) !== undefined
-    );
-  }
+  if (description.type === 'node') return isLeafAt(description, record) && hasOwner(description, record);
   return (
     matchTemplate(description.key, record.path) !== undefined &&
     record.children.some(({ name }) => contender(name) !== undefined)

@@ -4,11 +4,9 @@
  * @see patroni@de6b22c patroni/dcs/zookeeper.py
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
+import { isInDefaultNamespace, isLeaderPath, patroniWitness } from '../../../locks/conventions/patroni.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
-
-/** `optime/leader` is a number that the leader writes, not the leader. */
-const leaderPath = /^\/(?:[^/]+\/)*(?!optime\/)[^/]+\/leader$/;
 
 export const patroniZooKeeper: ZooKeeperConvention = {
   ...plainEphemeral,
@@ -18,6 +16,7 @@ export const patroniZooKeeper: ZooKeeperConvention = {
   forbidden:
     'this looks like the leader znode of a Patroni cluster, and deleting it triggers a PostgreSQL failover; use patronictl, or specify --convention if it is not a Patroni znode',
   matches,
+  witness: ({ path }) => patroniWitness(path),
   decode: (record) => ({
     ...plainEphemeral.decode(record),
     waiters: {
@@ -28,8 +27,9 @@ export const patroniZooKeeper: ZooKeeperConvention = {
 };
 
 function matches(record: ZooKeeperRecord): Confidence | undefined {
-  if (plainEphemeral.matches(record) === undefined || !leaderPath.test(record.path)) {
+  if (plainEphemeral.matches(record) === undefined || !isLeaderPath(record.path)) {
     return undefined;
   }
-  return record.path.startsWith('/service/') ? 'high' : 'low';
+  if (isInDefaultNamespace(record.path)) return 'high';
+  return record.lacksWitness === true ? undefined : 'medium';
 }

@@ -3,6 +3,7 @@
  * clients wait for its deletion and then create the same name.
  */
 import { known, unknown } from '../../../domain/known.ts';
+import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 import type { ZooKeeperConvention } from './types.ts';
 
 export const plainEphemeral: ZooKeeperConvention = {
@@ -14,8 +15,9 @@ export const plainEphemeral: ZooKeeperConvention = {
   contender: () => undefined,
   matches: (record) =>
     record.children.length === 0 && record.node.ephemeralOwner !== 0n ? 'low' : undefined,
+  fits: ({ children }) => children.length === 0,
   decode: ({ node }) => ({
-    state: 'held',
+    state: node.ephemeralOwner === 0n ? 'no-ttl' : 'held',
     mode: 'exclusive',
     holders: known([
       {
@@ -37,4 +39,17 @@ export const plainEphemeral: ZooKeeperConvention = {
     notes: [],
     weakOwner: node.data === '',
   }),
+};
+
+/** The same without a session, as in kazoo's and Curator's barriers. Configuration looks alike. */
+export const plainPersistent: ZooKeeperConvention = {
+  ...plainEphemeral,
+  id: 'plain-persistent',
+  title: 'one persistent node',
+  recognises: 'one persistent znode with a lock or barrier name; listed only with --all',
+  // A node that has had children is the parent of a free lock.
+  matches: ({ path, node, cversion }) =>
+    node.ephemeralOwner === 0n && cversion === 0 && (hasLockWord(path) || /barrier/i.test(path))
+      ? 'low'
+      : undefined,
 };

@@ -1,11 +1,12 @@
 /** The records and conventions of ZooKeeper. */
 import type { Text } from '../../../domain/text.ts';
 import type { Convention } from '../../../locks/conventions/convention.ts';
+import type { Witnessed } from '../../../locks/conventions/witness.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';
 import type { CustomDescription } from '../../../locks/conventions/custom/description.ts';
 
 /** One ZooKeeper parent with its children. */
-export interface ZooKeeperRecord {
+export interface ZooKeeperRecord extends Witnessed {
   readonly system: 'zookeeper';
   readonly path: Text;
   /** The parent node, which is the lock itself in single-node conventions. */
