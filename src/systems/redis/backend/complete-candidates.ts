@@ -1,4 +1,7 @@
 /** Completes a listing page with the rest of large records and each lock's siblings. */
+import { globMatcher } from '../../../domain/glob.ts';
+import type { Text } from '../../../domain/text.ts';
+import { lockFieldsOf, readField } from './field-locks.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
@@ -12,6 +15,8 @@ export interface Candidate {
   readonly recognized: Recognized | undefined;
   /** Matches a convention, but is listed only because of `all`. */
   readonly maybeData?: boolean;
+  /** The record is not a lock, but some of its fields can be. */
+  readonly holdsLocks?: true;
 }
 
 interface Context {
@@ -22,6 +27,7 @@ interface Context {
 
 interface Options extends RequestOptions {
   readonly all: boolean;
+  readonly pattern: Text | undefined;
   /** Classifies a sorted set again, after more than its first member was read. */
   readonly classify: (record: RedisRecord) => Candidate | undefined;
 }
@@ -33,7 +39,7 @@ export async function completed(
   how: Options,
 ): Promise<readonly Candidate[]> {
   const locks = await withoutCounters({ reader, conventions }, chosen, how);
-  const rest = await readAgain(reader, locks, how);
+  const rest = await withFieldLocks(sender, await readAgain(reader, locks, how), how);
   const wanted: Incomplete[] = [];
   for (const { record, recognized } of rest) {
     if (recognized === undefined) continue;
@@ -52,6 +58,32 @@ export async function completed(
       return [{ ...candidate, record }];
     return how.all && record.type !== 'none' ? [{ record, recognized: undefined }] : [];
   });
+}
+
+/** Replaces each hash that holds locks with those locks. */
+async function withFieldLocks(
+  sender: Sender,
+  chosen: readonly Candidate[],
+  how: Options,
+): Promise<readonly Candidate[]> {
+  if (!chosen.some(({ holdsLocks }) => holdsLocks)) return chosen;
+  const isWanted = globMatcher([how.pattern ?? '*'], 'exact');
+  const listed: Candidate[] = [];
+  for (const candidate of chosen) {
+    const { record: hash, recognized, holdsLocks } = candidate;
+    const locks = holdsLocks && recognized?.convention.fieldLocks;
+    if (locks === undefined) {
+      listed.push(candidate);
+      continue;
+    }
+    if (how.all && isWanted(hash.key)) listed.push({ record: hash, recognized: undefined });
+    for (const name of await lockFieldsOf(sender, hash, locks, how)) {
+      if (!isWanted(name) && !isWanted(hash.key)) continue;
+      const record = await readField(sender, hash.key, name, how);
+      if (record.type === 'hash') listed.push({ record, recognized });
+    }
+  }
+  return listed;
 }
 
 /** A semaphore's counter is not a second lock, even if it is named like one. */

@@ -7,6 +7,7 @@ import type { Sender } from '../client/connection.ts';
 import { isAclRefusal } from '../client/errors.ts';
 import { isCounterOf } from './counters.ts';
 import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
+import { findField, lockFieldsOf } from './field-locks.ts';
 import { leftoversIn } from './release/leftovers.ts';
 import type { RecordReader, PartialPage } from './reader.ts';
 import { ownerOfHelper, recognize, type Recognized, type RedisConventions } from './recognize.ts';
@@ -14,7 +15,12 @@ import { withSiblings, type Incomplete } from './siblings.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { isPartial } from './large-records.ts';
 import { requireGrantRead } from './unread.ts';
-import type { RedisConvention, RedisRecord, RedisSibling } from '../conventions/types.ts';
+import type {
+  FieldLocks,
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+} from '../conventions/types.ts';
 
 export interface InspectContext {
   readonly sender: Sender;
@@ -79,7 +85,35 @@ export async function findLock(
     return lock && { ...lock, notes: [...lock.notes, helperNote(ref.name)] };
   }
   const forced = ref.convention === undefined ? undefined : conventions.byId(ref.convention);
-  return findRecord(backendContext, ref, forced);
+  const { sender, signal } = backendContext;
+  const wanted = (forced === undefined ? conventions.all : [forced]).filter(
+    ({ fieldLocks }) => ref.key === undefined || isHashOf(fieldLocks, ref),
+  );
+  const field = await findField(sender, wanted, ref.name, { signal, forced: forced !== undefined });
+  if (field !== undefined)
+    return { ...field, idle: { kind: 'unknown', reason: 'the lock shares its key' }, notes: [] };
+  // The hash of a field that is gone is not the lock.
+  return ref.key !== undefined && wanted.length > 0
+    ? undefined
+    : findRecord(backendContext, ref, forced);
+}
+
+function isHashOf(locks: FieldLocks | undefined, { name, key }: LockRef): boolean {
+  return key !== undefined && locks?.hashesOf(name).includes(key) === true;
+}
+
+/** Names the locks in a hash that is not a lock itself. */
+async function fieldNotes(
+  { sender, conventions, signal, listing }: InspectContext,
+  record: RedisRecord,
+): Promise<readonly LockNote[]> {
+  const locks = conventions.all.find((one) => one.fieldLocks?.isHash(record.key))?.fieldLocks;
+  if (locks === undefined || record.type !== 'hash' || listing !== undefined) return [];
+  const names = await lockFieldsOf(sender, record, locks, { signal });
+  const held =
+    names.length === 0 ? 'none is held' : `use their names: ${names.slice(0, 10).join(', ')}`;
+  const text = `this hash holds data, and its locks are single fields; ${held}`;
+  return [{ code: 'holds-locks', severity: 'info', text }];
 }
 
 async function findRecord(
@@ -101,7 +135,7 @@ async function findRecord(
   return {
     ...(await readRecognized(backendContext, record, forced)),
     idle: idle.get(record.key) ?? { kind: 'unknown', reason: 'not queried' },
-    notes: [],
+    notes: await fieldNotes(backendContext, record),
   };
 }
 

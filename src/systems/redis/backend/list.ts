@@ -17,6 +17,7 @@ import { ahead } from '../../../locks/streams.ts';
 import type { Sender } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import { absentRecord, type Page } from './page.ts';
+import { findField } from './field-locks.ts';
 import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 import { keyFilter } from './scan/key-filter.ts';
 import { scanPages, type Scan } from './scan/pages.ts';
@@ -25,7 +26,7 @@ import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
 import { redisConventions } from '../conventions/built-in.ts';
-import type { RedisRecord } from '../conventions/types.ts';
+import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
 
 export interface ListContext {
@@ -108,9 +109,14 @@ export async function rereadLocks(
       { record, recognized: { convention, confidence: 'high', candidates: [], forced: false } },
     ];
   });
-  const locks = await completed(backendContext, [...chooser.choose(page), ...left], {
+  const fields = await Promise.all(
+    refs.map(({ key }) => findField(backendContext.sender, conventions.all, key, { signal })),
+  );
+  const chosen = [...chooser.choose(page), ...left, ...fields.flatMap((one) => one ?? [])];
+  const locks = await completed(backendContext, chosen, {
     signal,
     all: query.all,
+    pattern: query.pattern,
     classify: (one) => chooser.classify(one),
   });
   return describe(context, locks.filter(isFoundByScan), new Recent<string>());
@@ -135,7 +141,8 @@ async function* chosenPages(
   signal: AbortSignal,
 ): AsyncGenerator<ChosenPage> {
   const { reader, conventions } = backendContext;
-  const how = { signal, all: query.all, classify: (one: RedisRecord) => chooser.classify(one) };
+  const { all, pattern } = query;
+  const how = { signal, all, pattern, classify: (one: RedisRecord) => chooser.classify(one) };
   for await (const page of scanPages(reader, scanFor(query, conventions), signal)) {
     const chosen = chooser.choose(page);
     const reads: Promise<readonly Candidate[]>[] = [];
@@ -181,11 +188,13 @@ class Chooser {
    */
   readonly #orphans = new Recent<Text>();
   readonly #isLockName: (name: Text) => boolean;
+  readonly #withFields: readonly RedisConvention[];
 
   constructor(conventions: RedisConventions, query: LockQuery, tally: ListTally) {
     this.#conventions = conventions;
     this.#query = query;
     this.#tally = tally;
+    this.#withFields = conventions.all.filter(({ fieldLocks }) => fieldLocks !== undefined);
     this.#isLockName = conventions.lockNames(query.lockPatterns);
   }
 
@@ -221,6 +230,8 @@ class Chooser {
         },
       });
     }
+    const hash = record.type === 'hash' ? this.#hashOfLocks(record) : undefined;
+    if (hash !== undefined) return this.#wanted(hash);
     const recognized = recognize(record, this.#isLockName, this.#conventions);
     const isClaimed = recognized !== undefined;
     if (isLock(record, recognized, this.#isLockName)) return this.#wanted({ record, recognized });
@@ -230,6 +241,13 @@ class Chooser {
       isClaimed,
     });
     return undefined;
+  }
+
+  #hashOfLocks(record: RedisRecord): Candidate | undefined {
+    const convention = this.#withFields.find(({ fieldLocks }) => fieldLocks?.isHash(record.key));
+    if (convention === undefined) return undefined;
+    const recognized = { convention, confidence: 'high', candidates: [], forced: false } as const;
+    return { record, recognized, holdsLocks: true };
   }
 
   #wanted(candidate: Candidate): Candidate | undefined {

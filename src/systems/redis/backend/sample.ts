@@ -15,6 +15,7 @@ import {
 import type { RedisConnection } from '../client/connection.ts';
 import { unreadable } from '../client/errors.ts';
 import { ttlLease } from '../conventions/parts.ts';
+import { readField } from './field-locks.ts';
 import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
 import { sleep } from '../../../domain/waiting.ts';
@@ -87,13 +88,10 @@ async function readLease(
   stored: StoredRecord,
   previous: string | undefined,
 ): Promise<LeaseReading> {
-  const { connection, reader, signal } = context;
-  const { key } = stored.record;
+  const { connection, signal } = context;
   const { convention, holder } = stored;
   const sentMs = performance.now();
-  const [found] = (await reader.keys([key], { signal })).records;
-  if (found === undefined) throw unreadable(key);
-  const record = await withParts(context, stored, found);
+  const record = await readWithParts(context, stored);
   const receivedMs = performance.now();
   // Read after the TTL, so that a TTL from a new server never carries the old epoch.
   const facts = await readServerFacts(connection, { signal });
@@ -116,11 +114,13 @@ async function readLease(
 }
 
 /** Conventions with per-holder entries may store them, or their deadlines, in auxiliary keys. */
-async function withParts(
+async function readWithParts(
   { connection: sender, reader, signal }: Context,
-  { convention }: StoredRecord,
-  record: RedisRecord,
+  { convention, record: { key, field } }: StoredRecord,
 ): Promise<RedisRecord> {
+  if (field !== undefined) return readField(sender, key, field, { signal });
+  const [record] = (await reader.keys([key], { signal })).records;
+  if (record === undefined) throw unreadable(key);
   if (convention.grantOf === undefined && !isPartial(record)) return record;
   const [complete] = await withSiblings(sender, reader, [{ record, convention }], { signal });
   return requireGrantRead(complete ?? record, convention);

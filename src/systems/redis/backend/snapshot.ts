@@ -82,11 +82,11 @@ function splitNotes(
 
 /** The lock's display name, plus the convention and holder needed to find it again. */
 function refOf(
-  { key }: RedisRecord,
+  { key, field }: RedisRecord,
   recognized: Recognized | undefined,
   holder: Text | undefined,
 ): LockRef {
-  const name = recognized?.convention.nameOf?.(key);
+  const name = field ?? recognized?.convention.nameOf?.(key);
   return {
     ...(recognized === undefined || (name === undefined && !recognized.forced)
       ? { name: key }

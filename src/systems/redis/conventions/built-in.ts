@@ -3,6 +3,7 @@ import { bullmq } from './bullmq.ts';
 import { distributedLockMutex } from './distributed-lock-mutex.ts';
 import { distributedLockReadWrite } from './distributed-lock-read-write.ts';
 import { fencepostFenced } from './fencepost-fenced.ts';
+import { huey } from './huey.ts';
 import { laravel } from './laravel.ts';
 import { plainRedis } from './plain.ts';
 import { pythonRedisLock } from './python-redis-lock.ts';
@@ -29,6 +30,7 @@ export const redisConventions: readonly RedisConvention[] = [
   redissonLatch,
   sidekiqUniqueJobs,
   rueidislock,
+  huey,
   bullmq,
   shedlockRedis,
   distributedLockReadWrite,

@@ -9,6 +9,8 @@ import type { CustomDescription } from '../../../locks/conventions/custom/descri
 /** A Redis key and the siblings that its conventions requested. */
 export interface RedisRecord extends RedisSibling {
   readonly system: 'redis';
+  /** Set if the lock is only this field of the hash. `fields` and `ttlMs` then cover nothing else. */
+  readonly field?: Text;
   /** Records named by `siblings()`, already read; absent keys are missing. */
   readonly siblings: ReadonlyMap<Text, RedisSibling>;
   /** Keys of this lock that could not be read, each with the reason. They may exist. */
@@ -172,8 +174,19 @@ export interface ShapeOnly {
   readonly names?: RegExp;
 }
 
+/** Locks that are single fields of a hash, which can also hold data. A field's name is the lock's. */
+export interface FieldLocks {
+  /** Whether the hash at this key can have such fields. */
+  isHash(key: Text): boolean;
+  /** The hashes that can have this field. Empty if it is not the name of such a lock. */
+  hashesOf(name: Text): readonly Text[];
+  /** Matches every such field. */
+  readonly glob: string;
+}
+
 export interface RedisConvention extends Convention<RedisRecord> {
   readonly shapeOnly?: ShapeOnly;
+  readonly fieldLocks?: FieldLocks;
   /** Supported key types. Any other is `wrong-type`, even if the convention is forced. */
   readonly types: readonly RedisType[];
   /**

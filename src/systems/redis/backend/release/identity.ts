@@ -31,6 +31,7 @@ const stored = lazySchema((z) => {
     runId: z.string().optional(),
     convention: z.string(),
     holder: text.optional(),
+    field: text.optional(),
     siblings: z.array(sibling),
   });
 });
@@ -89,6 +90,7 @@ class RedisIdentity implements LockIdentity {
       runId,
       convention: this.#convention.id,
       holder: this.#holder,
+      field: this.#record.field,
       ...plain(this.#record),
       siblings: siblings.filter((one) => one.subscribers === undefined).map(plain),
     });
@@ -128,7 +130,7 @@ export function readIdentity(
   conventions: RedisConventions,
 ): StoredRecord {
   const parsed = parseIdentityRecord(identity, stored(), 'Redis');
-  const { database, runId, convention, holder, siblings, ...own } = parsed;
+  const { database, runId, convention, holder, field, siblings, ...own } = parsed;
   return {
     database,
     runId,
@@ -137,6 +139,7 @@ export function readIdentity(
     record: {
       system: 'redis',
       ...revive(own),
+      ...(field === undefined ? {} : { field }),
       siblings: new Map<Text, RedisSibling>(siblings.map((one) => [one.key, revive(one)])),
       serverTimeMs: unknown('the server time at which this lock was inspected is not available'),
     },

@@ -22,6 +22,7 @@ import { redirection, unreadable } from '../../client/errors.ts';
 import { grantBytes } from './grant.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
 import { impossible, noFloor, planFor, type RecordRelease } from './preview.ts';
+import { readField } from '../field-locks.ts';
 import { RecordReader } from '../reader.ts';
 import type { RedisConventions } from '../recognize.ts';
 import { asArray, asBuffer, asNumber } from '../../client/replies.ts';
@@ -186,8 +187,9 @@ async function poll(
   stored: StoredRecord,
   signal: AbortSignal,
 ): Promise<RedisRecord> {
-  const { key } = stored.record;
+  const { key, field } = stored.record;
   const { convention } = stored;
+  if (field !== undefined) return readField(sender, key, field, { signal });
   const page = await reader.keys([key], { signal });
   const [record] = page.records;
   if (record === undefined) throw unreadable(key);
