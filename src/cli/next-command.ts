@@ -1,20 +1,25 @@
-/** Builds the commands that `show` and the plans suggest. */
-import { valueOf } from '../domain/known.ts';
-import type { LockDetail, LockSnapshot } from '../domain/lock/lock.ts';
+/** Builds the commands that `ls`, `show` and the plans suggest. */
+import type { LockDetail, LockRef } from '../domain/lock/lock.ts';
+import type { SuggestedRelease } from '../inspect/release/suggestion.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import { refFlags, type LockRefOptions } from './lock-ref.ts';
 import { targetFlag, type TargetOptions } from './target-options.ts';
 
 type Options = TargetOptions & LockRefOptions;
 
-/** Returns the command that plans a release of this grant, or undefined if none is possible. */
-export function planReleaseCommand(lock: LockDetail, options: Options): string | undefined {
-  if (lock.blockedBy !== undefined) return endBlockerCommand(lock.blockedBy, options);
-  if (lock.identity === undefined || lock.notes.some(({ code }) => code === 'failed-migration'))
-    return undefined;
-  const expect = ['--expect', shellQuote(lock.identity.expect)];
-  const session = isSessionLock(lock) ? ['--end-session'] : [];
-  return releaseCommand(lock, options, [...expect, ...session, '--reason "…"']);
+/** Returns the command that plans a suggested release. */
+export function planReleaseCommand(
+  { ref, expect, endSession }: SuggestedRelease,
+  options: Options,
+): string {
+  if (expect === undefined) return endBlockerCommand(ref.name, options);
+  const flags = ['--expect', shellQuote(expect), ...(endSession ? ['--end-session'] : [])];
+  return releaseCommand({ ref }, withConvention(options, ref), [...flags, '--reason "…"']);
+}
+
+/** Adds the convention that a suggestion requires. */
+export function withConvention(options: Options, { convention }: LockRef): Options {
+  return convention === undefined ? options : { ...options, convention };
 }
 
 /** Returns the command that plans to end the root of a chain of blocked sessions. */
@@ -22,17 +27,9 @@ export function endBlockerCommand(name: string, options: Options): string {
   return aboutLock('release', name, [...targetFlag(options), '--end-session']);
 }
 
-/** Whether a session holds the lock without a record that could be deleted. */
-export function isSessionLock({ lease, holders }: LockSnapshot): boolean {
-  return (
-    lease.kind === 'session' &&
-    valueOf(holders)?.every(({ record }) => record === undefined) === true
-  );
-}
-
 /** Returns a `release` command. It only plans unless `more` has `--execute`. */
 export function releaseCommand(
-  { ref }: LockDetail,
+  { ref }: Pick<LockDetail, 'ref'>,
   options: Options,
   more: readonly string[],
 ): string {

@@ -3,12 +3,17 @@ import type { Backend } from '../../locks/backend.ts';
 import { LockChanged, UsageError } from '../../domain/errors.ts';
 import { judgeLiveness, type Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
-import type { LockDetail, LockRef, ServerView } from '../../domain/lock/lock.ts';
+import type { LockDetail, LockRef, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import { lockNow } from '../../domain/lock/lock-now.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
-import type { ReleaseOptions, ReleasePreview, Preflight } from '../../domain/lock/release.ts';
+import type {
+  PreviewOptions,
+  ReleaseOptions,
+  ReleasePreview,
+  Preflight,
+} from '../../domain/lock/release.ts';
 import { stringToText } from '../../domain/text.ts';
 import { latestDeadlineMs } from './deadline.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
@@ -103,17 +108,25 @@ export async function readGrant(
 ): Promise<GrantReading> {
   const read = await inspectGrant(backend, request, probe.server, signal);
   const readAtMs = performance.now();
-  const requested = releaseOptions(request, 0);
-  // Plan the only release that exists. The `end-session` guard still requires the flag.
-  const { endsSession = request.endSession } = backend.preview(read, requested);
-  const options = { ...requested, endSession: endsSession };
-  const preview = backend.preview(read, options);
+  const { options, preview } = plannedRelease(backend, read, releaseOptions(request, 0));
   const supported = probe.writable.can && preview.possible.can;
   const preflight: Preflight = supported
     ? await backend.preflight(read, options, signal)
     : { result: 'ok' };
   const possible = supported && preflight.result !== 'denied';
   return { request, probe, read, readAtMs, preview, preflight, possible };
+}
+
+/** Plans the only release that exists. The `end-session` guard still requires the flag. */
+export function plannedRelease(
+  backend: Backend,
+  lock: LockSnapshot,
+  requested: PreviewOptions,
+): { readonly options: PreviewOptions; readonly preview: ReleasePreview } {
+  const asRequested = backend.preview(lock, requested);
+  if (asRequested.endsSession !== true) return { options: requested, preview: asRequested };
+  const options = { ...requested, endSession: true };
+  return { options, preview: backend.preview(lock, options) };
 }
 
 export function needsObservation(

@@ -65,6 +65,8 @@ export interface ShownLock {
   /** The context's owner links. */
   readonly links: readonly FilledLink[];
   readonly releaseCommand: string | undefined;
+  /** Why the holder cannot be released. */
+  readonly refusal?: string | undefined;
   /**
    * Set if the lock expires so soon that waiting is better than a release. `command` waits for it.
    */
@@ -144,8 +146,11 @@ function heading(
   paint: Paint,
 ): readonly string[] {
   const { recognition } = lock;
-  const named = recognition.mismatch === true && lock.state !== 'free' ? ', but the record does not match' : '';
-  const sure = recognition.forced ? `set by --convention${named}` : `${recognition.confidence} confidence`;
+  const named =
+    recognition.mismatch === true && lock.state !== 'free' ? ', but the record does not match' : '';
+  const sure = recognition.forced
+    ? `set by --convention${named}`
+    : `${recognition.confidence} confidence`;
   const others =
     recognition.candidates.length === 0
       ? ''
@@ -303,7 +308,7 @@ function chooseHolder({ holders }: LockDetail): readonly string[] {
 }
 
 function nextLines(
-  { lock, liveness, releaseCommand, freesItself, cleanCommand }: ShownLock,
+  { lock, liveness, releaseCommand, freesItself, cleanCommand, refusal }: ShownLock,
   columns: number | undefined,
 ): readonly string[] {
   const remedies = new Set<string>();
@@ -313,8 +318,13 @@ function nextLines(
   const evidence = [...remedies].map((remedy) => `for stronger evidence: ${remedy}`);
   const clean = cleanCommand === undefined ? [] : [`  ${cleanCommand}`];
   if (lock.recognition.convention === unrecognized) return introduced([nameItsLayout], columns);
+  const where = lock.server.replicaOf;
+  if (where !== undefined && lock.state !== 'free')
+    return [`Next: release the lock on the primary, ${where.primary}`];
   if (releaseCommand === undefined) {
-    evidence.push(...chooseHolder(lock));
+    evidence.push(
+      ...(refusal === undefined ? chooseHolder(lock) : [`a release is refused: ${refusal}`]),
+    );
     const next =
       cleanCommand === undefined
         ? evidence
@@ -327,8 +337,6 @@ function nextLines(
     const wait = `the lock expires in ${left} unless it is renewed; to wait for the expiry:`;
     return [...introduced([wait], columns), `  ${freesItself.command}`, ...orClean];
   }
-  const where = lock.server.replicaOf;
-  if (where !== undefined) return [`Next: release the lock on the primary, ${where.primary}`];
   return [
     ...introduced([...evidence, ...planning(lock, liveness)], columns),
     `  ${releaseCommand}`,
@@ -337,7 +345,7 @@ function nextLines(
 }
 
 const nameItsLayout =
-  'if this record is a lock, specify its convention with --convention ID (see `fencepost conventions`)';
+  'if this record is a lock, describe it in a conventions file, or add --convention ID if it has that format (see `fencepost conventions`)';
 
 /** If the holder is alive, the lock is not stuck, so advise waiting before a release. */
 function planning(

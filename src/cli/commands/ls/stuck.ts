@@ -1,15 +1,16 @@
 /** `ls --stuck`: buffers a listing, then prints the locks that need attention and their fixes. */
 import { causeOf, type StuckCause } from '../../../domain/lock/diagnosis.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import type { Subject } from '../../../inspect/triage/observe.ts';
+import { suggest, type SuggestedRelease } from '../../../inspect/release/suggestion.ts';
 import { Triage } from '../../../inspect/triage/triage.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { cureLines } from '../../../reports/locks/stuck.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import type { Io } from '../../io.ts';
 import { refFlags } from '../../lock-ref.ts';
-import { aboutLock, isSessionLock } from '../../next-command.ts';
+import { aboutLock } from '../../next-command.ts';
 import { withProgress } from '../../output.ts';
 import { targetFlag } from '../../target-options.ts';
 import type { ListOptions } from './options.ts';
@@ -32,12 +33,15 @@ interface Output {
 }
 
 const maxPrintedCures = 10;
+const maxRememberedNames = 50_000;
 
 export class StuckListing {
   readonly #sources: readonly Source[];
   readonly #options: ListOptions;
   readonly #io: Io;
   readonly #triage: Triage;
+  /** By target and name: whether several locks have the name, so that it needs a convention. */
+  readonly #isShared = new Map<string, boolean>();
 
   constructor(sources: readonly Source[], options: ListOptions, io: Io) {
     this.#sources = sources;
@@ -48,6 +52,9 @@ export class StuckListing {
 
   add(lock: LockSnapshot, target: number): void {
     this.#triage.add(lock, target);
+    const name = `${target} ${lock.ref.name}`;
+    if (lock.state !== 'free' && this.#isShared.size < maxRememberedNames)
+      this.#isShared.set(name, this.#isShared.has(name));
   }
 
   async print({ sink, totals, save }: Output): Promise<void> {
@@ -78,19 +85,19 @@ export class StuckListing {
 
   #command(subject: Subject): string | undefined {
     const { lock, target } = subject;
-    const backend = this.#sources[target]?.backend;
+    const { backend, context } = this.#sources[target] ?? {};
     if (backend === undefined) return undefined;
-    if (lock.blockedBy !== undefined) {
-      const flags = [...this.#targetFlags(target, 'release'), '--end-session', '--execute'];
-      return aboutLock('release', lock.blockedBy, flags);
-    }
-    const action = actionOf(subject, backend);
+    const { action, ref, expect, endSession = false } = cureOf(subject, backend);
     const { pattern = [] } = this.#options;
-    return aboutLock(action, lock.ref.name, [
+    const isShared = ref.name === lock.ref.name && this.#isShared.get(`${target} ${ref.name}`);
+    const selection = isShared === true ? { convention: lock.recognition.convention } : {};
+    // Production requires the grant and a reason on the command line, so the plan comes first.
+    const execution = context?.production === true ? expectFlags(expect) : ['--execute'];
+    return aboutLock(action, ref.name, [
       ...this.#targetFlags(target, action),
-      ...refFlags({ pattern }, action === 'clean' ? { name: lock.ref.name } : lock.ref),
-      ...(action === 'release' && isSessionLock(lock) ? ['--end-session'] : []),
-      ...(action === 'show' ? [] : ['--execute']),
+      ...refFlags({ pattern, ...selection }, ref),
+      ...(endSession ? ['--end-session'] : []),
+      ...(action === 'show' ? [] : execution),
     ]);
   }
 
@@ -111,8 +118,10 @@ export class StuckListing {
     const backend = this.#sources[0]?.backend;
     const { save, state, limit } = this.#options;
     if (backend === undefined || this.#sources.length > 1 || stuck.length < 2) return [];
-    const needsRelease = (one: Subject): boolean =>
-      actionOf(one, backend) === 'release' && one.isInCycle !== true && !isSessionLock(one.lock);
+    const needsRelease = (one: Subject): boolean => {
+      const { action, endSession } = cureOf(one, backend);
+      return action === 'release' && endSession !== true && one.isInCycle !== true;
+    };
     if ((state ?? limit) !== undefined || !stuck.every(needsRelease)) return [];
     const words = [shellQuote(save ?? 'FILE'), ...this.#targetFlags(0, 'release'), '--execute'];
     return [
@@ -122,13 +131,24 @@ export class StuckListing {
   }
 }
 
-/** Falls back to `show` if the usual fix cannot work on this lock. */
-function actionOf({ lock, detail }: Subject, backend: Backend): StuckCause['action'] {
+interface Cure extends Partial<SuggestedRelease> {
+  readonly action: StuckCause['action'];
+  readonly ref: LockRef;
+}
+
+/** Falls back to `show` if the usual fix would be refused, or if the record may not be a lock. */
+function cureOf({ lock, detail }: Subject, backend: Backend): Cure {
   const { action } = causeOf(lock);
-  const isPossible = {
-    release: lock.identity !== undefined,
-    clean: backend.cleaning.can && (detail === undefined || detail.leftovers !== undefined),
-    show: true,
-  };
-  return isPossible[action] && lock.server.replicaOf === undefined ? action : 'show';
+  const leftovers = detail?.leftovers && { leftovers: detail.leftovers };
+  const { release, clean } = suggest(backend, { ...lock, ...leftovers });
+  const wantsRelease = action === 'release' || lock.blockedBy !== undefined;
+  if (wantsRelease && release !== undefined && release.ref.convention === undefined)
+    return { action: 'release', ...release };
+  if (action === 'clean' && clean !== undefined && clean.convention === undefined)
+    return { action, ref: clean, expect: detail?.leftovers?.identity.expect };
+  return { action: 'show', ref: lock.ref };
+}
+
+function expectFlags(expect: string | undefined): readonly string[] {
+  return [...(expect === undefined ? [] : ['--expect', shellQuote(expect)]), '--reason "…"'];
 }

@@ -25,9 +25,15 @@ import { leaseWatch } from '../../lease-watch.ts';
 import { namedLock } from '../../lock-name.ts';
 import { lockRef, type LockRefOptions } from '../../lock-ref.ts';
 import { perhapsMeant } from '../../near-lock.ts';
-import { cleanCommand, planReleaseCommand, releaseCommand } from '../../next-command.ts';
+import {
+  cleanCommand,
+  planReleaseCommand,
+  releaseCommand,
+  withConvention,
+} from '../../next-command.ts';
 import { paintFor, withProgress, asLines } from '../../output.ts';
 import { isReplica } from '../../../inspect/release/presence.ts';
+import { suggest } from '../../../inspect/release/suggestion.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedSentences } from '../history/recorded.ts';
 import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
@@ -174,15 +180,17 @@ async function latestFences(
 
 /** Suggests waiting if a release would be refused because the lease expires soon. */
 function nextCommands(
-  lock: LockDetail,
-  sample: RenewalSample | undefined,
+  backend: Backend,
+  { lock, sample }: Pick<ShownLock, 'lock' | 'sample'>,
   options: ShowOptions,
-): Pick<ShownLock, 'releaseCommand' | 'cleanCommand' | 'freesItself'> {
+): Pick<ShownLock, 'releaseCommand' | 'cleanCommand' | 'freesItself' | 'refusal'> {
+  const { release, clean, refusal } = suggest(backend, lock);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
   const command = releaseCommand(lock, options, ['--wait-expiry']);
   return {
-    releaseCommand: planReleaseCommand(lock, options),
-    cleanCommand: lock.leftovers === undefined ? undefined : cleanCommand(lock, options),
+    releaseCommand: release && planReleaseCommand(release, options),
+    cleanCommand: clean && cleanCommand(lock, withConvention(options, clean)),
+    refusal: refusal && [refusal.text, refusal.remedy ?? []].flat().join('; '),
     freesItself:
       leftMs === undefined || lock.identity === undefined ? undefined : { leftMs, command },
   };
@@ -197,7 +205,7 @@ async function render(
   const { lock, sample, history } = seen;
   const liveness = lock.identity === undefined ? undefined : judgeLiveness(lock.evidence, sample);
   if (options.output === 'text') {
-    const shown = { ...seen, liveness, ...nextCommands(lock, sample, options) };
+    const shown = { ...seen, liveness, ...nextCommands(backend, seen, options) };
     const lines = await showText(shown, await paintFor(io), io.columns);
     await io.out(asLines(lines));
     return;

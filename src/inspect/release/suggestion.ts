@@ -1,0 +1,47 @@
+/** Decides which commands to suggest for a lock, from the preview and the guards of their plans. */
+import type { LockDetail, LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
+import type { Backend } from '../../locks/backend.ts';
+import type { Guard } from './guard.ts';
+import { formatRecognized } from './guards/lock.ts';
+import { plannedRelease } from './plan.ts';
+import { isReplica } from './presence.ts';
+
+export interface SuggestedRelease {
+  /** Has a convention only if the plan requires the option. */
+  readonly ref: LockRef;
+  /** Undefined if another lock is released instead: that of the session which blocks the holder. */
+  readonly expect: string | undefined;
+  readonly endSession: boolean;
+}
+
+export interface Suggestion {
+  /** Undefined if the plan would be refused by a guard that cannot be overridden. */
+  readonly release?: SuggestedRelease | undefined;
+  /** That guard, if the lock has a holder that it protects. */
+  readonly refusal?: Guard | undefined;
+  readonly clean?: LockRef | undefined;
+}
+
+export function suggest(
+  backend: Backend,
+  lock: LockSnapshot & Pick<LockDetail, 'leftovers'>,
+): Suggestion {
+  const { ref, identity, recognition, blockedBy, leftovers } = lock;
+  if (isReplica(lock.server)) return {};
+  const isDoubtful = recognition.confidence === 'low' && !recognition.forced;
+  const named = { name: ref.name, ...(isDoubtful && { convention: recognition.convention }) };
+  const canClean = backend.cleaning.can && leftovers !== undefined && recognition.mismatch !== true;
+  const clean = canClean ? named : undefined;
+  if (blockedBy !== undefined)
+    return { clean, release: { ref: { name: blockedBy }, expect: undefined, endSession: true } };
+  if (identity === undefined) return { clean };
+  const { preview } = plannedRelease(backend, lock, {});
+  const format = formatRecognized({ detail: lock, preview });
+  if (format.level === 'hard' && format.state === 'refused') return { clean, refusal: format };
+  const release = {
+    ref: ref.holder === undefined ? named : { ...named, holder: ref.holder },
+    expect: identity.expect,
+    endSession: preview.endsSession === true,
+  };
+  return { clean, release };
+}
