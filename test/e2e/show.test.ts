@@ -173,9 +173,7 @@ describe('missing locks and other records', () => {
       const { stdout } = await show(name);
       expect(stdout).toMatch(/UNKNOWN {3}the lock format is not recognized/);
       expect(stdout).not.toContain('fencepost release');
-      expect(stdout).toContain(
-        'Next: if this record is a lock, specify its convention with --convention ID',
-      );
+      expect(stdout).toContain('Next: if this record is a lock, describe it in a conventions file');
     }
   });
 

@@ -59,6 +59,11 @@ export function looksLikeOwner(value: Text): boolean {
   return processName.test(value) || weakness(value) === undefined;
 }
 
+/** Unlike `looksLikeOwner`, this rejects a random token, which can also be the ID of a record. */
+export function isProcessName(value: Text): boolean {
+  return looksLikeOwner(value) && processName.test(value) && !/^[\da-f-]+$/.test(value);
+}
+
 const processName =
   /^[a-z][\w.-]*-[a-z]*\d[\w.-]*$|^[\w.-]+:\d{4,}$|^[a-z]+\d[\da-f]*$|^\d+@|^(?:node|worker|host|pod|server|instance)/;
 

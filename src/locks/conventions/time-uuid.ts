@@ -25,7 +25,8 @@ export function madeAtMs(hex: string): number | undefined {
 
 /** Returns the UUID's MAC address, unless its node field is random. */
 export function machineOf(hex: string): Known<OwnerPlace> {
-  if (!/^[0-9a-f]{32}$/.test(hex)) return unknown('the owner value is not a UUID');
+  if (!/^[0-9a-f]{12}1[0-9a-f]{19}$/.test(hex))
+    return unknown('the owner value is not a time-based UUID, so it contains no MAC address');
   const node = hex.slice(20).match(/[0-9a-f]{2}/g) ?? [];
   if ((Number.parseInt(node[0] ?? '1', 16) & 1) === 1) {
     return unknown('the UUID contains no MAC address');

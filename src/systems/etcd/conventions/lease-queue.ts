@@ -12,6 +12,9 @@ export const leaseQueue: EtcdConvention = {
   resemblesRegistration: true,
   system: 'etcd',
   layout: 'prefix',
+  warnings: [
+    'a Vitess holder checks only its lease: without --end-session, it continues as if it held the lock',
+  ],
   matches({ name, keys }) {
     if (keys.every(hasGoSuffix) || keys.some((key) => queueOf(key) !== name)) return undefined;
     const isRegistry = keys.every(({ value }) => address.test(value));

@@ -64,7 +64,7 @@ function tidying({ command, key }: RedisTidy): Needed[] {
       ['HKEYS', key],
       ['PEXPIRE', key, '1'],
     ];
-  if (command === 'ZREM') return [['ZREM', key, 'm']];
+  if (command === 'ZREM' || command === 'LPUSH') return [[command, key, 'm']];
   return [['GET', key], command === 'DELIF' ? ['DEL', key] : [command, key, '1']];
 }
 

@@ -5,8 +5,10 @@ import { distributedLockReadWrite } from './distributed-lock-read-write.ts';
 import { fencepostFenced } from './fencepost-fenced.ts';
 import { huey } from './huey.ts';
 import { laravel } from './laravel.ts';
+import { ownerSet } from './owner-set.ts';
 import { plainRedis } from './plain.ts';
 import { pythonRedisLock } from './python-redis-lock.ts';
+import { tokenList } from './token-list.ts';
 import { redisTokenLocks } from './token-locks.ts';
 import { redisson } from './redisson.ts';
 import { redissonLatch, redissonSemaphore } from './redisson-counters.ts';
@@ -35,6 +37,8 @@ export const redisConventions: readonly RedisConvention[] = [
   shedlockRedis,
   distributedLockReadWrite,
   ...redisTokenSets,
+  tokenList,
+  ownerSet,
   distributedLockMutex,
   resqueLock,
   laravel,

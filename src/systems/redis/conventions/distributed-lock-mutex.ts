@@ -30,7 +30,7 @@ export const distributedLockMutex = stringLock({
   shapeOnly: { confidence: 'high' },
   renewal: everyThird,
   recognises: '<name> → <machine>_<pid>_<32 hex>',
-  hasFixedValue: true,
+  fits: () => false,
   matches: (value) => (isHandle(value) ? 'high' : undefined),
   place: handlePlace,
   warnings: [oneOfSeveral],

@@ -16,7 +16,7 @@ const base = stringLock({
   title: 'Huey task lock',
   recognises: 'the field <app>.lock.<name> of the hash huey.results.<app>',
   matches: (_value, key) => (key.startsWith('huey.r.') && key.includes(infix) ? 'high' : undefined),
-  hasFixedValue: true,
+  fits: () => false,
   owner: () => undefined,
   shared: 'is the same for every task',
   // A task that finds the lock taken fails.

@@ -6,16 +6,17 @@
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { stringLock } from './string-lock.ts';
-import type { RedisConvention } from './types.ts';
 
 /** A Ruby class name, with an optional Resque namespace. */
 const jobKey = /^(?:.+:)?lock:[A-Z][\w:]*-/;
 
-const base = stringLock({
+export const resqueLock = stringLock({
   id: 'resque-lock',
   title: 'resque-lock',
   recognises: 'lock:<Class>-<args> → true',
   matches,
+  // A job can override the key name.
+  fits: (value) => value === 'true',
   owner: () => undefined,
   shared: 'is "true" for every job',
   warnings: [
@@ -23,9 +24,6 @@ const base = stringLock({
     'resque-lock releases without checking the owner, so the old job may delete the next holder’s lock',
   ],
 });
-
-/** A job can override the key name. */
-export const resqueLock: RedisConvention = { ...base, fits: ({ value }) => value === 'true' };
 
 function matches(value: Text, key: Text): Confidence | undefined {
   if (value !== 'true' || !jobKey.test(key)) return undefined;

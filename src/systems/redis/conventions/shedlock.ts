@@ -15,7 +15,7 @@ const base = stringLock({
   id: 'shedlock-redis',
   title: 'ShedLock job lock',
   recognises: '<name> → ADDED:<time>@<host>:<uuid>',
-  hasFixedValue: true,
+  fits: () => false,
   matches: (value) => (value.startsWith('ADDED:') && shape.test(value) ? 'high' : undefined),
   owner: (value) => hostIn(value) ?? value,
   place(value) {

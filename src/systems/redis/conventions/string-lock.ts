@@ -8,6 +8,8 @@ import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { looksLikeOwner, placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
+import { unwrapString } from '../../../locks/conventions/serialized-string.ts';
+import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
 import { bareRelease } from './parts.ts';
 import type { RedisConvention, RedisHold, RedisRecord } from './types.ts';
 
@@ -15,8 +17,8 @@ type Description = 'id' | 'title' | 'recognises' | 'wakes' | 'shapeOnly' | 'rene
 
 export interface StringLayout extends Pick<RedisConvention, Description> {
   matches(value: Text, key: Text): Confidence | undefined;
-  /** The library generates the whole value. Otherwise, applications can choose their own token. */
-  readonly hasFixedValue?: true;
+  /** See `Convention.fits`. Default: any owner token, because applications can choose their own. */
+  readonly fits?: (value: Text) => boolean;
   /** Extracts the owner, or undefined if the value has none. Default: the whole value. */
   owner?(value: Text): Text | undefined;
   place?(value: Text): Known<OwnerPlace>;
@@ -51,8 +53,7 @@ export function stringLock(layout: StringLayout): RedisConvention {
     system: 'redis',
     types: ['string'],
     matches: ({ value, key }) => (value === undefined ? undefined : layout.matches(value, key)),
-    fits: ({ value }) =>
-      value !== undefined && layout.hasFixedValue !== true && looksLikeOwner(value),
+    fits: ({ value }) => value !== undefined && (layout.fits ?? isAnyToken)(value),
     siblings: () => [],
     decode: (record) => decodeString(layout, record),
     release: () => ({
@@ -61,6 +62,10 @@ export function stringLock(layout: StringLayout): RedisConvention {
       hold: layout.hold ?? { as: 'string' },
     }),
   };
+}
+
+function isAnyToken(value: Text): boolean {
+  return looksLikeOwner(value) || tokenShape(unwrapString(value)) !== undefined;
 }
 
 function decodeString(layout: StringLayout, record: RedisRecord): Decoded {

@@ -3,6 +3,7 @@
  * that share a token format are all reported as candidates.
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
+import type { Text } from '../../../domain/text.ts';
 import { notifyingSpring, springIntegration } from './spring-integration.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
 import { machineOf, madeAtMs } from '../../../locks/conventions/time-uuid.ts';
@@ -77,7 +78,11 @@ const aioredlock = stringLock({
   warnings: [recreates, oneOfSeveral],
 });
 
-/** redis-py generates its token, a time-based UUID, on acquire. */
+/** redis-py generates its token on acquire: a time-based UUID, or a random one in current versions. */
+const isRedisPyToken = (value: Text): boolean =>
+  tokenShape(value) === 'uuid1-hex' ||
+  (tokenShape(value) === 'hex-32' && /^.{12}4.{3}[89ab]/.test(value));
+
 const timeToken = {
   place: machineOf,
   grantedAtMs: madeAtMs,
@@ -90,9 +95,9 @@ const timeToken = {
 const redbeat = stringLock({
   id: 'redbeat',
   title: 'redbeat scheduler lock',
-  recognises: 'redbeat::lock → time-based uuid in hex',
+  recognises: 'redbeat::lock → uuid in hex',
   matches: (value, key) =>
-    key.endsWith('::lock') && tokenShape(value) === 'uuid1-hex'
+    key.endsWith('::lock') && isRedisPyToken(value)
       ? key === 'redbeat::lock'
         ? 'high'
         : 'medium'
@@ -104,8 +109,8 @@ const redbeat = stringLock({
 const celeryOnce = stringLock({
   id: 'celery-once',
   title: 'celery-once lock',
-  recognises: 'qo_<task> → time-based uuid in hex',
-  matches: shaped('uuid1-hex', 'medium', 'qo_'),
+  recognises: 'qo_<task> → uuid in hex',
+  matches: (value, key) => (key.startsWith('qo_') && isRedisPyToken(value) ? 'medium' : undefined),
   ...timeToken,
   warnings: [
     'celery-once releases without checking the owner, so the old task may delete the next holder’s lock',
@@ -118,8 +123,12 @@ const redisPy = stringLock({
   title: 'redis-py lock',
   // The lease often covers a whole job, because the library does not renew.
   shapeOnly: { confidence: 'medium', maxTtlMs: 86_400_000 },
-  recognises: '<name> → time-based uuid in hex',
-  matches: shaped('uuid1-hex', 'medium'),
+  recognises: '<name> → uuid in hex',
+  matches(value) {
+    if (!isRedisPyToken(value)) return undefined;
+    // Sessions and request IDs are random UUIDs too.
+    return tokenShape(value) === 'uuid1-hex' ? 'medium' : 'low';
+  },
   ...timeToken,
 });
 
@@ -173,6 +182,7 @@ const verrou = stringLock({
     /^[\da-z]{10,13}$/.test(value) && /\d[a-z]/.test(value) && /[g-z]/.test(value)
       ? 'low'
       : undefined,
+  fits: (value) => /^[\da-z]{8,13}$/.test(value),
 });
 
 /** With equal confidence, the earlier convention wins. */

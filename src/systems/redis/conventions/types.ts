@@ -123,7 +123,7 @@ export interface RedisMessage {
  * the hold number.
  */
 export interface RedisTidy {
-  readonly command: 'DELIF' | 'INCRBY' | 'OUTLIVE' | 'ZREM';
+  readonly command: 'DELIF' | 'INCRBY' | 'LPUSH' | 'OUTLIVE' | 'ZREM';
   readonly key: Text;
   readonly argument: Text;
   /** Run only if no holder remains, or only if one does. Default: always. */

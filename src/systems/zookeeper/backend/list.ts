@@ -47,6 +47,7 @@ export interface ListContext {
 
 /** Further unreadable paths are only counted. */
 const maxNamedPaths = 10;
+const serverNodes = ['/zookeeper/config', '/zookeeper/quota'];
 const noData = Buffer.alloc(0);
 const noConnections = unknown(
   '`fencepost ls` does not query client connections',
@@ -69,7 +70,7 @@ export async function* listLocks(
       descend: (parent, child) =>
         scope.includes(childPath(parent.path, child)) &&
         !isContender(child, parent) &&
-        !(parent.path === '/' && child === 'zookeeper'),
+        !serverNodes.includes(childPath(parent.path, child)),
       onHidden: (path) => {
         tally.hidden += 1;
         tally.outOfReach ??= [];
@@ -83,6 +84,8 @@ export async function* listLocks(
   const pending: Promise<LockSnapshot | undefined>[] = [];
   for await (const node of nodes) {
     if (signal.aborted) throw new Interrupted({ definite: true });
+    // Every server has this folder. It counts only if an application uses it.
+    if (node.path === '/zookeeper' && node.children.length <= serverNodes.length) continue;
     tally.read += 1 + node.children.filter((child) => isContender(child, node)).length;
     if (!wanted(context, node, query) || contendsAbove(context, node, query)) continue;
     const snapshot = snapshotOf(context, node, query, tally);

@@ -41,3 +41,12 @@ export function dialoguePlan(backend: Backend, name: string, request: Partial<Pl
 export async function objections(...asked: Parameters<typeof dialoguePlan>) {
   return (await dialoguePlan(...asked)).refusedBy.map(({ name }) => name);
 }
+
+/** The guard `format-recognised` of a release with `--convention`. */
+export async function formatGuard(backend: Backend, name: string, convention: string) {
+  const { guards } = await dialoguePlan(backend, name, {
+    ref: { name: parseText(name), convention },
+  });
+  const guard = guards.find((one) => one.name === 'format-recognised');
+  return `${guard?.level} ${guard?.state}`;
+}

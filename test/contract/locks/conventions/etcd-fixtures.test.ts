@@ -10,7 +10,8 @@ import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
-import { grantLease, hex, openTarget, rawEtcd } from '../../systems/etcd/etcd-seeder.ts';
+import { grantLease, hex, openTarget, rawEtcd, seedEtcd } from '../../systems/etcd/etcd-seeder.ts';
+import { formatGuard } from '../../inspect/release/dialogue-plan.ts';
 import { checkExpectation, readFixtures, type Fixture } from './fixture.ts';
 import { operatorHoldPrefix } from '../../../../src/domain/lock/release.ts';
 
@@ -25,29 +26,11 @@ beforeAll(async () => {
   raw = rawEtcd(lab.target);
   backend = await openTarget(lab.target);
 });
-beforeEach(async () => {
-  await raw.delete().all();
-  const { leases } = await raw.leaseClient.leaseLeases();
-  for (const { ID } of leases) await raw.leaseClient.leaseRevoke({ ID });
-});
+beforeEach(() => seed([]));
 afterAll(async () => {
   await backend.close();
   raw.close();
 });
-
-async function run([verb, first = '', second = '', , lease]: readonly string[]): Promise<void> {
-  const decimal = (id: string): string => BigInt(`0x${id}`).toString();
-  if (verb === 'LEASE_GRANT') {
-    await grantLease(raw, Number(second), decimal(first));
-    return;
-  }
-  const value = Buffer.from(second, verb === 'PUT_HEX' ? 'hex' : 'utf8');
-  await raw.kv.put({
-    key: Buffer.from(first),
-    value,
-    ...(lease === undefined ? {} : { lease: decimal(lease) }),
-  });
-}
 
 async function put(key: string, value: string, lease?: string): Promise<void> {
   await raw.kv.put({
@@ -57,9 +40,7 @@ async function put(key: string, value: string, lease?: string): Promise<void> {
   });
 }
 
-async function seed(setup: readonly (readonly string[])[]): Promise<void> {
-  for (const step of setup) await run(step);
-}
+const seed = (setup: readonly (readonly string[])[]): Promise<void> => seedEtcd(raw, setup);
 
 async function look(name: string): Promise<LockDetail> {
   const lock = await backend.inspect({ name: parseText(name) }, forever);
@@ -168,4 +149,25 @@ describe('lease ids in key names', () => {
     for (const key of keys) await put(key, 'worker-1', await grantLease(raw, 60));
     expect(await listed()).toEqual(keys);
   });
+});
+
+test.each([
+  ['python-etcd3', 'refused'],
+  ['etcd3-lock', 'refused'],
+  ['shedlock-etcd', 'refused'],
+  ['plain', 'ok'],
+])('--convention %s for a key of configuration is %s', async (convention, state) => {
+  await put('/config/db', 'postgres://db');
+  expect(await formatGuard(backend, '/config/db', convention)).toBe(`hard ${state}`);
+});
+
+test('a leader key in another namespace is Patroni’s only beside its initialize key', async () => {
+  const conventions = async (): Promise<string[]> => {
+    const rows = await collect(backend.list(everyLock, forever).locks);
+    return [...rows, await look('/x/y/leader')].map(({ recognition }) => recognition.convention);
+  };
+  await put('/x/y/leader', 'node-1', await grantLease(raw, 60));
+  expect(await conventions()).toEqual(['plain', 'plain']);
+  await put('/x/y/initialize', '7301234567890123456');
+  expect(await conventions()).toEqual(['patroni', 'patroni']);
 });

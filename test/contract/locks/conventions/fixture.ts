@@ -7,6 +7,7 @@ import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
 
 const expectationSchema = z.object({
   name: z.string(),
+  state: z.string().default('held'),
   /** Null if the convention stores no owner. */
   owner: z.union([z.string(), z.array(z.string()), z.null()]),
   ttl_ms: z.number().nullable(),
@@ -72,7 +73,7 @@ export function readFixtures<S>(
 export function checkExpectation(lock: LockSnapshot, wanted: Expectation): void {
   expect(lock.ref.name).toBe(wanted.name);
   expect(lock.mode).toBe(wanted.mode);
-  expect(lock.state).toBe('held');
+  expect(lock.state).toBe(wanted.state);
   const owners = valueOf(lock.holders)?.map((holder) => holder.owner);
   expect(owners).toEqual(wanted.owner === null ? undefined : [wanted.owner].flat());
   checkWaiters(lock, wanted.waiters);

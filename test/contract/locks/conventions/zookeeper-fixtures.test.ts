@@ -9,7 +9,7 @@ import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
-import { objections } from '../../inspect/release/dialogue-plan.ts';
+import { formatGuard, objections } from '../../inspect/release/dialogue-plan.ts';
 import { openTarget, RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
 import { checkExpectation, readFixtures, resolveTime, type Fixture } from './fixture.ts';
 
@@ -237,4 +237,38 @@ describe('a lock word only in the names of the children', () => {
     );
     expect(await list()).toEqual([]);
   });
+});
+
+test('--convention cannot make a release overwrite a node of configuration', async () => {
+  await seed([{ path: '/config/db', data: 'postgres://db', ephemeral: false }]);
+  expect(await formatGuard(backend, '/config/db', 'shedlock-zookeeper')).toBe('hard refused');
+});
+
+test('a leader node in another namespace is Patroni’s only beside its initialize node', async () => {
+  const conventions = async (): Promise<string[]> => {
+    const rows = await collect(backend.list(everyLock, forever).locks);
+    return [...rows, await look('/x/y/leader')].map(({ recognition }) => recognition.convention);
+  };
+  await seed([{ path: '/x/y/leader', data: 'node-1', ephemeral: true }]);
+  expect(await conventions()).toEqual(['plain-ephemeral', 'plain-ephemeral']);
+  await raw.create('/x/y/initialize', '7301234567890123456');
+  expect(await conventions()).toEqual(['patroni', 'patroni']);
+});
+
+test.each(['', 'worker-3'])(
+  'a listing names a persistent node with the data "%s"',
+  async (data) => {
+    await seed([{ path: '/locks/deploy', data, ephemeral: false }]);
+    const { locks, tally } = backend.list(everyLock, forever);
+    expect(await collect(locks)).toEqual([]);
+    expect(tally.perhaps).toEqual({ count: 1, names: ['/locks/deploy'] });
+  },
+);
+
+test('a lock below /zookeeper is listed', async () => {
+  const path = '/zookeeper/master/9f1c2d3e4a5b4c6d8e7f0a1b2c3d4e5f__lock__0000000000';
+  await seed([{ path, data: 'worker-1', ephemeral: true }]);
+  const rows = await collect(backend.list({ ...everyLock, all: true }, forever).locks);
+  await raw.removeTree('/zookeeper/master');
+  expect(rows.map(({ ref }) => ref.name)).toEqual(['/zookeeper/master']);
 });

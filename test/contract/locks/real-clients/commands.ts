@@ -12,7 +12,7 @@ export interface LockJson {
   readonly name: string;
   readonly state: string;
   readonly expect?: string;
-  readonly recognition: { readonly convention: string };
+  readonly recognition: { readonly convention: string; readonly candidates: readonly string[] };
   readonly holders: { readonly value?: readonly { readonly owner: string }[] };
   readonly lease: { readonly kind: string };
   readonly waiters: { readonly count?: number; readonly list?: readonly object[] };

@@ -1,6 +1,7 @@
 /** Starts JVMs that hold the locks of Java libraries, and commands them. See `Driver.java`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { delimiter } from 'node:path';
 import { createInterface } from 'node:readline';
 import { onTestFinished } from 'vitest';
 import type { Lab } from '../../../../src/lab/lab.ts';
@@ -18,6 +19,8 @@ export type SpringVersion = (typeof springVersions)[number];
 export interface JavaThread {
   /** Resolves with the owner when the thread has the lock. Without a lease, the library renews it. */
   acquire(kind: string, name: string, leaseMs?: number): Promise<string>;
+  /** Renews or checks the thread's last hold, and rejects if it is lost. */
+  check(): Promise<string>;
   /** Releases the thread's last hold. */
   release(): Promise<string>;
 }
@@ -26,6 +29,7 @@ export interface Jvm {
   thread(): JavaThread;
   /** Acquires on a new thread. */
   acquire: JavaThread['acquire'];
+  signal(name: 'SIGSTOP' | 'SIGCONT'): void;
   /** Sends SIGKILL. Pending commands never settle. */
   kill(): Promise<void>;
 }
@@ -73,6 +77,12 @@ export function shedLockZooKeeperCommand(
   return javaCommand({ 'shedlock-zookeeper.version': version }, args);
 }
 
+export async function coordinationCommand(address: string): Promise<ClientCommand> {
+  const classpath = await mavenClasspath(clientFile('jvm-locks'), { 'curator.version': '5.9.0' });
+  const path = [classpath, '/usr/share/java/zookeeper-recipes-lock.jar'].join(delimiter);
+  return { file: 'java', args: [...lightJvmOptions, '-cp', path, 'CoordinationLocks', address] };
+}
+
 function javaUrl(target: string): string {
   const { protocol, host, pathname, username } = new URL(target);
   if (protocol === 'redis:') return target;
@@ -88,8 +98,8 @@ export async function startJvmForTest(command: ClientCommand): Promise<Jvm> {
 }
 
 /** @throws {Error} with the JVM's stderr if it exits before it is ready */
-export async function startJvm({ file, args }: ClientCommand): Promise<Jvm> {
-  const child = spawn(file, args, { stdio: 'pipe' });
+export async function startJvm({ file, args, env }: ClientCommand): Promise<Jvm> {
+  const child = spawn(file, args, { stdio: 'pipe', env: { ...process.env, ...env } });
   const closed = once(child, 'close');
   let stderr = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
@@ -115,12 +125,14 @@ export async function startJvm({ file, args }: ClientCommand): Promise<Jvm> {
     };
     return {
       acquire: (kind, name, leaseMs = 0) => send(`acquire ${kind} ${name} ${leaseMs}`),
+      check: () => send('check'),
       release: () => send('release'),
     };
   };
   return {
     thread,
     acquire: (...request) => thread().acquire(...request),
+    signal: (name) => void child.kill(name),
     async kill() {
       child.kill('SIGKILL');
       await closed;

@@ -139,3 +139,22 @@ export async function enableUsers(raw: Etcd3, rootPassword: string): Promise<voi
   await raw.auth.userGrantRole({ user: 'root', role: 'root' });
   await raw.auth.authEnable();
 }
+
+/** Replaces all keys and leases with those of a fixture. */
+export async function seedEtcd(raw: Etcd3, setup: readonly (readonly string[])[]): Promise<void> {
+  const decimal = (id: string): string => BigInt(`0x${id}`).toString();
+  await raw.delete().all();
+  const { leases } = await raw.leaseClient.leaseLeases();
+  for (const { ID } of leases) await raw.leaseClient.leaseRevoke({ ID });
+  for (const [verb, first = '', second = '', , lease] of setup) {
+    if (verb === 'LEASE_GRANT') {
+      await grantLease(raw, Number(second), decimal(first));
+      continue;
+    }
+    await raw.kv.put({
+      key: Buffer.from(first),
+      value: Buffer.from(second, verb === 'PUT_HEX' ? 'hex' : 'utf8'),
+      ...(lease === undefined ? {} : { lease: decimal(lease) }),
+    });
+  }
+}

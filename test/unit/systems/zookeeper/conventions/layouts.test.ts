@@ -256,7 +256,7 @@ describe('Patroni', () => {
     expect(patroniZooKeeper.matches(leader('/service/pg/leader'))).toBe('high');
     expect(patroniZooKeeper.matches(leader('/service/pg/optime/leader'))).toBeUndefined();
     expect(patroniZooKeeper.matches(record('/service/pg/leader', []))).toBeUndefined();
-    expect(patroniZooKeeper.matches(leader('/app/leader'))).toBe('low');
+    expect(patroniZooKeeper.matches(leader('/app/leader'))).toBe('medium');
   });
 });
 

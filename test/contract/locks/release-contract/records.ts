@@ -1,0 +1,58 @@
+/** Reads records with the servers' own clients, without what differs between two runs. */
+import type { Redis } from 'ioredis';
+import { rawEtcd } from '../../systems/etcd/etcd-seeder.ts';
+import { rawRedis } from '../../systems/redis/redis-seeder.ts';
+import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
+
+type Reader = (target: string, word: string) => Promise<string[]>;
+
+const sizeCommands: Readonly<Record<string, string>> = {
+  hash: 'HLEN',
+  list: 'LLEN',
+  set: 'SCARD',
+  zset: 'ZCARD',
+};
+
+async function describeKey(raw: Redis, key: string): Promise<string> {
+  const type = await raw.type(key);
+  const command = sizeCommands[type];
+  const size = command === undefined ? '' : ` of ${String(await raw.call(command, key))}`;
+  const count = type === 'string' ? /^\d{1,3}$/.exec((await raw.get(key)) ?? '') : null;
+  const ttl = (await raw.pttl(key)) > 0 ? ', expires' : '';
+  return `${key}: ${type}${size}${count === null ? '' : ` = ${count[0]}`}${ttl}`;
+}
+
+async function walk(raw: RawZooKeeper, path: string): Promise<string[]> {
+  const children = await raw.children(path === '' ? '/' : path).catch(() => []);
+  const below = await Promise.all(children.map((child) => walk(raw, `${path}/${child}`)));
+  return [path, ...below.flat()];
+}
+
+const readers: Readonly<Record<string, Reader>> = {
+  async redis(target, word) {
+    const raw = rawRedis(target);
+    const keys = await raw.keys(`*${word}*`);
+    const records = await Promise.all(keys.map((key) => describeKey(raw, key)));
+    await raw.quit();
+    return records;
+  },
+  async etcd(target, word) {
+    const raw = rawEtcd(target);
+    const keys = await raw.getAll().keys();
+    raw.close();
+    return keys.filter((key) => key.includes(word));
+  },
+  async zookeeper(target, word) {
+    const raw = await RawZooKeeper.open(target);
+    const paths = await walk(raw, '');
+    await raw.close();
+    return paths.filter((path) => path.includes(word));
+  },
+};
+
+/** The records whose names contain `word`, which is shown as `*`. Random parts are shown as `#`. */
+export async function recordsOf(system: string, target: string, word: string): Promise<string[]> {
+  const records = (await readers[system]?.(target, word)) ?? [];
+  const random = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}(?::\d+)?|[\da-f]{10,}/g;
+  return records.map((one) => one.replaceAll(word, '*').replace(random, '#')).sort();
+}
