@@ -24,6 +24,8 @@ interface Scene {
 }
 
 const fill = (template = '*', word: string): string => template.replaceAll('*', word);
+const lowered = (record: string): string =>
+  record.replace(/(?<== )\d+/, (count) => String(Number(count) - 1));
 const succeeds = (step: Promise<unknown>): Promise<boolean> =>
   step.then(
     () => true,
@@ -94,7 +96,9 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('%s', (system) => {
     expect(await proceeds(ours, 0), 'the waiter is blocked').toBeUndefined();
     await release(subject, ours.words[0]);
     expect(await proceeds(ours, handOverMs), 'the waiter proceeds').toBe(true);
-    const left = await records(ours);
+    const left = (await records(ours)).map((one) =>
+      subject.raisesCounter ? one.map(lowered) : one,
+    );
     const afterRelease = await resume(holder, ours);
 
     const own = await setScene(subject, holder, waiter, leasesMs.short);
@@ -103,6 +107,7 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('%s', (system) => {
       for (const word of own.words) await operator.acquire(subject.recovery, word, leasesMs.long);
     }
     expect(await proceeds(own, 3 * handOverMs), 'the library recovers').toBe(true);
+    if (subject.sweep !== undefined) await waiter.acquire(subject.sweep, own.words[1]);
     await expect.poll(() => records(own), { timeout: 10_000, interval: 250 }).toEqual(left);
     const afterExpiry = await resume(holder, own);
     if (subject.keepsSession) expect(afterExpiry.passesCheck).toEqual([false, false]);

@@ -36,13 +36,11 @@ async function expectAccepted(command: string, env: Env): Promise<void> {
     .replace(/^(.* release) /, '$1 --observe off ')
     .replace(/ --(?:execute|wait-expiry)/g, '')
     .replaceAll('"…"', 'INC-1');
-  const { stdout } = await inShell('script -qec "$PLAN > $OUT" /dev/null; cat "$OUT"', {
-    ...env,
-    PLAN: plan,
-    OUT: join(folder, 'plan.json'),
-  });
-  const { guards } = JSON.parse(stdout.slice(stdout.search(/^\{/m))) as Plan;
-  expect(guards, `${command}\n${stdout}`).toBeDefined();
+  const OUT = join(folder, 'plan.json');
+  const shell = await inShell('script -qec "$PLAN > $OUT" /dev/null', { ...env, PLAN: plan, OUT });
+  const output = readFileSync(OUT, 'utf8');
+  expect(output, `${command}\n${shell.stdout}`).toContain('"guards"');
+  const { guards } = JSON.parse(output) as Plan;
   const refusals = guards?.filter(
     ({ name, level, state }) =>
       state === 'refused' && (level === 'hard' || name === 'format-recognised'),

@@ -1,4 +1,5 @@
 /** Plans a release without changing anything. */
+import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { LockChanged, UsageError } from '../../domain/errors.ts';
 import { judgeLiveness, type Liveness } from '../../domain/lock/liveness.ts';
@@ -18,6 +19,7 @@ import { stringToText } from '../../domain/text.ts';
 import { latestDeadlineMs } from './deadline.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
+import { formatMismatch } from './guards/lock.ts';
 import { quietMs } from './guards/operator.ts';
 import { watchingHelps } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
@@ -124,6 +126,12 @@ export function plannedRelease(
   requested: PreviewOptions,
 ): { readonly options: PreviewOptions; readonly preview: ReleasePreview } {
   const asRequested = backend.preview(lock, requested);
+  const mismatch = formatMismatch(lock);
+  if (mismatch !== undefined) {
+    // The record is data, so the plan must not print its values.
+    const nothing = { deletes: [], wakes: [], warnings: [], possible: toAbility(mismatch) };
+    return { options: requested, preview: { ...asRequested, ...nothing } };
+  }
   if (asRequested.endsSession !== true) return { options: requested, preview: asRequested };
   const options = { ...requested, endSession: true };
   return { options, preview: backend.preview(lock, options) };

@@ -4,6 +4,7 @@ import { valueOf } from '../../../domain/known.ts';
 import { waiterCount } from '../../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
+import type { Obstacle } from '../../../locks/ability.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
@@ -15,18 +16,9 @@ export function formatRecognized({
 }: Pick<GuardInput, 'preview'> & { readonly detail: LockSnapshot }): Guard {
   const name = 'format-recognised';
   const { recognition } = detail;
-  if (recognition.mismatch === true && !isOperatorHold(detail)) {
-    return {
-      name,
-      level: 'hard',
-      state: 'refused',
-      text: `the record does not have the format of the convention ${recognition.convention}`,
-      remedy:
-        'run the command without --convention; if the record is a lock in another format, describe it in a conventions file',
-    };
-  }
-  if (!preview.possible.can) {
-    const { reason, remedy } = preview.possible;
+  const obstacle = formatMismatch(detail) ?? (preview.possible.can ? undefined : preview.possible);
+  if (obstacle !== undefined) {
+    const { reason, remedy } = obstacle;
     const base = { name, level: 'hard', state: 'refused', text: reason } as const;
     return remedy === undefined ? base : { ...base, remedy };
   }
@@ -51,9 +43,16 @@ export function formatRecognized({
   };
 }
 
-/** `--hold` writes an owner value of its own into the library's record. */
-function isOperatorHold({ holders }: LockSnapshot): boolean {
-  return valueOf(holders)?.[0]?.owner.startsWith(operatorHoldPrefix) === true;
+/** Objects to a record that lacks the shape of the convention that the operator named. */
+export function formatMismatch({ recognition, holders }: LockSnapshot): Obstacle | undefined {
+  // `--hold` writes an owner value of its own into the library's record.
+  const isHold = valueOf(holders)?.[0]?.owner.startsWith(operatorHoldPrefix) === true;
+  if (recognition.mismatch !== true || isHold) return undefined;
+  return {
+    reason: `the record does not have the format of the convention ${recognition.convention}`,
+    remedy:
+      'run the command without --convention; if the record is a lock in another format, describe it in a conventions file',
+  };
 }
 
 /** The server repeats this comparison atomically with the delete. */

@@ -25,6 +25,7 @@ const base = stringLock({
 
 export const huey: RedisConvention = {
   ...base,
+  isReplaceable: true,
   types: ['hash', 'string'],
   fieldLocks: { isHash: (key) => key.startsWith(hashPrefix), hashesOf, glob: `*${infix}*` },
   matches: (record) => (record.field === undefined ? base.matches(record) : 'high'),

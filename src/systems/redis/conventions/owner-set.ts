@@ -16,6 +16,7 @@ export const ownerSet: RedisConvention = {
   title: 'set of owners',
   recognises: 'a set of process names, named like a lock',
   system: 'redis',
+  isReplaceable: true,
   types: ['set'],
   matches: (record) => (hasLockWord(record.key) && fits(record) ? 'low' : undefined),
   fits,

@@ -25,6 +25,7 @@ export const tokenList: RedisConvention = {
   recognises: '<name>:GRABBED, hash of tokens and times',
   wakes: 'LPUSH <name>:AVAILABLE and the token',
   system: 'redis',
+  isReplaceable: true,
   types: ['hash'],
   matches(record) {
     const grabs = record.key.endsWith(suffix) ? grabsOf(record) : [];

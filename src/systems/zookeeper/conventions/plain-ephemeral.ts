@@ -46,6 +46,7 @@ export const plainPersistent: ZooKeeperConvention = {
   ...plainEphemeral,
   id: 'plain-persistent',
   title: 'one persistent node',
+  isReplaceable: true,
   recognises: 'one persistent znode with a lock or barrier name; listed only with --all',
   // A node that has had children is the parent of a free lock.
   matches: ({ path, node, cversion }) =>

@@ -113,6 +113,11 @@ export async function startJvm({ file, args, env }: ClientCommand): Promise<Jvm>
   const isReady = await Promise.race([reply('ready').then(() => true), closed.then(() => false)]);
   if (!isReady) throw new Error(`The JVM exited: ${stderr}`);
 
+  void closed.then(() => {
+    if (child.signalCode === 'SIGKILL') return;
+    for (const settle of pending.values()) settle(['error', `the program exited: ${stderr}`]);
+  });
+
   let lastId = 0;
   const thread = (): JavaThread => {
     const label = `thread-${++lastId}`;

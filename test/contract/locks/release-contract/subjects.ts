@@ -12,9 +12,13 @@ export interface Subject {
   readonly name?: string;
   /** For a lock that never expires: the kind that runs the library's own recovery. */
   readonly recovery?: string;
+  /** For a library that removes expired holds only on its next request: the kind that sends one. */
+  readonly sweep?: string;
   readonly flags?: readonly string[];
   /** The holder's only check is its session, which a release cannot end. The plan must say so. */
   readonly keepsSession?: true;
+  /** A release leaves the fencing counter one higher than an expiry does. */
+  readonly raisesCounter?: true;
 }
 
 type Details = Omit<Subject, 'convention' | 'driver' | 'kind'>;
@@ -65,11 +69,12 @@ export const subjects: Readonly<Record<'redis' | 'etcd' | 'zookeeper', readonly 
     php('symfony-lock', 'symfony-write'),
     php('symfony-lock', 'symfony-read', { waiterKind: 'symfony-write' }),
     php('symfony-semaphore', undefined, { name: '{*}:time' }),
-    ...['lock', 'fair', 'fenced', 'spin'].map((kind) => redisson('redisson', kind)),
+    ...['lock', 'fair', 'spin'].map((kind) => redisson('redisson', kind)),
+    redisson('redisson', 'fenced', { raisesCounter: true }),
     redisson('redisson-read-write', 'read', { waiterKind: 'write' }),
     redisson('redisson-read-write', 'write', { waiterKind: 'read' }),
     redisson('redisson-faster-multilock', 'faster-multi', { key: '*,item' }),
-    redisson('redisson-permits', 'one-permit'),
+    redisson('redisson-permits', 'one-permit', { sweep: 'count-permits' }),
     redisson('redisson-latch', 'latch', {
       recovery: 'count-down',
       flags: ['--convention', 'redisson-latch'],
