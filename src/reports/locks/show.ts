@@ -302,7 +302,8 @@ function paintVerdict(verdict: LivenessVerdict, paint: Paint): string {
   }
 }
 
-function chooseHolder({ holders }: LockDetail): readonly string[] {
+function whyNoRelease({ holders }: LockDetail, refusal: string | undefined): readonly string[] {
+  if (refusal !== undefined) return [`a release is refused: ${refusal}`];
   const several = holders.kind === 'known' && holders.value.length > 1;
   return several ? ['to release one of the owners, run this command with --holder OWNER'] : [];
 }
@@ -322,9 +323,7 @@ function nextLines(
   if (where !== undefined && lock.state !== 'free')
     return [`Next: release the lock on the primary, ${where.primary}`];
   if (releaseCommand === undefined) {
-    evidence.push(
-      ...(refusal === undefined ? chooseHolder(lock) : [`a release is refused: ${refusal}`]),
-    );
+    evidence.push(...whyNoRelease(lock, refusal));
     const next =
       cleanCommand === undefined
         ? evidence

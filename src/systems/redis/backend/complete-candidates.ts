@@ -77,8 +77,8 @@ async function withFieldLocks(
       continue;
     }
     if (how.all && isWanted(hash.key)) listed.push({ record: hash, recognized: undefined });
-    for (const name of await lockFieldsOf(sender, hash, locks, how)) {
-      if (!isWanted(name) && !isWanted(hash.key)) continue;
+    const names = await lockFieldsOf(sender, hash, locks, how);
+    for (const name of isWanted(hash.key) ? names : names.filter(isWanted)) {
       const record = await readField(sender, hash.key, name, how);
       if (record.type === 'hash') listed.push({ record, recognized });
     }

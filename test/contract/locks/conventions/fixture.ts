@@ -7,7 +7,8 @@ import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
 
 const expectationSchema = z.object({
   name: z.string(),
-  state: z.string().default('held'),
+  /** Default: `held`. */
+  state: z.string().optional(),
   /** Null if the convention stores no owner. */
   owner: z.union([z.string(), z.array(z.string()), z.null()]),
   ttl_ms: z.number().nullable(),
@@ -73,7 +74,7 @@ export function readFixtures<S>(
 export function checkExpectation(lock: LockSnapshot, wanted: Expectation): void {
   expect(lock.ref.name).toBe(wanted.name);
   expect(lock.mode).toBe(wanted.mode);
-  expect(lock.state).toBe(wanted.state);
+  expect(lock.state).toBe(wanted.state ?? 'held');
   const owners = valueOf(lock.holders)?.map((holder) => holder.owner);
   expect(owners).toEqual(wanted.owner === null ? undefined : [wanted.owner].flat());
   checkWaiters(lock, wanted.waiters);

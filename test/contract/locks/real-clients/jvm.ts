@@ -113,8 +113,9 @@ export async function startJvm({ file, args, env }: ClientCommand): Promise<Jvm>
   const isReady = await Promise.race([reply('ready').then(() => true), closed.then(() => false)]);
   if (!isReady) throw new Error(`The JVM exited: ${stderr}`);
 
+  let isKilled = false;
   void closed.then(() => {
-    if (child.signalCode === 'SIGKILL') return;
+    if (isKilled) return;
     for (const settle of pending.values()) settle(['error', `the program exited: ${stderr}`]);
   });
 
@@ -139,6 +140,7 @@ export async function startJvm({ file, args, env }: ClientCommand): Promise<Jvm>
     acquire: (...request) => thread().acquire(...request),
     signal: (name) => void child.kill(name),
     async kill() {
+      isKilled = true;
       child.kill('SIGKILL');
       await closed;
     },

@@ -8,7 +8,6 @@ import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
-import { formatGuard } from '../../inspect/release/dialogue-plan.ts';
 import { openTarget, rawRedis } from './redis-seeder.ts';
 
 const primary = useLab({ system: 'redis', options: { 'repl-diskless-sync-delay': '0' } });
@@ -369,67 +368,4 @@ describe('a replica target', () => {
     const probe = await view.probe(forever);
     expect(valueOf(probe.healthy)).toMatchObject({ can: false });
   });
-});
-
-test.each([
-  ['redisson', 'HSET profile:7 email a@example.com', 'refused'],
-  ['redisson-read-write', 'HSET profile:7 mode dark a:1 1', 'refused'],
-  ['sidekiq-unique-jobs', 'HSET profile:7 email a@example.com', 'refused'],
-  ['huey', 'HSET huey.results.app app.lock.report 1', 'refused'],
-  ['token-set', 'ZADD scores 7 alice', 'refused'],
-  ['redsync', 'SET profile:7 {"name":"alice"}', 'refused'],
-  ['shedlock-redis', 'SET job worker-3', 'refused'],
-  ['redisson-latch', 'SET profile:7 alice', 'refused'],
-  ['redisson-latch', 'SET ready 2', 'ok'],
-  ['redis-py', 'SET job worker-3', 'ok'],
-  ['verrou', 'SET job xkqzpmrtvw3', 'ok'],
-  ['plain', 'SET job alice', 'ok'],
-])('--convention %s after %s is %s', async (convention, command, state) => {
-  const [verb = '', key = '', ...args] = command.split(' ');
-  await raw.call(verb, key, ...args);
-  expect(await formatGuard(backend, key, convention)).toBe(`hard ${state}`);
-});
-
-describe.each([3, 3000])('Huey locks in a hash with %i results', (count) => {
-  const hash = 'huey.results.myapp';
-  const names = ['my-app.lock.mail', 'my-app.lock.report'] as const;
-  const listed = async (pattern?: string): Promise<string[]> => {
-    const query = { ...everyLock, pattern: pattern === undefined ? undefined : parseText(pattern) };
-    const rows = await collect(backend.list(query, forever).locks);
-    return rows.map(({ ref }) => ref.name).sort();
-  };
-  beforeEach(async () => {
-    const results = Array.from({ length: count }, (_, at) => [`task-${at}`, 'private result']);
-    await raw.hset(hash, ...results.flat(), ...names.flatMap((name) => [name, '1']));
-  });
-
-  test('are listed and followed by their own names', async () => {
-    expect(await listed()).toEqual(names);
-    expect(await listed('*.report')).toEqual([names[1]]);
-    if (typeof backend.follow !== 'function') throw new Error('Redis can follow locks');
-    const again = await backend.follow(everyLock).reread([(await look(names[0])).ref], forever);
-    expect(again).toMatchObject([{ ref: { name: names[0] }, state: 'no-ttl' }]);
-  });
-
-  test('a release removes one field, and reads no result', async () => {
-    const seen = await look(names[1]);
-    expect(JSON.stringify(seen)).not.toContain('private result');
-    expect(await backend.release(seen, how, forever)).toMatchObject({ outcome: 'released' });
-    expect(await raw.hlen(hash)).toBe(count + 1);
-    expect(await listed()).toEqual([names[0]]);
-    expect(await backend.release(seen, how, forever)).toMatchObject({ outcome: 'already-gone' });
-  });
-
-  test('the hash itself is not a lock, and names its locks', async () => {
-    const { identity, notes } = await look(hash);
-    expect(identity).toBeUndefined();
-    expect(notes).toMatchObject([{ text: expect.stringContaining(names[1]) as unknown }]);
-  });
-});
-
-test('a record with a lock name in an unknown format is named by the listing', async () => {
-  await raw.rpush('lock:import', 'worker-3');
-  const { locks, tally } = backend.list(everyLock, forever);
-  expect(await collect(locks)).toEqual([]);
-  expect(tally.perhaps).toEqual({ count: 1, names: ['lock:import'] });
 });

@@ -1,5 +1,6 @@
 /** A release wakes watchers, and does not touch the node of a new owner that takes the name at the last moment. */
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import zookeeper from 'node-zookeeper-client';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';
@@ -98,4 +99,42 @@ test('a busy parent falls back to unguarded writes, as the plan warns', async ()
   expect(outcome).toBe('released');
   expect(relay.count('setData')).toBe(16);
   expect(warnings).toContain('its data may be overwritten');
+});
+
+describe('the client library’s transactions', () => {
+  test('ignore an expected version of 0, but a release from a stale snapshot is safe', async () => {
+    const at3 = async (node: string): Promise<void> => {
+      await take(node, 'w1');
+      for (const data of ['a', 'b', 'c']) await raw.setData(node, data);
+      expect(await raw.read(node)).toMatchObject({ version: 3 });
+    };
+    await at3('/tx-lock');
+    await new Promise<void>((resolve, reject) => {
+      raw.client
+        .transaction()
+        .remove('/tx-lock', 0)
+        .commit((error) => {
+          if (error instanceof Error) reject(error);
+          else resolve();
+        });
+    });
+    expect(await raw.read('/tx-lock'), 'the bug').toBeUndefined();
+
+    await take('/tx-lock', 'w1');
+    relay.next('multi', '/tx-lock', async () => {
+      await raw.remove('/tx-lock');
+      await at3('/tx-lock');
+      return 'passes';
+    });
+    expect(await release('/tx-lock')).toMatchObject({ outcome: 'changed-hands' });
+    expect(await raw.read('/tx-lock')).toMatchObject({ data: 'c', version: 3 });
+  });
+
+  test('differ from a plain delete, which checks version 0', async () => {
+    await take('/plain-lock', 'w1');
+    await raw.setData('/plain-lock', 'a');
+    await expect(raw.remove('/plain-lock', 0)).rejects.toMatchObject({
+      code: zookeeper.Exception.BAD_VERSION,
+    });
+  });
 });
