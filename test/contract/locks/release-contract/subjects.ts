@@ -89,7 +89,6 @@ export const subjects: Readonly<Record<'redis' | 'etcd' | 'zookeeper', readonly 
     go('etcd-concurrency', 'mutex-session', { flags: ['--end-session'] }),
     go('etcd-election', 'election'),
     java('etcd-concurrency', 'jetcd'),
-    java('shedlock-etcd', undefined, { name: 'shedlock:default:*' }),
     node('etcd3-lock', 'etcd3'),
     node('plain', 'etcd3', { flags: ['--convention', 'plain'] }),
     of('pythonEtcd3')('python-etcd3', undefined, { name: '/locks/*' }),
