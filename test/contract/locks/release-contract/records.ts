@@ -22,10 +22,18 @@ async function describeKey(raw: Redis, key: string): Promise<string> {
   return `${key}: ${type}${size}${count === null ? '' : ` = ${count[0]}`}${ttl}`;
 }
 
+/** Omits parents, even empty ones: the server removes an empty container at a time of its own. */
 async function walk(raw: RawZooKeeper, path: string): Promise<string[]> {
-  const children = await raw.children(path === '' ? '/' : path).catch(() => []);
+  const { children, isLeaf } = await new Promise<{ children: string[]; isLeaf: boolean }>(
+    (resolve) => {
+      raw.client.getChildren(path === '' ? '/' : path, (error: unknown, names, stat) => {
+        const isGone = error instanceof Error;
+        resolve({ children: isGone ? [] : names, isLeaf: !isGone && stat.cversion <= 0 });
+      });
+    },
+  );
   const below = await Promise.all(children.map((child) => walk(raw, `${path}/${child}`)));
-  return [path, ...below.flat()];
+  return [...(isLeaf ? [path] : []), ...below.flat()];
 }
 
 const readers: Readonly<Record<string, Reader>> = {

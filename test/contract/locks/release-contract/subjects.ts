@@ -90,9 +90,8 @@ export const subjects: Readonly<Record<'redis' | 'etcd' | 'zookeeper', readonly 
     go('etcd-election', 'election'),
     java('etcd-concurrency', 'jetcd'),
     node('etcd3-lock', 'etcd3'),
-    node('plain', 'etcd3', { flags: ['--convention', 'plain'] }),
     of('pythonEtcd3')('python-etcd3', undefined, { name: '/locks/*' }),
-    of('etcd3gw')('python-etcd3', 'etcd3gw', { name: '/locks/*' }),
+    of('etcd3gw')('plain', 'etcd3gw', { name: '/locks/*' }),
   ],
   zookeeper: [
     kazoo('kazoo-lock'),
