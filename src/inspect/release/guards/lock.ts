@@ -2,17 +2,21 @@
 import { amount } from '../../../domain/amount.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { waiterCount } from '../../../domain/lock/diagnosis.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
+import type { Obstacle } from '../../../locks/ability.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
 export function formatRecognized({
   detail,
   preview,
-}: Pick<GuardInput, 'detail' | 'preview'>): Guard {
+}: Pick<GuardInput, 'preview'> & { readonly detail: LockSnapshot }): Guard {
   const name = 'format-recognised';
   const { recognition } = detail;
-  if (!preview.possible.can) {
-    const { reason, remedy } = preview.possible;
+  const obstacle = formatMismatch(detail) ?? (preview.possible.can ? undefined : preview.possible);
+  if (obstacle !== undefined) {
+    const { reason, remedy } = obstacle;
     const base = { name, level: 'hard', state: 'refused', text: reason } as const;
     return remedy === undefined ? base : { ...base, remedy };
   }
@@ -34,6 +38,18 @@ export function formatRecognized({
     level: 'hard',
     state: 'ok',
     text: `${recognition.title}, ${recognition.confidence} confidence`,
+  };
+}
+
+/** Objects to a record that lacks the shape of the convention that the operator named. */
+export function formatMismatch({ recognition, holders }: LockSnapshot): Obstacle | undefined {
+  // `--hold` writes an owner value of its own into the library's record.
+  const isHold = valueOf(holders)?.[0]?.owner.startsWith(operatorHoldPrefix) === true;
+  if (recognition.mismatch !== true || isHold) return undefined;
+  return {
+    reason: `the record does not have the format of the convention ${recognition.convention}`,
+    remedy:
+      'run the command without --convention; if the record is a lock in another format, describe it in a conventions file',
   };
 }
 

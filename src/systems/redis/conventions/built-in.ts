@@ -3,9 +3,12 @@ import { bullmq } from './bullmq.ts';
 import { distributedLockMutex } from './distributed-lock-mutex.ts';
 import { distributedLockReadWrite } from './distributed-lock-read-write.ts';
 import { fencepostFenced } from './fencepost-fenced.ts';
+import { huey } from './huey.ts';
 import { laravel } from './laravel.ts';
+import { ownerSet } from './owner-set.ts';
 import { plainRedis } from './plain.ts';
 import { pythonRedisLock } from './python-redis-lock.ts';
+import { tokenList } from './token-list.ts';
 import { redisTokenLocks } from './token-locks.ts';
 import { redisson } from './redisson.ts';
 import { redissonLatch, redissonSemaphore } from './redisson-counters.ts';
@@ -29,10 +32,13 @@ export const redisConventions: readonly RedisConvention[] = [
   redissonLatch,
   sidekiqUniqueJobs,
   rueidislock,
+  huey,
   bullmq,
   shedlockRedis,
   distributedLockReadWrite,
   ...redisTokenSets,
+  tokenList,
+  ownerSet,
   distributedLockMutex,
   resqueLock,
   laravel,

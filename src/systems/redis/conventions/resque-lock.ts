@@ -15,6 +15,8 @@ export const resqueLock = stringLock({
   title: 'resque-lock',
   recognises: 'lock:<Class>-<args> → true',
   matches,
+  // A job can override the key name.
+  fits: (value) => value === 'true',
   owner: () => undefined,
   shared: 'is "true" for every job',
   warnings: [

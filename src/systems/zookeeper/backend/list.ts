@@ -5,6 +5,7 @@
 import { Interrupted } from '../../../domain/errors.ts';
 import type { LockQuery, ListTally } from '../../../locks/backend.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
+import { plainPersistent } from '../conventions/plain-ephemeral.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { valueOf, unknown } from '../../../domain/known.ts';
 import {
@@ -16,6 +17,7 @@ import {
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isRefused, ifReadable } from '../client/errors.ts';
+import { witnessed } from './find.ts';
 import { isGate, withGate, withGateNames } from './gate.ts';
 import { recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
@@ -45,6 +47,7 @@ export interface ListContext {
 
 /** Further unreadable paths are only counted. */
 const maxNamedPaths = 10;
+const serverNodes = ['/zookeeper/config', '/zookeeper/quota'];
 const noData = Buffer.alloc(0);
 const noConnections = unknown(
   '`fencepost ls` does not query client connections',
@@ -67,7 +70,7 @@ export async function* listLocks(
       descend: (parent, child) =>
         scope.includes(childPath(parent.path, child)) &&
         !isContender(child, parent) &&
-        !(parent.path === '/' && child === 'zookeeper'),
+        !serverNodes.includes(childPath(parent.path, child)),
       onHidden: (path) => {
         tally.hidden += 1;
         tally.outOfReach ??= [];
@@ -81,6 +84,8 @@ export async function* listLocks(
   const pending: Promise<LockSnapshot | undefined>[] = [];
   for await (const node of nodes) {
     if (signal.aborted) throw new Interrupted({ definite: true });
+    // Every server has this folder. It counts only if an application uses it.
+    if (node.path === '/zookeeper' && node.children.length <= serverNodes.length) continue;
     tally.read += 1 + node.children.filter((child) => isContender(child, node)).length;
     if (!wanted(context, node, query) || contendsAbove(context, node, query)) continue;
     const snapshot = snapshotOf(context, node, query, tally);
@@ -228,7 +233,10 @@ async function readAsNeeded(
   { session, conventions }: ListContext,
   node: WalkedNode,
 ): Promise<Seen | undefined> {
-  const bare = bareRecord(node.path, node.children, { data: noData, stat: node.stat });
+  const bare = await witnessed(
+    { session, conventions },
+    bareRecord(node.path, node.children, { data: noData, stat: node.stat }),
+  );
   const names: Seen = { record: bare, hidden: 0, complete: false };
   if (!conventions.all.some((convention) => convention.needsData?.(bare) === true)) return names;
   try {
@@ -262,7 +270,8 @@ function claim(
   const named = conventions.lockNames(query.lockPatterns)(record.path, true);
   const found = recognize(record, conventions, query.conventions);
   if (found !== undefined) {
-    return found.recognition.confidence !== 'low' || named || query.all ? found : undefined;
+    const isSupported = named && found.convention !== plainPersistent;
+    return found.recognition.confidence !== 'low' || isSupported || query.all ? found : undefined;
   }
   const free = unclaimed(record);
   const lock = free.recognition.convention !== unrecognized && query.conventions === undefined;
