@@ -1,5 +1,5 @@
 /** The programs whose right verdicts are known, and the saved records of their trials. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
@@ -39,7 +39,9 @@ export function readRecords(runFolder: string): SavedTest {
   const read = (path: string): unknown => JSON.parse(readFileSync(join(runFolder, path), 'utf8'));
   const report = read('run.json') as AppReport;
   const trials = report.trials.map(({ record = '' }) => read(record) as SavedTest['trials'][0]);
-  const baselines = trials.map(({ baseline }) => [baseline, read(baseline) as BaselineRecord] as const);
+  const baselines = trials.map(
+    ({ baseline }) => [baseline, read(baseline) as BaselineRecord] as const,
+  );
   return { faults: [...report.faults], trials, baselines: Object.fromEntries(baselines) };
 }
 
@@ -56,3 +58,5 @@ export function saveRecords(name: string, { trials, ...test }: SavedTest) {
 export function savedRecords(name: string) {
   return JSON.parse(brotliDecompressSync(readFileSync(savedPath(name))).toString()) as SavedTest;
 }
+
+export const hasSavedRecords = (name: string) => existsSync(savedPath(name));

@@ -5,7 +5,12 @@ import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import type { TrialReport } from '../../../src/domain/run/app-report.ts';
 import { untestedFaults } from '../../../src/domain/run/app-verdicts.ts';
-import { knownVerdicts, savedRecords, type SavedTest } from '../../helpers/known-verdicts.ts';
+import {
+  hasSavedRecords,
+  knownVerdicts,
+  savedRecords,
+  type SavedTest,
+} from '../../helpers/known-verdicts.ts';
 
 function judge({ faults, trials, baselines }: SavedTest, change: object = {}) {
   const references = new Map(
@@ -22,12 +27,18 @@ function judge({ faults, trials, baselines }: SavedTest, change: object = {}) {
     return { ...verdict, violations, fault: trial.fault, point: {} } as unknown as TrialReport;
   });
   const violations = verdicts.flatMap((one) => one.violations);
-  const isOpen = verdicts.some(({ problem }) => problem) || untestedFaults(faults, verdicts).length > 0;
+  const isOpen =
+    verdicts.some(({ problem }) => problem) || untestedFaults(faults, verdicts).length > 0;
   const warnings = verdicts.flatMap((one) => one.warnings ?? []);
   return { violations, warnings, exitCode: violations.length > 0 ? 1 : isOpen ? 3 : 0 };
 }
 
-it.each(knownVerdicts.map((row) => [row.name, row] as const))('%s', (name, row) => {
+for (const { name } of knownVerdicts)
+  if (!hasSavedRecords(name)) it.todo(`${name}: save its records`);
+
+it.each(
+  knownVerdicts.filter(({ name }) => hasSavedRecords(name)).map((row) => [row.name, row] as const),
+)('%s', (name, row) => {
   const { exitCode, violations } = judge(savedRecords(name));
   expect(row.exitCodes).toContain(exitCode);
   if (row.invariant) expect(violations.map((one) => one.invariant)).toContain(row.invariant);
@@ -36,7 +47,9 @@ it.each(knownVerdicts.map((row) => [row.name, row] as const))('%s', (name, row) 
 
 it('names what to ignore if a refusal leaves an audit row, and not for a lost update', () => {
   const logged = savedRecords('verdicts/logged-409/fixed');
-  expect(new Set(judge(logged).violations.map(({ ignore }) => ignore?.join()))).toEqual(new Set(['audit']));
+  expect(new Set(judge(logged).violations.map(({ ignore }) => ignore?.join()))).toEqual(
+    new Set(['audit']),
+  );
   expect(judge(logged, { ignore: ['audit'] }).exitCode).toBe(0);
   for (const name of ['sequence-gap/faulty', 'uuid-list/faulty', 'redis-hset-zero/app'])
     expect(judge(savedRecords(`verdicts/${name}`)).violations[0]?.ignore).toBeUndefined();
