@@ -162,7 +162,7 @@ test('no page or CI template names the version of the tarball', () => {
   expect(texts.flatMap((text) => text.match(/fencepost-\d.*\.tgz/g) ?? [])).toEqual([]);
 });
 
-test('the changelog begins with the version of the package', () => {
+test('the newest release in the changelog is the version of the package', () => {
   const { version } = z.object({ version: z.string() }).parse(parse(read('package.json')));
-  expect(/^## (.*)$/m.exec(read('CHANGELOG.md'))?.[1]).toBe(version);
+  expect(/^## (\d.*)$/m.exec(read('CHANGELOG.md'))?.[1]).toBe(version);
 });
