@@ -117,9 +117,6 @@ class BaselineRuns {
     await this.#inOtherOrders(model, faults, { faultFree, periodic }, settings.symmetric);
 
     const { reference } = model.serialRuns.basis;
-    const hasKeys = faultFree.some(
-      ({ request }) => idempotencyKeyOf(this.#context, request.http) !== undefined,
-    );
     const { notCovered, ...points } = pointsOf([first, slow], idle, recurring);
     if (faults.includes('pause')) await this.#checkPause(model, points);
     const needsLock = faults.some((fault) => strategies[fault].needsLock);
@@ -138,7 +135,7 @@ class BaselineRuns {
       notCovered: [
         ...limitsOf(file, a, both, { direct: this.#direct, periodic }),
         ...notCovered,
-        ...serialGaps(reference, faults, hasKeys).map(this.#context.redact),
+        ...serialGaps(reference, faults, this.#hasKeys(faultFree)).map(this.#context.redact),
       ],
       problems: [
         unproxiedDatabase(this.#direct, this.#context),
@@ -174,6 +171,12 @@ class BaselineRuns {
       spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
     );
     return { idle, recurring, periodic };
+  }
+
+  #hasKeys(exchanges: readonly Exchange[]): boolean {
+    return exchanges.some(
+      ({ request }) => idempotencyKeyOf(this.#context, request.http) !== undefined,
+    );
   }
 
   #facts(): Pick<Baseline, 'kind' | 'canShareProcess' | 'timeoutMs'> {

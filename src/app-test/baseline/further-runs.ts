@@ -155,7 +155,7 @@ export class FurtherRuns {
         else await execution.start(second);
         await execution.finish();
       }
-      await recorder.record(orderFrom(first), async () => void (await execution.stop()));
+      await recorder.record(orderFrom(first), () => execution.stop());
       return recorder.runs.map((run) => ({ ...run, advanced: counters.length > 0 }));
     });
   }

@@ -66,7 +66,7 @@ export class SequenceRecorder {
   }
 
   /** @param beforeRead runs when the outcomes are recorded. It may stop the instances. @throws {Inconclusive} */
-  async record(order: SerialOrder, beforeRead?: () => Promise<void>): Promise<void> {
+  async record(order: SerialOrder, beforeRead?: () => Promise<unknown>): Promise<void> {
     const { file } = this.#context;
     const execution = this.#execution;
     const operations = instancesOf(order).flatMap((name) => {

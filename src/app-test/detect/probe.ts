@@ -153,8 +153,8 @@ class Run {
     }
     if (!this.#hasTrigger || triggered?.ok === true) return undefined;
     if (triggered !== undefined) {
-      const { text, response: { body = '' } = {} } = triggered;
-      const title = /<title>([^<]*)/.exec(body)?.[1] ?? body;
+      const { text } = triggered;
+      const title = titleOf(triggered.response?.body);
       const response = stringToText(
         this.#context.redact(title).replaceAll(/\s+/g, ' ').trim().slice(0, 200),
       );
@@ -178,4 +178,8 @@ function hintForStatus(text: string): string {
   if (/^status 4(?:00|15|22)/.test(text))
     return "Add or correct --body '{…}', and let the service accept the host 127.0.0.1.";
   return 'Check the method of --trigger and its path, including any trailing slash. Create the tables and the data with --setup.';
+}
+
+function titleOf(body = ''): string {
+  return /<title>([^<]*)/.exec(body)?.[1] ?? body;
 }

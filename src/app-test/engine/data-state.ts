@@ -151,15 +151,13 @@ function keyRow(key: string, row: DataRow): DataRow {
 }
 
 /** The rows that are in all of these states. */
-export function commonRows([first = new Map(), ...others]: readonly DataState[]): DataState {
+export function commonRows([
+  first = new Map<string, StateTable>(),
+  ...others
+]: readonly DataState[]): DataState {
   const shared = (id: string, rows: readonly DataRow[]): readonly DataRow[] =>
     others.reduce((rest, other) => without(rest, without(rest, other.get(id)?.rows ?? [])), rows);
-  return new Map(
-    [...(first as DataState)].map(([id, table]) => [
-      id,
-      { ...table, rows: shared(id, table.rows) },
-    ]),
-  );
+  return new Map([...first].map(([id, table]) => [id, { ...table, rows: shared(id, table.rows) }]));
 }
 
 export function changesOf(

@@ -78,9 +78,12 @@ function writesOf(
   const askedMs =
     exchanges.find((one) => one.actor === name && asksForLock(one, model))?.arrivedMs ?? 0;
   const writes = new Map<string, RecordedWrite>();
-  for (const [exchange, durable] of durableWrites(exchanges)) {
-    const { actor, actorUncertain = false, channel, signature, arrivedMs, original } = exchange;
-    if ((actor !== name && !actorUncertain) || original !== undefined) continue;
+  const own = [...durableWrites(exchanges)].filter(
+    ([{ actor, actorUncertain, original }]) =>
+      (actor === name || actorUncertain === true) && original === undefined,
+  );
+  for (const [exchange, durable] of own) {
+    const { actor, actorUncertain = false, channel, signature, arrivedMs } = exchange;
     const write = {
       ...{ channel, signature, effect: actorUncertain ? 'unknown' : durable.effect },
       objects: objectsOf(exchange),

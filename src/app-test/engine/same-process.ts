@@ -23,18 +23,24 @@ export function separateTriggers(scene: Scene): void {
     later.find(({ lockEffect }) => lockEffect === 'acquire')?.arrivedMs ?? Infinity,
   );
   const firstAnswerMs = Math.min(answeredMs('A'), answeredMs('B'));
+  for (const exchange of later) {
+    const { arrivedMs, signature } = exchange;
+    exchange.actor = arrivedMs >= fromMs || acquires.includes(signature) ? 'B' : 'A';
+    exchange.actorUncertain = arrivedMs < firstAnswerMs;
+  }
+  followTransactions(gate.trace.exchanges, resumedMs);
+}
+
+/** A transaction belongs to the trigger that began it. */
+function followTransactions(exchanges: readonly Exchange[], fromMs: number): void {
   const previous = new Map<string, Exchange>();
-  for (const exchange of gate.trace.exchanges) {
-    const { channel, request, arrivedMs, signature } = exchange;
-    const connection = `${channel} ${request.backendId ?? ''}`;
+  for (const exchange of exchanges) {
+    const connection = `${exchange.channel} ${exchange.request.backendId ?? ''}`;
     const before = previous.get(connection);
     previous.set(connection, exchange);
-    if (arrivedMs <= resumedMs) continue;
-    // A transaction belongs to the trigger that began it.
-    const inherits = before?.reply?.uncommitted === true;
-    const isSecond = arrivedMs >= fromMs || acquires.includes(signature);
-    exchange.actor = inherits ? before.actor : isSecond ? 'B' : 'A';
-    exchange.actorUncertain = inherits ? before.actorUncertain === true : arrivedMs < firstAnswerMs;
+    if (exchange.arrivedMs <= fromMs || before?.reply?.uncommitted !== true) continue;
+    exchange.actor = before.actor;
+    exchange.actorUncertain = before.actorUncertain === true;
   }
 }
 

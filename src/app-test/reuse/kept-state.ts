@@ -59,7 +59,7 @@ export function behavesAsNew(
 }
 
 /** Whether A left the path of the baseline before its first hold, or a process worked before its trigger. */
-export function hasKeptState({ execution, events, baseline }: Scene): boolean {
+export function hasKeptState({ execution, events }: Scene, baseline: Baseline): boolean {
   const reused = execution.instances.filter(({ isReused }) => isReused);
   if (reused.length === 0) return false;
   const writes = new Set(

@@ -71,7 +71,11 @@ export async function runTrial(
       tookMs: Math.round(performance.now() - startedMs),
     };
     saveRecord(context, report, record, originMs);
-    return { report: withDetails(report, context), outcome, keptState: hasKeptState(scene) };
+    return {
+      report: withDetails(report, context),
+      outcome,
+      keptState: hasKeptState(scene, baseline),
+    };
   } finally {
     await world.close();
   }

@@ -50,17 +50,24 @@ export function durableWrites(exchanges: readonly Exchange[]): ReadonlyMap<Excha
     const connection = `${channel} ${request.backendId ?? ''}`;
     const writes = open.get(connection) ?? new Map<WireRequest, Exchange>();
     writes.set(request, exchange);
-    const isAnswered = reply !== undefined && request.backendId !== undefined;
-    // Without a reply, only a request that ends its transaction can have committed it.
-    const mayCommit = writes.size === 1 || request.sql?.control === 'end';
-    for (const one of isAnswered ? (reply.committed ?? []) : mayCommit ? writes.keys() : []) {
-      const write = writes.get(one);
-      const effect = write === undefined ? 'wrote-nothing' : effectOf(write);
-      if (write !== undefined && effect !== 'wrote-nothing')
+    for (const write of committedBy(exchange, writes)) {
+      const effect = effectOf(write);
+      if (effect !== 'wrote-nothing')
         durable.set(write, { effect: reply === undefined ? 'unknown' : effect, by: exchange });
     }
     if (reply?.uncommitted === true) open.set(connection, writes);
     else open.delete(connection);
   }
   return durable;
+}
+
+/** @param open the requests of its transaction, including itself */
+function committedBy(
+  { request, reply }: Exchange,
+  open: ReadonlyMap<WireRequest, Exchange>,
+): readonly Exchange[] {
+  if (reply !== undefined && request.backendId !== undefined)
+    return (reply.committed ?? []).flatMap((one) => open.get(one) ?? []);
+  // Without a reply, only a request that ends its transaction can have committed it.
+  return open.size === 1 || request.sql?.control === 'end' ? [...open.values()] : [];
 }

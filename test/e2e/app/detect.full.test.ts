@@ -46,7 +46,11 @@ it('asks for the setup and the request, and connects to no server in .env', asyn
     },
     lock: { system: 'redis' },
     dependencies: { db: { type: 'postgres' }, mail: { type: 'http' } },
-    invariants: [{ serial: {} }, { 'at-most-once': { on: 'mail', request: 'POST /send' } }],
+    invariants: [
+      { serial: { bodies: true } },
+      { 'no-errors': {} },
+      { 'at-most-once': { on: 'mail', request: 'POST /send' } },
+    ],
   });
   for (const secret of [apiKey, 'hunter22', address]) expect(coupons.text()).not.toContain(secret);
   expect(seen.connections).toBe(0);

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { databaseLock } from '../../../src/app-test/engine/waiting.ts';
+import { databaseLock } from '../../../src/app-test/record/trial.ts';
 import { allSavedText, expectExit } from './harness.ts';
 import { pauseBefore, payer } from './sql-apps.ts';
 

@@ -84,18 +84,16 @@ function isCall(tokens: readonly Token[], at: number): boolean {
 /** The tables in the list or join that follows a keyword. */
 function tablesAfter(tokens: readonly Token[], keyword: number): readonly string[] {
   const { depth = 0 } = tokens[keyword] ?? {};
-  const tables: string[] = [];
-  let expectsTable = true;
-  for (let at = keyword + 1; at < tokens.length; at += 1) {
-    const { text = '', depth: own = 0 } = tokens[at] ?? {};
-    if (own < depth || (own === depth && afterTables.test(text))) break;
-    if (expectsTable && (modifiers.test(text) || text === '.' || tokens[at + 1]?.text === '.'))
-      continue;
-    if (expectsTable && text !== 'select') tables.push(nameOf(tokens[at]));
-    if (text === 'into') break;
-    expectsTable = text.endsWith('join') || (text === ',' && own === depth);
-  }
-  return tables;
+  const rest = tokens.slice(keyword + 1);
+  const end = rest.findIndex(
+    (one) => one.depth < depth || (one.depth === depth && afterTables.test(one.text)),
+  );
+  const list = rest
+    .slice(0, end === -1 ? undefined : end)
+    .filter(({ text }, at) => !modifiers.test(text) && text !== '.' && rest[at + 1]?.text !== '.');
+  const separates = (one: Token | undefined): boolean =>
+    one === undefined || one.text.endsWith('join') || (one.text === ',' && one.depth === depth);
+  return list.filter(({ text }, at) => text !== 'select' && separates(list[at - 1])).map(nameOf);
 }
 
 /** The columns that are assigned after the token at `from`, each with the tokens of its value. */

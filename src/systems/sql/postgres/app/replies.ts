@@ -83,8 +83,7 @@ export class Replies {
     current.resultsLeft -= 1;
     if (current.resultsLeft === Infinity || (current.resultsLeft > 0 && type !== 'E')) return [];
     // Even without BEGIN, a statement is not committed before the next Sync.
-    const ends = statement?.kind === 'commit' || statement?.kind === 'rollback';
-    return this.#complete(1, type === 'E' || !ends);
+    return this.#complete(1, type === 'E' || !endsTransaction(statement));
   }
 
   #fail(pending: PendingReply, statement: StatementFacts | undefined, message: Buffer): void {
@@ -154,4 +153,8 @@ function addResult(pending: PendingReply, tag: string): void {
     text: amount(pending.rows, 'row'),
     status: pending.rows > 0 ? 'accepted' : 'rejected',
   };
+}
+
+function endsTransaction(statement: StatementFacts | undefined): boolean {
+  return statement?.kind === 'commit' || statement?.kind === 'rollback';
 }
