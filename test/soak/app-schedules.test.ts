@@ -1,7 +1,7 @@
 /** The bugs that need no lost lease. The Python programs require the packages in docs/testing.md. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { example, expectExit, racer } from '../e2e/app/harness.ts';
+import { example, expectExit, fixture, racer } from '../e2e/app/harness.ts';
 
 const service = { mode: 'service', trigger: { http: 'http://127.0.0.1:${port}/', method: 'POST' } };
 const asB = (variants: string) => ({ app: { b: { command: racer(variants).app.command } } });

@@ -21,7 +21,7 @@ export interface RunTables extends Pick<RunResult, 'fromEpochMs' | 'toEpochMs'> 
 }
 
 export const responseName = 'response';
-export const locationColumn = 'Location';
+const locationColumn = 'Location';
 /** Tells the responses apart. It is the position of an operation in the serial order. */
 export const callerColumn = '(caller)';
 

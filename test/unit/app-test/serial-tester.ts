@@ -19,7 +19,7 @@ interface Operation {
   body?: unknown;
   page?: string;
   /** `TABLE` or `TABLE.COLUMN`, followed by `?` if its effect is unknown. */
-  writes?: string[];
+  writes?: readonly string[];
   refusedLock?: boolean;
 }
 /** What a run of `count` operations leaves. `firstId` is the next value of every counter. */

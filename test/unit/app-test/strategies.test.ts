@@ -80,7 +80,7 @@ describe('overlap', () => {
       disturbed: true,
     });
     const slow = play(at('overlap'), program({ profile: { outlivesLease: true } }), lapsed);
-    expect([slow.need, slow.invalid]).toEqual(['lost-lease', undefined]);
+    expect([slow.need, slow.disturbed]).toEqual(['lost-lease', undefined]);
   });
 
   test('has no evidence if B sent nothing, and does not pass if the lease cut its turn short', () => {
