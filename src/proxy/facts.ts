@@ -24,7 +24,7 @@ export interface SessionLockCall {
   readonly endsWithTransaction: boolean;
 }
 
-export interface SqlFacts {
+export interface SqlRequestFacts {
   /**
    * Set if it has no other statements than these.
    * - `begin`: it starts a transaction, and takes no snapshot yet

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Listener } from './listen.ts';
 import type { Endpoint } from '../domain/target.ts';
-import type { DataAccess, SqlFacts, WriteEffect } from './facts.ts';
+import type { DataAccess, SqlRequestFacts, WriteEffect } from './facts.ts';
 
 /**
  * - `read`: known not to change data
@@ -18,7 +18,7 @@ export interface WireRequest {
   readonly effect: RequestEffect;
   /** Absent if the codec cannot tell. */
   readonly access?: DataAccess;
-  readonly sql?: SqlFacts;
+  readonly sql?: SqlRequestFacts;
   /** Its reply may not show whether it wrote anything. */
   readonly unreported?: boolean;
   /** Lock service: the records that the request names, in the notation of its `LockStore`. */

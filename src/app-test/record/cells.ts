@@ -4,7 +4,7 @@
  * in it. A token begins with its kind. A capital marks one that is too long to recur by chance.
  */
 import { createHmac, randomBytes } from 'node:crypto';
-import type { Cell } from './result.ts';
+import type { EncodedCell } from './result.ts';
 
 const time = [
   String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?`,
@@ -32,7 +32,7 @@ export class CellEncoder {
     this.#key = key;
   }
 
-  encode(value: string | null): Cell {
+  encode(value: string | null): EncodedCell {
     if (value === null) return null;
     const words: string[] = value.match(wordPattern) ?? [];
     if (words.length > maxWords) words.push(words.splice(maxWords).join().replace(/\d/g, 'x$&'));
@@ -74,7 +74,7 @@ function epochMsOf(part: string): number {
 }
 
 /** Each word is its own token, followed by those of its parts. */
-export function wordsOf(cell: Cell | undefined): readonly (readonly string[])[] {
+export function wordsOf(cell: EncodedCell | undefined): readonly (readonly string[])[] {
   const [, ...words] = cell?.split(' ') ?? [];
   return words.map((word) => word.split(':'));
 }
@@ -88,6 +88,6 @@ export function isLongToken(token: string): boolean {
   return /^[WN]|:[WN]/.test(token);
 }
 
-export function isNumberCell(cell: Cell | undefined): boolean {
+export function isNumberCell(cell: EncodedCell | undefined): boolean {
   return /^\S+ w:[nN]\S+$/.test(cell ?? '');
 }

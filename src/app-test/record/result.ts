@@ -4,8 +4,8 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { WrittenObject } from '../../proxy/facts.ts';
 
 /** A value, as `cells.ts` encodes it. */
-export type Cell = string | null;
-export type EncodedRow = Readonly<Record<string, Cell>>;
+export type EncodedCell = string | null;
+export type EncodedRow = Readonly<Record<string, EncodedCell>>;
 
 export interface TableColumn {
   readonly table: string;
@@ -57,7 +57,7 @@ export interface CallerOutcome {
    */
   readonly kind: 'exit' | 'status' | 'broken' | 'none';
   readonly code?: number | undefined;
-  readonly location?: Cell | undefined;
+  readonly location?: EncodedCell | undefined;
   /** The fields of a JSON body, or one field for plain text. */
   readonly body?: readonly EncodedRow[] | undefined;
   /** A digest of the words of an HTML body. It is not compared, but can show a refusal. */

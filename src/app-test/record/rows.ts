@@ -2,7 +2,7 @@
 import { parseJson } from '../../domain/json.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { CellEncoder } from './cells.ts';
-import type { Cell, EncodedRow } from './result.ts';
+import type { EncodedCell, EncodedRow } from './result.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -26,17 +26,17 @@ export function encodeRow(
   key?: string | null,
 ): readonly EncodedRow[] {
   const owner = key === undefined ? Object.entries(row).slice(0, 1) : [[keyColumn, key] as const];
-  const rows: Record<string, Cell>[] = [];
-  const newRow = (): Record<string, Cell> => {
+  const rows: Record<string, EncodedCell>[] = [];
+  const newRow = (): Record<string, EncodedCell> => {
     const cells = owner
       .filter(([, value]) => typeof parsed(value) !== 'object')
       .map(([name, value]) => [name, encoder.encode(textOf(value))]);
-    const created = Object.fromEntries(cells) as Record<string, Cell>;
+    const created = Object.fromEntries(cells) as Record<string, EncodedCell>;
     rows.push(created);
     return created;
   };
   const addField = (
-    to: Record<string, Cell>,
+    to: Record<string, EncodedCell>,
     path: readonly string[],
     name: string,
     value: unknown,
@@ -49,7 +49,7 @@ export function encodeRow(
     own[[...path, '*'].join('.')] = encoder.encode(name);
     add(own, [...path, '*', 'value'], value);
   };
-  const add = (to: Record<string, Cell>, path: readonly string[], text: unknown): void => {
+  const add = (to: Record<string, EncodedCell>, path: readonly string[], text: unknown): void => {
     const value = path.length === 1 ? parsed(text) : text;
     const isOpen = typeof value === 'object' && value !== null && path.length <= maxJsonDepth;
     const entries = isOpen ? Object.entries(value) : [];

@@ -3,7 +3,7 @@
  * Times are from `performance.now()` and, once saved, from the start of the trial.
  */
 import type { AppFaultName, FaultNeed } from '../../domain/run/app-faults.ts';
-import type { SessionLockCall, SqlFacts, WriteEffect } from '../../proxy/facts.ts';
+import type { SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
 import type { RunResult } from './result.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type {
@@ -48,7 +48,7 @@ export interface RecordedRequest {
   readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
   /** For a request that may write: what it did, before any rollback. */
   readonly effect?: WriteEffect | undefined;
-  readonly sql?: Pick<SqlFacts, 'control' | 'changesSchema' | 'verbs'> | undefined;
+  readonly sql?: Pick<SqlRequestFacts, 'control' | 'changesSchema' | 'verbs'> | undefined;
   readonly sessionLock?: SessionLockCall | undefined;
   /** What its names suggest that it does to a lock. It never causes a violation. */
   readonly apparentLock?: 'use' | 'release' | undefined;

@@ -10,13 +10,13 @@ import {
   without,
   type Covers,
   type RunTables,
-  type Table,
+  type TableName,
 } from './tables.ts';
 import { remainders, type Variation } from './variation.ts';
 
 /** A row that only one of the runs has. */
 export interface DifferentRow {
-  readonly table: Table;
+  readonly table: TableName;
   readonly run: 'serial' | 'concurrent';
   readonly row: EncodedRow;
   /** The columns of its table that hold generated values. */
@@ -32,7 +32,7 @@ export interface TableComparison {
 }
 
 interface TableGoals {
-  readonly table: Table;
+  readonly table: TableName;
   readonly generated: ReadonlySet<string>;
   readonly goals: readonly Goal[];
   readonly found: readonly EncodedRow[];

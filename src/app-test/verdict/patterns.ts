@@ -1,6 +1,6 @@
 /** Turns the rows of a serial run into patterns, in which each generated value is a variable. */
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
-import { tableId, type Cell, type EncodedRow, type TableChange } from '../record/result.ts';
+import { tableId, type EncodedCell, type EncodedRow, type TableChange } from '../record/result.ts';
 import { idOf, type RunTables } from './tables.ts';
 import { isSameTime, slotOf, tokensIn, type Variation } from './variation.ts';
 
@@ -61,7 +61,7 @@ export class TablePatterns {
   }
 
   /** @returns none if the cell is constant */
-  #cellTerms(column: string, cell: Cell): readonly Term[] {
+  #cellTerms(column: string, cell: EncodedCell): readonly Term[] {
     const terms = wordsOf(cell).flatMap((tokens, word) => {
       const parts = tokens.map((token, part) => {
         const place = { column, word, part, slot: slotOf(this.#id, column, word, part) };

@@ -15,7 +15,7 @@ import {
   tablesOf,
   type Covers,
   type RunTables,
-  type Table,
+  type TableName,
 } from './tables.ts';
 import { isMasked, Variation } from './variation.ts';
 
@@ -67,7 +67,7 @@ export class Reference {
     return this.usual(name).filter(({ position }) => position === 0);
   }
 
-  isLock(table: Table & { readonly isLock?: boolean | undefined }, column = ''): boolean {
+  isLock(table: TableName & { readonly isLock?: boolean | undefined }, column = ''): boolean {
     const isFence = this.baseline.lock !== 'none' && fencingColumn.test(column);
     return table.isLock === true || this.#locks.has(idOf(table)) || isFence;
   }

@@ -4,7 +4,7 @@ import type { AppProblem, RowDifference } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import { isNumberCell, wordsOf } from '../record/cells.ts';
-import type { Cell, SerialRule } from '../record/result.ts';
+import type { EncodedCell, SerialRule } from '../record/result.ts';
 import type { DifferentRow } from './comparison.ts';
 import { participationIn } from './participation.ts';
 import type { Reference } from './reference.ts';
@@ -152,7 +152,7 @@ function shown(
   reveal: Reveal,
 ): RowDifference {
   const safe = (text: string): string => stringToText(text.slice(0, maxValueChars));
-  const valueOf = (column: string, cell: Cell): Cell => {
+  const valueOf = (column: string, cell: EncodedCell): EncodedCell => {
     if (cell === null) return null;
     if (column === callerColumn) return order[Number(cell)] ?? '';
     if (secretColumn.test(column)) return '***';

@@ -11,9 +11,9 @@ import {
   type TableChange,
 } from '../record/result.ts';
 
-export type Table = Pick<TableChange, 'channel' | 'name'>;
+export type TableName = Pick<TableChange, 'channel' | 'name'>;
 /** Without a column: whether any of the table is covered. */
-export type Covers = (table: Table, column?: string) => boolean;
+export type Covers = (table: TableName, column?: string) => boolean;
 
 /** One side of a comparison. */
 export interface RunTables extends Pick<RunResult, 'fromEpochMs' | 'toEpochMs'> {
@@ -25,11 +25,11 @@ const locationColumn = 'Location';
 /** Tells the responses apart. It is the position of an operation in the serial order. */
 export const callerColumn = '(caller)';
 
-export function idOf({ channel, name }: Table): string {
+export function idOf({ channel, name }: TableName): string {
   return tableId(channel, name);
 }
 
-export function isResponse({ channel }: Table): boolean {
+export function isResponse({ channel }: TableName): boolean {
   return channel === '';
 }
 

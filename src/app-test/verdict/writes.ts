@@ -10,7 +10,7 @@ import type {
 } from '../record/result.ts';
 import { keyColumn } from '../record/rows.ts';
 import type { Reference } from './reference.ts';
-import { columnsOf, idOf, without, type Covers, type Table } from './tables.ts';
+import { columnsOf, idOf, without, type Covers, type TableName } from './tables.ts';
 import { isMasked, slotOf } from './variation.ts';
 
 /**
@@ -21,7 +21,7 @@ export type WriteKind = 'nothing' | 'stamp' | 'work';
 
 type Target = Pick<RecordedWrite, 'channel'> & WrittenObject;
 
-function isTarget(target: Target, { channel, name }: Table, column?: string): boolean {
+function isTarget(target: Target, { channel, name }: TableName, column?: string): boolean {
   const isNamed = name === target.name || name.toLowerCase().replace(/.*\./, '') === target.name;
   const isColumn = (one: string): boolean =>
     `${column ?? one}.`.toLowerCase().startsWith(`${one}.`);

@@ -1,5 +1,5 @@
 /** Describes the request that carries some SQL statements. */
-import type { SessionLockCall, SqlFacts } from '../../proxy/facts.ts';
+import type { SessionLockCall, SqlRequestFacts } from '../../proxy/facts.ts';
 import type { WireRequest } from '../../proxy/wire.ts';
 import { isSetup } from './session-setup.ts';
 import { isUnreported, type StatementFacts, type StatementKind } from './statement-facts.ts';
@@ -50,7 +50,7 @@ export const commitBySync: WireRequest = {
   sql: { control: 'end', changesSchema: false, verbs: [], calls: [], sessionLock: undefined },
 };
 
-function controlOf(kinds: readonly StatementKind[]): SqlFacts['control'] {
+function controlOf(kinds: readonly StatementKind[]): SqlRequestFacts['control'] {
   if (kinds.some((kind) => workKinds.includes(kind))) return undefined;
   if (kinds.every((kind) => kind === 'begin')) return 'begin';
   return kinds.some((kind) => kind === 'commit' || kind === 'rollback') ? 'end' : 'other';

@@ -1,5 +1,5 @@
 /** What one SQL statement does, in the same terms for every database. */
-import type { SqlFacts, WriteEffect, WrittenObject } from '../../proxy/facts.ts';
+import type { SqlRequestFacts, WriteEffect, WrittenObject } from '../../proxy/facts.ts';
 
 /**
  * - `snapshot`: it begins a transaction and takes its snapshot
@@ -25,7 +25,7 @@ export interface StatementFacts {
   readonly savepoint?: string | undefined;
   readonly reads: readonly string[];
   readonly writes: readonly WrittenObject[];
-  readonly verbs: SqlFacts['verbs'];
+  readonly verbs: SqlRequestFacts['verbs'];
   readonly calls: readonly string[];
   /** It calls a function that may write. */
   readonly callsWriter?: boolean;

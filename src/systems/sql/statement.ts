@@ -47,10 +47,10 @@ export function statementText(bytes: Buffer): string {
   return bytes.toString('utf8', 0, maxBytesPerChar * maxChars);
 }
 
-export type Syntax = keyof typeof tokens;
+export type TokenSyntax = keyof typeof tokens;
 
 /** Replaces each literal with `?`, and removes the comments that the server does not execute. */
-export function withoutLiterals(sql: string, syntax: Syntax): string {
+export function withoutLiterals(sql: string, syntax: TokenSyntax): string {
   return sql.replace(tokens[syntax], (_token, comment?: string, _tag?: string, name?: string) =>
     comment === undefined ? (name ?? '?') : ' ',
   );
@@ -60,16 +60,16 @@ export function withoutLiterals(sql: string, syntax: Syntax): string {
  * `UPDATE t SET n = 5 WHERE id IN ($1, $2)` becomes `UPDATE t SET n = ? WHERE id IN (?)`. MySQL's
  * executable comments are kept only if there is nothing else.
  */
-export function normalizeStatement(sql: string, syntax: Syntax = 'postgres'): string {
+export function normalizeStatement(sql: string, syntax: TokenSyntax = 'postgres'): string {
   return normalize(sql, syntax, false) || normalize(sql, syntax, true);
 }
 
 /** A normalized statement with everything that MySQL may execute. */
-export function withExecutableComments(sql: string, syntax: Syntax): string {
+export function withExecutableComments(sql: string, syntax: TokenSyntax): string {
   return normalize(sql, syntax, true);
 }
 
-function normalize(sql: string, syntax: Syntax, keepsExecutable: boolean): string {
+function normalize(sql: string, syntax: TokenSyntax, keepsExecutable: boolean): string {
   const text = sql
     .slice(0, maxChars)
     .replace(tokens[syntax], (_token, comment?: string, _tag?: string, name?: string) => {

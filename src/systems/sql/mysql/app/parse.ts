@@ -6,7 +6,7 @@ import {
   type StatementFacts,
   type StatementKind,
 } from '../../statement-facts.ts';
-import { withoutLiterals, type Syntax } from '../../statement.ts';
+import { withoutLiterals, type TokenSyntax } from '../../statement.ts';
 
 interface Token {
   /** In lower case. A quoted name keeps its first backtick, so that it is no keyword. */
@@ -37,7 +37,7 @@ const kindsByWords: readonly (readonly [RegExp, StatementKind])[] = [
 
 export function parseStatements(
   sql: string,
-  syntax: Syntax,
+  syntax: TokenSyntax,
   mayWrite: MayWrite,
 ): readonly StatementFacts[] {
   const statements: Token[][] = [[]];

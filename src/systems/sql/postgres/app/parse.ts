@@ -1,6 +1,6 @@
 /** Reads the facts of PostgreSQL statements with the server's own parser. */
 import { loadModule, parseSync } from 'libpg-query';
-import type { SqlFacts, WrittenObject } from '../../../../proxy/facts.ts';
+import type { SqlRequestFacts, WrittenObject } from '../../../../proxy/facts.ts';
 import {
   statementOfKind,
   type MayWrite,
@@ -32,7 +32,7 @@ const transactionKinds: Readonly<Record<string, StatementKind>> = {
   TRANS_STMT_RELEASE: 'release',
   TRANS_STMT_ROLLBACK_TO: 'rollback-to',
 };
-const verbsByType: Readonly<Record<string, SqlFacts['verbs']>> = {
+const verbsByType: Readonly<Record<string, SqlRequestFacts['verbs']>> = {
   InsertStmt: ['insert'],
   UpdateStmt: ['update'],
   DeleteStmt: ['delete'],
