@@ -63,7 +63,9 @@ export default tseslint.config(
     files: ['test/fixtures/apps/verdicts/**/*.{js,cjs,mjs}'],
     languageOptions: {
       globals: Object.fromEntries(
-        ['require', 'module', 'process', 'console', 'crypto', 'fetch', 'URL', 'setInterval'].map((name) => [name, 'readonly']),
+        ['require', 'module', 'process', 'console', 'crypto', 'fetch', 'URL', 'setInterval'].map(
+          (name) => [name, 'readonly'],
+        ),
       ),
     },
   },

@@ -4,7 +4,12 @@ import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { TestContext } from '../environment/context.ts';
 import { KeptProcesses, type PathVerdicts } from '../reuse/kept-processes.ts';
-import { parallelObstacle, reuseObstacle, wantsReuse, writesAtStartup } from '../instance/sharing.ts';
+import {
+  parallelObstacle,
+  reuseObstacle,
+  wantsReuse,
+  writesAtStartup,
+} from '../instance/sharing.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { runTrial, type TrialOptions } from './trial.ts';
 

@@ -30,7 +30,7 @@ export interface TrialVerdict extends Pick<TrialReport, 'outcome' | 'note' | 'pr
 }
 
 /** What one invariant contributes. */
-interface Judgement {
+interface InvariantResult {
   readonly checked?: string;
   readonly violation?: RecordedViolation | undefined;
   readonly problem?: AppProblem;
@@ -83,7 +83,7 @@ const shutOut: Pick<TrialVerdict, 'outcome' | 'note'> = {
 
 function endingOf(
   { ending: { outcome, note, problem } }: TrialFacts,
-  judgements: readonly Judgement[],
+  judgements: readonly InvariantResult[],
 ): Pick<TrialVerdict, 'outcome' | 'note' | 'problem'> {
   const open = judgements.find((one) => one.problem !== undefined)?.problem;
   if (open === undefined || problem !== undefined) return { outcome, note, problem };
@@ -94,7 +94,7 @@ function judgementsOf(
   facts: TrialFacts,
   reference: Reference,
   reveal: Reveal,
-): readonly Judgement[] {
+): readonly InvariantResult[] {
   const [own, builtIn] = [false, true].map((isLock) =>
     facts.observed
       .filter(({ kind }) => (kind === 'lock') === isLock)
@@ -123,7 +123,7 @@ function judgeRule(
   facts: TrialFacts,
   reference: Reference,
   reveal: Reveal,
-): Judgement {
+): InvariantResult {
   const { result, oneProcess, fault } = facts;
   const applies = rule.under.includes(endedWritingSession(facts) ? 'crash' : fault);
   if (result?.changes === undefined || !applies || !reference.seesWork(notIgnored(rule.ignore)))
@@ -155,7 +155,7 @@ function judgeRule(
 function judgeErrors(
   { result, fault, ending }: TrialFacts,
   reference: Reference,
-): readonly Judgement[] {
+): readonly InvariantResult[] {
   if (result === undefined || fault !== 'overlap' || ending.need !== undefined) return [];
   const errors = (['A', 'B'] as const).flatMap((name) => {
     const { outcome, crashed = false, refusedLock } = result.operations[name] ?? {};
@@ -182,7 +182,7 @@ function judgeErrors(
 }
 
 /** A second run repairs a lost update, so it must not follow a write that may have been lost. */
-function judgeReruns(facts: TrialFacts, reference: Reference): Judgement {
+function judgeReruns(facts: TrialFacts, reference: Reference): InvariantResult {
   const { result, oneProcess, reruns, observed } = facts;
   const repaired = reruns
     .flatMap(({ violated }) => violated)

@@ -6,7 +6,11 @@ import { fixes } from '../../../src/app-test/explain/fixes.ts';
 import { leaseViolations } from '../../../src/app-test/verdict/lock-invariants.ts';
 import { request, trialFacts } from './fake-world.ts';
 
-const sessionLock = (action: 'try' | 'wait' | 'release') => ({ sessionLock: { action, endsWithTransaction: false }, apparentLock: action === 'release' ? 'release' : 'use' }) as const;
+const sessionLock = (action: 'try' | 'wait' | 'release') =>
+  ({
+    sessionLock: { action, endsWithTransaction: false },
+    apparentLock: action === 'release' ? 'release' : 'use',
+  }) as const;
 
 /**
  * Builds a record from steps such as `A acquire x, A read, B write, B release`. `update` is a write
@@ -44,7 +48,8 @@ function recordOf(steps: string, oneProcess = false) {
         add('COMMIT', { role: 'transaction', writes: false });
       },
       check: () => add('SELECT held FROM job_lock', { apparentLock: 'use' }),
-      lock: () => add('BEGIN; CALL pg_advisory_lock(?)', { ...sessionLock('wait'), values: name.length }),
+      lock: () =>
+        add('BEGIN; CALL pg_advisory_lock(?)', { ...sessionLock('wait'), values: name.length }),
       try: () => add('CALL GET_LOCK(?)', { ...sessionLock('try'), connection: Number(name) }),
       unlock: () => add('CALL pg_advisory_unlock(?)', sessionLock('release')),
     };

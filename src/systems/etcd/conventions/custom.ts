@@ -16,8 +16,10 @@ export function customEtcd(description: CustomEtcd): EtcdConvention {
     layout: type === 'queue' ? 'prefix' : 'key',
     warnings,
     ...(neverRelease === undefined ? {} : { forbidden: neverRelease }),
-    matches: (record) => 
-      matchTemplate(description.key, record.name) !== undefined && fits(description, record) ? confidence : undefined,
+    matches: (record) =>
+      matchTemplate(description.key, record.name) !== undefined && fits(description, record)
+        ? confidence
+        : undefined,
     fits: (record) => fits(description, record),
     decode: (record) => decode(description, record),
   };

@@ -5,7 +5,11 @@ import { parseText, stringToText, textToBytes, type Text } from '../../../domain
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, isOnOwnLease, leaseHex } from './queue.ts';
 import { machineOf } from '../../../locks/conventions/time-uuid.ts';
-import { isInDefaultNamespace, isLeaderPath, patroniWitness } from '../../../locks/conventions/patroni.ts';
+import {
+  isInDefaultNamespace,
+  isLeaderPath,
+  patroniWitness,
+} from '../../../locks/conventions/patroni.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from './types.ts';
 

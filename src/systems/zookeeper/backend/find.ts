@@ -77,7 +77,11 @@ function requested(
     : conventions.byId(convention);
 }
 
-function named(context: FindContext, ref: LockRef, record: ZooKeeperRecord): Recognized | undefined {
+function named(
+  context: FindContext,
+  ref: LockRef,
+  record: ZooKeeperRecord,
+): Recognized | undefined {
   const convention = requested(context, ref);
   return convention && forced(convention, record);
 }
@@ -91,7 +95,8 @@ async function byOtherName(context: FindContext, ref: LockRef): Promise<Found | 
     const path = rawPath(other);
     const names = await namesAt(context.session, path);
     if (names === undefined || names === 'refused') continue;
-    const recognized = named(context, ref, names) ?? recognize(names, context.conventions, [convention.id]);
+    const recognized =
+      named(context, ref, names) ?? recognize(names, context.conventions, [convention.id]);
     if (recognized === undefined) continue;
     const read = await readLockRecord(context.session, path);
     if (read !== undefined) return { read, recognized, focus: undefined };

@@ -69,7 +69,8 @@ function fits(
   record: ZooKeeperRecord,
   contender: ZooKeeperConvention['contender'],
 ): boolean {
-  if (description.type === 'node') return isLeafAt(description, record) && hasOwner(description, record);
+  if (description.type === 'node')
+    return isLeafAt(description, record) && hasOwner(description, record);
   return (
     matchTemplate(description.key, record.path) !== undefined &&
     record.children.some(({ name }) => contender(name) !== undefined)

@@ -4,7 +4,11 @@
  * @see patroni@de6b22c patroni/dcs/zookeeper.py
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
-import { isInDefaultNamespace, isLeaderPath, patroniWitness } from '../../../locks/conventions/patroni.ts';
+import {
+  isInDefaultNamespace,
+  isLeaderPath,
+  patroniWitness,
+} from '../../../locks/conventions/patroni.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
