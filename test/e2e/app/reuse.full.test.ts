@@ -1,4 +1,4 @@
-/** test/soak/app-reuse.test.ts has more kinds of state, and the other servers. */
+/** test/soak/engine/app-reuse.test.ts has more kinds of state, and the other servers. */
 import { expect, it } from 'vitest';
 import { expectExit } from './harness.ts';
 import { lastTen, wallet } from './wallet.ts';

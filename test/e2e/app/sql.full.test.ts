@@ -1,4 +1,4 @@
-/** Selected trials. test/soak/app-sql.test.ts runs whole sweeps. */
+/** Selected trials. test/soak/engine/app-sql.test.ts runs whole sweeps. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

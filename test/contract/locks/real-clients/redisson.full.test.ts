@@ -1,4 +1,4 @@
-/** The current Redisson in two JVMs. test/soak/jvm-redisson.test.ts covers every kind of lock. */
+/** The current Redisson in two JVMs. test/soak/inspection/jvm-redisson.test.ts covers every kind of lock. */
 import { beforeAll, expect, test } from 'vitest';
 import { mavenTimeoutMs } from '../../../helpers/maven.ts';
 import { useLab } from '../../../helpers/servers.ts';

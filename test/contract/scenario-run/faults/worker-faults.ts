@@ -33,7 +33,7 @@ export function describeWorkerFaults(
 ): void {
   const of = <T extends object>(mutants: T): T | Record<string, never> =>
     withMutants ? mutants : {};
-  // Pause mutants are tested in test/soak/injector-mutants.test.ts.
+  // Pause mutants are tested in test/soak/faults/injector-mutants.test.ts.
   describeFault(lab, protocol, { fault: pause, mutants: {} });
   describeCrash(lab, protocol);
   describeFault(lab, protocol, { fault: starve, mutants: of(starveMutants) });

@@ -18,7 +18,7 @@ describe.each(sqlSystems)('%s', (system) => {
   describeLeaseTables(database);
   describeSessionLocks(database);
   describeEvidence(database);
-  // test/soak/sql-on-call.test.ts has the rest.
+  // test/soak/inspection/sql-on-call.test.ts has the rest.
   describeBlockers(database, system === 'postgres');
   describeJobTables(database, system === 'postgres');
 

@@ -1,0 +1,44 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { listJournals } from '../../../src/chaos/recovery/undo-journal.ts';
+import { startFencepost } from '../../helpers/fencepost.ts';
+import { until } from '../../helpers/until.ts';
+import { inContainer } from '../../e2e/app/engine.ts';
+import { allSavedText, expectExit, startTest } from '../../e2e/app/harness.ts';
+
+it('tests a container through the proxy address', async () => {
+  const { spec, alive } = inContainer('log-secrets', { proxyAddress: '127.0.0.2' });
+  const { trials, out } = await expectExit(0, spec, '--max-points', '1', '--max-pairs', '1');
+  expect(trials[0]?.evidence).toContainEqual(
+    expect.objectContaining({ source: 'container', holds: true }),
+  );
+  expect(allSavedText(out)).toContain('redis://127.0.0.2:');
+  expect(allSavedText(out)).not.toContain('engine.sh');
+  expect(await alive()).toEqual([]);
+});
+
+it.each([{ pause: 'true' }, { resume: 'false' }])('runs no trial with %o', async (changes) => {
+  const { spec, alive } = inContainer('flag no-key', changes);
+  expect(await expectExit(3, spec)).toMatchObject({ codes: ['pause-not-proven'], trials: [] });
+  expect(await alive()).toEqual([]);
+});
+
+it('keeps a paused container in the journal after SIGKILL, until heal has stopped it', async () => {
+  const { spec, state, alive } = inContainer('');
+  const { child, ended, out } = startTest(spec, '--natural-expiry');
+  const env = { XDG_STATE_HOME: join(out, '../state') };
+  await until('the container is paused', async () =>
+    (await alive()).some((one) => one.state === 'T'),
+  );
+  writeFileSync(join(state, 'down'), '');
+  child.kill('SIGKILL');
+  await ended;
+  await until('the watchdog has undone the rest', () => listJournals(env)[0]?.pending.length === 1);
+  expect(readFileSync(listJournals(env)[0]?.file ?? '', 'utf8')).not.toContain('mail-credential');
+  expect(await alive()).toMatchObject([{ state: 'T' }]);
+  rmSync(join(state, 'down'));
+  expect((await startFencepost(['heal'], env).ended).code).toBe(0);
+  await until('the container is gone', async () => (await alive()).length === 0);
+  expect(listJournals(env)).toEqual([]);
+});

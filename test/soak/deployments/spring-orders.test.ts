@@ -1,0 +1,53 @@
+/** The results that docs/testing-your-program.md shows for the Spring Boot example. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { expectExit } from '../../e2e/app/harness.ts';
+import { useSpringOrders } from '../../e2e/app/spring-orders.ts';
+
+const variant = useSpringOrders();
+const invariant = 'stock-returned-once';
+const staleWrite = { invariant, confirmed: true, cause: { code: 'write-after-lease' } };
+/** The point before `UPDATE orders`, after the job has read the order. */
+const beforeUpdate = 'db:125ed2';
+
+it('@Transactional around the lock is violated with no fault', async () => {
+  const { findings } = await expectExit(1, variant('lock-in-transaction'), '--fail-fast');
+  expect(findings).toMatchObject([
+    { invariant, fault: 'overlap', cause: { code: 'commit-after-release' } },
+  ]);
+});
+
+describe.each(['lock-around-transaction', 'token-unused'])('%s', (name) => {
+  it('passes overlap', async () => {
+    await expectExit(0, variant(name), '--fault', 'overlap');
+  });
+
+  it('is violated under pause, also if the lease expires naturally', async () => {
+    const { findings } = await expectExit(1, variant(name), '--fault', 'pause', '--fail-fast');
+    expect(findings).toMatchObject([{ ...staleWrite, fault: 'pause', expiry: 'natural' }]);
+  });
+});
+
+it('token-checked passes overlap, pause and crash', async () => {
+  const { trials } = await expectExit(0, variant('token-checked'));
+  const passed = trials.filter(({ outcome }) => outcome === 'passed');
+  expect(new Set(passed.map(({ fault }) => fault))).toEqual(new Set(['overlap', 'pause', 'crash']));
+});
+
+describe('under lose-primary on Sentinel', () => {
+  const trial = ['--only', `lose-primary:${beforeUpdate}`];
+
+  it('Redisson gives up a lock that no replica confirmed', async () => {
+    const { codes, trials } = await expectExit(3, variant('sentinel'), ...trial);
+    expect(codes).toEqual(['no-takeover']);
+    expect(trials).toMatchObject([{ outcome: 'not-reached', violations: [] }]);
+  });
+
+  it('the stock is returned twice without checkLockSyncedSlaves', async () => {
+    const text = readFileSync(variant('sentinel'), 'utf8');
+    const file = variant('sentinel-unchecked');
+    writeFileSync(file, text.replace('  env:\n', '$&    REDIS_CHECK_SYNCED: false\n'));
+    const { findings } = await expectExit(1, file, ...trial);
+    expect(findings).toMatchObject([{ invariant, fault: 'lose-primary' }]);
+  });
+});

@@ -1,0 +1,38 @@
+/** Correct programs of every shape and lock system must pass every fault on an instance. */
+import { describe, expect, it } from 'vitest';
+import { example, expectExit, fixture, mailer } from '../../e2e/app/harness.ts';
+import { mailerOn } from '../../e2e/app/topology-apps.ts';
+
+const job = (system: string, file: string, ...args: string[]) =>
+  mailer('', {
+    app: { command: [process.execPath, fixture(file), ...args], timeout: '10s' },
+    lock: { system },
+  });
+const service = { mode: 'service', timeout: '5s' };
+
+describe.each(
+  Object.entries({
+    'a service that loops': mailer('loop', { app: service }),
+    'a leader': mailer('leader timers', { app: service }),
+    'the etcd gateway': job('etcd', 'etcd-gateway.js'),
+    'a ZooKeeper queue': job('zookeeper', 'zookeeper-queue.js'),
+    'Redlock on several servers': mailerOn('redlock', '', {}, { LEASE_MS: 3000 }),
+    'Redis Cluster': mailerOn('redis-cluster', '', {}, { LEASE_MS: 3000 }),
+    ...Object.fromEntries(
+      ['order-service', 'interest-job', 'refund-job', 'invoice-worker'].map((name) => [
+        name,
+        example(`${name}/fixed`),
+      ]),
+    ),
+  }),
+)('%s', (_, spec) => {
+  it.each(['overlap,error,stop', 'pause,crash,lose-reply,cut'])('passes %s', async (faults) => {
+    await expectExit(0, spec, '--fault', faults, '--max-pairs', '1');
+  });
+});
+
+it('finds a ZooKeeper client that queues behind its own lost node', async () => {
+  const spec = job('zookeeper', 'zookeeper-queue.js', 'retry');
+  const { findings } = await expectExit(1, spec, '--fault', 'lose-reply', '--fail-fast');
+  expect(findings).toMatchObject([{ invariant: 'lock-expires', confirmed: true }]);
+});

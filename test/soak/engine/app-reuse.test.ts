@@ -1,0 +1,95 @@
+/** Process reuse, snapshots and `--jobs` must not change a verdict. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { expectExit, mailer, scratchFolder, service } from '../../e2e/app/harness.ts';
+import { lastTen, wallet } from '../../e2e/app/wallet.ts';
+
+const outcomes = ({ trials }: Awaited<ReturnType<typeof expectExit>>) =>
+  trials.map(({ id, outcome }) => [id, outcome]);
+
+it.each([
+  ['remembers-empty', 0, lastTen],
+  ['caches', 0, {}],
+  ['caches unchecked', 1, {}],
+])('gives "%s" the same results with and without reuse', async (variants, exitCode, rest) => {
+  const run = (reuse: boolean) =>
+    expectExit(exitCode, wallet(variants, { app: { reuse }, ...rest }).spec, '--max-pairs', '3');
+  expect(outcomes(await run(true))).toEqual(outcomes(await run(false)));
+});
+
+it('reuses a service that creates its tables at start-up', async () => {
+  const { spec, starts } = wallet('migrates', { prepare: [] });
+  const { trials } = await expectExit(0, spec);
+  expect(starts()).toBeLessThan(trials.length / 2);
+});
+
+it('finds the bug of a service that creates its tables at start-up', async () => {
+  const { findings } = await expectExit(
+    1,
+    wallet('migrates unchecked', { prepare: [] }).spec,
+    '--max-pairs',
+    '0',
+  );
+  expect(findings).toMatchObject([
+    { invariant: 'same-as-serial', fault: 'pause', confirmed: true },
+  ]);
+});
+
+it('reuses a service on MySQL, with setup before every trial', async () => {
+  const dependencies = { db: { type: 'mysql' }, mail: { type: 'http' } };
+  const { spec, starts } = wallet('', { dependencies, ...lastTen });
+  const { trials } = await expectExit(0, spec, '--max-pairs', '10');
+  expect(starts()).toBeLessThan(trials.length);
+});
+
+it('replaces the processes that a fault has ended', async () => {
+  const { spec, alive } = wallet('', {
+    invariants: [
+      {
+        sql: {
+          name: 'balanced',
+          on: 'db',
+          rows: 0,
+          query: 'SELECT * FROM wallet WHERE balance <> 100 - 10 * (SELECT count(*) FROM entry)',
+        },
+      },
+    ],
+  });
+  const { trials } = await expectExit(0, spec, '--fault', 'crash,stop,cut', '--max-pairs', '0');
+  expect(trials.some(({ instances }) => instances.some(({ reused }) => reused))).toBe(true);
+  expect(await alive()).toEqual([]);
+});
+
+it('runs prepare once, and a setup command for every trial, one trial at a time', async () => {
+  const log = join(scratchFolder(), 'steps');
+  writeFileSync(log, '');
+  const step = (name: string) => [{ command: `echo ${name} >> '${log}'` }];
+  const spec = mailer('key', { prepare: step('prepare'), setup: step('setup') });
+  const { trials, speedHints } = await expectExit(0, spec, '--jobs', '4', '--max-pairs', '0');
+  const steps = readFileSync(log, 'utf8').trim().split('\n');
+  expect(steps.filter((name) => name === 'prepare')).toHaveLength(1);
+  expect(steps.length).toBeGreaterThan(trials.length + 1);
+  expect(speedHints).toHaveLength(1);
+  expect(trials.filter(({ shared }) => shared)).toEqual([]);
+});
+
+it('finds the bug of a worker with --jobs, and repeats the evidence alone', async () => {
+  const { setup, ...spec } = service('queue-worker.js', 'no-key') as ReturnType<typeof service> & {
+    setup: object;
+  };
+  const { trials, findings } = await expectExit(1, { ...spec, prepare: setup }, '--jobs', '3');
+  expect(trials.some(({ shared }) => shared)).toBe(true);
+  expect(trials.find(({ id }) => id === findings[0]?.trial)?.shared).toBeUndefined();
+});
+
+it('sees that a second request waits on the connection of the first', async () => {
+  const { trials } = await expectExit(0, wallet('').spec, '--fault', 'overlap', '--max-pairs', '0');
+  const release = trials.find(
+    ({ point, variant }) => point.lockEffect === 'release' && variant === 'same-process',
+  );
+  expect(release).toMatchObject({
+    outcome: 'passed',
+    blocked: expect.stringContaining('connection') as string,
+  });
+});

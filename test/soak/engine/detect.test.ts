@@ -1,0 +1,90 @@
+/** From a repository to a verdict, with no edit. */
+import { expect, it } from 'vitest';
+import { apiKey, couponProject, ownServer, project } from '../../e2e/app/coupon-project.ts';
+import { fixture } from '../../e2e/app/harness.ts';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { rowsOf } from '../../helpers/postgres.ts';
+import { useLab } from '../../helpers/servers.ts';
+
+const database = useLab({ system: 'postgres' });
+
+it.each([
+  ['faulty', 1, ['one-mail-post-send', 'same-as-serial']],
+  ['fixed', 0, []],
+])(
+  'gives the %s coupon service its verdict, and leaves its database alone',
+  async (variant, exitCode, violated) => {
+    const { seen, address } = await ownServer();
+    const coupons = couponProject(database.target, address);
+    const init = await coupons.run(
+      `fencepost test init --detect --setup 'npm run migrate' --setup 'npm run seed' --trigger 'POST /coupons/LAST1/redeem' \\
+      --header 'x-api-key: ${apiKey}' --body '{"email":"a@example.com"}' -- npm start -- ${variant}`,
+    );
+    expect(init.code, init.stderr).toBe(0);
+    const { code, stdout, stderr } = await coupons.run(
+      'fencepost test --lab --fail-fast --output json',
+    );
+    expect(code, stdout).toBe(exitCode);
+    expect(stderr).not.toContain('warning');
+    const { findings } = JSON.parse(stdout) as AppReport;
+    expect(findings.map(({ invariant }) => invariant).sort()).toEqual(violated);
+    expect(
+      await rowsOf(database.target, "SELECT tablename FROM pg_tables WHERE schemaname = 'public'"),
+    ).toEqual([]);
+    expect(seen.connections).toBe(0);
+  },
+);
+
+it('finds a job whose lock is in its database', async () => {
+  const job = project({
+    'setup.sql': 'CREATE TABLE account (balance int); INSERT INTO account VALUES (0);',
+    'job.mjs': `import pg from 'pg';
+      const db = new pg.Client(process.env.DATABASE_URL);
+      await db.connect();
+      const { rows } = await db.query('SELECT balance FROM account');
+      await db.query('SELECT pg_advisory_lock(7)');
+      await db.query('UPDATE account SET balance = $1', [rows[0].balance + 1]);
+      await db.query('SELECT pg_advisory_unlock(7)');
+      await db.end();`,
+  });
+  const init = await job.run('fencepost test init --detect --setup setup.sql -- node job.mjs');
+  expect(init.code, init.stderr).toBe(0);
+  expect(job.file()).toMatchObject({ app: { mode: 'job' }, lock: { system: 'postgres' } });
+  expect((await job.run('fencepost test --lab --fault overlap')).code).toBe(1);
+});
+
+it('finds a queue worker', async () => {
+  const command = `node ${fixture('queue-worker.js')}`;
+  const worker = project({ '.env.example': 'LOCK_URL=redis://redis.invalid\nMAIL_URL=\n' });
+  const init = await worker.run(
+    `fencepost test init --detect --setup '${command} add' -- ${command}`,
+  );
+  expect(init.code, init.stderr).toBe(0);
+  expect(worker.file()).toMatchObject({
+    app: { mode: 'service' },
+    dependencies: { mail: { type: 'http' } },
+  });
+  expect(worker.text()).not.toContain('trigger');
+});
+
+it('starts a service that creates its own tables before it loads the rows', async () => {
+  const service = project({
+    'rows.sql': 'INSERT INTO stock VALUES (1);',
+    'server.mjs': `import { createServer } from 'node:http';
+      import pg from 'pg';
+      const db = new pg.Pool();
+      await db.query('CREATE TABLE IF NOT EXISTS stock (n int)');
+      createServer((_, response) => db.query('UPDATE stock SET n = n - 1').then(() => response.end()))
+        .listen(process.env.PORT, '127.0.0.1');`,
+  });
+  const init = await service.run(
+    "fencepost test init --detect --setup rows.sql --trigger 'POST /buy' -- node server.mjs",
+  );
+  expect(init.code, init.stderr).toBe(0);
+  expect(service.file()).toMatchObject({
+    prepare: [{ start: 'app' }, { sql: { file: 'rows.sql' } }],
+  });
+  expect(service.text()).not.toMatch(/^lock:/m);
+  const { code, stdout } = await service.run('fencepost test --lab');
+  expect(code, stdout).toBe(0);
+});

@@ -1,0 +1,3 @@
+import { describeLossMutants } from '../../contract/scenario-run/loss-mutants.ts';
+
+describeLossMutants('redis-cluster');

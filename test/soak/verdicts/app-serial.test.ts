@@ -1,0 +1,118 @@
+/** `serial` as the only invariant of the programs that model public reports. */
+import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { expectExit, fixture, mailer, pidLog, pointId, racer } from '../../e2e/app/harness.ts';
+import { wallet } from '../../e2e/app/wallet.ts';
+
+const invariants = [{ serial: { name: 'same-as-serial' } }];
+
+function withSerial(name: string) {
+  const file = fixture(`reports/${name}.yaml`);
+  const spec = parse(
+    readFileSync(file, 'utf8').replace('setup.sql', `${dirname(file)}/setup.sql`),
+  ) as { app: object };
+  return { ...spec, app: { ...spec.app, cwd: dirname(file) }, invariants };
+}
+
+it.each([
+  ['release-before-commit', 'commit-after-release'],
+  ['read-before-lock', 'read-before-acquire'],
+  ['key-too-narrow', 'different-locks'],
+])('finds the lost update of %s', async (name, code) => {
+  const { findings } = await expectExit(1, withSerial(`${name}/faulty`), '--fault', 'overlap');
+  expect(findings).toMatchObject([{ invariant: 'same-as-serial', cause: { code } }]);
+  expect(findings[0]?.differences?.map(({ table, run }) => [table, run])).toEqual([
+    ['account', 'serial'],
+    ['account', 'concurrent'],
+  ]);
+});
+
+it.each([
+  'release-before-commit/plain-fixed',
+  'read-before-lock/plain-fixed',
+  'key-too-narrow/fixed',
+  'get-then-set/fixed',
+  'lock-order/fixed',
+  'shared-owner-token/fixed',
+  'fail-open/fixed',
+])('passes %s', async (name) => {
+  const { verdicts } = await expectExit(0, withSerial(name), '--fault', 'overlap');
+  expect(verdicts?.[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
+});
+
+it('finds a repeated HTTP write, unless it has an idempotency key', async () => {
+  const { findings } = await expectExit(
+    1,
+    racer('stale-read', { invariants }),
+    '--fault',
+    'overlap',
+  );
+  expect(findings[0]?.differences).toMatchObject([
+    { on: 'mail', table: 'POST /send', run: 'concurrent' },
+  ]);
+  await expectExit(0, racer('stale-read key', { invariants }), '--fault', 'overlap');
+});
+
+it('is inconclusive if it ignores everything that the program changes', async () => {
+  const blind = [{ serial: { name: 'same-as-serial', ignore: ['/send', 'sent'] } }];
+  const { codes } = await expectExit(
+    3,
+    racer('stale-read', { invariants: blind }),
+    '--fault',
+    'overlap',
+  );
+  expect(codes).toEqual(['invariant-unchecked']);
+});
+
+it('is inconclusive if a later serial run shows that all the compared data varies', async () => {
+  const spec = (env: object) => mailer('', { invariants, env });
+  const listed = pidLog();
+  await expectExit(0, spec({ PID_FILE: listed.file }), '--fault', 'overlap', '--list');
+  const STEADY_STARTS = readFileSync(listed.file, 'utf8').trim().split('\n').length;
+  const drifting = spec({ PID_FILE: pidLog().file, STEADY_STARTS });
+  const { codes } = await expectExit(3, drifting, '--fault', 'overlap');
+  expect(codes).toEqual(['invariant-unchecked']);
+});
+
+it('is inconclusive if a write is lost and its instance reports a failure', async () => {
+  const invariants = [{ serial: { name: 'same-as-serial', under: ['pause'] } }];
+  const spec = (variants: string) =>
+    mailer(`sells no-mail ${variants}`, { invariants, dependencies: {}, env: { MAIL_URL: '' } });
+  const trial = `pause:${pointId('SET sold')}`;
+  await expectExit(1, spec(''), '--only', trial);
+  const { codes } = await expectExit(3, spec('throws-if-lost'), '--only', trial);
+  expect(codes).toEqual(['invariant-unchecked']);
+});
+
+it('does not pass a service that fails without any fault', async () => {
+  const { codes } = await expectExit(
+    3,
+    wallet('answers-500').spec,
+    '--max-points',
+    '1',
+    '--max-pairs',
+    '0',
+  );
+  expect(codes).toEqual(['program-crashed']);
+});
+
+it('does not excuse a lost update by a status that every request gets', async () => {
+  const { spec } = wallet('unchecked answers-401', {
+    invariants: [
+      { serial: { name: 'same-as-serial', under: ['pause'], ignore: ['entry', '/send'] } },
+    ],
+  });
+  await expectExit(1, spec, '--fault', 'pause', '--max-pairs', '0');
+});
+
+it('does not blame a program whose client timed out on the held request', async () => {
+  const env = { LOCK_URL: '${jobs.url}', MAIL_URL: '${mail.url}' };
+  const app = { command: [process.execPath, fixture('impatient.js')], env };
+  const dependencies = { jobs: { type: 'redis' }, mail: { type: 'http' } };
+  const spec = { version: 1, name: 'impatient', app, dependencies, invariants };
+  const { trials, findings } = await expectExit(0, spec, '--max-pairs', '0');
+  expect(findings).toEqual([]);
+  expect(trials.find(({ point }) => point.request === 'GET job')?.outcome).toBe('not-reached');
+});
