@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { timeReporter } from './helpers/time-reporter.ts';
 
 const unit = 'test/unit/**/*.test.ts';
 const race = 'test/contract/**/*race.test.ts';
@@ -45,6 +46,8 @@ export default defineConfig({
   test: {
     root: fileURLToPath(new URL('..', import.meta.url)),
     globalSetup: ['test/helpers/global-setup.ts'],
+    setupFiles: ['test/helpers/cpu-time.ts'],
+    reporters: ['default', timeReporter],
     // Many tests wait for leases to expire, so fewer workers would leave two cores idle at times.
     maxWorkers: 4,
     sequence: { sequencer: SlowFilesFirst },

@@ -1,0 +1,25 @@
+/** Adds the processor time of a test file, with that of the processes that it started, to its result. */
+import { existsSync, readFileSync } from 'node:fs';
+import { afterAll } from 'vitest';
+
+declare module 'vitest' {
+  interface TaskMeta {
+    cpuMs?: number;
+  }
+}
+
+const msPerTick = 10;
+
+/** utime, stime, cutime and cstime; see proc(5). A child counts once it has been waited for. */
+function cpuMs(): number {
+  if (!existsSync('/proc/self/stat')) return 0;
+  const stat = readFileSync('/proc/self/stat', 'utf8');
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * msPerTick, 0);
+}
+
+const startMs = cpuMs();
+// eslint-disable-next-line no-empty-pattern -- Vitest requires a pattern for the fixtures.
+afterAll(({}, file) => {
+  file.meta.cpuMs = cpuMs() - startMs;
+});
