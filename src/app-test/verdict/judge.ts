@@ -20,7 +20,6 @@ import {
   type Reveal,
 } from './serial-findings.ts';
 import { judgeSerial } from './serial.ts';
-import { notIgnored } from './tables.ts';
 
 export interface TrialVerdict extends Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'need'> {
   readonly violations: readonly RecordedViolation[];
@@ -126,7 +125,7 @@ function judgeRule(
 ): InvariantResult {
   const { result, oneProcess, fault } = facts;
   const applies = rule.under.includes(endedWritingSession(facts) ? 'crash' : fault);
-  if (result?.changes === undefined || !applies || !reference.seesWork(notIgnored(rule.ignore)))
+  if (result?.changes === undefined || !applies || !reference.seesWork(rule.ignore))
     return {};
   const trial = {
     result,

@@ -49,6 +49,14 @@ export class Participation {
     });
   }
 
+  /** Whether it failed, or left out a part of its work and did not report success. */
+  stoppedEarly(name: InstanceName): boolean {
+    const operation = this.#trial.result.operations[name];
+    if (operation === undefined) return false;
+    if (this.hasFailed(name)) return true;
+    return !this.isComplete(name) && this.#withheldSuccess(name, operation) === 'yes';
+  }
+
   /** Its writes that are no work: those of its start-up, and those of times and random values. */
   sideWrites(name: InstanceName): readonly RecordedWrite[] {
     const operation = this.#trial.result.operations[name];

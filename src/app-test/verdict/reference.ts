@@ -12,6 +12,7 @@ import {
   callersOf,
   idOf,
   isResponse,
+  notIgnored,
   tablesOf,
   type Covers,
   type RunTables,
@@ -28,6 +29,7 @@ export class Reference {
   readonly baseline: BaselineRecord;
   readonly variation = new Variation();
   readonly #locks: ReadonlySet<string>;
+  readonly #seesWork = new Map<string, boolean>();
 
   constructor(baseline: BaselineRecord) {
     this.baseline = baseline;
@@ -93,8 +95,15 @@ export class Reference {
       .some((run) => isEqual(this.compare(tablesOf(run), tablesOf(result), isData)));
   }
 
-  /** Whether a serial run changes anything that is compared. */
-  seesWork(covers: Covers): boolean {
+  /** Whether a serial run changes anything that is not ignored. */
+  seesWork(ignore: readonly string[]): boolean {
+    const key = JSON.stringify(ignore);
+    const sees = this.#seesWork.get(key) ?? this.#changesData(notIgnored(ignore));
+    this.#seesWork.set(key, sees);
+    return sees;
+  }
+
+  #changesData(covers: Covers): boolean {
     const [initial] = this.runsOf('');
     return (
       initial !== undefined &&

@@ -34,15 +34,13 @@ export function unmetGoals(goals: readonly Goal[]): Unmet {
 
 /** The terms that constrain the renaming. A value that is only repeated in one slot may be a thread's ID. */
 function linksOf(goals: readonly Goal[]): ReadonlyMap<Goal, readonly Term[]> {
-  const slots = new Map<string | undefined, string[]>();
-  for (const { variable, slot } of goals.flatMap(({ pattern }) => pattern.terms))
-    slots
-      .set(variable, slots.get(variable) ?? [])
-      .get(variable)
-      ?.push(slot);
+  const uses = groupBy(
+    goals.flatMap(({ pattern }) => pattern.terms),
+    ({ variable }) => variable,
+  );
   const linking = new Set(
-    [...slots].flatMap(([variable, all]) =>
-      all.length === 1 || new Set(all).size > 1 ? (variable ?? []) : [],
+    [...uses].flatMap(([variable, all]) =>
+      all.length === 1 || new Set(all.map(({ slot }) => slot)).size > 1 ? variable : [],
     ),
   );
   return new Map(
@@ -59,22 +57,18 @@ function componentsOf(
   links: ReadonlyMap<Goal, readonly Term[]>,
 ): readonly (readonly Goal[])[] {
   const sorted = goals.toSorted((a, b) => a.candidates.length - b.candidates.length);
-  const users = new Map<string | undefined, Goal[]>();
-  for (const goal of sorted) {
-    for (const { variable } of links.get(goal) ?? [])
-      users
-        .set(variable, users.get(variable) ?? [])
-        .get(variable)
-        ?.push(goal);
-  }
+  const users = groupBy(
+    sorted.flatMap((goal) => (links.get(goal) ?? []).map(({ variable }) => ({ variable, goal }))),
+    ({ variable }) => variable,
+  );
   const seen = new Set<Goal>();
   return sorted.flatMap((first) => {
     if (seen.has(first)) return [];
     const component = new Set([first]);
     for (const goal of component) {
       seen.add(goal);
-      for (const { variable } of links.get(goal) ?? []) {
-        for (const other of users.get(variable) ?? []) component.add(other);
+      for (const { variable = '' } of links.get(goal) ?? []) {
+        for (const other of users.get(variable) ?? []) component.add(other.goal);
         users.delete(variable);
       }
     }

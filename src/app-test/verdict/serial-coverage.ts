@@ -4,7 +4,7 @@ import { stringToText } from '../../domain/text.ts';
 import type { SerialRule } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { listOf } from './serial-findings.ts';
-import { callersOf, columnsOf, idOf, notIgnored, tablesOf } from './tables.ts';
+import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
 import { isMasked } from './variation.ts';
 
 type Treatment = 'masked' | 'lock' | 'renamed';
@@ -54,7 +54,7 @@ export function serialProblem(
 ): AppProblem | undefined {
   const blind = reference.baseline.serial.find(
     ({ ignore, under }) =>
-      under.some((fault) => faults.includes(fault)) && !reference.seesWork(notIgnored(ignore)),
+      under.some((fault) => faults.includes(fault)) && !reference.seesWork(ignore),
   );
   if (blind === undefined) return undefined;
   const ignored = ignoredText(reference, blind);

@@ -1,6 +1,6 @@
 /** Words the result of a `serial` invariant. */
 import { amount } from '../../domain/amount.ts';
-import type { AppProblem, RowDifference } from '../../domain/run/app-report.ts';
+import type { AppProblem, InstanceName, RowDifference } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import { isNumberCell, wordsOf } from '../record/cells.ts';
@@ -8,15 +8,15 @@ import type { EncodedCell, SerialRule } from '../record/result.ts';
 import type { DifferentRow } from './comparison.ts';
 import { participationIn } from './participation.ts';
 import type { Reference } from './reference.ts';
-import { judgeSerial, type OrderComparison, type SerialTrial } from './serial.ts';
+import { compareWithout, judgeSerial, type OrderComparison, type SerialTrial } from './serial.ts';
 import {
   callerColumn,
   columnsOf,
   isResponse,
-  notIgnored,
   responseName,
   without,
 } from './tables.ts';
+import { writtenBy } from './writes.ts';
 
 /** Returns the text of a cell, without credentials. A saved record has only its digest. */
 export type Reveal = (cell: string) => string;
@@ -39,9 +39,20 @@ export function listOf(all: readonly string[]): string {
 
 export function serialViolation(
   rule: SerialRule,
-  closest: OrderComparison,
+  closestOrder: OrderComparison,
   { trial, reference, reveal }: { trial: SerialTrial; reference: Reference; reveal: Reveal },
 ): RecordedViolation {
+  const isEnough = (names: readonly string[]): boolean =>
+    holdsWithout(names, rule, trial, reference);
+  const fields = responseFields(closestOrder);
+  const isFields =
+    !(fields.includes(responseName) && closestOrder.codes.length > 0) && isEnough(fields);
+  const left = isFields ? undefined : leftBehind(rule, trial, reference);
+  const closest = left?.comparison ?? closestOrder;
+  const intro =
+    left === undefined
+      ? 'compared with the closest serial run,'
+      : `${left.name} stopped early. Compared with a run without ${left.name}, it left`;
   const { rows, codes, byReference } = closest;
   const differences = rows.slice(0, maxRows).map((row) => shown(row, closest, reveal));
   const changes = [
@@ -54,9 +65,9 @@ export function serialViolation(
   return {
     invariant: rule.name,
     kind: 'serial',
-    detail: `compared with the closest serial run, ${stringToText(listOf(changes))}${more}`,
+    detail: `${intro} ${stringToText(listOf(changes))}${more}`,
     differences,
-    ignore: sufficientIgnore(rule, closest, trial, reference),
+    ignore: isFields ? fields : left?.options.find(isEnough),
   };
 }
 
@@ -80,33 +91,46 @@ export function responseFields({ rows }: OrderComparison): readonly string[] {
   );
 }
 
-/** What makes the trial hold if it is ignored: fields of a response, or a table that a refused operation wrote. */
-function sufficientIgnore(
+/** What an operation wrote before it stopped, if nothing else differs from a run without it. */
+interface Leftover {
+  readonly name: InstanceName;
+  readonly comparison: OrderComparison;
+  /** The tables that differ, and all that it wrote. */
+  readonly options: readonly (readonly string[])[];
+}
+
+function leftBehind(
   rule: SerialRule,
-  closest: OrderComparison,
   trial: SerialTrial,
   reference: Reference,
-): readonly string[] | undefined {
+): Leftover | undefined {
   const participation = participationIn(reference, trial, rule.ignore);
-  const leftBehind = (['A', 'B'] as const)
-    .filter((name) => participation.hasFailed(name) || !participation.isComplete(name))
-    .flatMap((name) => trial.result.operations[name]?.writes ?? [])
-    .flatMap(({ objects = [] }) => objects.map(({ name }) => name));
-  const options = [
-    responseFields(closest),
-    ...[...new Set(leftBehind)].slice(0, maxNames).map((name) => [name]),
-  ];
-  return options.find((names) => {
-    const ignore = [...rule.ignore, ...names];
-    const { result } = judgeSerial({ ...rule, ignore }, trial, reference);
-    const isWhole =
-      names.length === 0 || (names.includes(responseName) && closest.codes.length > 0);
-    return (
-      !isWhole &&
-      (result === 'held' || result === 'only-bodies') &&
-      reference.seesWork(notIgnored(ignore))
-    );
+  const [first] = (['A', 'B'] as const).flatMap((name) => {
+    if (!participation.stoppedEarly(name)) return [];
+    const writes = trial.result.operations[name]?.writes ?? [];
+    const comparison = compareWithout(name, rule, trial, reference);
+    const tables = [...new Set(comparison?.rows.map(({ table }) => table))];
+    const isOwn = writtenBy(writes);
+    if (comparison?.codes.length !== 0 || tables.length === 0) return [];
+    if (!tables.every((table) => isOwn(table))) return [];
+    const written = writes.flatMap(({ objects = [] }) => objects.map((one) => one.name));
+    const options = [tables.map((table) => table.name), [...new Set(written)]];
+    return { name, comparison, options };
   });
+  return first;
+}
+
+/** Whether the trial holds if these names are ignored too, and some work is still compared. */
+function holdsWithout(
+  names: readonly string[],
+  rule: SerialRule,
+  trial: SerialTrial,
+  reference: Reference,
+): boolean {
+  const ignore = [...rule.ignore, ...names];
+  if (names.length === 0 || names.length > maxNames || !reference.seesWork(ignore)) return false;
+  const { result } = judgeSerial({ ...rule, ignore }, trial, reference);
+  return result === 'held' || result === 'only-bodies';
 }
 
 export function undecidedProblem({ name }: SerialRule, { doubt }: OrderComparison): AppProblem {

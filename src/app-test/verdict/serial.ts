@@ -55,7 +55,7 @@ export function judgeSerial(
 ): SerialVerdict {
   const check = new SerialCheck(rule, trial, reference);
   const strict = check.compareAll(true);
-  const [closest] = strict.toSorted((a, b) => distance(a) - distance(b));
+  const closest = closestOf(strict);
   if (closest === undefined) throw new Error('a test with a serial invariant has serial runs');
   if (strict.some(settles)) return { result: 'held' };
   const lenient = rule.bodies ? strict : check.compareAll(false);
@@ -63,10 +63,26 @@ export function judgeSerial(
   if (sufficient !== -1) return { result: 'only-bodies', closest: strict[sufficient] ?? closest };
   const open = lenient.find(({ rows, codes }) => rows.length + codes.length === 0);
   if (open !== undefined) return { result: 'undecided', closest: open };
-  return {
-    result: 'violated',
-    closest: lenient.toSorted((a, b) => distance(a) - distance(b))[0] ?? closest,
-  };
+  return { result: 'violated', closest: closestOf(lenient) ?? closest };
+}
+
+/** The comparison with the closest serial run that lacks one operation, whether or not it may be left out. */
+export function compareWithout(
+  name: InstanceName,
+  rule: SerialRule,
+  trial: SerialTrial,
+  reference: Reference,
+): OrderComparison | undefined {
+  const check = new SerialCheck(rule, trial, reference);
+  return closestOf(check.compare(name === 'A' ? 'B' : 'A', rule.bodies));
+}
+
+function closestOf(all: readonly OrderComparison[]): OrderComparison | undefined {
+  return all.toSorted((a, b) => distance(a) - distance(b))[0];
+}
+
+function absentFrom(order: SerialOrder): readonly InstanceName[] {
+  return (['A', 'B'] as const).filter((name) => !order.includes(name));
 }
 
 function settles(one: OrderComparison): boolean {
@@ -94,16 +110,21 @@ class SerialCheck {
   compareAll(bodies: boolean): readonly OrderComparison[] {
     const excuses = { A: this.#mayBeLeftOut('A'), B: this.#mayBeLeftOut('B') };
     return orders.flatMap((order) => {
-      const absent = (['A', 'B'] as const).filter((name) => !order.includes(name));
+      const absent = absentFrom(order);
       if (absent.some((name) => excuses[name] === 'no')) return [];
       const unproven = absent.find((name) => excuses[name] === 'maybe');
-      return this.#reference.runsOf(order, this.#trial.oneProcess).map((run) => ({
-        order,
-        ...this.#compareData(order, run, absent, bodies),
-        codes: this.#codeDifferences(order, run),
-        doubt: this.#doubtAbout(unproven, order, run),
-      }));
+      return this.compare(order, bodies, unproven);
     });
+  }
+
+  /** @param unproven an operation that the order lacks, and that may have done its work */
+  compare(order: SerialOrder, bodies: boolean, unproven?: InstanceName): readonly OrderComparison[] {
+    return this.#reference.runsOf(order, this.#trial.oneProcess).map((run) => ({
+      order,
+      ...this.#compareData(order, run, absentFrom(order), bodies),
+      codes: this.#codeDifferences(order, run),
+      doubt: this.#doubtAbout(unproven, order, run),
+    }));
   }
 
   #mayBeLeftOut(name: InstanceName): Proof {

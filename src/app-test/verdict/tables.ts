@@ -86,7 +86,14 @@ export function ignoreMatcher(
 }
 
 export function notIgnored(patterns: readonly string[]): Covers {
+  if (patterns.length === 0) return () => true;
   const isIgnored = ignoreMatcher(patterns);
-  return ({ channel, name }, column) =>
-    !isIgnored(channel, column === undefined ? name : `${name}.${column}`);
+  const known = new Map<string, boolean>();
+  return ({ channel, name }, column) => {
+    const path = column === undefined ? name : `${name}.${column}`;
+    const id = tableId(channel, path);
+    const isCovered = known.get(id) ?? !isIgnored(channel, path);
+    known.set(id, isCovered);
+    return isCovered;
+  };
 }

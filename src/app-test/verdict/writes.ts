@@ -41,6 +41,7 @@ export class WriteKinds {
   readonly #runs: readonly RunResult[];
   readonly #covers: Covers;
   readonly #uncovered: WriteKind;
+  readonly #kinds = new Map<string, WriteKind>();
 
   /** @param uncovered the kind of a write to something that is ignored or masked */
   constructor(reference: Reference, trial: RunResult, covers: Covers, uncovered: WriteKind) {
@@ -78,6 +79,13 @@ export class WriteKinds {
   }
 
   #targetKind(target: Target): WriteKind {
+    const key = JSON.stringify(target);
+    const kind = this.#kinds.get(key) ?? this.#changesIn(target);
+    this.#kinds.set(key, kind);
+    return kind;
+  }
+
+  #changesIn(target: Target): WriteKind {
     const kinds = this.#runs.flatMap((run) =>
       (run.changes ?? [])
         .filter((table) => isTarget(target, table))

@@ -90,8 +90,7 @@ export function adviceLines(finding: Finding): readonly string[] {
 
 function ignoreAdvice(invariant: string, names: readonly string[]): string {
   const items = names.map((name) => (/^[\w.]+$/.test(name) ? name : JSON.stringify(name)));
-  const verb = names.length === 1 ? 'differs' : 'differ';
-  return `Only ${names.join(' and ')} ${verb}. If that is intended, add to ${invariant}: ignore: [${items.join(', ')}]`;
+  return `Nothing differs outside ${names.join(', ')}. If that is intended, add to ${invariant}: ignore: [${items.join(', ')}]`;
 }
 
 function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string[] {

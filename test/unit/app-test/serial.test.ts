@@ -99,6 +99,36 @@ describe('an operation is left out', () => {
   });
 });
 
+describe('the advice to ignore a table', () => {
+  const shop = (carts: number, orders: number, stock: number) => ({
+    cart: times(carts, () => ({ state: 'checking out' })),
+    orders: times(orders, () => ({ item: 'mug' })),
+    stock: [{ left: stock }],
+  });
+  const bought = { writes: ['cart', 'orders', 'stock.left'], body: { result: 'paid' } };
+  const { judge } = tester((count) => ({ tables: shop(count, count, 9 - count) }), bought);
+
+  it('names what an operation left when it stopped early and said so', () => {
+    const declined = { writes: ['cart'], body: { result: 'declined' } };
+    expect(judge(shop(2, 1, 8), bought, declined).violations).toMatchObject([
+      { ignore: ['cart'], differences: [{ table: 'cart', run: 'concurrent' }] },
+    ]);
+  });
+
+  it.each([
+    ['a service', bought],
+    ['a job', { exit: 0 }],
+  ])('is not given for a lost update of %s that needs fewer writes the second time', (_, end) => {
+    const usual = { ...end, writes: ['cart', 'orders', 'stock.left', 'stock.first'] };
+    const second = { ...usual, writes: bought.writes };
+    const { violations } = tester(
+      (count) => ({ tables: shop(count, count, 9 - count) }),
+      usual,
+    ).judge(shop(2, 2, 8), usual, second);
+    expect(violations.map(({ ignore }) => ignore)).toEqual([undefined]);
+  });
+});
+
 describe('a failure after the work', () => {
   const { outcome } = tester(debits, debit);
 
