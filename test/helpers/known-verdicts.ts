@@ -1,5 +1,5 @@
 /** The programs whose right verdicts are known, and the saved records of their trials. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
@@ -58,5 +58,3 @@ export function saveRecords(name: string, { trials, ...test }: SavedTest) {
 export function savedRecords(name: string) {
   return JSON.parse(brotliDecompressSync(readFileSync(savedPath(name))).toString()) as SavedTest;
 }
-
-export const hasSavedRecords = (name: string) => existsSync(savedPath(name));

@@ -125,8 +125,7 @@ function judgeRule(
 ): InvariantResult {
   const { result, oneProcess, fault } = facts;
   const applies = rule.under.includes(endedWritingSession(facts) ? 'crash' : fault);
-  if (result?.changes === undefined || !applies || !reference.seesWork(rule.ignore))
-    return {};
+  if (result?.changes === undefined || !applies || !reference.seesWork(rule.ignore)) return {};
   const trial = {
     result,
     oneProcess,

@@ -9,13 +9,7 @@ import type { DifferentRow } from './comparison.ts';
 import { participationIn } from './participation.ts';
 import type { Reference } from './reference.ts';
 import { compareWithout, judgeSerial, type OrderComparison, type SerialTrial } from './serial.ts';
-import {
-  callerColumn,
-  columnsOf,
-  isResponse,
-  responseName,
-  without,
-} from './tables.ts';
+import { callerColumn, columnsOf, isResponse, responseName, without } from './tables.ts';
 import { writtenBy } from './writes.ts';
 
 /** Returns the text of a cell, without credentials. A saved record has only its digest. */

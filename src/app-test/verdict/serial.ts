@@ -118,7 +118,11 @@ class SerialCheck {
   }
 
   /** @param unproven an operation that the order lacks, and that may have done its work */
-  compare(order: SerialOrder, bodies: boolean, unproven?: InstanceName): readonly OrderComparison[] {
+  compare(
+    order: SerialOrder,
+    bodies: boolean,
+    unproven?: InstanceName,
+  ): readonly OrderComparison[] {
     return this.#reference.runsOf(order, this.#trial.oneProcess).map((run) => ({
       order,
       ...this.#compareData(order, run, absentFrom(order), bodies),

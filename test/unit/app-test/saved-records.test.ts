@@ -5,12 +5,7 @@ import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import type { TrialReport } from '../../../src/domain/run/app-report.ts';
 import { untestedFaults } from '../../../src/domain/run/app-verdicts.ts';
-import {
-  hasSavedRecords,
-  knownVerdicts,
-  savedRecords,
-  type SavedTest,
-} from '../../helpers/known-verdicts.ts';
+import { knownVerdicts, savedRecords, type SavedTest } from '../../helpers/known-verdicts.ts';
 
 function judge({ faults, trials, baselines }: SavedTest, change: object = {}) {
   const references = new Map(
@@ -33,12 +28,7 @@ function judge({ faults, trials, baselines }: SavedTest, change: object = {}) {
   return { violations, warnings, exitCode: violations.length > 0 ? 1 : isOpen ? 3 : 0 };
 }
 
-for (const { name } of knownVerdicts)
-  if (!hasSavedRecords(name)) it.todo(`${name}: save its records`);
-
-it.each(
-  knownVerdicts.filter(({ name }) => hasSavedRecords(name)).map((row) => [row.name, row] as const),
-)('%s', (name, row) => {
+it.each(knownVerdicts.map((row) => [row.name, row] as const))('%s', (name, row) => {
   const { exitCode, violations } = judge(savedRecords(name));
   expect(row.exitCodes).toContain(exitCode);
   if (row.invariant) expect(violations.map((one) => one.invariant)).toContain(row.invariant);
