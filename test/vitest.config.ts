@@ -46,7 +46,7 @@ export default defineConfig({
   test: {
     root: fileURLToPath(new URL('..', import.meta.url)),
     globalSetup: ['test/helpers/global-setup.ts'],
-    setupFiles: ['test/helpers/cpu-time.ts'],
+    setupFiles: ['test/helpers/each-file.ts'],
     reporters: ['default', timeReporter],
     // Many tests wait for leases to expire, so fewer workers would leave two cores idle at times.
     maxWorkers: 4,

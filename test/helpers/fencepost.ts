@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { shellQuote } from '../../src/platform/terminal/escape.ts';
+import { canRunWarm, runWarm } from './warm-programs.ts';
 
 /** The file that `npx fencepost` runs. */
 export const program = fileURLToPath(new URL('../../bin/fencepost.js', import.meta.url));
@@ -20,12 +21,20 @@ export interface Running {
 
 type Environment = Readonly<Record<string, string>>;
 
-/** Runs `fencepost ARGS` without a terminal. `env` extends the current environment. */
+/**
+ * Runs `fencepost ARGS` without a terminal. `env` extends the current environment. A short command
+ * may get a process that has run others.
+ */
 export function fencepost(args: readonly string[], env: Environment = {}): Promise<Ran> {
-  return startFencepost(args, env).ended;
+  if (!canRunWarm(args, env)) return startFencepost(args, env).ended;
+  return runWarm([process.execPath, program, ...args], {
+    ...process.env,
+    ...noColorWishes,
+    ...env,
+  });
 }
 
-/** Starts `fencepost ARGS` without a terminal. */
+/** Starts `fencepost ARGS` in a new process without a terminal. */
 export function startFencepost(args: readonly string[], env: Environment = {}): Running {
   return start(process.execPath, [program, ...args], env);
 }

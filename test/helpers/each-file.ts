@@ -1,6 +1,7 @@
-/** Adds the processor time of a test file, with that of the processes that it started, to its result. */
+/** After each test file: stops its warm programs, and records the processor time of all its processes. */
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll } from 'vitest';
+import { stopWarmPrograms } from './warm-programs.ts';
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -20,6 +21,7 @@ function cpuMs(): number {
 
 const startMs = cpuMs();
 // eslint-disable-next-line no-empty-pattern -- Vitest requires a pattern for the fixtures.
-afterAll(({}, file) => {
+afterAll(async ({}, file) => {
+  await stopWarmPrograms();
   file.meta.cpuMs = cpuMs() - startMs;
 });
