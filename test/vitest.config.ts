@@ -39,7 +39,7 @@ const projects: readonly ProjectOptions[] = [
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
   { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000 },
   { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 1 },
-  { name: 'soak', include: [soak], testTimeout: 1_800_000, maxWorkers: 1, setupFiles: [seed] },
+  { name: 'soak', include: [soak], testTimeout: 1_200_000, maxWorkers: 2, setupFiles: [seed] },
 ];
 
 export default defineConfig({

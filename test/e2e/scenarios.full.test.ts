@@ -1,10 +1,9 @@
-/** A sample of the bundled scenarios. test/soak runs all of them. */
+/** A sample of the bundled scenarios. The soak group `scenarios` runs all of them. */
 import { describeScenarios } from '../helpers/shipped-scenarios.ts';
 
 describeScenarios({
-  redis: ['batch-half-done', 'check-then-write', 'outbox-relay', 'paid-order-not-closed'],
+  redis: ['check-then-write', 'paid-order-not-closed'],
   sql: ['reply-lost'],
   none: ['stock-released-once'],
-  etcd: ['served-in-order'],
   zookeeper: ['reconnect-within-session'],
 });

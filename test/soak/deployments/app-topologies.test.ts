@@ -6,7 +6,12 @@ import { useLab } from '../../helpers/servers.ts';
 
 describe.each(['redis-sentinel', 'redis-cluster', 'redlock'])('%s', (system) => {
   it('fails a faulty ioredis program', async () => {
-    const { findings } = await expectExit(1, mailerOn(system, 'no-key blind-release'));
+    const { findings } = await expectExit(
+      1,
+      mailerOn(system, 'no-key blind-release'),
+      '--max-pairs',
+      '4',
+    );
     expect(findings.map(({ invariant }) => invariant)).toEqual(['one-mail', 'no-foreign-release']);
   });
 

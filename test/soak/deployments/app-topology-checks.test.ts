@@ -1,4 +1,3 @@
-/** Shortened sweeps. The soak tests cover --lab, the ensembles and the server faults. */
 import { describe, expect, it } from 'vitest';
 import { useLab } from '../../helpers/servers.ts';
 import { allSavedText, expectExit } from '../../e2e/app/harness.ts';

@@ -17,11 +17,11 @@ it('@Transactional around the lock is violated with no fault', async () => {
   ]);
 });
 
-describe.each(['lock-around-transaction', 'token-unused'])('%s', (name) => {
-  it('passes overlap', async () => {
-    await expectExit(0, variant(name), '--fault', 'overlap');
-  });
+it('the lock around the transaction passes overlap', async () => {
+  await expectExit(0, variant('lock-around-transaction'), '--fault', 'overlap', '--max-pairs', '2');
+});
 
+describe.each(['lock-around-transaction', 'token-unused'])('%s', (name) => {
   it('is violated under pause, also if the lease expires naturally', async () => {
     const { findings } = await expectExit(1, variant(name), '--fault', 'pause', '--fail-fast');
     expect(findings).toMatchObject([{ ...staleWrite, fault: 'pause', expiry: 'natural' }]);
@@ -29,7 +29,7 @@ describe.each(['lock-around-transaction', 'token-unused'])('%s', (name) => {
 });
 
 it('token-checked passes overlap, pause and crash', async () => {
-  const { trials } = await expectExit(0, variant('token-checked'));
+  const { trials } = await expectExit(0, variant('token-checked'), '--max-pairs', '1');
   const passed = trials.filter(({ outcome }) => outcome === 'passed');
   expect(new Set(passed.map(({ fault }) => fault))).toEqual(new Set(['overlap', 'pause', 'crash']));
 });

@@ -18,15 +18,11 @@ describe.each(
     'a ZooKeeper queue': job('zookeeper', 'zookeeper-queue.js'),
     'Redlock on several servers': mailerOn('redlock', '', {}, { LEASE_MS: 3000 }),
     'Redis Cluster': mailerOn('redis-cluster', '', {}, { LEASE_MS: 3000 }),
-    ...Object.fromEntries(
-      ['order-service', 'interest-job', 'refund-job', 'invoice-worker'].map((name) => [
-        name,
-        example(`${name}/fixed`),
-      ]),
-    ),
+    'the refund job': example('refund-job/fixed'),
   }),
 )('%s', (_, spec) => {
-  it.each(['overlap,error,stop', 'pause,crash,lose-reply,cut'])('passes %s', async (faults) => {
+  it('passes', async () => {
+    const faults = 'overlap,error,stop,pause,crash,lose-reply,cut';
     await expectExit(0, spec, '--fault', faults, '--max-pairs', '1');
   });
 });

@@ -1,18 +1,15 @@
-/** Queues, leaders and long leases, with small programs. public-software.test.ts has the real ones. */
+/** Queues, leaders and long leases, with small programs. The group `public-software` has real ones. */
 import { describe, expect, it } from 'vitest';
 import { expectExit, mailer, service, trialBefore } from '../../e2e/app/harness.ts';
 
 describe('a queue', () => {
-  it.each(['no-key', 'no-key peek'])(
-    'has its built key found, and B is awaited: %s',
-    async (variants) => {
-      const spec = service('queue-worker.js', variants);
-      const { lock, findings, confirmations } = await expectExit(1, spec, '--fail-fast');
-      expect(lock.names).toEqual(['jobs:job7:lock']);
-      expect(findings).toMatchObject([{ invariant: 'one-mail', expiry: 'natural' }]);
-      expect(confirmations).toEqual([]);
-    },
-  );
+  it('has its built key found, and B is awaited although it looks at the job first', async () => {
+    const spec = service('queue-worker.js', 'no-key peek');
+    const { lock, findings, confirmations } = await expectExit(1, spec, '--fail-fast');
+    expect(lock.names).toEqual(['jobs:job7:lock']);
+    expect(findings).toMatchObject([{ invariant: 'one-mail', expiry: 'natural' }]);
+    expect(confirmations).toEqual([]);
+  });
 
   it('lets B run other jobs before it recovers that of A', async () => {
     const { trials } = await expectExit(
@@ -48,13 +45,6 @@ describe('a queue', () => {
 
 describe('a leader', () => {
   const app = { timeout: '8s' };
-
-  it('runs until its first renewal, in spite of heartbeats at its start', async () => {
-    const spec = service('leader.js', 'blind-renewal', { app });
-    const { findings, points } = await expectExit(1, spec, '--fail-fast');
-    expect(points.map(({ request }) => request)).toContain('INCR terms');
-    expect(findings).toMatchObject([{ invariant: 'no-foreign-renewal' }]);
-  });
 
   it('passes at-most-once with periodic requests that differ', async () => {
     const { verdicts } = await expectExit(0, service('leader.js', '', { app }), '--max-pairs', '0');

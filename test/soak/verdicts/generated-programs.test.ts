@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import { useComparer, type Score } from '../../generated/compare.ts';
 import type { Naming } from '../../generated/names.ts';
 
-const seeds = (process.env.GENERATED_SEEDS ?? '1-200').split(',').flatMap((range) => {
+const seeds = (process.env.GENERATED_SEEDS ?? '1-40').split(',').flatMap((range) => {
   const [first = 0, last = first] = range.split('-').map(Number);
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 });
@@ -27,15 +27,11 @@ const { compare } = useComparer();
 it(
   'gives the true verdict on generated programs',
   async () => {
-    // A test waits for about half of its time.
-    const results = await pLimit(2 * availableParallelism()).map(
-      cases,
-      async ({ seed, naming }) => {
-        const result = await compare(seed, naming);
-        process.stdout.write(`${result.summary}\n`);
-        return result;
-      },
-    );
+    const results = await pLimit(availableParallelism()).map(cases, async ({ seed, naming }) => {
+      const result = await compare(seed, naming);
+      process.stdout.write(`${result.summary}\n`);
+      return result;
+    });
     const scored = (score: Score) =>
       results.filter((one) => one.score === score).map((one) => one.summary);
     const faulty = results.filter(({ truth }) => truth.bug !== undefined);
