@@ -8,11 +8,11 @@ const race = 'test/contract/**/*race.test.ts';
 const full = 'test/**/*.full.test.ts';
 const soak = 'test/soak/**/*.test.ts';
 const seed = 'test/helpers/seed-properties.ts';
-/** These need the machine to themselves: they have short leases. */
+/** These have short leases, so each needs a core of its own. */
 const serial = 'test/e2e/{scenarios,documents}.full.test.ts';
 
 const slowFiles =
-  /faults|liveness|protocol|-backend|topolog|deployments|bypass|workers|mutants|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
+  /liveness|-backend|real-clients|topolog|\/test\/(?:install\/|e2e\/(?:app\/|run\.|lab\.|sql\.))/;
 
 /** Starts slow files first, so that none runs alone at the end. Vitest itself sorts by file size. */
 class SlowFilesFirst extends BaseSequencer {
@@ -26,20 +26,19 @@ type ProjectOptions = NonNullable<TestProjectInlineConfiguration['test']>;
 
 /** Projects run in this order, so that CPU-bound tests do not delay tests that hold short leases. */
 const projects: readonly ProjectOptions[] = [
-  // Unit tests change no global state, so each worker loads the sources only once.
-  {
-    name: 'unit',
-    include: [unit],
-    exclude: [full],
-    isolate: false,
-    maxWorkers: 2,
-    setupFiles: [seed],
-  },
+  { name: 'unit', include: [unit], exclude: [full], maxWorkers: 2, setupFiles: [seed] },
   { name: 'race', include: [race], maxWorkers: 3 },
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
   { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000 },
-  { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 1 },
-  { name: 'soak', include: [soak], testTimeout: 1_200_000, maxWorkers: 2, setupFiles: [seed] },
+  { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 2 },
+  {
+    name: 'soak',
+    include: [soak],
+    testTimeout: 1_200_000,
+    maxWorkers: 2,
+    setupFiles: [seed],
+    isolate: true,
+  },
 ];
 
 export default defineConfig({
@@ -50,6 +49,8 @@ export default defineConfig({
     reporters: ['default', timeReporter],
     // Many tests wait for leases to expire, so fewer workers would leave two cores idle at times.
     maxWorkers: 4,
+    // Tests leave no global state changed, so each worker loads the sources only once.
+    isolate: false,
     sequence: { sequencer: SlowFilesFirst },
     testTimeout: 120_000,
     hookTimeout: 120_000,
