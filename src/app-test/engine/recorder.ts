@@ -1,7 +1,7 @@
 /** Turns the exchanges and grants of a trial into plain data without values. */
 import { maskName } from '../../proxy/mask.ts';
 import { createHash } from 'node:crypto';
-import { anyPointOf, pointOf, type Exchange } from '../traffic/trace.ts';
+import { anyPointOf, connectionOf, pointOf, type Exchange } from '../traffic/trace.ts';
 import {
   durableWrites,
   effectOf,
@@ -172,8 +172,8 @@ function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Vis
   const snapshotsMs = new Map<string, number | undefined>();
   const result = new Map<Exchange, Visibility>();
   for (const exchange of exchanges.filter(({ sentMs }) => sentMs !== undefined)) {
-    const { channel, request, reply, sentMs } = exchange;
-    const connection = `${channel} ${request.backendId ?? ''}`;
+    const { reply, sentMs } = exchange;
+    const connection = connectionOf(exchange);
     const snapshotMs =
       snapshotsMs.get(connection) ?? (isTransactionControl(exchange) ? undefined : sentMs);
     const staysOpen = reply?.uncommitted === true && reply.committed === undefined;

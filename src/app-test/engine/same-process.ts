@@ -2,7 +2,7 @@
  * Two triggers to one process. While the first is held, every new request belongs to the second.
  * Afterwards a proxy cannot tell them apart, so their order decides.
  */
-import type { Exchange } from '../traffic/trace.ts';
+import { connectionOf, type Exchange } from '../traffic/trace.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
@@ -35,7 +35,7 @@ export function separateTriggers(scene: Scene): void {
 function followTransactions(exchanges: readonly Exchange[], fromMs: number): void {
   const previous = new Map<string, Exchange>();
   for (const exchange of exchanges) {
-    const connection = `${exchange.channel} ${exchange.request.backendId ?? ''}`;
+    const connection = connectionOf(exchange);
     const before = previous.get(connection);
     previous.set(connection, exchange);
     if (exchange.arrivedMs <= fromMs || before?.reply?.uncommitted !== true) continue;

@@ -43,6 +43,11 @@ export interface Exchange {
 /** Further repetitions of a request are polling or retries, and do not show progress. */
 const novelRepetitions = 2;
 
+/** Identifies the connection of a database request. The requests to any other server share one key. */
+export function connectionOf({ channel, request }: Exchange): string {
+  return `${channel} ${request.backendId ?? ''}`;
+}
+
 export function isNovel({ repetition }: Exchange): boolean {
   return repetition <= novelRepetitions;
 }

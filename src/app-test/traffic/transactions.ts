@@ -1,7 +1,7 @@
 /** Follows the requests of an instance through their transactions. */
 import type { WriteEffect } from '../../proxy/facts.ts';
 import type { WireRequest } from '../../proxy/wire.ts';
-import type { Exchange } from './trace.ts';
+import { connectionOf, type Exchange } from './trace.ts';
 
 export function isTransactionControl({ request }: Exchange): boolean {
   return request.sql?.control !== undefined;
@@ -12,9 +12,9 @@ export function emptyTransactions(exchanges: readonly Exchange[]): ReadonlySet<E
   const empty = new Set<Exchange>();
   const open = new Map<string, Exchange[]>();
   for (const exchange of exchanges) {
-    const { channel, request, reply } = exchange;
+    const { request, reply } = exchange;
     if (request.backendId === undefined || reply === undefined) continue;
-    const connection = `${channel} ${request.backendId}`;
+    const connection = connectionOf(exchange);
     const statements = open.get(connection) ?? [];
     statements.push(exchange);
     open.set(connection, statements);
@@ -46,8 +46,8 @@ export function durableWrites(exchanges: readonly Exchange[]): ReadonlyMap<Excha
   const durable = new Map<Exchange, DurableWrite>();
   const open = new Map<string, Map<WireRequest, Exchange>>();
   for (const exchange of exchanges.filter(({ sentMs }) => sentMs !== undefined)) {
-    const { channel, request, reply } = exchange;
-    const connection = `${channel} ${request.backendId ?? ''}`;
+    const { request, reply } = exchange;
+    const connection = connectionOf(exchange);
     const writes = open.get(connection) ?? new Map<WireRequest, Exchange>();
     writes.set(request, exchange);
     for (const write of committedBy(exchange, writes)) {
