@@ -1,5 +1,6 @@
 /** Waits for a fault's effect, with a deadline. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate, setTimeout as delay } from 'node:timers/promises';
+import type { Wakeable } from '../domain/waiting.ts';
 
 /**
  * Polls `request` until it returns true. Always polls at least once.
@@ -18,6 +19,25 @@ export async function untilTrue(
     if (performance.now() > deadline) return false;
     await delay(requestIntervalMs, undefined, { signal });
   }
+}
+
+/**
+ * Like `untilTrue`, but checks `condition` only when `changed` is woken, and at the deadline.
+ * @throws {Interrupted} if the signal of `changed` aborts
+ */
+export async function untilEvent(
+  condition: () => boolean,
+  withinMs: number,
+  changed: Wakeable,
+): Promise<boolean> {
+  const deadline = performance.now() + withinMs;
+  while (!condition()) {
+    if (performance.now() >= deadline) return false;
+    await changed.sleep(deadline - performance.now());
+    // The source of the event first finishes its step, such as forwarding a reply.
+    await setImmediate();
+  }
+  return true;
 }
 
 /** Like `untilTrue`, but polls until `request` returns a value. Undefined after the deadline. */

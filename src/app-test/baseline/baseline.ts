@@ -42,6 +42,7 @@ import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { strategies } from '../strategies/registry.ts';
 import { startWatched, warmUp, type WarmUp } from './warm-up.ts';
+import { idleMs, maxSlowdownMs } from '../environment/timing.ts';
 
 export interface Baseline
   extends UsualBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
@@ -67,11 +68,6 @@ interface Sequence {
   readonly faultFree: readonly Exchange[];
   readonly violations: readonly Violation[];
 }
-
-/** The delay that the slow baseline spreads over the critical section. */
-const maxSlowdownMs = 400;
-/** Silence after which a service that has not been triggered has shown what it does on its own. */
-const idleMs = 2000;
 
 /** @throws {Inconclusive} */
 export function findBaseline(context: TestContext, selection: FaultSelection): Promise<Baseline> {

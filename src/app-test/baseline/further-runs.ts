@@ -20,10 +20,9 @@ import {
   SequenceRecorder,
 } from './serial-sequences.ts';
 import type { WarmUp } from './warm-up.ts';
+import { slowStartMs } from '../environment/timing.ts';
 
 type Model = LockModel & { readonly serialRuns: SerialRuns };
-
-const slowStartMs = 3000;
 
 export async function executeBaseline<T>(
   context: TestContext,

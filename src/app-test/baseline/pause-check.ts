@@ -7,8 +7,7 @@ import type { PausePoint } from '../../domain/run/app-report.ts';
 import type { Execution } from '../engine/execution.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import type { TimingProfile } from '../instance/profile.ts';
-
-const minSilenceMs = 1000;
+import { reactionMs } from '../environment/timing.ts';
 
 /** @throws {Inconclusive} */
 export async function requireEffectivePause(
@@ -29,7 +28,7 @@ export async function requireEffectivePause(
   const before = activity();
   const hasReacted = (): boolean => activity().some((value, index) => value !== before[index]);
   gate.proceed();
-  const keptRunning = await execution.waitFor(hasReacted, minSilenceMs + 2 * sectionMs);
+  const keptRunning = await execution.waitFor(hasReacted, reactionMs + 2 * sectionMs);
   const missing = (await readEvidence()).find(({ holds }) => !holds);
   if (missing !== undefined) throw notProven(missing.fact);
   if (keptRunning) throw notProven('the program finished its work during the pause');

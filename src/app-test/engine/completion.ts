@@ -7,18 +7,16 @@ import type { Instance } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { hasCovered, type Routine } from '../instance/routine.ts';
 import type { Exchange, Trace } from '../traffic/trace.ts';
+import {
+  drainMs,
+  firstDrainMs,
+  firstIdleMs,
+  firstWorklessMs,
+  idleMs,
+} from '../environment/timing.ts';
 
 /** How often a service that keeps its lock repeats its work after it starts, and after it resumes. */
 const minRepetitions = 2;
-/** Silence after a release: in the first execution, and at least in later ones. */
-const firstDrainMs = 1000;
-const minDrainMs = 100;
-/** Silence that ends the work when no request marks its end. */
-const minIdleMs = 2000;
-/** The same in the first execution, for a triggered service that has written without a lock. */
-const firstIdleMs = 4000;
-/** The same if it has released a lock under which it did no work. Its real lock may be yet to come. */
-const firstWorklessMs = 10_000;
 
 /** Its latest polls are among this many requests. */
 const maxPollRequests = 50;
@@ -76,8 +74,7 @@ export class Completion {
       ({ request }) => request.effect === 'write' && request.blocking !== true,
     );
     if (busy) return false;
-    if (program.closed)
-      return gate.trace.inFlight.size === 0 || this.#isQuiet(instance, minDrainMs);
+    if (program.closed) return gate.trace.inFlight.size === 0 || this.#isQuiet(instance, drainMs);
     const { mode, trigger } = this.#context.file.app;
     // The first process of a job may be a launcher, whose children are then treated as a service.
     if (mode === 'job' && program.ended === undefined) return false;
@@ -91,13 +88,13 @@ export class Completion {
     const answeredMs = triggers.get('B')?.atMs;
     if (answeredMs === undefined || gate.trace.inFlight.size > 0) return false;
     const waits = this.#profileOf('B')?.triggerWaits === true;
-    return this.#isQuiet(instance, waits ? minDrainMs : this.#idleMs(instance), answeredMs);
+    return this.#isQuiet(instance, waits ? drainMs : this.#idleMs(instance), answeredMs);
   }
 
   /** @returns for how long it has made no progress, if that shows that it is waiting */
   silenceMs(instance: Instance): number | undefined {
-    const idleMs = this.#idleMs(instance);
-    return this.#isQuiet(instance, idleMs) ? idleMs : undefined;
+    const forMs = this.#idleMs(instance);
+    return this.#isQuiet(instance, forMs) ? forMs : undefined;
   }
 
   /** Whether the request may be needed to keep a lease. A release is not. */
@@ -119,15 +116,15 @@ export class Completion {
 
   #isServiceFinished(instance: Instance): boolean {
     const profile = this.#profileOf(instance.name);
-    const drainMs = profile === undefined ? firstDrainMs : minDrainMs + 2 * profile.tailMs;
-    if (instance.gate.parked && !this.#didNoWork(instance)) return this.#isQuiet(instance, drainMs);
+    const tailMs = profile === undefined ? firstDrainMs : drainMs + 2 * profile.tailMs;
+    if (instance.gate.parked && !this.#didNoWork(instance)) return this.#isQuiet(instance, tailMs);
     if (this.#awaitsRoutine(instance)) return false;
     if (this.#holds(instance.name) && profile?.releases.length !== 0) {
       // A trigger that waits for the work has returned, so the lock was left behind.
-      return profile?.triggerWaits === true && this.#isQuiet(instance, minIdleMs);
+      return profile?.triggerWaits === true && this.#isQuiet(instance, idleMs);
     }
     const hasEnded = this.#hasEndedWork(instance) || this.#foundNoWork(instance);
-    return this.#isQuiet(instance, hasEnded ? drainMs : this.#idleMs(instance));
+    return this.#isQuiet(instance, hasEnded ? tailMs : this.#idleMs(instance));
   }
 
   /** Since anything last happened, the server has refused its polls, although no lock is held. */
@@ -202,7 +199,7 @@ export class Completion {
       this.#tracker.grantsOf(name).length > 0 ||
       acquires.some((signature) => gate.trace.hasSent(signature));
     const startingMs = gate.trace.exchanges.length > 0 ? startupGapMs : startupMs;
-    return minIdleMs + 2 * (sectionMs + (hasStartedUp ? 0 : startingMs));
+    return idleMs + 2 * (sectionMs + (hasStartedUp ? 0 : startingMs));
   }
 
   /** Repeated writes extend the wait, but only up to a limit: they may be a heartbeat. */
@@ -213,7 +210,7 @@ export class Completion {
   ): boolean {
     const nowMs = performance.now();
     const silentMs = nowMs - Math.max(trace.progressMs, sinceMs);
-    return silentMs >= forMs && (nowMs - trace.writeMs >= forMs || silentMs >= forMs + minIdleMs);
+    return silentMs >= forMs && (nowMs - trace.writeMs >= forMs || silentMs >= forMs + idleMs);
   }
 
   #grantsOf(name: InstanceName): readonly InstanceGrant[] {
@@ -230,5 +227,5 @@ export class Completion {
 }
 
 function routineWaitMs({ periodMs }: Routine): number {
-  return minIdleMs + 1.25 * periodMs;
+  return idleMs + 1.25 * periodMs;
 }

@@ -4,9 +4,7 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { Scene } from './scene.ts';
 import type { Waiting } from './waiting.ts';
-
-/** A shorter wait may end with a back-off. PostgreSQL ends a deadlock itself after one second. */
-const deadlockMs = 500;
+import { deadlockMs } from '../environment/timing.ts';
 
 export class DeadlockWatch {
   /** Set once both instances have waited long enough. */

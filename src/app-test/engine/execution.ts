@@ -3,7 +3,8 @@ import { TargetError } from '../../domain/errors.ts';
 import { watchWrite } from './write-watch.ts';
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
 import { exactDuration, formatDuration } from '../../domain/duration.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { Wakeable } from '../../domain/waiting.ts';
+import { untilEvent, untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../environment/context.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { resetServers } from './reset.ts';
@@ -17,6 +18,7 @@ import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { LockTracker } from '../lock/tracker.ts';
+import { lateTimerMs, lockPollMs, silencePollMs } from '../environment/timing.ts';
 
 /** What earlier executions found out about the program. */
 export interface ProgramModel {
@@ -42,15 +44,14 @@ export interface ProcessPool {
   offer(instance: Instance, tracker: LockTracker): boolean;
 }
 
-/** Servers notice an expired lease or session a little late. */
-const expiryGraceMs = 10_000;
-
 export class Execution {
   readonly tracker: LockTracker;
   readonly completion: Completion;
   readonly instances: Instance[] = [];
   /** Before the servers were reset. */
   readonly fromEpochMs = Date.now();
+  /** Woken when the traffic or the process of an instance changes. */
+  readonly changed: Wakeable;
   readonly #profile: TimingProfile | undefined;
   readonly #context: TestContext;
   readonly #folder: string;
@@ -68,6 +69,7 @@ export class Execution {
     pool?: ProcessPool,
   ) {
     const { store, live } = context.environment;
+    this.changed = new Wakeable(context.signal);
     this.#context = context;
     this.#folder = folder;
     this.#scope = scope;
@@ -109,13 +111,18 @@ export class Execution {
   }
 
   async start(name: InstanceName, options: InstanceOptions = {}): Promise<Instance> {
+    const onChange = (): void => {
+      this.changed.up();
+    };
     const gate = new InstanceGate(name, this.tracker, {
       delayMs: options.delayMs,
       mayRenew: (exchange) => this.completion.mayRenew(exchange),
       exceedsBound: (exchange, trace) => this.completion.exceedsBound(exchange, trace),
       watch: (exchange) => this.#watch(exchange),
+      onChange,
       onError: (error) => {
         this.#failure.abort(error);
+        onChange();
       },
     });
     this.completion.traces.push(gate.trace);
@@ -125,6 +132,7 @@ export class Execution {
     const process = kept ?? (await startProcess(this.#context, name, gate));
     const instance = new Instance(name, gate, process, kept !== undefined);
     this.tracker.sessions.push(...process.sessions);
+    process.program.onChange = onChange;
     process.gates.attach(gate);
     if (options.standby !== true && options.untriggered !== true) instance.allowTrigger();
     this.instances.push(instance);
@@ -144,17 +152,25 @@ export class Execution {
     return isForLock ? undefined : watchWrite(exchange, service, this.completion.traces);
   }
 
-  /** @returns whether the condition became true in time @throws what a proxy reported */
+  /** Polls a condition. @returns whether it became true in time @throws what a proxy reported */
   waitFor(
     condition: () => boolean | Promise<boolean>,
     timeoutMs = this.#context.file.app.timeout + this.completion.extraMs,
-    everyMs = 5,
+    everyMs = silencePollMs,
   ): Promise<boolean> {
-    const check = (): boolean | Promise<boolean> => {
+    return untilTrue(this.#unlessFailed(condition), timeoutMs, this.#context.signal, everyMs);
+  }
+
+  /** Like `waitFor`, but without polling, for a condition that only `changed` can make true. */
+  waitForEvent(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    return untilEvent(this.#unlessFailed(condition), timeoutMs, this.changed);
+  }
+
+  #unlessFailed<T>(condition: () => T): () => T {
+    return () => {
       this.#failure.signal.throwIfAborted();
       return condition();
     };
-    return untilTrue(check, timeoutMs, this.#context.signal, everyMs);
   }
 
   /** Waits until every instance has finished. @throws {Inconclusive} */
@@ -184,12 +200,14 @@ export class Execution {
       ...tracker.grantsOf(owner).map(({ leaseMs }) => leaseMs),
       ...entries().map(({ ttlMs }) => ttlMs),
     ];
-    const timeoutMs = Math.max(0, ...leasesMs.map((ms) => ms ?? 0)) + expiryGraceMs;
+    const timeoutMs = Math.max(0, ...leasesMs.map((ms) => ms ?? 0)) + lateTimerMs;
     const isGone = async (): Promise<boolean> => {
       await tracker.refresh();
       return entries().length === 0;
     };
-    if ((await this.waitFor(isGone, 50)) || (await this.waitFor(isGone, timeoutMs, 50))) return;
+    // A lease that was shortened ends at once, so the first reads follow each other closely.
+    if (await this.waitFor(isGone, lockPollMs)) return;
+    if (await this.waitFor(isGone, timeoutMs, lockPollMs)) return;
     throw new Inconclusive(
       'lease-not-ended',
       `the lock held by instance ${owner} had not expired after ${formatDuration(timeoutMs)}`,

@@ -9,11 +9,7 @@ import type { Action } from '../record/action.ts';
 import type { HeldMessage } from '../instance/gate.ts';
 import type { Scene } from './scene.ts';
 import type { BlockedBy, WorldState } from '../strategies/state.ts';
-
-/** A program may compare the expiry of a lease row in whole seconds. */
-const rowPrecisionMs = 1000;
-/** A program that moves on sooner than this did not wait for its held request. */
-const minTimeoutMs = 400;
+import { jitterMs, minClientTimeoutMs, rowPrecisionMs } from '../environment/timing.ts';
 
 /** Ends the leases of an instance, or waits until they expire. */
 export async function expire(
@@ -128,7 +124,7 @@ function abandonedAcquire(scene: Scene, name: InstanceName): boolean {
   const acquire = exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
   if (acquire === undefined || section.length === 0 || profileFor(profile, name) !== profile)
     return false;
-  const wasDelayed = (acquire.sentMs ?? 0) - acquire.arrivedMs > minTimeoutMs;
+  const wasDelayed = (acquire.sentMs ?? 0) - acquire.arrivedMs > minClientTimeoutMs;
   const later = exchanges.slice(exchanges.indexOf(acquire) + 1);
   return wasDelayed && !later.some(({ signature }) => section.includes(signature));
 }
@@ -147,7 +143,7 @@ function hasTimedOut(scene: Scene, name: InstanceName, hold: HeldMessage): boole
   const [firstMs = 0] = [...movesMs, closedMs, triggers.get(name)?.atMs ?? 0, program.endedMs ?? 0]
     .filter((atMs) => atMs > fromMs)
     .sort((a, b) => a - b);
-  return firstMs > fromMs + minTimeoutMs && firstMs < toMs;
+  return firstMs > fromMs + minClientTimeoutMs && firstMs < toMs;
 }
 
 /** Beside a recognized lock, another one needs a lock's name. Polls change their answers anyway. */
@@ -175,7 +171,7 @@ function retrySucceeded(
     previous.set(key, one);
     const isRetry = before !== undefined && before === writes[index - 1];
     const pauseMs = one.arrivedMs - (before?.repliedMs ?? Infinity);
-    const isLate = pauseMs > 5 && one.arrivedMs > fromMs + minTimeoutMs;
+    const isLate = pauseMs > jitterMs && one.arrivedMs > fromMs + minClientTimeoutMs;
     return isRetry && isLate && before.reply?.text !== one.reply?.text;
   });
 }

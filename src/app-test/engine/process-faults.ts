@@ -5,15 +5,7 @@ import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { Action } from '../record/action.ts';
 import { heldPlace } from './proxy-faults.ts';
 import type { Scene } from './scene.ts';
-
-/** Requests that were sent just before SIGSTOP may still be in a socket buffer. */
-const lateRequestMs = 1000;
-/** How long an instance stays stopped for the reply to its held request, so that it cannot cancel it. */
-const deliveryMs = 200;
-/** An overdue timer leads to a request within this time. */
-const timersMs = 1000;
-/** The operating system closes the connections of a killed process within this time. */
-const disconnectMs = 3000;
+import { disconnectMs, lateRequestMs, promptReplyMs, reactionMs } from '../environment/timing.ts';
 
 /**
  * @param onDelivered called when the held request has been delivered, and the process is still stopped
@@ -38,14 +30,15 @@ export async function pause(
     scene.addEvent(name, 'resume', '');
     if (beforeRequest || !gate.isHolding) gate.proceed();
     else gate.suspend(undefined);
-    await scene.execution.waitFor(
+    // It stays stopped until the reply, so that it cannot cancel the request.
+    await scene.execution.waitForEvent(
       () => hold?.exchange.sentMs !== undefined && !trace.inFlight.has(hold.exchange),
-      deliveryMs,
+      promptReplyMs,
     );
     await onDelivered();
     await program.resume();
     if (timersFirst === true) {
-      await scene.execution.waitFor(() => !gate.partition.delaysIncoming, timersMs);
+      await scene.execution.waitForEvent(() => !gate.partition.delaysIncoming, reactionMs);
       gate.partition.heal();
     }
     // The time that a container takes to resume is not idle time.
@@ -66,7 +59,7 @@ export async function crash(scene: Scene, name: InstanceName): Promise<void> {
   scene.addFault(name, 'fault', `was killed${gate.isHolding ? ` ${side} ${heldPlace(gate)}` : ''}`);
   await program.kill();
   const isDead = (): boolean => program.closed && gate.openConnections === 0;
-  await scene.execution.waitFor(isDead, disconnectMs);
+  await scene.execution.waitForEvent(isDead, disconnectMs);
   scene.evidence.push({
     source: 'proxies',
     fact: `${amount(gate.openConnections, 'connection')} open after the kill (${program.ended ?? 'still running'})`,

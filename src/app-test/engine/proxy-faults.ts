@@ -5,9 +5,7 @@ import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-
 import type { Action } from '../record/action.ts';
 import type { InstanceGate, HeldMessage } from '../instance/gate.ts';
 import type { Scene } from './scene.ts';
-
-/** A proxy acts on a held request or reply within this time. */
-const effectMs = 5000;
+import { proxyActionMs } from '../environment/timing.ts';
 
 export function heldPlace({ hold }: InstanceGate): string {
   return hold === undefined ? '' : pointText(hold.point);
@@ -51,7 +49,7 @@ export async function fail(scene: Scene, { instance, breakpoint }: Action<'fail'
   scene.addFault(instance, 'fault', `received an error for ${heldPlace(gate)}`);
   gate.breakpoint = breakpoint;
   gate.proceed('fail');
-  await scene.execution.waitFor(() => exchange?.repliedMs !== undefined, effectMs);
+  await scene.execution.waitForEvent(() => exchange?.repliedMs !== undefined, proxyActionMs);
   const { text = 'no reply', injected = false } = exchange?.reply ?? {};
   scene.evidence.push({
     source: 'proxies',
@@ -65,8 +63,13 @@ export async function loseReply(scene: Scene, name: InstanceName): Promise<void>
   const { gate } = scene.instance(name);
   let closed = false;
   scene.addFault(name, 'fault', `did not receive the reply to ${heldPlace(gate)}`);
-  gate.proceed({ onClosed: () => (closed = true) });
-  const holds = await scene.execution.waitFor(() => closed, effectMs);
+  gate.proceed({
+    onClosed() {
+      closed = true;
+      scene.execution.changed.up();
+    },
+  });
+  const holds = await scene.execution.waitForEvent(() => closed, proxyActionMs);
   scene.evidence.push({
     source: 'proxies',
     fact: holds ? 'the connection was closed before the reply' : 'the connection was not closed',

@@ -6,6 +6,7 @@ import { DeadlockWatch } from './deadlock.ts';
 import type { Scene } from './scene.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { Waiting } from './waiting.ts';
+import { lockPollMs, maxLeaseReserveMs } from '../environment/timing.ts';
 
 export interface Settled {
   readonly timedOut: boolean;
@@ -17,9 +18,6 @@ type Check = (wait: Wait) => boolean | BlockedBy | Promise<boolean | BlockedBy>;
 
 /** A held instance resumes when this share of its lease is left, plus the time that its work takes. */
 const leaseReserve = 1 / 4;
-const maxLeaseReserveMs = 2000;
-/** How often the lock is read during a wait that depends on it. */
-const refreshMs = 40;
 
 export class Settler {
   readonly deadlock: DeadlockWatch;
@@ -160,7 +158,7 @@ export class Settler {
   }
 
   async #refresh(): Promise<void> {
-    if (performance.now() - this.#refreshedMs < refreshMs) return;
+    if (performance.now() - this.#refreshedMs < lockPollMs) return;
     await this.#scene.execution.tracker.refresh();
     this.#refreshedMs = performance.now();
   }

@@ -3,10 +3,7 @@ import { lockChannel } from '../../domain/run/app-report.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { Scene } from './scene.ts';
 import type { BlockedBy } from '../strategies/state.ts';
-
-/** BullMQ needs up to 90 s with its defaults, and pg-boss 2 minutes. */
-const defaultTakeoverMs = 180_000;
-const marginMs = 10_000;
+import { defaultTakeoverMs, lateTimerMs } from '../environment/timing.ts';
 
 /** What the trials of one test have shown about the time that a takeover needs. */
 export class TakeoverTimes {
@@ -16,7 +13,7 @@ export class TakeoverTimes {
   /** @param configuredMs `app.takeover` */
   limitMs(configuredMs = defaultTakeoverMs): number {
     if (this.#longestMs === undefined) return this.#failed ? 0 : configuredMs;
-    return Math.min(configuredMs, 2 * this.#longestMs + marginMs);
+    return Math.min(configuredMs, 2 * this.#longestMs + lateTimerMs);
   }
 
   /** @param tookMs undefined if B did not take over */

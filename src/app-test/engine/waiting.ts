@@ -7,15 +7,10 @@ import type { Exchange } from '../traffic/trace.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { Scene } from './scene.ts';
 import type { BlockedBy } from '../strategies/state.ts';
+import { blockerValidMs, lockWaitMs, slowRequestMs } from '../environment/timing.ts';
 
 /** A request that is repeated this often is a retry loop. */
 const attemptsOfWaiter = 3;
-/** After one failed acquire, this much silence suggests that it waits for a notification. */
-const subscriberMs = 300;
-/** The database is asked about a statement that takes longer. */
-const slowStatementMs = 20;
-/** A database may refresh its list of waits only this often. */
-const waitValidMs = 300;
 
 export class Waiting {
   readonly #scene: Scene;
@@ -53,7 +48,7 @@ export class Waiting {
     const attempts = this.#latestAttempts(name);
     const [last, previous] = attempts;
     if (last === undefined) return undefined;
-    const isSilent = eager && performance.now() - last.arrivedMs > subscriberMs;
+    const isSilent = eager && performance.now() - last.arrivedMs > lockWaitMs;
     // A subscriber tries once more, in case the lock was released before it had subscribed.
     const hasSubscribed =
       this.#scene.instance(name).gate.subscribedMs > (previous?.arrivedMs ?? Infinity);
@@ -83,11 +78,11 @@ export class Waiting {
     const scene = this.#scene;
     const slow = [...scene.instance(name).gate.trace.inFlight].filter(
       ({ actor, sentMs = Infinity }) =>
-        actor === name && performance.now() - sentMs > slowStatementMs,
+        actor === name && performance.now() - sentMs > slowRequestMs,
     );
     for (const exchange of slow) {
       const { channel, request } = exchange;
-      if (performance.now() - (this.#blockedMs.get(exchange) ?? -Infinity) < waitValidMs)
+      if (performance.now() - (this.#blockedMs.get(exchange) ?? -Infinity) < blockerValidMs)
         return exchange;
       const { sql } = scene.context.environment.services.get(channel) ?? {};
       if (sql === undefined || request.backendId === undefined) continue;
@@ -127,7 +122,7 @@ export class Waiting {
 
   #waitsForConnection(name: InstanceName): boolean {
     const { gate } = this.#scene.instance(name);
-    const isQuiet = performance.now() - gate.activeMs > slowStatementMs;
+    const isQuiet = performance.now() - gate.activeMs > slowRequestMs;
     return name === 'B' && this.#scene.sharesProcess && gate.isQueuedBehindHold && isQuiet;
   }
 
@@ -135,7 +130,7 @@ export class Waiting {
   #isAcquiring(name: InstanceName): boolean {
     return [...this.#scene.instance(name).gate.trace.inFlight].some(
       ({ actor, request, sentMs = Infinity }) =>
-        actor === name && performance.now() - sentMs > subscriberMs && isApparentLock(request),
+        actor === name && performance.now() - sentMs > lockWaitMs && isApparentLock(request),
     );
   }
 

@@ -3,7 +3,8 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import { connect } from 'node:net';
 import { systemCode } from '../../domain/errors.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { timeoutSignal, Wakeable } from '../../domain/waiting.ts';
+import { untilEvent, untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { AppAction, CommandLine } from '../file/schema.ts';
 import { expand, expandValues, type Variables } from '../file/templates.ts';
@@ -11,6 +12,7 @@ import { endpointOf } from '../servers/services.ts';
 import { Program } from './program.ts';
 import { instanceContext } from './settings.ts';
 import { openWorkspace } from './workspace.ts';
+import { connectMs, outputEndMs, readyPollMs } from '../environment/timing.ts';
 
 export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
@@ -46,9 +48,13 @@ async function runToEnd(
   timeoutMs: number,
 ): Promise<CommandResult> {
   const program = new Program(context, command, variables);
+  const changed = new Wakeable(context.signal);
+  program.onChange = () => {
+    changed.up();
+  };
   try {
-    await untilTrue(() => program.ended !== undefined, timeoutMs, context.signal, 5);
-    await untilTrue(() => program.closed, 200, context.signal, 5);
+    await untilEvent(() => program.ended !== undefined, timeoutMs, changed);
+    await untilEvent(() => program.closed, outputEndMs, changed);
     const { exitCode, summary, stdout } = program;
     return { exitCode, summary, stdout, redact: context.redact };
   } finally {
@@ -63,7 +69,7 @@ export async function startAndStop(shared: TestContext): Promise<string | undefi
   const { context, variables } = workspace;
   const { command, ready, trigger, timeout } = context.file.app;
   const program = new Program(context, command, variables);
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(timeout)]);
+  const signal = AbortSignal.any([context.signal, timeoutSignal(timeout)]);
   const isReady = async (): Promise<boolean> =>
     (ready
       ? await runAction({ ...context, signal }, ready, variables)
@@ -74,7 +80,7 @@ export async function startAndStop(shared: TestContext): Promise<string | undefi
       async () => program.closed || isReady(),
       timeout,
       context.signal,
-      100,
+      readyPollMs,
     );
     return settled && !program.closed ? undefined : program.summary;
   } catch (error) {
@@ -133,7 +139,7 @@ export function canConnect({ http: url }: AppAction, variables: Variables): Prom
       // The action itself reports any other error.
       resolve({ ok: text !== 'ECONNREFUSED', text });
     };
-    const socket = connect({ ...endpointOf(new URL(address), defaultPort), timeout: 1000 })
+    const socket = connect({ ...endpointOf(new URL(address), defaultPort), timeout: connectMs })
       .on('connect', () => {
         end('connected');
       })

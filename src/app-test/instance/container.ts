@@ -15,12 +15,9 @@ import type { TestContext } from '../environment/context.ts';
 import type { ContainerSpec } from '../file/schema.ts';
 import { expandCommand, expandValues, type Variables } from '../file/templates.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
+import { disconnectMs, lateBytesMs } from '../environment/timing.ts';
 
 type Verb = 'pause' | 'resume' | 'stop';
-
-/** Bytes sent just before a pause may still be in the engine's network stack. */
-const settleMs = 100;
-const stopsWithinMs = 3000;
 
 export class Container {
   readonly name = `fencepost-${randomBytes(6).toString('hex')}`;
@@ -89,7 +86,7 @@ export class Container {
   /** @returns a function that reads the evidence at the end of the pause */
   async pause(): Promise<() => Promise<readonly Evidence[]>> {
     const failure = await this.#run('pause');
-    await sleep(settleMs);
+    await sleep(lateBytesMs);
     const before = this.bytesSent;
     return () => {
       const sent = this.bytesSent - before;
@@ -121,11 +118,11 @@ export class Container {
    */
   async stop(launcher: { hasExited(): boolean; kill(): void }): Promise<void> {
     await this.#run('stop');
-    if (!(await untilTrue(() => launcher.hasExited() && !this.#connected, stopsWithinMs))) {
+    if (!(await untilTrue(() => launcher.hasExited() && !this.#connected, disconnectMs))) {
       // The launcher may have created the container after the first attempt.
       launcher.kill();
       const failure = await this.#run('stop');
-      if (failure !== undefined || !(await untilTrue(() => !this.#connected, stopsWithinMs))) {
+      if (failure !== undefined || !(await untilTrue(() => !this.#connected, disconnectMs))) {
         throw new UndoFailed(
           `cannot stop container ${this.name}: ${failure ?? 'it is still connected after app.container.stop'}`,
           {

@@ -31,7 +31,10 @@ export class GateSwitch {
       untilReachable: async () => current().untilReachable?.(),
       connected: (client) => {
         if (!this.#connections.has(client))
-          client.once('close', () => this.#connections.delete(client));
+          client.once('close', () => {
+            this.#connections.delete(client);
+            this.#gate.noteDisconnect();
+          });
         this.#connections.set(client, channel);
         current().connected?.(client);
       },

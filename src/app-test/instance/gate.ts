@@ -26,6 +26,8 @@ export interface GateRules {
   readonly delayMs?: ((exchange: Exchange) => number) | undefined;
   /** Called before a request is forwarded, and its result after the reply. Undefined for most requests. */
   readonly watch?: (exchange: Exchange) => Promise<() => Promise<void>> | undefined;
+  /** Called when a request arrives or is complete, and when a connection closes. */
+  readonly onChange?: () => void;
   readonly onError: (error: unknown) => void;
 }
 
@@ -81,7 +83,7 @@ export class InstanceGate {
   forChannel(channel: string): RequestGate {
     return {
       admit: (request, connection) => {
-        this.activeMs = performance.now();
+        this.#noteActivity();
         return request.effect === 'control'
           ? this.#admitControl(channel, request)
           : this.#admit(channel, request, connection);
@@ -182,6 +184,15 @@ export class InstanceGate {
 
   get openConnections(): number {
     return [...this.#connections].filter(({ destroyed }) => !destroyed).length;
+  }
+
+  noteDisconnect(): void {
+    this.#rules.onChange?.();
+  }
+
+  #noteActivity(): void {
+    this.activeMs = performance.now();
+    this.#rules.onChange?.();
   }
 
   async #admitControl(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
@@ -288,7 +299,7 @@ export class InstanceGate {
       .catch(this.#rules.onError)
       .finally(() => {
         this.trace.complete(exchange);
-        this.activeMs = performance.now();
+        this.#noteActivity();
         this.#tracker.noteWork(exchange);
         admitted.resolve(false);
       });

@@ -11,6 +11,7 @@ import type { AppAction } from '../file/schema.ts';
 import { canConnect, runAction, type ActionResult } from './actions.ts';
 import type { AppProcess } from './app-process.ts';
 import type { Program } from './program.ts';
+import { readyPollMs } from '../environment/timing.ts';
 
 export type TriggerResult = ActionResult & { readonly atMs: number };
 
@@ -147,6 +148,6 @@ export class Instance {
 
   async #until(attempt: () => Promise<ActionResult>): Promise<void> {
     const succeeds = async (): Promise<boolean> => (this.readiness = await attempt()).ok;
-    await untilTrue(succeeds, Infinity, this.#stop.signal, 25);
+    await untilTrue(succeeds, Infinity, this.#stop.signal, readyPollMs);
   }
 }

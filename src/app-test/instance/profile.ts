@@ -5,6 +5,7 @@ import type { InstanceGrant } from '../lock/grant.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
 import { isNovel, longestGapMs, type Exchange } from '../traffic/trace.ts';
+import { idleMs } from '../environment/timing.ts';
 
 export interface TimingProfile {
   /** From the start of the process to the first grant or, without one, to the first work. */
@@ -44,8 +45,6 @@ export interface TimingProfile {
   readonly b?: TimingProfile;
 }
 
-const settlingMs = 2000;
-
 export function profileFor(profile: TimingProfile, name: InstanceName): TimingProfile {
   return (name === 'B' ? profile.b : undefined) ?? profile;
 }
@@ -64,7 +63,7 @@ export function profileOf(instance: Instance, grants: readonly InstanceGrant[]):
   );
   const lastMs = Math.max(acquiredMs, ...releasesMs, ...novel.map(({ arrivedMs }) => arrivedMs));
   // Much later requests of a service are its timers. Its routine and `tailMs` allow for them.
-  const settledMs = Math.max(acquiredMs, ...releasesMs) + settlingMs;
+  const settledMs = Math.max(acquiredMs, ...releasesMs) + idleMs;
   const endMs = isEndless || releases ? Math.min(lastMs, settledMs) : lastMs;
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)

@@ -38,6 +38,8 @@ export class Program {
   endedMs: number | undefined;
   /** No descendant has its output open any more. */
   closed = false;
+  /** Called when `ended` or `closed` has changed. */
+  onChange: (() => void) | undefined;
   /** Set if the command only launches the program. */
   readonly container: Container | undefined;
   readonly #context: TestContext;
@@ -93,6 +95,7 @@ export class Program {
         this.ended ??= code === null ? `signal ${signal ?? ''}` : `exit code ${code}`;
       })
       .on('close', () => (this.closed = true));
+    for (const event of ['error', 'exit', 'close']) this.#child.on(event, () => this.onChange?.());
     this.#journalEntry = this.#journal();
   }
 

@@ -4,10 +4,7 @@ import { readProcesses } from '../../platform/processes/pause-evidence.ts';
 import type { TestContext } from '../environment/context.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import type { Instance } from './instance.ts';
-
-const intervalMs = 1000;
-/** A job may have a port for metrics. It is not idle while it starts. */
-const maxIdleCpuMs = 30;
+import { listenerPollMs, maxIdleCpuMs } from '../environment/timing.ts';
 
 interface ServiceWatch {
   /** Warns on the progress line while the job only listens. */
@@ -29,7 +26,7 @@ export function watchForService(
   return {
     async poll() {
       const atMs = performance.now();
-      if (atMs - last.atMs < intervalMs || trace.inFlight.size > 0 || !isWaiting()) return;
+      if (atMs - last.atMs < listenerPollMs || trace.inFlight.size > 0 || !isWaiting()) return;
       const pids = program.pids();
       const processes = await readProcesses(pids.map((pid) => ({ pid })));
       const cpuMs = processes.reduce((sum, one) => sum + one.cpuMs, 0);

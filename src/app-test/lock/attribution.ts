@@ -3,6 +3,7 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { LockSession } from '../../proxy/wire.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockEntry } from '../servers/services.ts';
+import { jitterMs } from '../environment/timing.ts';
 
 export interface OwnedEntry extends LockEntry {
   /** Undefined if neither instance created it. */
@@ -27,14 +28,12 @@ export interface RecordChange {
   readonly cause: Exchange | undefined;
 }
 
-const clockToleranceMs = 5;
-
 function isSame(a: LockEntry, b: LockEntry): boolean {
   return a.id === b.id && a.sessionId === b.sessionId;
 }
 
 function mayHaveExpired({ ttlMs = Infinity }: LockEntry, elapsedMs: number): boolean {
-  return ttlMs <= elapsedMs + clockToleranceMs;
+  return ttlMs <= elapsedMs + jitterMs;
 }
 
 /** Sessions are renewed by keepalives at any time, so their TTL is no evidence. */

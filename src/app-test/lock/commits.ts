@@ -2,10 +2,11 @@
  * Finds the request that changed a lease row or a session lock. A row changes when its transaction
  * commits. A statement can wait for a lock, so several requests may be in flight.
  */
-import { untilAborted } from '../../domain/waiting.ts';
+import { within } from '../../domain/deferred.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LeaseTables, LockEntry } from '../servers/services.ts';
 import { sentValues, type RecordChange } from './attribution.ts';
+import { promptReplyMs } from '../environment/timing.ts';
 
 type HeldRows = ReadonlyMap<string, readonly LockEntry[]>;
 
@@ -17,11 +18,8 @@ interface Causes {
   readonly statements: ReadonlyMap<number | undefined, Exchange>;
 }
 
-/** A statement that takes longer is slow or blocked. */
-const replyMs = 200;
-
 export async function waitBriefly(reply: Promise<unknown>): Promise<void> {
-  await untilAborted(reply, AbortSignal.timeout(replyMs)).catch(() => undefined);
+  await within(reply, promptReplyMs).catch(() => undefined);
 }
 
 export class CommitLog {

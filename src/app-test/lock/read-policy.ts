@@ -3,11 +3,10 @@ import type { Exchange } from '../traffic/trace.ts';
 import type { LockEntry } from '../servers/services.ts';
 import type { GrantIndex } from './grant-index.ts';
 import type { LockScope } from './grant.ts';
+import { readValidMs } from '../environment/timing.ts';
 
 /** In the first run, a request that has left this many records behind is taken to write data. */
 const maxSampledRecords = 32;
-/** How long a read stands for the lock, unless a lease may end sooner. */
-const readValidMs = 20;
 
 export interface ReadPlan {
   /** The records to read in addition to those of the lock. */

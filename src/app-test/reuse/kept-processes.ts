@@ -11,10 +11,12 @@ import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { LockTracker } from '../lock/tracker.ts';
+import { connectionOf } from '../traffic/trace.ts';
 import { resetServers, takeSnapshot } from '../engine/reset.ts';
 import type { RestoreData } from '../servers/server-data.ts';
 import { behavesAsNew, codePathOf } from './kept-state.ts';
 import { writesAtStartup } from '../instance/sharing.ts';
+import { probeMarginMs } from '../environment/timing.ts';
 
 /** Whether each path has left a process like new. All the pools of a test share it. */
 export type PathVerdicts = Map<string, boolean>;
@@ -28,8 +30,6 @@ interface Spare {
 const names = ['A', 'B'] as const;
 /** The first probe checks the path of a trial, and the second that of the probe. */
 const maxProbes = 2;
-/** The time that a probe gets beyond twice the usual length of the work. */
-const probeMarginMs = 5000;
 
 export class KeptProcesses implements ProcessPool {
   readonly #context: TestContext;
@@ -183,9 +183,7 @@ export class KeptProcesses implements ProcessPool {
 /** Whether it is running, and has nothing in a server that a reset would disturb or wait for. */
 function isAtRest({ name, program, gate, isStopping }: Instance, tracker: LockTracker): boolean {
   const { exchanges, inFlight } = gate.trace;
-  const lastByConnection = new Map(
-    exchanges.map((one) => [`${one.channel} ${one.request.backendId ?? ''}`, one]),
-  );
+  const lastByConnection = new Map(exchanges.map((one) => [connectionOf(one), one]));
   return (
     program.ended === undefined &&
     !isStopping &&

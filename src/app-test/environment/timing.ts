@@ -1,0 +1,80 @@
+/**
+ * The times by which the engine waits for a program and its servers. Each comment says what the time
+ * bounds, and what happens when it runs out. The times of one fault are with its strategy.
+ */
+
+// Waits for an event. They end with the event, so a longer time slows only a failure.
+
+/** A proxy fails a held request or drops its reply. Otherwise the fault is not proven. */
+export const proxyActionMs = 5000;
+/** A killed program closes its connections. Otherwise its end is not proven. */
+export const disconnectMs = 3000;
+/** The output of a command ends after its exit. Otherwise its children are killed. */
+export const outputEndMs = 200;
+/** A server answers a request. Otherwise it is slow or blocked, and the engine goes on without the reply. */
+export const promptReplyMs = 200;
+/** A running program acts on a reply or an overdue timer. Otherwise it counts as silent. */
+export const reactionMs = 1000;
+/** A service accepts a connection. Otherwise it is triggered anyway. */
+export const connectMs = 1000;
+/** B recovers the work of A, unless `app.takeover` is set. Otherwise there was no takeover. BullMQ needs 90 s, and pg-boss 2 minutes. */
+export const defaultTakeoverMs = 180_000;
+/** A timer of a server or a queue is late. After that, the expiry or the takeover counts as missing. */
+export const lateTimerMs = 10_000;
+/** A reused process needs more than twice its usual time. After that, it is replaced. */
+export const probeMarginMs = 5000;
+
+// Silence. No event shows that a program will send nothing more.
+
+/** Silence after the last request of the work, plus twice the usual tail. The instance has then finished. */
+export const drainMs = 100;
+/** The same in the first run, in which the tail is unknown. */
+export const firstDrainMs = 1000;
+/** Silence when no request marks the end of the work. The instance is then waiting or has finished, and later requests are its timers. */
+export const idleMs = 2000;
+/** The same in the first run, for a triggered service that has written without a lock. */
+export const firstIdleMs = 4000;
+/** The same if it has released a lock under which it did no work. Its real lock may be yet to come. */
+export const firstWorklessMs = 10_000;
+/** Silence after a failed acquire, or an acquire without a reply. The instance is then taken to wait for the lock. */
+export const lockWaitMs = 300;
+/** A request is unanswered, or queued behind the held one. The engine then looks for what blocks it. */
+export const slowRequestMs = 20;
+/** Both instances wait for each other. It is then a deadlock, and not a back-off. PostgreSQL ends one itself after 1 s. */
+export const deadlockMs = 500;
+
+// Polling, for what a server or a process does not announce.
+
+/** Between two checks of a condition that depends on silence. */
+export const silencePollMs = 5;
+/** Between two reads of the lock during a wait that depends on it. */
+export const lockPollMs = 40;
+/** Between two attempts to reach a service that is starting. */
+export const readyPollMs = 25;
+/** Between two checks of whether a job only listens on a port. */
+export const listenerPollMs = 1000;
+/** The processor time that an idle job uses between those checks. With more, it is still starting. */
+export const maxIdleCpuMs = 30;
+/** A read stands for the lock, unless a lease may end sooner. After that, the next request reads it again. */
+export const readValidMs = 20;
+/** A database's report of a wait is valid, because it may refresh its list no sooner. After that, it is asked again. */
+export const blockerValidMs = 300;
+
+// Tolerances and margins.
+
+/** The error of a measured time. A larger difference is real. */
+export const jitterMs = 5;
+/** A request from before SIGSTOP stays in a socket buffer. A later one shows that the pause failed. */
+export const lateRequestMs = 1000;
+/** Bytes from before its pause leave a container. Later ones show that the pause failed. */
+export const lateBytesMs = 100;
+/** A program may compare the expiry of a lease row in whole seconds, so B starts this much later. */
+export const rowPrecisionMs = 1000;
+/** The shortest timeout of a client. One that moves on later has stopped waiting, and the trial does not count. */
+export const minClientTimeoutMs = 400;
+/** The most of its lease that a held instance keeps, beyond the time for its work. It then resumes. */
+export const maxLeaseReserveMs = 2000;
+/** The most delay that the slow baseline spreads over the critical section. */
+export const maxSlowdownMs = 400;
+/** The start of a program. If it takes longer, the progress line says so. */
+export const slowStartMs = 3000;
