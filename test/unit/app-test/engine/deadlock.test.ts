@@ -1,0 +1,93 @@
+/** When two instances that wait for each other violate `no-deadlock`. */
+import { expect, it } from 'vitest';
+import type { FakeProgram } from './fake-program.ts';
+import { sleep } from './virtual-clock.ts';
+import { VirtualTrial, write, type ProgramScript, type TrialSetup } from './virtual-trial.ts';
+
+type SecondLock = (program: FakeProgram, record: string) => Promise<unknown>;
+
+/** Each instance takes one lock, and asks for the other's at 11 ms. */
+function oppositeOrders(second: SecondLock): TrialSetup {
+  const script =
+    (own: string, other: string): ProgramScript =>
+    async (program) => {
+      await program.tryLock(60_000, own);
+      await sleep(10);
+      await second(program, other);
+      await program.unlock(own);
+      program.exit();
+    };
+  return { A: script('lock:1', 'lock:2'), B: script('lock:2', 'lock:1') };
+}
+
+async function run(setup: TrialSetup): Promise<{ atMs: number; details: readonly string[] }> {
+  const trial = new VirtualTrial(setup);
+  await trial.start('A');
+  await trial.start('B');
+  const { atMs } = await trial.wait('A', 'end');
+  return { atMs, details: trial.world.record().observed.map(({ detail }) => detail) };
+}
+
+const details = ['A waits for lock:2, which B holds, and B waits for lock:1, which A holds'];
+
+it('reports instances that have retried each other’s locks for 500 ms', async () => {
+  // The third attempt fails at 115 ms, and the next check is at 120 ms.
+  const setup = oppositeOrders((program, record) => program.lock(50, record));
+  expect(await run(setup)).toEqual({ atMs: 620, details });
+});
+
+it('reports instances that wait silently only after 2 s', async () => {
+  const setup = oppositeOrders((one, record) =>
+    one.tryLock(60_000, record).then(() => sleep(9000)),
+  );
+  expect(await run(setup)).toEqual({ atMs: 2015, details });
+});
+
+it('accepts instances that back off within 500 ms', async () => {
+  const setup = oppositeOrders(async (program, record) => {
+    while (performance.now() < 550) await program.tryLock(60_000, record).then(() => sleep(50));
+  });
+  expect(await run(setup)).toEqual({ atMs: 575, details: [] });
+});
+
+it('accepts instances that go on silently without their second lock', async () => {
+  const setup = oppositeOrders((one, record) => one.tryLock(60_000, record).then(() => sleep(900)));
+  expect(await run(setup)).toEqual({ atMs: 915, details: [] });
+});
+
+it('measures the wait anew after it was interrupted', async () => {
+  const setup = oppositeOrders(async (program, record) => {
+    while (performance.now() < 400) await program.tryLock(60_000, record).then(() => sleep(50));
+    await program.send(write);
+    await program.lock(50, record);
+  });
+  expect(await run(setup)).toEqual({ atMs: 1025, details });
+});
+
+it('reports a cycle through the lock and a row lock of the database', async () => {
+  const setup: TrialSetup = {
+    A: async (program) => {
+      await program.tryLock();
+      await program.send(write, { backendId: 1, execute: () => new Promise(() => undefined) });
+    },
+    B: (program) => program.send(write, { backendId: 2 }).then(() => program.lock(50)),
+    blockers: () => [2],
+  };
+  expect(await run(setup)).toEqual({
+    atMs: 605,
+    details: ['A waits for a lock in "db", which B holds, and B waits for lock, which A holds'],
+  });
+});
+
+it('reports a deadlock that the database ended', async () => {
+  const script =
+    (refusal?: 'deadlock'): ProgramScript =>
+    async (program) => {
+      await program.send(write, { execute: () => ({ refusal }) });
+      program.exit();
+    };
+  expect(await run({ A: script(), B: script('deadlock') })).toEqual({
+    atMs: 5,
+    details: [`"db" ended a deadlock by rejecting B's UPDATE stock`],
+  });
+});

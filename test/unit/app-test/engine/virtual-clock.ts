@@ -1,0 +1,36 @@
+/** Vitest's fake timers for one test. `performance.now()` starts at 0. */
+import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers/promises';
+import { onTestFinished, vi } from 'vitest';
+
+export function useVirtualClock(): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
+  // The fake timers do not cover node:timers/promises. Its named imports change only after a sync.
+  const real = { setTimeout: timers.setTimeout };
+  Object.assign(timers, { setTimeout: sleep });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    vi.useRealTimers();
+    Object.assign(timers, real);
+    syncBuiltinESMExports();
+  });
+}
+
+/** Runs the timers until `work` has settled. Time stands still while anything else can run. */
+export async function advanceUntil<T>(work: Promise<T>): Promise<T> {
+  const state = { settled: false };
+  const settle = (): boolean => (state.settled = true);
+  work.then(settle, settle);
+  for (;;) {
+    // The second turn is for code that waits for `setImmediate`.
+    await timers.setImmediate();
+    await timers.setImmediate();
+    if (state.settled) return work;
+    if (vi.getTimerCount() === 0) throw new Error(`still waiting at ${performance.now()} ms`);
+    vi.advanceTimersToNextTimer();
+  }
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}

@@ -1,0 +1,163 @@
+/** The real engine, gates and lock tracker on a virtual clock. Only processes and servers are fakes. */
+import { expect, onTestFinished, vi } from 'vitest';
+import { Execution } from '../../../../src/app-test/engine/execution.ts';
+import { Scene, type UsualBehavior } from '../../../../src/app-test/engine/scene.ts';
+import { TakeoverTimes } from '../../../../src/app-test/engine/takeover.ts';
+import { World } from '../../../../src/app-test/engine/world.ts';
+import type { TestContext } from '../../../../src/app-test/environment/context.ts';
+import type { AppSpec } from '../../../../src/app-test/file/schema.ts';
+import * as actions from '../../../../src/app-test/instance/actions.ts';
+import * as processes from '../../../../src/app-test/instance/app-process.ts';
+import { GateSwitch } from '../../../../src/app-test/instance/gate-switch.ts';
+import type { TimingProfile } from '../../../../src/app-test/instance/profile.ts';
+import type { Action, Breakpoint, Condition } from '../../../../src/app-test/record/action.ts';
+import type { WorldState } from '../../../../src/app-test/strategies/state.ts';
+import type { InstanceName } from '../../../../src/domain/run/app-report.ts';
+import { acquire, FakeLockServer, FakeProgram, release, signature } from './fake-program.ts';
+import { advanceUntil, sleep, useVirtualClock } from './virtual-clock.ts';
+
+export type ProgramScript = (program: FakeProgram) => Promise<unknown>;
+
+export interface TrialSetup {
+  /** What each instance does from its start or, with `app.trigger`, until it answers its trigger. */
+  readonly A: ProgramScript;
+  readonly B?: ProgramScript;
+  readonly app?: Partial<AppSpec['app']>;
+  /** With `first-run`, nothing is known about the program. */
+  readonly profile?: Partial<TimingProfile> | 'first-run';
+  readonly baseline?: Partial<UsualBehavior>;
+  /** The answer of the database to the question who blocks a connection. */
+  readonly blockers?: (backendId: number) => readonly number[];
+  readonly naturalExpiry?: boolean;
+}
+
+export const write = 'UPDATE stock';
+export const looping = { mode: 'service' } as const;
+export const triggered = { ...looping, trigger: { http: '/', method: 'POST', headers: {} } };
+
+/** Takes the lock, writes, and releases it. Without a hold, that takes 3 ms. */
+export async function work(program: FakeProgram): Promise<void> {
+  await program.lock(100);
+  await program.send(write);
+  await program.unlock();
+}
+
+export function before(request: string): Breakpoint {
+  const [id, writes] = [signature(request), true];
+  const point = { id, channel: id.replace(/:.*/, ''), request, occurrence: 1, writes };
+  return { at: 'request', point: { ...point, anywhere: true } };
+}
+
+const polledMs = 250;
+
+const usualProfile: TimingProfile = {
+  ...{ startupMs: 0, startupGapMs: 0, sectionMs: 0, workMs: 0, tailMs: 0, leaseMs: 60_000 },
+  ...{ takesLock: true, keepsLock: false, outlivesLease: false, triggerWaits: false },
+  ...{ writesAtStartup: false, changesSchema: false },
+  acquires: [signature(acquire)],
+  renewals: [],
+  releases: [signature(release)],
+  requests: new Map([acquire, write, release].map((text) => [signature(text), 1])),
+};
+
+export class VirtualTrial {
+  readonly server = new FakeLockServer();
+  readonly takeovers = new TakeoverTimes();
+  readonly programs = new Map<InstanceName, FakeProgram>();
+  readonly scene: Scene;
+  readonly world: World;
+  readonly #setup: TrialSetup;
+
+  /** Call it in a test. It restores the clock and the replaced functions afterwards. */
+  constructor(setup: TrialSetup) {
+    useVirtualClock();
+    this.#setup = setup;
+    const isFirst = setup.profile === 'first-run';
+    const profile = { ...usualProfile, ...(isFirst ? {} : setup.profile) };
+    const isLock = (record: string): boolean => record.startsWith('lock');
+    const scope = { records: ['lock'], includes: isLock, isLock };
+    const context = this.#context();
+    const execution = new Execution(context, { scope, profile: isFirst ? undefined : profile }, '');
+    const baseline = {
+      ...{ scope, profile, lockNames: ['lock'], points: [], kind: 'job' },
+      ...{ idle: new Set(), background: new Map() },
+      serialRuns: { basis: { file: '' }, newEncoder: () => undefined },
+      ...setup.baseline,
+    } as UsualBehavior;
+    this.scene = new Scene(context, baseline, 'overlap', execution);
+    const { naturalExpiry = false } = setup;
+    const options = { naturalExpiry, takeovers: this.takeovers, checksBeforeResume: false };
+    this.world = new World(this.scene, options);
+    this.#replaceProcesses();
+  }
+
+  /** @returns the state afterwards, with the virtual time */
+  async apply(action: Action): Promise<WorldState & { readonly atMs: number }> {
+    return { ...(await advanceUntil(this.world.apply(action))), atMs: performance.now() };
+  }
+
+  async start(instance: InstanceName, breakpoint?: Breakpoint): Promise<void> {
+    await this.apply({ type: 'start', instance, breakpoint });
+  }
+
+  /** Starts A, and waits until that request is held. */
+  async holdA(request = write): Promise<void> {
+    await this.start('A', before(request));
+    await this.wait('A', 'point');
+  }
+
+  wait(instance: InstanceName, until: Condition, withinMs?: number): ReturnType<typeof this.apply> {
+    return this.apply({ type: 'wait', instance, until, ...(withinMs && { withinMs }) });
+  }
+
+  async advanceTo(atMs: number): Promise<void> {
+    await advanceUntil(sleep(atMs - performance.now()));
+  }
+
+  /**
+   * Waits for a decision that is due at `dueMs`, but skips the polls until shortly before it. One that
+   * was due earlier is then made at once.
+   */
+  async decide(instance: InstanceName, until: Condition, dueMs: number): Promise<WorldState> {
+    if (dueMs - polledMs > performance.now()) await this.advanceTo(dueMs - polledMs);
+    const { atMs, ...state } = await this.wait(instance, until);
+    expect(atMs).toBe(dueMs);
+    return state;
+  }
+
+  #context(): TestContext {
+    const { app, blockers = () => [] } = this.#setup;
+    const sql = { blockers: (ids: readonly number[]) => Promise.resolve(ids.flatMap(blockers)) };
+    return {
+      file: { app: { mode: 'job', rounds: 1, timeout: 12_000, ...app }, invariants: [] },
+      environment: { store: this.server, live: false, services: new Map([['db', { sql }]]) },
+      signal: new AbortController().signal,
+      onProgress: () => undefined,
+    } as unknown as TestContext;
+  }
+
+  #replaceProcesses(): void {
+    const run = (name: InstanceName, process: InstanceName): Promise<unknown> | undefined => {
+      const program = this.programs.get(process);
+      return program && (this.#setup[name] ?? this.#setup.A)(program);
+    };
+    const spies = [
+      vi.spyOn(processes, 'startProcess').mockImplementation((context, name, gate) => {
+        const gates = new GateSwitch(gate);
+        const program = new FakeProgram(name, gates, this.server);
+        this.programs.set(name, program);
+        if (context.file.app.trigger === undefined) void run(name, name);
+        const process = { context, variables: { name }, program, gates, sessions: [] };
+        return Promise.resolve(process as unknown as processes.AppProcess);
+      }),
+      vi.spyOn(actions, 'canConnect').mockResolvedValue({ ok: true, text: 'connected' }),
+      vi.spyOn(actions, 'runAction').mockImplementation(async (_context, _action, variables) => {
+        await run(variables['instance'] as InstanceName, variables['name'] as InstanceName);
+        return { ok: true, text: 'status 200' };
+      }),
+    ];
+    onTestFinished(() => {
+      for (const spy of spies) spy.mockRestore();
+    });
+  }
+}
