@@ -46,20 +46,37 @@ function followTransactions(exchanges: readonly Exchange[], fromMs: number): voi
 
 /**
  * The tracker sees one owner. But A was held, so a release in that time came from B. A worker may have
- * gone on beside its held request, so there it takes a release too many.
+ * gone on beside its held request, so there the release is B's only if A's own follows it.
  */
 export function secondTriggerViolations(scene: Scene): readonly RecordedViolation[] {
   if (!scene.sharesProcess) return [];
   const resumedMs = scene.instance('A').gate.hold?.toMs ?? Infinity;
-  const { tracker, exchanges } = scene.execution;
-  const { triggerWaits, releases } = scene.baseline.profile;
-  const sent = exchanges.filter((one) => one.ordinal > 0 && releases.includes(one.signature));
-  if (!triggerWaits && sent.length <= tracker.grantsOf('A').length) return [];
-  return tracker.grantsToActor('A').flatMap(({ releasedBy: request, record }) => {
+  const { triggerWaits } = scene.baseline.profile;
+  return scene.execution.tracker.grantsToActor('A').flatMap(({ releasedBy: request, record }) => {
     if (request?.actor !== 'B' || request.arrivedMs > resumedMs) return [];
+    if (!triggerWaits && !releasesInVain(scene, request, record)) return [];
     const lock = scene.context.environment.store.nameOf(record);
     const text = `The second request to the process could release ${lock} for the first, because the lock does not tell them apart.`;
     const write = { request, owner: 'A', lock, effect: 'release', hasEntry: false } as const;
     return { ...foreignWrite(write), cause: { code: 'shared-owner', text } } as const;
   });
+}
+
+/**
+ * Whether a release after `first` found `record` free. One that is sent under the lock may follow a
+ * failed attempt, or end a nested hold.
+ */
+function releasesInVain(scene: Scene, first: Exchange, record: string): boolean {
+  const grants = scene.execution.tracker.grantsOf('A');
+  const { profile } = scene.baseline;
+  const releases = [...profile.releases, ...profileFor(profile, 'B').releases];
+  const isHeldAt = (atMs: number): boolean =>
+    grants.some(
+      (one) => one.record === record && one.fromMs <= atMs && atMs < (one.toMs ?? Infinity),
+    );
+  return scene
+    .instance('A')
+    .gate.trace.exchanges.filter((one) => one.ordinal > 0 && releases.includes(one.signature))
+    .filter((one) => !grants.some(({ releasedBy }) => releasedBy === one))
+    .some(({ sentMs = 0 }) => sentMs > (first.sentMs ?? 0) && !isHeldAt(sentMs));
 }
