@@ -257,8 +257,10 @@ export class InstanceGate {
   #watchHeld(connection: Socket | undefined): void {
     const { hold } = this;
     this.#heldConnection = connection;
-    for (const event of ['end', 'close'])
-      connection?.once(event, () => hold && (hold.closedMs ??= performance.now()));
+    const onClosed = (): unknown => hold && (hold.closedMs ??= performance.now());
+    connection?.once('end', onClosed).once('close', onClosed);
+    // The connection of a reused process outlives its gate.
+    void this.#closed.promise.then(() => connection?.off('end', onClosed).off('close', onClosed));
   }
 
   #isSuspended(exchange: Exchange): boolean {

@@ -58,3 +58,15 @@ it('an error of a proxy ends a wait for an event', async () => {
   });
   expect(performance.now()).toBe(17);
 });
+
+it('a gate leaves no listener on a held connection, which may serve further trials', async () => {
+  const trial = new VirtualTrial({ A: () => Promise.resolve() });
+  await trial.start('A', before(write));
+  const { gate } = trial.scene.instance('A');
+  const socket = trial.programs.get('A')?.socket;
+  const admitted = gate.forChannel('db').admit({ text: write, effect: 'write' }, socket);
+  expect(socket?.listenerCount('close')).toBe(1);
+  gate.close();
+  await admitted;
+  expect([socket?.listenerCount('end'), socket?.listenerCount('close')]).toEqual([0, 0]);
+});
