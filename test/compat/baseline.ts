@@ -1,5 +1,5 @@
-/** Compares output with the released version's. Every recorded line must remain; new ones are allowed. */
-import { readFileSync, writeFileSync } from 'node:fs';
+/** Compares output with that of each release. Every recorded line must remain; new ones are allowed. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { fixtures, recordFrom, type Result } from './workspace.ts';
@@ -9,15 +9,37 @@ export const allValues = /^/;
 /** Excludes the result of sampling a lock, which depends on timing. */
 const codes = /^(?!\.sample\.).*\.(?:schemaVersion|kind|outcome|convention|executed)$/;
 
+const expected = join(fixtures, 'expected');
+const releases = readdirSync(expected);
+
+function linesOf(release: string, name: string): readonly string[] {
+  const file = join(expected, release, `${name}.txt`);
+  return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : [];
+}
+
 export function expectLines(name: string, lines: readonly string[]): void {
-  const file = join(fixtures, 'expected', `${name}.txt`);
+  if (recordFrom !== undefined) {
+    record(recordFrom, name, lines);
+    return;
+  }
   const actual = new Set(lines);
-  if (recordFrom !== undefined) writeFileSync(file, `${[...actual].sort().join('\n')}\n`);
-  const released = readFileSync(file, 'utf8').trimEnd().split('\n');
+  const released = releases.flatMap((release) => linesOf(release, name));
+  expect(released, `no release has recorded ${name}`).not.toEqual([]);
   expect(
     released.filter((line) => !actual.has(line)),
     `missing from ${name}`,
   ).toEqual([]);
+}
+
+/** Saves the lines that no other release has. */
+function record(program: string, name: string, lines: readonly string[]): void {
+  const manifest = readFileSync(join(program, '../../package.json'), 'utf8');
+  const { version } = JSON.parse(manifest) as { version: string };
+  const known = new Set(releases.flatMap((one) => (one === version ? [] : linesOf(one, name))));
+  const added = [...new Set(lines)].filter((line) => !known.has(line)).sort();
+  if (added.length === 0) return;
+  mkdirSync(join(expected, version), { recursive: true });
+  writeFileSync(join(expected, version, `${name}.txt`), `${added.join('\n')}\n`);
 }
 
 /** Checks the exit code and the JSON or JSON Lines on stdout. */

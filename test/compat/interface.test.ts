@@ -1,4 +1,4 @@
-/** Commands, flags, names and schemas that programs written for version 0.1.0 depend on. */
+/** Commands, flags, names and schemas that programs written for a release depend on. */
 import { afterAll, expect, test } from 'vitest';
 import { expectJson, expectLines } from './baseline.ts';
 import { Workspace } from './workspace.ts';

@@ -1,4 +1,4 @@
-/** Files that version 0.1.0 wrote or accepted are still read in full. */
+/** Files that a release wrote or accepted are still read in full. */
 import { readFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { afterAll, expect, test } from 'vitest';
@@ -20,6 +20,8 @@ test.each([
     /\.(?:id|convention|name|system)$/,
   ],
   ['capture', 'ls --from capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
+  ['sql-capture', 'ls --from sql-capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
+  ['sql-release-log', 'log --audit-log sql-release-log.jsonl', 0, exceptPaths],
   ['recording', 'history job --recording recording.jsonl', 0, allValues],
   ['release-log', 'log --audit-log release-log.jsonl', 0, exceptPaths],
   ['release-log-chain', 'log --verify --audit-log release-log.jsonl', 0, exceptPaths],
