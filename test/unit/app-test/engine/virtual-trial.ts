@@ -83,7 +83,7 @@ export class VirtualTrial {
       ...{ idle: new Set(), background: new Map() },
       serialRuns: { basis: { file: '' }, newEncoder: () => undefined },
       ...setup.baseline,
-    } as UsualBehavior;
+    } as unknown as UsualBehavior;
     this.scene = new Scene(context, baseline, 'overlap', execution);
     const { naturalExpiry = false } = setup;
     const options = { naturalExpiry, takeovers: this.takeovers, checksBeforeResume: false };

@@ -35,8 +35,8 @@ it.each([
   ['stuck', 'silence', 2010],
 ] as const)(
   'ends a wait for "%s" after one failed acquire with %s at %i ms',
-  async (until, ...end) => {
-    await expectObstacle(until, { B: (program) => program.tryLock() }, end);
+  async (until, kind, atMs) => {
+    await expectObstacle(until, { B: (program) => program.tryLock() }, [kind, atMs]);
   },
 );
 
