@@ -26,6 +26,8 @@ export interface GateRules {
   readonly delayMs?: ((exchange: Exchange) => number) | undefined;
   /** Called before a request is forwarded, and its result after the reply. Undefined for most requests. */
   readonly watch?: (exchange: Exchange) => Promise<() => Promise<void>> | undefined;
+  /** Called when a request arrives or is complete, and when a connection closes. */
+  readonly onChange?: () => void;
   readonly onError: (error: unknown) => void;
 }
 
@@ -81,7 +83,7 @@ export class InstanceGate {
   forChannel(channel: string): RequestGate {
     return {
       admit: (request, connection) => {
-        this.activeMs = performance.now();
+        this.#noteActivity();
         return request.effect === 'control'
           ? this.#admitControl(channel, request)
           : this.#admit(channel, request, connection);
@@ -184,6 +186,15 @@ export class InstanceGate {
     return [...this.#connections].filter(({ destroyed }) => !destroyed).length;
   }
 
+  noteDisconnect(): void {
+    this.#rules.onChange?.();
+  }
+
+  #noteActivity(): void {
+    this.activeMs = performance.now();
+    this.#rules.onChange?.();
+  }
+
   async #admitControl(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
     if (this.#suspension === 'all') await this.#untilResumed();
     await this.partition.holdRequest(channel);
@@ -246,8 +257,10 @@ export class InstanceGate {
   #watchHeld(connection: Socket | undefined): void {
     const { hold } = this;
     this.#heldConnection = connection;
-    for (const event of ['end', 'close'])
-      connection?.once(event, () => hold && (hold.closedMs ??= performance.now()));
+    const onClosed = (): unknown => hold && (hold.closedMs ??= performance.now());
+    connection?.once('end', onClosed).once('close', onClosed);
+    // The connection of a reused process outlives its gate.
+    void this.#closed.promise.then(() => connection?.off('end', onClosed).off('close', onClosed));
   }
 
   #isSuspended(exchange: Exchange): boolean {
@@ -288,7 +301,7 @@ export class InstanceGate {
       .catch(this.#rules.onError)
       .finally(() => {
         this.trace.complete(exchange);
-        this.activeMs = performance.now();
+        this.#noteActivity();
         this.#tracker.noteWork(exchange);
         admitted.resolve(false);
       });
