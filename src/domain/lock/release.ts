@@ -56,6 +56,8 @@ export interface ReleaseOptions {
    * the released grant's token, and never lowered.
    */
   readonly fenceFloor?: Text;
+  /** The operator accepts a release that may leave waiters blocked (see `incomplete` below). */
+  readonly acceptsIncomplete?: boolean;
   /** Deadline for the write. After it the outcome is decided by a read, or unknown. */
   readonly timeoutMs: number;
 }

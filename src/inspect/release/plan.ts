@@ -242,10 +242,11 @@ export async function observe(
 
 /** Converts the operator's request to backend options. */
 export function releaseOptions(request: PlanRequest, timeoutMs: number): ReleaseOptions {
-  const { holdMs, holdOwner, endSession, fenceFloor } = request;
+  const { holdMs, holdOwner, endSession, fenceFloor, overrides } = request;
   return {
     timeoutMs,
     endSession,
+    ...(overrides.has('account-may-release') && { acceptsIncomplete: true }),
     ...(fenceFloor === undefined ? {} : { fenceFloor }),
     ...(holdMs === undefined ? {} : { hold: { owner: holdOwner, ttlMs: holdMs } }),
   };

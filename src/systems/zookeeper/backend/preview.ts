@@ -92,7 +92,7 @@ export const changeBeforeDelete =
 
 const reusableNameWarnings: readonly string[] = [
   'this node name can be reused, so a transaction cancels the release if the node was replaced; it uses up to 9 of the parent’s sequence numbers',
-  `without READ and CREATE on the parent, or if siblings are created continuously, the release writes the node first: ${changeBeforeDelete}; a new owner that takes the name at that moment keeps its node, but its data may be overwritten; the result reports this`,
+  `without READ and CREATE on the parent, or if siblings are created continuously, the release is refused; with an override of account-may-release, it writes the node first: ${changeBeforeDelete}; a new owner that takes the name at that moment keeps its node, but its data may be overwritten; the result reports this`,
 ];
 
 function atomicity(grant: NodeIdentity | undefined, freedBy: Text | undefined): string {

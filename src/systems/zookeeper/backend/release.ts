@@ -2,8 +2,8 @@
  * Rereads the lock and deletes only the inspected node. A name with a GUID needs one conditional
  * delete. Other names can be recreated at the same data version, so the delete is guarded by the
  * parent's counter (guarded-write.ts). Without that guard, conditional writes first raise the version
- * and confirm the czxid. A lock whose state is in its data is released by a write instead. An
- * unanswered request is never resent.
+ * and confirm the czxid; they can strand a waiter, so the operator must accept them. A lock whose
+ * state is in its data is released by a write instead. An unanswered request is never resent.
  */
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -39,6 +39,7 @@ interface Act extends ReleaseContext {
   readonly grant: NodeIdentity;
   readonly seen: LockSnapshot;
   readonly timeoutMs: number;
+  readonly acceptsIncomplete: boolean;
 }
 
 /** @throws {TargetError} if the ensemble cannot be read before the release is sent */
@@ -54,7 +55,8 @@ export async function releaseNode(
   if (seen.identity === undefined) return refusedRelease('there is no node to release');
   const grant = readIdentity(seen.identity);
   const session = await open();
-  const act: Act = { open, session, conventions, grant, seen, timeoutMs: how.timeoutMs };
+  const { timeoutMs, acceptsIncomplete = false } = how;
+  const act: Act = { open, session, conventions, grant, seen, timeoutMs, acceptsIncomplete };
   const before = await readGrantState(act, grant, seen);
   if (before.kind !== 'same') return resultOfState(before, noRequestSent);
   if (signal.aborted) throw new Interrupted({ definite: true });
@@ -115,11 +117,24 @@ async function guardedRemove(act: Act, data: Buffer, version: number): Promise<R
   } catch (error) {
     return afterRemove(act, error, '');
   }
+  if (!act.acceptsIncomplete) return refuseUnguarded(act);
   const written = await rereadAndWrite(act, data, version, raises);
   if ('outcome' in written) return written;
   const raised = grant.version === undefined ? grant : { ...grant, version: written.version };
   const before = `version raised to ${written.version}, `;
   return remove({ ...act, grant: raised }, written.version, before);
+}
+
+/** The transaction changed nothing: either the grant has ended, or the guard cannot be used. */
+async function refuseUnguarded(act: Act): Promise<ReleaseResult> {
+  const reply = 'the node was not written';
+  const now = await readGrantState(act, act.grant, act.seen);
+  if (now.kind !== 'same') return resultOfState(now, reply);
+  return refusedRelease(
+    'the transaction that deletes the node failed, because siblings are created too often, or because a quota or an ACL rejects its marker',
+    `run the command again, or add --override account-may-release=REASON to write the node before it is deleted; then ${changeBeforeDelete}`,
+    reply,
+  );
 }
 
 /** Releases the lock by conditionally writing the library's "free" value. */

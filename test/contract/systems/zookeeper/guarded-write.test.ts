@@ -1,7 +1,9 @@
 /** A release wakes watchers, and does not touch the node of a new owner that takes the name at the last moment. */
 import zookeeper from 'node-zookeeper-client';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import type { ReleaseResult } from '../../../../src/domain/lock/release.ts';
 import { parseText } from '../../../../src/domain/text.ts';
+import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { zooKeeperRelay, type Fate, type ZooKeeperRelay } from './zookeeper-relay.ts';
@@ -34,16 +36,12 @@ function beforeWrite(node: string, act: () => Promise<unknown>): void {
   relay.next('setData', node, hook);
 }
 
-async function release(
-  name: string,
-  url = relay.url(),
-): Promise<{ outcome: string; woken?: unknown; warnings: string }> {
+async function release(name: string, url = relay.url()): Promise<ReleaseResult> {
   const backend = await openTarget(url);
   onTestFinished(() => backend.close());
   const seen = await backend.inspect({ name: parseText(name) }, forever);
   if (seen === undefined) throw new Error(`${name} does not exist`);
-  const result = await backend.release(seen, { timeoutMs: 5000 }, forever);
-  return { ...result, warnings: backend.preview(seen, {}).warnings.join('\n') };
+  return backend.release(seen, { timeoutMs: 5000 }, forever);
 }
 
 test.each([
@@ -90,15 +88,42 @@ test('the guard works below a chroot', async () => {
   expect(relay.count('setData')).toBe(0);
 });
 
-test('a busy parent falls back to unguarded writes, as the plan warns', async () => {
-  for (let at = 0; at < 20; at += 1) {
-    relay.next('multi', '/app', () => raw.create(`/app/n${at}`, '').then(() => 'passes'));
+describe('a parent that gets a new child before every attempt', () => {
+  beforeEach(() => {
+    for (let at = 0; at < 20; at += 1) {
+      relay.next('multi', '/app', () => raw.create(`/app/n${at}`, '').then(() => 'passes'));
+    }
+  });
+
+  async function execute(...guards: string[]) {
+    const state = { XDG_STATE_HOME: lab.lab.folder, FENCEPOST_TARGET: relay.url() };
+    const shown = await fencepost(['show', path, '--observe', 'off', '-o', 'json'], state);
+    const token = /"expect": ?"([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
+    const overridden = ['owner-connection', 'no-renewal', 'format-recognised', 'not-again', ...guards];
+    return fencepost(
+      [
+        ...['release', path, '--execute', '--expect', token, '--confirm', path],
+        ...['--observe', 'off', '--verify', '0s', '-o', 'json'],
+        ...overridden.flatMap((guard) => ['--override', `${guard}=its process was stopped`]),
+      ],
+      state,
+    );
   }
-  const { outcome, warnings, woken } = await release(path);
-  expect(woken).toMatchObject({ reason: expect.stringContaining('data change') as unknown });
-  expect(outcome).toBe('released');
-  expect(relay.count('setData')).toBe(16);
-  expect(warnings).toContain('its data may be overwritten');
+
+  test('refuses the release, and the watcher still sees the deletion by the next one', async () => {
+    const { event } = await raw.watch(path);
+    const { code, stdout } = await execute();
+    expect([code, stdout]).toEqual([5, expect.stringContaining('--override account-may-release')]);
+    expect(await raw.read(path)).toMatchObject({ data: 'w1', version: 0 });
+    expect((await release(path)).outcome).toBe('released');
+    expect(await event).toBe('NODE_DELETED');
+  });
+
+  test('is released by unguarded writes after an override, with a warning about waiters', async () => {
+    const { code, stdout } = await execute('account-may-release');
+    expect([code, stdout]).toEqual([0, expect.stringContaining('restart any waiter')]);
+    expect(relay.count('setData')).toBe(16);
+  });
 });
 
 describe('the client library’s transactions', () => {

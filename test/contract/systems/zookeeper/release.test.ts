@@ -50,7 +50,7 @@ async function look(name: string): Promise<LockDetail> {
 }
 
 function release(seen: LockDetail, timeoutMs = 5_000): Promise<ReleaseResult> {
-  return backend.release(seen, { timeoutMs }, forever);
+  return backend.release(seen, { timeoutMs, acceptsIncomplete: true }, forever);
 }
 
 describe('a name with a GUID', () => {
