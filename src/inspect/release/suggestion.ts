@@ -1,8 +1,10 @@
 /** Decides which commands to suggest for a lock, from the preview and the guards of their plans. */
+import { expectedError } from '../../domain/errors.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
+import type { Text } from '../../domain/text.ts';
 import type { Backend } from '../../locks/backend.ts';
 import type { Guard } from './guard.ts';
-import { formatRecognized } from './guards/lock.ts';
+import { formatRecognized, noDataLoss } from './guards/lock.ts';
 import { plannedRelease } from './plan.ts';
 import { isReplica } from './presence.ts';
 
@@ -19,21 +21,23 @@ export interface Suggestion {
   readonly release?: SuggestedRelease | undefined;
   /** That guard, if the lock has a holder that it protects. */
   readonly refusal?: Guard | undefined;
+  /** The plan of `release` would be refused, because the release may destroy data. */
+  readonly dataLoss?: Guard | undefined;
   readonly clean?: LockRef | undefined;
 }
 
-export function suggest(
+export async function suggest(
   backend: Backend,
   lock: LockSnapshot & Pick<LockDetail, 'leftovers'>,
-): Suggestion {
+  signal: AbortSignal,
+): Promise<Suggestion> {
   const { ref, identity, recognition, blockedBy, leftovers } = lock;
   if (isReplica(lock.server)) return {};
   const isDoubtful = recognition.confidence === 'low' && !recognition.forced;
   const named = { name: ref.name, ...(isDoubtful && { convention: recognition.convention }) };
   const canClean = backend.cleaning.can && leftovers !== undefined && recognition.mismatch !== true;
   const clean = canClean ? named : undefined;
-  if (blockedBy !== undefined)
-    return { clean, release: { ref: { name: blockedBy }, expect: undefined, endSession: true } };
+  if (blockedBy !== undefined) return { clean, ...(await endBlocker(backend, blockedBy, signal)) };
   if (identity === undefined) return { clean };
   const { preview } = plannedRelease(backend, lock, {});
   const format = formatRecognized({ detail: lock, preview });
@@ -43,5 +47,13 @@ export function suggest(
     expect: identity.expect,
     endSession: preview.endsSession === true,
   };
-  return { clean, release };
+  return { clean, release, dataLoss: noDataLoss({ detail: lock }) };
+}
+
+/** The blocker has its own plan: it can have waiters that the blocked lock does not show. */
+async function endBlocker(backend: Backend, name: Text, signal: AbortSignal): Promise<Suggestion> {
+  const detail = await backend.inspect({ name }, signal).catch(expectedError);
+  if (detail === undefined || detail instanceof Error) return {};
+  const release = { ref: { name }, expect: undefined, endSession: true };
+  return { release, dataLoss: noDataLoss({ detail }) };
 }

@@ -133,10 +133,8 @@ function grantOf({ holders, fence, identity }: LockSnapshot): string {
 
 /** These notes describe the waits of one moment. */
 function withoutWaitNotes(lock: LockSnapshot): LockSnapshot {
-  const notes = lock.notes.filter(
-    ({ code }) => !['blocker', 'backup-blocks', 'holder-blocked'].includes(code),
-  );
-  return { ...lock, notes };
+  const codes = ['blocker', 'backup-blocks', 'holder-blocked', 'waiter-may-lose-data'];
+  return { ...lock, notes: lock.notes.filter(({ code }) => !codes.includes(code)) };
 }
 
 function withNewChain(

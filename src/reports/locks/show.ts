@@ -67,6 +67,8 @@ export interface ShownLock {
   readonly releaseCommand: string | undefined;
   /** Why the holder cannot be released. */
   readonly refusal?: string | undefined;
+  /** Why the guard `no-data-loss` would refuse `releaseCommand`. */
+  readonly dataLoss?: string | undefined;
   /**
    * Set if the lock expires so soon that waiting is better than a release. `command` waits for it.
    */
@@ -309,7 +311,7 @@ function whyNoRelease({ holders }: LockDetail, refusal: string | undefined): rea
 }
 
 function nextLines(
-  { lock, liveness, releaseCommand, freesItself, cleanCommand, refusal }: ShownLock,
+  { lock, liveness, releaseCommand, freesItself, cleanCommand, refusal, dataLoss }: ShownLock,
   columns: number | undefined,
 ): readonly string[] {
   const remedies = new Set<string>();
@@ -337,10 +339,14 @@ function nextLines(
     return [...introduced([wait], columns), `  ${freesItself.command}`, ...orClean];
   }
   return [
-    ...introduced([...evidence, ...planning(lock, liveness)], columns),
+    ...introduced([...evidence, ...dataLossLines(dataLoss), ...planning(lock, liveness)], columns),
     `  ${releaseCommand}`,
     ...orClean,
   ];
+}
+
+function dataLossLines(dataLoss: string | undefined): readonly string[] {
+  return dataLoss === undefined ? [] : [`the release requires an override of no-data-loss: ${dataLoss}`];
 }
 
 const nameItsLayout =

@@ -3,6 +3,7 @@ import { causeOf, type StuckCause } from '../../../domain/lock/diagnosis.ts';
 import type { LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import type { Subject } from '../../../inspect/triage/observe.ts';
+import type { Guard } from '../../../inspect/release/guard.ts';
 import { suggest, type SuggestedRelease } from '../../../inspect/release/suggestion.ts';
 import { Triage } from '../../../inspect/triage/triage.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
@@ -68,14 +69,21 @@ export class StuckListing {
       if (totals.full()) break;
       const { lock, target } = subject;
       const { code, text, advice } = causeOf(lock);
-      const diagnosis = { cause: code, text, advice, command: this.#command(subject) };
+      const cure = await this.#cure(subject);
+      const command = cure && this.#command(subject, cure);
+      const diagnosis = { cause: code, text, advice: cure?.advice ?? advice, command };
       totals.count(lock);
       await save?.lock(lock, target);
       await sink.lock({ ...this.#origin(target), lock, diagnosis });
       if (index < maxPrintedCures) cures.push(...cureLines(lock, diagnosis));
       if (index === maxPrintedCures) cures.push('For the other diagnoses, use -o json.');
     }
-    totals.setStuck(summary, [...cures, ...this.#bulkCure(wanted)]);
+    totals.setStuck(summary, [...cures, ...(await this.#bulkCure(wanted))]);
+  }
+
+  async #cure(subject: Subject): Promise<Cure | undefined> {
+    const backend = this.#sources[subject.target]?.backend;
+    return backend && cureOf(subject, backend, this.#io.signal);
   }
 
   #origin(target: number): { readonly target: string; readonly context: string | undefined } {
@@ -83,11 +91,8 @@ export class StuckListing {
     return { target: backend?.display ?? display, context: context?.name };
   }
 
-  #command(subject: Subject): string | undefined {
-    const { lock, target } = subject;
-    const { backend, context } = this.#sources[target] ?? {};
-    if (backend === undefined) return undefined;
-    const { action, ref, expect, endSession = false } = cureOf(subject, backend);
+  #command({ lock, target }: Subject, { action, ref, expect, endSession = false }: Cure): string {
+    const context = this.#sources[target]?.context;
     const { pattern = [] } = this.#options;
     const isShared = ref.name === lock.ref.name && this.#isShared.get(`${target} ${ref.name}`);
     const selection = isShared === true ? { convention: lock.recognition.convention } : {};
@@ -114,15 +119,14 @@ export class StuckListing {
   }
 
   /** Offered only if every listed lock needs a release. A cycle needs just one. */
-  #bulkCure(stuck: readonly Subject[]): readonly string[] {
-    const backend = this.#sources[0]?.backend;
+  async #bulkCure(stuck: readonly Subject[]): Promise<readonly string[]> {
     const { save, state, limit } = this.#options;
-    if (backend === undefined || this.#sources.length > 1 || stuck.length < 2) return [];
-    const needsRelease = (one: Subject): boolean => {
-      const { action, endSession } = cureOf(one, backend);
-      return action === 'release' && endSession !== true && one.isInCycle !== true;
-    };
-    if ((state ?? limit) !== undefined || !stuck.every(needsRelease)) return [];
+    if (this.#sources.length > 1 || stuck.length < 2 || (state ?? limit) !== undefined) return [];
+    for (const subject of stuck) {
+      const cure = await this.#cure(subject);
+      if (cure?.action !== 'release' || cure.endSession === true || subject.isInCycle === true)
+        return [];
+    }
     const words = [shellQuote(save ?? 'FILE'), ...this.#targetFlags(0, 'release'), '--execute'];
     return [
       `To release all of them${save === undefined ? ', add --save FILE, then run' : ''}:`,
@@ -134,19 +138,30 @@ export class StuckListing {
 interface Cure extends Partial<SuggestedRelease> {
   readonly action: StuckCause['action'];
   readonly ref: LockRef;
+  /** Replaces the usual advice for the cause. */
+  readonly advice?: string;
 }
 
 /** Falls back to `show` if the usual fix would be refused, or if the record may not be a lock. */
-function cureOf({ lock, detail }: Subject, backend: Backend): Cure {
+async function cureOf({ lock, detail }: Subject, backend: Backend, signal: AbortSignal): Promise<Cure> {
   const { action } = causeOf(lock);
   const leftovers = detail?.leftovers && { leftovers: detail.leftovers };
-  const { release, clean } = suggest(backend, { ...lock, ...leftovers });
+  const { release, clean, dataLoss } = await suggest(backend, { ...lock, ...leftovers }, signal);
   const wantsRelease = action === 'release' || lock.blockedBy !== undefined;
-  if (wantsRelease && release !== undefined && release.ref.convention === undefined)
-    return { action: 'release', ...release };
+  if (wantsRelease && release !== undefined) return releaseCure(lock, release, dataLoss);
   if (action === 'clean' && clean !== undefined && clean.convention === undefined)
     return { action, ref: clean, expect: detail?.leftovers?.identity.expect };
   return { action: 'show', ref: lock.ref };
+}
+
+function releaseCure(lock: LockSnapshot, release: SuggestedRelease, dataLoss?: Guard): Cure {
+  if (dataLoss !== undefined) {
+    const advice = `A release of ${release.ref.name} would be refused: ${dataLoss.text}`;
+    return { action: 'show', ref: lock.ref, advice };
+  }
+  return release.ref.convention === undefined
+    ? { action: 'release', ...release }
+    : { action: 'show', ref: lock.ref };
 }
 
 function expectFlags(expect: string | undefined): readonly string[] {

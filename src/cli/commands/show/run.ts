@@ -179,18 +179,20 @@ async function latestFences(
 }
 
 /** Suggests waiting if a release would be refused because the lease expires soon. */
-function nextCommands(
+async function nextCommands(
   backend: Backend,
   { lock, sample }: Pick<ShownLock, 'lock' | 'sample'>,
   options: ShowOptions,
-): Pick<ShownLock, 'releaseCommand' | 'cleanCommand' | 'freesItself' | 'refusal'> {
-  const { release, clean, refusal } = suggest(backend, lock);
+  signal: AbortSignal,
+): Promise<Pick<ShownLock, 'releaseCommand' | 'cleanCommand' | 'freesItself' | 'refusal' | 'dataLoss'>> {
+  const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
   const command = releaseCommand(lock, options, ['--wait-expiry']);
   return {
     releaseCommand: release && planReleaseCommand(release, options),
     cleanCommand: clean && cleanCommand(lock, withConvention(options, clean)),
     refusal: refusal && [refusal.text, refusal.remedy ?? []].flat().join('; '),
+    dataLoss: dataLoss?.text,
     freesItself:
       leftMs === undefined || lock.identity === undefined ? undefined : { leftMs, command },
   };
@@ -205,7 +207,7 @@ async function render(
   const { lock, sample, history } = seen;
   const liveness = lock.identity === undefined ? undefined : judgeLiveness(lock.evidence, sample);
   if (options.output === 'text') {
-    const shown = { ...seen, liveness, ...nextCommands(backend, seen, options) };
+    const shown = { ...seen, liveness, ...(await nextCommands(backend, seen, options, io.signal)) };
     const lines = await showText(shown, await paintFor(io), io.columns);
     await io.out(asLines(lines));
     return;

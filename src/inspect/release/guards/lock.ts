@@ -144,7 +144,8 @@ function onceWords(others: number): string {
 }
 
 /** A blocker can be all that stands between a queued statement and the data. */
-export function noDataLoss({ detail: { notes } }: GuardInput): Guard | undefined {
+export function noDataLoss({ detail }: { readonly detail: LockSnapshot }): Guard | undefined {
+  const { notes } = detail;
   const risks = [
     ...(notes.some(({ code }) => code === 'backup-blocks')
       ? ['the session seems to be a backup, which would be lost']

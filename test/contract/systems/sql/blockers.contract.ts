@@ -156,6 +156,31 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
     });
 
     if (withCommands)
+      test('`ls --stuck` suggests no release that would let a TRUNCATE run', async () => {
+        const [root, holder, truncate] = [
+          await database.session(),
+          await database.session(),
+          await database.session(),
+        ];
+        const operator = operatorOf(database.url());
+        await database.query('CREATE TABLE drafts (id int)');
+        await root.query('BEGIN; SELECT * FROM orders; SELECT * FROM drafts');
+        await holder.query(server.lock(7));
+        await block(holder, 'ALTER TABLE drafts ADD COLUMN a int');
+        await block(truncate, 'TRUNCATE TABLE orders');
+        const locks = await until('both locks are stuck', async () => {
+          const listing = await operator.ls('--stuck', '--observe', 'off');
+          return listing.locks.length === 2 && listing.locks;
+        });
+        const advice = containing(`release blocker:${truncate.id} --end-session`);
+        expect(locks.map(({ diagnosis }) => diagnosis)).toMatchObject([
+          { advice, command: `fencepost show blocker:${root.id}` },
+          { advice, command: 'fencepost show 7' },
+        ]);
+        expect((await operator.run('show', '7')).stdout).toContain('no-data-loss');
+      });
+
+    if (withCommands)
       test('for a migration that waits behind an idle transaction, every command offers to end that transaction', async () => {
         const [root, migration] = [await database.session(), await database.session()];
         const [operator, name] = [
