@@ -236,8 +236,6 @@ export const sqlLibraries: readonly SqlLibrary[] = [
     install: go('river'),
     ...times('river_job', 'attempted_at'),
     fences: false,
-    // Otherwise the next worker waits for the lease of the leader.
-    after: 'DELETE FROM river_leader',
     endings: {
       'the last attempt': 'UPDATE river_job SET max_attempts = 1',
       'a request to cancel': `UPDATE river_job SET metadata = '{"cancel_attempted_at": "2020-01-01T00:00:00Z"}'`,

@@ -62,7 +62,10 @@ func runRiver(pool *pgxpool.Pool) {
 		return nil
 	}))
 	queues := map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 1}}
-	client := must(river.NewClient(driver, &river.Config{Queues: queues, Workers: workers}))
+	// The election is a transaction. A worker that is stopped inside it blocks every later election,
+	// and only a leader rescues jobs.
+	config := &river.Config{Queues: queues, Workers: workers, LeaderElectionDisabled: isFirst}
+	client := must(river.NewClient(driver, config))
 	if isFirst {
 		must(must(rivermigrate.New(driver, nil)).Migrate(ctx, rivermigrate.DirectionUp, nil))
 		must(client.Insert(ctx, receipt{}, nil))
