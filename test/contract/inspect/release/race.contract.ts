@@ -28,18 +28,17 @@ export interface RaceLength {
   readonly rounds: number;
   /**
    * Maximum number of times to run `rounds` more rounds if there were too few close calls, as can
-   * happen on a busy machine. Defaults to 0.
+   * happen on a busy machine.
    */
-  readonly prolongations?: number;
+  readonly prolongations: number;
 }
 
 /** Registers the race for one convention. The tests print their round counts. */
 export function describeReleaseRace(
   name: string,
   open: () => Promise<ReleaseArena>,
-  length: number | RaceLength,
+  { rounds, prolongations }: RaceLength,
 ): void {
-  const { rounds, prolongations = 0 } = typeof length === 'number' ? { rounds: length } : length;
   describe(`releasing ${name} in a race`, () => {
     let opened: ReleaseArena | undefined;
     const arena = (): ReleaseArena => {
@@ -67,8 +66,7 @@ export function describeReleaseRace(
       await opened?.close();
     });
 
-    const orMore = prolongations > 0 ? ' or more' : '';
-    test(`${rounds} rounds${orMore} delete nobody else's lock`, async () => {
+    test(`${rounds} rounds or more delete nobody else's lock`, async () => {
       const guarded: Release = (seen) =>
         arena().backend.release(seen, { timeoutMs: 10_000 }, never());
       const tally = newTally();

@@ -26,7 +26,7 @@ export const redisLayouts = [
 const urlOf = ({ port }: { readonly port: number }): string => `redis://127.0.0.1:${port}`;
 
 /** Registers the race for each convention on Sentinel and Cluster, and for Redlock. */
-export function describeRedisTopologyRaces(length: number | RaceLength): void {
+export function describeRedisTopologyRaces(length: RaceLength): void {
   for (const [where, useArenas] of [
     ['behind Sentinel', useSentinelArenas],
     ['on a Cluster', useClusterArenas],
