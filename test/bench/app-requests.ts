@@ -5,7 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { listenOnLoopback } from '../../src/proxy/listen.ts';
-import { compare, type Bench, type BenchOptions, type Row, type Sample } from './bench.ts';
+import {
+  compare,
+  type Bench,
+  type BenchOptions,
+  type Contestant,
+  type Row,
+  type Sample,
+} from './bench.ts';
 import { fencepost, measure, node } from './child.ts';
 import { withLab } from './lab.ts';
 
@@ -19,7 +26,7 @@ const allowLargePackets = 'SET GLOBAL max_allowed_packet = 67108864';
 const oneTrialEach = ['--max-points', '1', '--max-pairs', '1'];
 
 /** Tests bulk-job.js with these arguments. */
-type Test = (kind: string, size: number, args: readonly string[]) => Promise<Sample>;
+type Test = (kind: string, size: number, args: readonly string[]) => Contestant['measure'];
 
 export const appRequests: Bench = {
   name,
@@ -53,19 +60,19 @@ async function manyRequests(test: Test, options: BenchOptions): Promise<readonly
     const subject = {
       name: `test --list, ${writes} writes`,
       goal: { ratio: 4 },
-      measure: () => test('writes', writes, ['--list']),
+      measure: test('writes', writes, ['--list']),
     };
     const peer = { name: `${baselineRuns} runs of the job alone`, measure: alone };
     return compare(name, peer, [subject], options);
   });
   const growth = await compare(
     name,
-    { name: `${fewer} writes`, measure: () => test('writes', fewer, oneTrialEach) },
+    { name: `${fewer} writes`, measure: test('writes', fewer, oneTrialEach) },
     [
       {
         name: `test, ${writes} writes`,
         goal: { ratio: 12 },
-        measure: () => test('writes', writes, oneTrialEach),
+        measure: test('writes', writes, oneTrialEach),
       },
     ],
     options,
@@ -78,7 +85,7 @@ async function largeRequests(test: Test, options: BenchOptions): Promise<readonl
   for (const kind of ['redis', 'postgres', 'mysql', 'http']) {
     const sized = (mib: number) => ({
       name: `test, ${mib} MiB to ${kind}`,
-      measure: () => test(kind, mib, oneTrialEach),
+      measure: test(kind, mib, oneTrialEach),
     });
     const subject = { ...sized(largeMib), goal: { ratio: 12, peakMib: 300 } };
     rows.push(...(await compare(name, sized(largeMib / 10), [subject], options)));
@@ -88,7 +95,7 @@ async function largeRequests(test: Test, options: BenchOptions): Promise<readonl
 
 function testIn(folder: string, httpUrl: string): Test {
   const file = join(folder, 'app.yaml');
-  return (kind, size, args) => {
+  return (kind, size, args) => (build) => {
     const data = ['writes', 'redis'].includes(kind)
       ? undefined
       : { type: kind, ...(kind === 'http' && { url: httpUrl }) };
@@ -106,6 +113,6 @@ function testIn(folder: string, httpUrl: string): Test {
     };
     writeFileSync(file, JSON.stringify(spec));
     const consent = kind === 'http' ? ['--allow-writes', 'data'] : [];
-    return measure(fencepost(['test', file, '--lab', '--out', folder, ...consent, ...args]));
+    return measure(fencepost(build, ['test', file, '--lab', '--out', folder, ...consent, ...args]));
   };
 }

@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { compare, type Bench, type Row, type Sample } from './bench.ts';
+import { compare, type Bench, type Contestant, type Row, type Sample } from './bench.ts';
 import { fencepost, measure } from './child.ts';
 
 const fromRoot = (path: string): string =>
@@ -24,20 +24,22 @@ async function inFolder(
 }
 
 /** @throws {Error} the test does not pass, or has too few trials */
-async function passingTest(
+function passingTest(
   folder: string,
   file: string,
   minTrials: number,
   ...args: string[]
-): Promise<Sample> {
-  const out = join(folder, 'runs');
-  const run = fencepost(['test', file, '--lab', '--out', out, ...args]);
-  const sample = await measure({ ...run, env: { START_MS: String(startMs) } });
-  const { trials } = JSON.parse(readFileSync(join(out, 'latest/run.json'), 'utf8')) as {
-    trials: unknown[];
+): Contestant['measure'] {
+  return async (build) => {
+    const out = join(folder, 'runs');
+    const run = fencepost(build, ['test', file, '--lab', '--out', out, ...args]);
+    const sample = await measure({ ...run, env: { START_MS: String(startMs) } });
+    const { trials } = JSON.parse(readFileSync(join(out, 'latest/run.json'), 'utf8')) as {
+      trials: unknown[];
+    };
+    if (trials.length < minTrials) throw new Error(`${file} had only ${trials.length} trials`);
+    return sample;
   };
-  if (trials.length < minTrials) throw new Error(`${file} had only ${trials.length} trials`);
-  return sample;
 }
 
 /** It connects to no server before its first request. */
@@ -55,7 +57,7 @@ export const appReuse: Bench = {
   about: 'the default test of a correct service that takes 5 s to start, beside one start',
   run: (options) =>
     inFolder((folder) => {
-      const test = () => passingTest(folder, fromRoot('test/fixtures/apps/wallet.yaml'), 40);
+      const test = passingTest(folder, fromRoot('test/fixtures/apps/wallet.yaml'), 40);
       const subject = { name: 'test --lab', goal: { ratio: 15 }, measure: test };
       return compare(
         'app-reuse',
@@ -81,11 +83,11 @@ export const appSpring: Bench = {
         restarting,
         readFileSync(reusing, 'utf8').replace('app:', 'app:\n  reuse: false'),
       );
-      const peer = { name: 'reuse: false', measure: () => passingTest(folder, restarting, 20) };
+      const peer = { name: 'reuse: false', measure: passingTest(folder, restarting, 20) };
       const subject = {
         name: 'test --lab',
         goal: { ratio: 0.25 },
-        measure: () => passingTest(folder, reusing, 20),
+        measure: passingTest(folder, reusing, 20),
       };
       return compare('app-spring', peer, [subject], options);
     }),
@@ -97,7 +99,7 @@ export const appJobs: Bench = {
     'the default test of a queue worker that recovers jobs every 20 s, with --jobs 4 beside --jobs 1',
   run: (options) =>
     inFolder((folder) => {
-      const test = (jobs: string) => () =>
+      const test = (jobs: string) =>
         passingTest(folder, fromRoot('test/fixtures/apps/queue-worker.yaml'), 10, '--jobs', jobs);
       const subject = { name: '--jobs 4', goal: { ratio: 0.4 }, measure: test('4') };
       return compare('app-jobs', { name: '--jobs 1', measure: test('1') }, [subject], options);

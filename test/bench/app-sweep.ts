@@ -23,8 +23,8 @@ export const appSweep: Bench = {
           {
             name: 'test --lab',
             goal: { ratio: 1, peakMib: 250 },
-            measure: () =>
-              measure(fencepost(['test', file, '--lab', '--fault', 'pause', '--out', out])),
+            measure: (build) =>
+              measure(fencepost(build, ['test', file, '--lab', '--fault', 'pause', '--out', out])),
           },
         ],
         options,

@@ -20,10 +20,20 @@ export interface Sizes {
   readonly appWrites: number;
 }
 
+/** A built fencepost. */
+export interface Build {
+  readonly name: string;
+  /** The path of its bin/fencepost.js. */
+  readonly program: string;
+}
+
 export interface BenchOptions {
   readonly sizes: Sizes;
   /** Number of times to repeat each measurement. */
   readonly runs: number;
+  readonly build: Build;
+  /** The build that replaces the peers. */
+  readonly against: Build | undefined;
   /** Reports progress. */
   readonly tell: (text: string) => void;
 }
@@ -41,7 +51,9 @@ export interface Contestant {
   readonly name: string;
   /** Design goal, printed next to the result. */
   readonly goal?: Goal;
-  measure(): Promise<Sample>;
+  /** It imports the current sources instead of running the build. */
+  readonly ignoresBuild?: true;
+  measure(build: Build): Promise<Sample>;
 }
 
 export interface Goal {
@@ -67,71 +79,136 @@ export interface Row {
   readonly highestRatio: number;
   /** Median CPU time, if measured. */
   readonly cpuMs: number | undefined;
+  readonly peerCpuMs: number | undefined;
   /** Median of the ratios of processor time to the peer's. */
   readonly cpuRatio: number | undefined;
+  readonly lowestCpuRatio: number | undefined;
+  readonly highestCpuRatio: number | undefined;
   /** The highest of all runs. */
   readonly peakMib: number | undefined;
+  readonly peerPeakMib: number | undefined;
   readonly goal: Goal;
 }
 
 export interface Bench {
   readonly name: string;
-  /** One sentence for `--list`. */
+  /** One sentence for `--help`. */
   readonly about: string;
   run(options: BenchOptions): Promise<readonly Row[]>;
 }
 
-/** Measures the peer and the subjects alternately, `runs` times. */
+type Comparison = Omit<BenchOptions, 'sizes'>;
+
+/**
+ * Measures the peer and the subjects alternately, `runs` times. With `against`, the peer of each
+ * subject is the same subject on that build.
+ */
 export async function compare(
   bench: string,
   peer: Contestant,
   subjects: readonly Contestant[],
-  { runs, tell }: Pick<BenchOptions, 'runs' | 'tell'>,
+  options: Comparison,
 ): Promise<readonly Row[]> {
+  const { runs, build, against, tell } = options;
+  if (against !== undefined) return compareBuilds(bench, subjects, against, options);
   const peerSamples: Sample[] = [];
-  const samples = subjects.map((): Sample[] => []);
+  const measured = subjects.map((subject) => ({ subject, samples: new Array<Sample>() }));
   for (let run = 1; run <= runs; run += 1) {
     tell(`${bench}: run ${run} of ${runs}`);
-    peerSamples.push(await peer.measure());
-    for (const [index, subject] of subjects.entries()) {
-      samples[index]?.push(await subject.measure());
-    }
+    peerSamples.push(await peer.measure(build));
+    for (const { subject, samples } of measured) samples.push(await subject.measure(build));
   }
-  return subjects.map((subject, index) => toRow(bench, peer, peerSamples, subject, samples[index]));
+  return measured.map(({ subject, samples }) =>
+    toRow(bench, peer.name, peerSamples, subject, samples),
+  );
+}
+
+async function compareBuilds(
+  bench: string,
+  subjects: readonly Contestant[],
+  against: Build,
+  { runs, build, tell }: Comparison,
+): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (const subject of subjects) {
+    if (subject.ignoresBuild === true) {
+      tell(
+        `${bench}: "${subject.name}" is left out, because it does not run the fencepost command`,
+      );
+      continue;
+    }
+    // The first run after the setup is slower: caches are cold, and a JVM has not compiled its code.
+    if (rows.length === 0) await subject.measure(against);
+    const ours = { build, samples: new Array<Sample>() };
+    const theirs = { build: against, samples: new Array<Sample>() };
+    for (let run = 1; run <= runs; run += 1) {
+      tell(`${bench}, ${subject.name}: run ${run} of ${runs}`);
+      for (const side of run % 2 === 1 ? [ours, theirs] : [theirs, ours]) {
+        side.samples.push(await subject.measure(side.build));
+      }
+    }
+    // The goals refer to the usual peer.
+    rows.push({ ...toRow(bench, against.name, theirs.samples, subject, ours.samples), goal: {} });
+  }
+  return rows;
 }
 
 function toRow(
   bench: string,
-  peer: Contestant,
+  peer: string,
   peerSamples: readonly Sample[],
   subject: Contestant,
-  samples: readonly Sample[] = [],
+  samples: readonly Sample[],
 ): Row {
-  const ratios = samples.map(({ ms }, run) => ms / (peerSamples[run]?.ms ?? NaN));
+  const ratiosOf = (key: 'ms' | 'cpuMs'): readonly number[] =>
+    samples.map((sample, run) => (sample[key] ?? NaN) / (peerSamples[run]?.[key] ?? NaN));
+  const ratios = ratiosOf('ms');
+  const cpuRatios = ratiosOf('cpuMs').filter(Number.isFinite);
   const added = samples.map(({ ms }, run) => ms - (peerSamples[run]?.ms ?? NaN));
-  const cpu = samples.flatMap(({ cpuMs }) => cpuMs ?? []);
-  const cpuRatios = cpu.map((ms, run) => ms / (peerSamples[run]?.cpuMs ?? NaN));
-  const peaks = samples.flatMap(({ peakMib }) => peakMib ?? []);
+  const cpuOf = (of: readonly Sample[]): number | undefined =>
+    ifAny(
+      of.flatMap(({ cpuMs }) => cpuMs ?? []),
+      median,
+    );
+  const peakOf = (of: readonly Sample[]): number | undefined =>
+    ifAny(
+      of.flatMap(({ peakMib }) => peakMib ?? []),
+      highest,
+    );
   return {
     bench,
     subject: subject.name,
-    peer: peer.name,
+    peer,
     ms: median(samples.map(({ ms }) => ms)),
     peerMs: median(peerSamples.map(({ ms }) => ms)),
     addedMs: median(added),
     ratio: median(ratios),
-    lowestRatio: Math.min(...ratios),
-    highestRatio: Math.max(...ratios),
-    cpuMs: cpu.length === 0 ? undefined : median(cpu),
-    cpuRatio: cpu.length === 0 || cpuRatios.includes(NaN) ? undefined : median(cpuRatios),
-    peakMib: peaks.length === 0 ? undefined : Math.max(...peaks),
+    lowestRatio: lowest(ratios),
+    highestRatio: highest(ratios),
+    cpuMs: cpuOf(samples),
+    peerCpuMs: cpuOf(peerSamples),
+    cpuRatio: ifAny(cpuRatios, median),
+    lowestCpuRatio: ifAny(cpuRatios, lowest),
+    highestCpuRatio: ifAny(cpuRatios, highest),
+    peakMib: peakOf(samples),
+    peerPeakMib: peakOf(peerSamples),
     goal: subject.goal ?? {},
   };
 }
 
-/** Returns the median, or the lower middle value if the count is even. */
-export function median(values: readonly number[]): number {
-  return quantile(values, 0.5);
+type Statistic = (values: readonly number[]) => number;
+
+const lowest: Statistic = (values) => Math.min(...values);
+const highest: Statistic = (values) => Math.max(...values);
+
+function ifAny(values: readonly number[], statistic: Statistic): number | undefined {
+  return values.length === 0 ? undefined : statistic(values);
+}
+
+/** Returns the middle value, or the mean of the two middle values. */
+function median(values: readonly number[]): number {
+  const upper = [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
+  return (quantile(values, 0.5) + upper) / 2;
 }
 
 /** The smallest value that at least `share` of the values do not exceed. */

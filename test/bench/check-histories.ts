@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { compare, type Bench, type BenchOptions, type Row } from './bench.ts';
+import { compare, type Bench, type BenchOptions, type Build, type Row } from './bench.ts';
 import { fencepost, floor, measure } from './child.ts';
 import { writeBenchHistory } from './write-history.ts';
 
@@ -29,12 +29,12 @@ async function measureIn(folder: string, options: BenchOptions): Promise<readonl
   options.tell(`check: writing ${operations} operations`);
   await writeBenchHistory(tenth, operations / 10);
   await writeBenchHistory(full, operations);
-  const check = (file: string) => () => measure(fencepost(['check', file]));
+  const check = (file: string) => (build: Build) => measure(fencepost(build, ['check', file]));
   const beside = await compare(
     `check, ${operations} operations`,
     { name: 'JSON.parse', measure: () => measure(floor('json-lines', [full])) },
     [
-      { name: 'parse', measure: () => measure(floor('parse-history', [full])) },
+      { name: 'parse', ignoresBuild: true, measure: () => measure(floor('parse-history', [full])) },
       { name: 'parse and judge', goal: { ratio: 3, peakMib: 1024 }, measure: check(full) },
     ],
     options,

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { Sample } from './bench.ts';
+import type { Build, Sample } from './bench.ts';
 
 export interface ProgramRun {
   readonly file: string;
@@ -16,9 +16,8 @@ export interface ProgramRun {
 const pollIntervalMs = 25;
 
 /** Describes a run of the built CLI. */
-export function fencepost(args: readonly string[], minLines?: number): ProgramRun {
-  const file = fileURLToPath(new URL('../../../bin/fencepost.js', import.meta.url));
-  return node([file, ...args], minLines);
+export function fencepost(build: Build, args: readonly string[], minLines?: number): ProgramRun {
+  return node([build.program, ...args], minLines);
 }
 
 /** Describes a run of a minimal program in floors/. */

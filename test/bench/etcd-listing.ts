@@ -1,7 +1,7 @@
 /** Benchmarks `ls` on etcd with many contenders against etcdctl reading the same keys and values. */
 import { dirname, join } from 'node:path';
 import { Etcd3 } from 'etcd3';
-import { compare, type Bench } from './bench.ts';
+import { compare, type Bench, type Contestant } from './bench.ts';
 import { fencepost, measure, type ProgramRun } from './child.ts';
 import { withLab } from './lab.ts';
 import { findEtcd } from '../../src/systems/etcd/lab/program.ts';
@@ -14,13 +14,14 @@ const batch = 100;
 export const etcdListing: Bench = {
   name: 'etcd',
   about: 'ls over 100,000 etcd keys of 1,000 sessions, beside etcdctl get --prefix -w json',
-  run: ({ sizes, runs, tell }) =>
+  run: ({ sizes, ...options }) =>
     withLab('etcd', async ({ target }, port) => {
       const locks = Math.ceil(sizes.etcdKeys / 2);
-      tell(`etcd: writing ${locks * 2} keys`);
+      options.tell(`etcd: writing ${locks * 2} keys`);
       await fill(port, locks);
-      const list = (args: readonly string[]): (() => ReturnType<typeof measure>) => {
-        return () => measure(fencepost(['ls', 'bench/*', '--target', target, ...args], locks));
+      const list = (args: readonly string[]): Contestant['measure'] => {
+        return (build) =>
+          measure(fencepost(build, ['ls', 'bench/*', '--target', target, ...args], locks));
       };
       const goal = { ratio: 2, peakMib: 150 };
       return compare(
@@ -31,7 +32,7 @@ export const etcdListing: Bench = {
           { name: 'ls (table)', goal, measure: list([]) },
           { name: 'ls -o jsonl', goal: { peakMib: 150 }, measure: list(['-o', 'jsonl']) },
         ],
-        { runs, tell },
+        options,
       );
     }),
 };

@@ -1,13 +1,15 @@
 /**
- * `npm run bench`: measures fencepost against a peer or lower bound from the same run. Results do
- * not pass or fail.
+ * `npm run bench`: measures fencepost against a peer, a lower bound or an earlier build in the
+ * same run. Results do not pass or fail.
  */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { UsageError } from '../../src/domain/errors.ts';
 import { appJobs, appReuse, appSpring } from './app-reuse.ts';
 import { appRequests } from './app-requests.ts';
 import { appSweep } from './app-sweep.ts';
 import type { Bench, BenchOptions, Row, Sizes } from './bench.ts';
+import { buildOf, workingTree } from './builds.ts';
 import { checkHistories } from './check-histories.ts';
 import { etcdListing } from './etcd-listing.ts';
 import { proxies } from './proxies.ts';
@@ -48,10 +50,11 @@ const full: Sizes = {
   appWrites: 5000,
 };
 
-const usage = `npm run bench -- [NAME…] [--scale F] [--runs N] [--json FILE]
-  --scale F    fraction of the full sizes, e.g. 0.05 for a quick look (default 1)
-  --runs N     how often everything is measured (default 3)
-  --json FILE  also write the figures there
+const usage = `npm run bench -- [NAME…] [--against COMMIT] [--scale F] [--runs N] [--json FILE]
+  --against COMMIT  compare with the build of this commit instead of the peer
+  --scale F         fraction of the full sizes, e.g. 0.05 for a quick look (default 1)
+  --runs N          how often everything is measured (default 3, or 4 with --against)
+  --json FILE       also write the figures there
 `;
 
 async function main(): Promise<void> {
@@ -59,7 +62,8 @@ async function main(): Promise<void> {
     allowPositionals: true,
     options: {
       scale: { type: 'string', default: '1' },
-      runs: { type: 'string', default: '3' },
+      runs: { type: 'string' },
+      against: { type: 'string' },
       json: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
@@ -68,22 +72,28 @@ async function main(): Promise<void> {
     print(usage + benches.map(({ name, about }) => `  ${name.padEnd(12)} ${about}\n`).join(''));
     return;
   }
+  const selected = chosen(positionals);
+  // With an even number of runs, each build goes first equally often.
+  const defaultRuns = values.against === undefined ? '3' : '4';
   const options: BenchOptions = {
     sizes: scaled(full, positive('--scale', values.scale)),
-    runs: Math.ceil(positive('--runs', values.runs)),
-    tell: (text) => process.stderr.write(`${text}\n`),
+    runs: Math.ceil(positive('--runs', values.runs ?? defaultRuns)),
+    build: workingTree,
+    against: values.against === undefined ? undefined : buildOf(values.against, tell),
+    tell,
   };
   const rows: Row[] = [];
-  for (const bench of chosen(positionals)) rows.push(...(await bench.run(options)));
-  print(toTable(rows));
+  for (const bench of selected) rows.push(...(await bench.run(options)));
+  print(toTable(rows, options.against));
   if (values.json !== undefined) writeFileSync(values.json, toJson(rows, options));
 }
 
 function chosen(names: readonly string[]): readonly Bench[] {
   const strange = names.find((name) => !benches.some((bench) => bench.name === name));
   if (strange !== undefined) {
-    throw new Error(
+    throw new UsageError(
       `no benchmark "${strange}"; there are: ${benches.map((b) => b.name).join(' ')}`,
+      { code: 'unknown-benchmark' },
     );
   }
   return names.length === 0 ? benches : benches.filter(({ name }) => names.includes(name));
@@ -106,11 +116,24 @@ function scaled(sizes: Sizes, scale: number): Sizes {
 function positive(option: string, text: string): number {
   const value = Number(text);
   if (value > 0) return value;
-  throw new Error(`${option} wants a number above 0, not "${text}"`);
+  throw new UsageError(`${option} requires a number above 0, not "${text}"`, {
+    code: 'bad-number',
+  });
 }
 
 function print(text: string): void {
   process.stdout.write(text);
 }
 
-await main();
+function tell(text: string): void {
+  process.stderr.write(`${text}\n`);
+}
+
+try {
+  await main();
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error;
+  tell(`bench: ${error.message}`);
+  if (error.hint !== undefined) tell(`  ${error.hint}`);
+  process.exitCode = 2;
+}

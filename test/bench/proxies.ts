@@ -18,7 +18,7 @@ const framedGoal = { addedMs: 1 };
 export const proxies: Bench = {
   name: 'proxies',
   about: 'one question to each lock service, directly and through the proxy of a worker',
-  async run({ runs, sizes, tell }) {
+  async run({ sizes, ...options }) {
     const rows: Row[] = [];
     for (const system of systems) {
       await withLab(system, async (lab) => {
@@ -29,7 +29,7 @@ export const proxies: Bench = {
           const direct = contestant('directly', protocol, lab.target, sizes.requests, share);
           const proxied = contestant('by its proxy', protocol, through.url, sizes.requests, share);
           const goal = system !== 'etcd' && share === 0.99 ? framedGoal : {};
-          rows.push(...(await compare(name, direct, [{ ...proxied, goal }], { runs, tell })));
+          rows.push(...(await compare(name, direct, [{ ...proxied, goal }], options)));
           await Promise.all(through.proxies.map((proxy) => proxy.close()));
         }
       });
@@ -47,6 +47,7 @@ function contestant(
 ): Contestant {
   return {
     name,
+    ignoresBuild: true,
     async measure() {
       const target = parseTarget(url);
       const context = { target, requestTimeoutMs: 5000, clientName: 'bench', mutation: undefined };

@@ -62,8 +62,12 @@ export const redisDistant: Bench = {
 };
 
 function listing(args: readonly string[], port: number, keys: number, ratio: number): Contestant {
-  const run = fencepost([...args, '--target', `redis://127.0.0.1:${port}`], 1 + keys / keysPerLock);
-  return { name: args.join(' '), goal: { ratio, peakMib: 150 }, measure: () => measure(run) };
+  const words = [...args, '--target', `redis://127.0.0.1:${port}`];
+  return {
+    name: args.join(' '),
+    goal: { ratio, peakMib: 150 },
+    measure: (build) => measure(fencepost(build, words, 1 + keys / keysPerLock)),
+  };
 }
 
 function cacheEntry(n: number): string {

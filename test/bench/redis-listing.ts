@@ -1,5 +1,5 @@
 /** Benchmarks `ls` on a Redis full of locks against a minimal reader of the same keys. */
-import { compare, type Bench } from './bench.ts';
+import { compare, type Bench, type Contestant } from './bench.ts';
 import { fencepost, floor, measure } from './child.ts';
 import { withLab } from './lab.ts';
 import { command, fill, hex } from './redis-fill.ts';
@@ -7,13 +7,13 @@ import { command, fill, hex } from './redis-fill.ts';
 export const redisListing: Bench = {
   name: 'redis',
   about: 'ls over a million strings and 20,000 hashes, beside a bare pipelined reader',
-  run: ({ sizes, runs, tell }) =>
+  run: ({ sizes, ...options }) =>
     withLab('redis', async ({ target }, port) => {
       const keys = sizes.redisKeys + Math.ceil(sizes.redisKeys / 50);
-      tell(`redis: writing ${keys} keys`);
+      options.tell(`redis: writing ${keys} keys`);
       await fill(port, sizes.redisKeys, locks);
-      const list = (args: readonly string[]): (() => ReturnType<typeof measure>) => {
-        return () => measure(fencepost(['ls', '--target', target, ...args], keys));
+      const list = (args: readonly string[]): Contestant['measure'] => {
+        return (build) => measure(fencepost(build, ['ls', '--target', target, ...args], keys));
       };
       const goal = { ratio: 1.5, peakMib: 150 };
       return compare(
@@ -27,7 +27,7 @@ export const redisListing: Bench = {
           { name: 'ls (table)', goal, measure: list([]) },
           { name: 'ls -o jsonl', goal: { peakMib: 150 }, measure: list(['-o', 'jsonl']) },
         ],
-        { runs, tell },
+        options,
       );
     }),
 };

@@ -1,25 +1,55 @@
 /** Formats results as a table or JSON. */
 import { cpus, release, totalmem, type } from 'node:os';
-import type { BenchOptions, Goal, Row } from './bench.ts';
+import type { BenchOptions, Build, Goal, Row } from './bench.ts';
 
-const columns = [
-  'BENCH',
-  'SUBJECT',
-  'TIME',
-  'PEER',
-  'PEER TIME',
-  'MORE',
-  'RATIO',
-  'SPREAD',
-  'CPU',
-  'CPU RATIO',
-  'PEAK',
-  'GOAL',
+type Column = readonly [heading: string, cell: (row: Row) => string];
+
+const leading: readonly Column[] = [
+  ['BENCH', (row) => row.bench],
+  ['SUBJECT', (row) => row.subject],
+  ['TIME', (row) => duration(row.ms)],
+];
+const wallRatio: readonly Column[] = [
+  ['RATIO', (row) => row.ratio.toFixed(2)],
+  ['SPREAD', (row) => spread(row.lowestRatio, row.highestRatio)],
+];
+const cpu: Column = ['CPU', (row) => duration(row.cpuMs)];
+const cpuRatio: Column = ['CPU RATIO', (row) => row.cpuRatio?.toFixed(2) ?? ''];
+const peak: Column = ['PEAK', (row) => memory(row.peakMib)];
+
+const besidePeer: readonly Column[] = [
+  ...leading,
+  ['PEER', (row) => row.peer],
+  ['PEER TIME', (row) => duration(row.peerMs)],
+  ['MORE', (row) => duration(row.addedMs)],
+  ...wallRatio,
+  cpu,
+  cpuRatio,
+  peak,
+  ['GOAL', (row) => goalWords(row.goal)],
 ];
 
+function besideBuild({ name }: Build): readonly Column[] {
+  return [
+    ...leading,
+    [name, (row) => duration(row.peerMs)],
+    ...wallRatio,
+    cpu,
+    [name, (row) => duration(row.peerCpuMs)],
+    cpuRatio,
+    ['SPREAD', (row) => spread(row.lowestCpuRatio, row.highestCpuRatio)],
+    peak,
+    [name, (row) => memory(row.peerPeakMib)],
+  ];
+}
+
 /** Formats a space-padded table. Ratios are medians, and the spread is their range. */
-export function toTable(rows: readonly Row[]): string {
-  const cells = [columns, ...rows.map(cellsOf)];
+export function toTable(rows: readonly Row[], against: Build | undefined): string {
+  const columns = against === undefined ? besidePeer : besideBuild(against);
+  const cells = [
+    columns.map(([heading]) => heading),
+    ...rows.map((row) => columns.map(([, cell]) => cell(row))),
+  ];
   const widths = columns.map((_, at) => Math.max(...cells.map((row) => row[at]?.length ?? 0)));
   return cells
     .map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join('  '))
@@ -27,21 +57,13 @@ export function toTable(rows: readonly Row[]): string {
     .join('');
 }
 
-function cellsOf(row: Row): readonly string[] {
-  return [
-    row.bench,
-    row.subject,
-    duration(row.ms),
-    row.peer,
-    duration(row.peerMs),
-    duration(row.addedMs),
-    row.ratio.toFixed(2),
-    `${row.lowestRatio.toFixed(2)}–${row.highestRatio.toFixed(2)}`,
-    row.cpuMs === undefined ? '' : duration(row.cpuMs),
-    row.cpuRatio?.toFixed(2) ?? '',
-    row.peakMib === undefined ? '' : `${row.peakMib.toFixed(0)} MiB`,
-    goalWords(row.goal),
-  ];
+function spread(lowest: number | undefined, highest: number | undefined): string {
+  if (lowest === undefined || highest === undefined) return '';
+  return `${lowest.toFixed(2)}–${highest.toFixed(2)}`;
+}
+
+function memory(mib: number | undefined): string {
+  return mib === undefined ? '' : `${mib.toFixed(0)} MiB`;
 }
 
 function goalWords({ ratio, peakMib, ms, addedMs }: Goal): string {
@@ -54,22 +76,30 @@ function goalWords({ ratio, peakMib, ms, addedMs }: Goal): string {
   return words.join(', ');
 }
 
-function duration(ms: number): string {
+function duration(ms: number | undefined): string {
+  if (ms === undefined) return '';
   const size = Math.abs(ms);
   if (size >= 1000) return `${(ms / 1000).toFixed(2)} s`;
   return size >= 10 ? `${ms.toFixed(0)} ms` : `${ms.toFixed(2)} ms`;
 }
 
 /** Serializes the rows with the machine details and data sizes. */
-export function toJson(rows: readonly Row[], { sizes, runs }: BenchOptions): string {
-  const [cpu] = cpus();
+export function toJson(rows: readonly Row[], { sizes, runs, against }: BenchOptions): string {
   const machine = {
-    cpu: cpu?.model ?? 'unknown',
+    cpu: cpus()[0]?.model ?? 'unknown',
     cores: cpus().length,
     memoryMib: Math.round(totalmem() / 1024 ** 2),
     system: `${type()} ${release()}`,
     node: process.version,
   };
-  const document = { schemaVersion: 1, at: new Date().toISOString(), machine, sizes, runs, rows };
+  const document = {
+    schemaVersion: 1,
+    at: new Date().toISOString(),
+    machine,
+    sizes,
+    runs,
+    against: against?.name,
+    rows,
+  };
   return `${JSON.stringify(document, undefined, 2)}\n`;
 }

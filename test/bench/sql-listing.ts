@@ -1,7 +1,7 @@
 import pg from 'pg';
 import { rowsOf } from '../helpers/postgres.ts';
 import { until } from '../helpers/until.ts';
-import { compare, type Bench } from './bench.ts';
+import { compare, type Bench, type Build } from './bench.ts';
 import { fencepost, floor, measure } from './child.ts';
 import { withLab } from './lab.ts';
 
@@ -22,7 +22,8 @@ export const sqlListing: Bench = {
       const subjects = ['table', 'name'].map((format) => ({
         name: `ls -o ${format}`,
         goal: { ratio: 3, peakMib: 150 },
-        measure: () => measure(fencepost(['ls', '--target', target, '-o', format], leaseRows)),
+        measure: (build: Build) =>
+          measure(fencepost(build, ['ls', '--target', target, '-o', format], leaseRows)),
       }));
       return compare(
         'sql',
@@ -72,8 +73,8 @@ export const sqlBlockers: Bench = {
             const rows = [];
             // The default observation takes 3 s, which would hide the cost of reading.
             for (const flags of [['--stuck'], ['--stuck', '--observe', 'off']]) {
-              const list = (url: string) => () =>
-                measure(fencepost(['ls', ...flags, '--target', url], 2));
+              const list = (url: string) => (build: Build) =>
+                measure(fencepost(build, ['ls', ...flags, '--target', url], 2));
               const subject = {
                 name: `ls ${flags.join(' ')}, 200 waiters`,
                 goal: { ratio: 3 },

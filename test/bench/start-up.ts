@@ -10,9 +10,9 @@ const repeat = 7;
 export const startUp: Bench = {
   name: 'start-up',
   about: 'ls of one Redis lock, beside a script that sends PING with ioredis',
-  run: ({ runs, tell }) =>
+  run: (options) =>
     withLab('redis', async ({ target }, port) => {
-      tell('start-up');
+      options.tell('start-up');
       await fill(port, 1, () => command('SET', 'lock:order', hex(1) + hex(2), 'EX', '86400'));
       return compare(
         'start-up',
@@ -21,10 +21,10 @@ export const startUp: Bench = {
           {
             name: 'ls, one lock',
             goal: { ratio: 1.5 },
-            measure: () => measure(fencepost(['ls', '--target', target], 2)),
+            measure: (build) => measure(fencepost(build, ['ls', '--target', target], 2)),
           },
         ],
-        { runs: runs * repeat, tell: () => undefined },
+        { ...options, runs: options.runs * repeat, tell: () => undefined },
       );
     }),
 };

@@ -13,14 +13,14 @@ const writers = 100;
 export const zooKeeperListing: Bench = {
   name: 'zookeeper',
   about: 'ls over 20,000 ZooKeeper locks with 3 contenders each, beside a bare walk',
-  run: ({ sizes, runs, tell }) =>
+  run: ({ sizes, ...options }) =>
     withLab('zookeeper', async ({ target }, port) => {
       const locks = sizes.zookeeperLocks;
-      tell(`zookeeper: writing ${locks} locks`);
+      options.tell(`zookeeper: writing ${locks} locks`);
       // Contenders are ephemeral: they live as long as this session.
       const session = await fill(port, locks);
-      const list = (args: readonly string[]): (() => ReturnType<typeof measure>) => {
-        return () => measure(fencepost(['ls', '--target', target, ...args], locks));
+      const list = (args: readonly string[]): Contestant['measure'] => {
+        return (build) => measure(fencepost(build, ['ls', '--target', target, ...args], locks));
       };
       const goal = { ratio: 1, peakMib: 150 };
       try {
@@ -35,7 +35,7 @@ export const zooKeeperListing: Bench = {
             { name: 'ls (table)', goal, measure: list([]) },
             { name: 'ls -o jsonl', goal: { peakMib: 150 }, measure: list(['-o', 'jsonl']) },
           ],
-          { runs, tell },
+          options,
         );
       } finally {
         session.close();
@@ -46,11 +46,11 @@ export const zooKeeperListing: Bench = {
 export const zooKeeperQueue: Bench = {
   name: 'zk-queue',
   about: 'ls and show of 50,000 ZooKeeper waiters, beside the same with 5,000',
-  run: ({ sizes, runs, tell }) =>
+  run: ({ sizes, ...options }) =>
     withLab('zookeeper', async ({ target }, port) => {
       const long = sizes.zookeeperWaiters;
       const short = Math.floor(long / 10);
-      tell(`zk-queue: writing ${long + short} waiters`);
+      options.tell(`zk-queue: writing ${long + short} waiters`);
       const session = await fill(port, 0);
       try {
         for (const waiters of [short, long]) await fillQueue(session, waiters);
@@ -59,15 +59,16 @@ export const zooKeeperQueue: Bench = {
           const on = (waiters: number): Contestant => ({
             name: `${command}, ${waiters} waiters`,
             goal: { ratio: 12, peakMib: 150 },
-            measure: () =>
+            measure: (build) =>
               measure(
                 fencepost(
+                  build,
                   [command, `/locks/q${waiters}`, '--target', target, ...flags],
                   command === 'ls' ? 2 : Math.min(waiters, 200),
                 ),
               ),
           });
-          rows.push(...(await compare('zk-queue', on(short), [on(long)], { runs, tell })));
+          rows.push(...(await compare('zk-queue', on(short), [on(long)], options)));
         }
         return rows;
       } finally {
