@@ -56,22 +56,3 @@ export function describeScenarios(columns: Readonly<Record<string, readonly stri
     },
   );
 }
-
-/** A fault scenario, its matrix column, and the expected evidence in the output. */
-export type FaultRow = readonly [scenario: string, column: string, evidence: RegExp];
-
-/** Registers one test per row. */
-export function describeFaultScenarios(rows: readonly FaultRow[]): void {
-  const folder = useFolder();
-  test.each(rows)(
-    '%s passes on %s with its fault proven and its control failing as expected',
-    async (name, column, evidence) => {
-      const env = { XDG_STATE_HOME: join(folder(), 'state') };
-      const args = ['run', scenarioFile(name), '--lab', '--matrix', column, '--out', folder()];
-      const ran = await fencepost(args, env);
-      expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-      expect(ran.stdout).toMatch(evidence);
-      expect(ran.stdout).toContain('every fault proven');
-    },
-  );
-}

@@ -13,18 +13,14 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const vitest = fileURLToPath(new URL('../../../node_modules/vitest/vitest.mjs', import.meta.url));
 const titles = z.array(z.object({ name: z.string() }));
 
-/** Returns the `FAULT on BACKEND` prefixes of the test titles. */
+/** Returns the `FAULT on BACKEND` prefixes of the suite titles. */
 async function tested(): Promise<ReadonlySet<string>> {
-  const which = [
-    'test/contract/scenario-run/faults/',
-    'test/soak/fault',
-    'test/soak/worker-faults',
-  ];
+  const which = ['worker-faults', 'server-faults'].map((name) => `test/soak/faults/${name}`);
   const args = [vitest, 'list', '--config', 'test/vitest.config.ts', ...which, '--json'];
   const run = promisify(execFile);
   const { stdout } = await run(process.execPath, args, { cwd: root, maxBuffer: 2 ** 24 });
   const found = titles.parse(JSON.parse(stdout.slice(stdout.indexOf('['))));
-  return new Set(found.flatMap(({ name }) => /^[\w-]+ on [\w-]+/.exec(name)?.[0] ?? []));
+  return new Set(found.flatMap(({ name }) => /(?<= > )[\w-]+ on [\w-]+/.exec(name)?.[0] ?? []));
 }
 
 /** Reports whether the fault is available on the backend with some valid options. */

@@ -3,7 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
 import { fencepost, startFencepost, type Ran } from '../../helpers/fencepost.ts';
 import {
   customEtcd,
@@ -27,8 +28,11 @@ const scenario = (name: string): string =>
   fileURLToPath(new URL(`../../../scenarios/${name}.yaml`, import.meta.url));
 
 function run(config: string, ...args: readonly string[]): Promise<Ran> {
-  const env = { XDG_STATE_HOME: join(folder, 'state'), FENCEPOST_CONFIG: config };
-  return fencepost(['run', ...args, '--out', join(folder, 'runs')], env);
+  const out = mkdtempSync(join(folder, 'run-'));
+  return fencepost(['run', ...args, '--out', out], {
+    XDG_STATE_HOME: out,
+    FENCEPOST_CONFIG: config,
+  });
 }
 
 const inAnHour = (): string => new Date(Date.now() + 3_600_000).toISOString();
@@ -60,7 +64,7 @@ controls:
 `;
 }
 
-describe('a user-managed etcd cluster', () => {
+describeConcurrently('a user-managed etcd cluster', () => {
   const own = useOwnServers(customEtcd);
   const etcdDo = async (path: string, body: object): Promise<unknown> => {
     const reply = await fetch(`http://127.0.0.1:${own().servers[0]?.port ?? 0}/v3/${path}`, {
@@ -164,7 +168,7 @@ describe('a user-managed etcd cluster', () => {
   });
 });
 
-describe('user-managed Redis with Sentinel', () => {
+describeConcurrently('user-managed Redis with Sentinel', () => {
   const own = useOwnServers(ownSentinel);
 
   test.each([
@@ -178,10 +182,10 @@ describe('user-managed Redis with Sentinel', () => {
     expect(ran.stderr).toContain(why);
   });
 
-  // The slow scenario that crashes the primary is in test/soak.
   test.each([
     ['connections-killed', 'kill-connections', /A KILL-CONNECTIONS +1 connections/],
     ['retry-herd', 'retry-herd', /A RETRY-HERD .*12 clients/],
+    ['primary-crashes', 'crash-primary', /A CRASH-PRIMARY/],
   ])('runs %s with proven faults and leaves all servers running', async (name, fault, seen) => {
     const data = own().servers.filter(({ commanded }) => commanded);
     for (const { port } of data) {

@@ -8,11 +8,7 @@ import { liveDriver } from '../../../src/chaos/drivers/live.ts';
 import type { LivePermissions } from '../../../src/chaos/drivers/live-permissions.ts';
 import { healJournal } from '../../../src/chaos/heal.ts';
 import { secretsFrom } from '../../../src/chaos/recovery/secrets.ts';
-import {
-  readJournal,
-  UndoJournal,
-  type Undo,
-} from '../../../src/chaos/recovery/undo-journal.ts';
+import { readJournal, UndoJournal, type Undo } from '../../../src/chaos/recovery/undo-journal.ts';
 import { crashPrimary } from '../../../src/systems/redis/faults/crash-primary.ts';
 import { pauseWrites } from '../../../src/systems/redis/faults/pause-writes.ts';
 import { parseContexts } from '../../../src/cli/config/contexts-schema.ts';

@@ -19,9 +19,9 @@ const workerWith = (code: string): object => ({
 });
 
 describe('a delay is not proven', () => {
-  test.each(['direct', 'decoy'] as const)('for a worker that bypasses its proxy: %s', (mode) =>
-    expectBypassDetected(lab.target, 'delay', mode),
-  );
+  // test/soak/faults/proxy-bypass.test.ts covers a worker that also sends decoy traffic.
+  test('for a worker that bypasses its proxy', () =>
+    expectBypassDetected(lab.target, 'delay', 'direct'));
 
   test('if it delayed only the probe', async () => {
     const steps = [...baseScenario.steps, { delay: { worker: 'A', by: '300ms' } }];

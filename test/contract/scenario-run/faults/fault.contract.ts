@@ -28,7 +28,7 @@ const lastsMs = 700;
 /** Still covers several renewals and probes after a mutant stops halfway. */
 const longerMs = 1100;
 
-/** Titles must begin with `FAULT on BACKEND`, which soak/fault-coverage.test.ts searches for. */
+/** test/soak/faults/fault-coverage.test.ts searches for titles that begin `FAULT on BACKEND`. */
 export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: FaultFacts): void {
   const { fault, variant = '', options = {}, mutants, mutantsLastMs = longerMs } = facts;
   describe(`${fault.name} on ${lab.system} ${variant}`.trimEnd(), () => {
@@ -68,6 +68,16 @@ export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: Fau
       expect(await isReached()).toBe(true);
     });
 
+    for (const [wrong, mutant] of Object.entries(mutants)) {
+      test(`is not proven when its injector ${wrong}`, async () => {
+        const evidence = await played(mutant, stage.context, () => sleep(mutantsLastMs));
+        expect(unproven(evidence)).not.toEqual([]);
+      });
+    }
+
+    // The journal and the lifetime do not depend on the backend.
+    if (lab.system !== 'redis') return;
+
     test('does nothing if the undo cannot be journaled', async () => {
       const willDo = () => Promise.reject(new Error('the disk is full'));
       await expect(fault.begin({ ...stage.context, willDo })).rejects.toThrow('the disk is full');
@@ -89,12 +99,5 @@ export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: Fau
       await beats();
       expect(await isReached()).toBe(true);
     });
-
-    for (const [wrong, mutant] of Object.entries(mutants)) {
-      test(`is not proven when its injector ${wrong}`, async () => {
-        const evidence = await played(mutant, stage.context, () => sleep(mutantsLastMs));
-        expect(unproven(evidence)).not.toEqual([]);
-      });
-    }
   });
 }

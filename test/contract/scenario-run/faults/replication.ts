@@ -11,7 +11,7 @@ import { describeServerFault } from './server-faults.ts';
 
 /** @param lab a lab with replicas. The tests destroy its primary. */
 export function describeLostPrimary(lab: LabHandle): void {
-  describeServerFault(lab, redisFenced, { fault: holdReplication, mutants: {} });
+  describeServerFault(lab, redisFenced, { fault: holdReplication });
 
   describe(`lose-primary on ${lab.system}`, () => {
     const moved: Listener[] = [];

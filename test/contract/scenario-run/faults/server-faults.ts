@@ -5,10 +5,12 @@ import type { Fault, FaultContext } from '../../../../src/scenario-run/faults/fa
 import { whyUnavailable } from '../../../../src/chaos/server-faults/fault.ts';
 import { FaultNotApplied } from '../../../../src/domain/errors.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { openFaultStage, played, unproven, type FaultStage } from './fault-stage.ts';
 
-export interface ServerFaultFacts {
+interface ServerFaultFacts {
   readonly fault: Fault;
   readonly options?: FaultContext['options'];
   /** A prerequisite fault, run before the lock is acquired. */
@@ -16,14 +18,24 @@ export interface ServerFaultFacts {
   /** Minimum number of evidence items. Defaults to 2: the fault and its effect on the lock. */
   readonly minEvidence?: number;
   /** Variants of the fault with a broken injector, keyed by defect. */
-  readonly mutants: Readonly<Record<string, Fault>>;
+  readonly mutants?: Readonly<Record<string, Fault>>;
 }
 
 export function describeServerFault(
   lab: LabHandle,
   protocol: LockProtocol,
-  { fault, options = {}, before, minEvidence = 2, mutants }: ServerFaultFacts,
+  { fault, options = {}, before, minEvidence = 2, mutants = {} }: ServerFaultFacts,
 ): void {
+  test(`${fault.name} is unavailable on a live ${lab.system} without permission`, () => {
+    const { kind } = parseTarget(lab.target);
+    const place = { support: catalog.supportOf(kind), protocol, kind };
+    const live = { allowed: [], context: undefined, servers: [] };
+    expect(whyUnavailable(fault, { ...place, live }, options)).toMatch(
+      /live servers|other clients|requires --lab/,
+    );
+    expect(whyUnavailable(fault, { ...place, live: undefined }, options)).toBeUndefined();
+  });
+
   describe(`${fault.name} on ${lab.system}`, () => {
     let stage: FaultStage;
     const open = async (): Promise<void> => {
@@ -56,24 +68,6 @@ export function describeServerFault(
       await expect(fault.begin({ ...stage.context, willDo })).rejects.toThrow('the disk is full');
       const { observer, lock } = stage.context;
       expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
-    });
-
-    test('is reported as unavailable on live servers without permission', () => {
-      const { kind } = stage.context.target;
-      const live = { allowed: [], context: undefined, servers: [] };
-      const why = whyUnavailable(
-        fault,
-        { support: stage.context.support, protocol, kind, live },
-        options,
-      );
-      expect(why).toMatch(/live servers|other clients|requires --lab/);
-      expect(
-        whyUnavailable(
-          fault,
-          { support: stage.context.support, protocol, kind, live: undefined },
-          options,
-        ),
-      ).toBeUndefined();
     });
 
     for (const [wrong, mutant] of Object.entries(mutants)) {

@@ -1,19 +1,18 @@
+/** Faults that cannot be applied, or that do not have their effect. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fencepost, type Ran } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
+import { scenarioFile } from '../../helpers/shipped-scenarios.ts';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 
-const shipped = fileURLToPath(
-  new URL('../../../scenarios/primary-lost-unreplicated.yaml', import.meta.url),
-);
+const shipped = scenarioFile('primary-lost-unreplicated');
 let folder: string;
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'fencepost-loss-'));
+  folder = mkdtempSync(join(tmpdir(), 'fencepost-inapplicable-'));
 });
 afterAll(() => {
   rmSync(folder, { recursive: true });
@@ -23,21 +22,7 @@ function run(...args: readonly string[]): Promise<Ran> {
   return fencepost(['run', ...args, '--out', folder], { XDG_STATE_HOME: join(folder, 'state') });
 }
 
-test('losing the primary loses an unreplicated grant and violates mutual exclusion as expected', async () => {
-  const ran = await run(shipped, '--lab');
-  expect(ran.code, ran.stdout).toBe(0);
-  for (const line of [
-    /A HOLD-REPLICATION .* bytes dropped/,
-    /A LOSE-PRIMARY .*ECONNREFUSED.*replica-1 is master.*replica-1 does not have the lock/,
-    /^ {2}mutual-exclusion service +violated, as expected$/m,
-    /mutual-exclusion:service is expected to be violated: the promoted replica never received the grant/,
-    /^every invariant as expected · every fault proven/m,
-  ]) {
-    expect(ran.stdout).toMatch(line);
-  }
-});
-
-test('is inconclusive if the promoted replica has the lock', async () => {
+test('lose-primary is not proven if the promoted replica has the lock', async () => {
   const file = join(folder, 'replicated.yaml');
   writeFileSync(file, readFileSync(shipped, 'utf8').replace(/^ {2}- hold-replication.*$/m, ''));
   const ran = await run(file, '--lab');
@@ -45,7 +30,7 @@ test('is inconclusive if the promoted replica has the lock', async () => {
   expect(ran.stdout).toMatch(/fault lose-primary \(A-lose-primary\) is not proven/);
 });
 
-describe('on user-managed servers', () => {
+describe('lose-primary on user-managed servers', () => {
   const server = useLab({ system: 'redis', members: 3 });
 
   test('is refused with a reason before any fault is injected', async () => {
@@ -55,4 +40,19 @@ describe('on user-managed servers', () => {
     const primary = server.lab.servers.find(({ name }) => name === 'redis')?.port ?? 0;
     expect(await queryRedis(primary, [['INFO', 'replication']])).toContain('connected_slaves:2');
   });
+});
+
+test('an unsupported fault is rejected with a reason before the run', async () => {
+  const file = scenarioFile('lease-revoked');
+  const text = readFileSync(file, 'utf8').replace('protocol: etcd-lease', 'protocol: fenced');
+  const other = join(folder, 'other.yaml');
+  writeFileSync(other, text);
+  const ran = await run(other, '--lab', '--matrix', 'redis');
+  expect(ran.stderr).toMatch(/line \d+, revoke-lease: only etcd has leases/);
+  expect(ran.code).toBe(2);
+  const refused = await run(file, '--target', 'etcd://127.0.0.1:1', '--dry-run');
+  expect(refused.stderr).toMatch(
+    /revoke-lease: this fault affects live servers: use a context marked/,
+  );
+  expect(refused.code).toBe(2);
 });

@@ -1,3 +1,0 @@
-import { describeLossMutants } from '../../contract/scenario-run/loss-mutants.ts';
-
-describeLossMutants('redis-cluster');

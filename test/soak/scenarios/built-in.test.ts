@@ -1,0 +1,150 @@
+/** Runs every built-in scenario. Each must pass, with its faults proven and its controls failing. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { runReportShape } from '../../../src/chaos/store/run-report-schema.ts';
+import { pythonWith } from '../../contract/locks/real-clients/python.ts';
+import { limitConcurrency } from '../../helpers/concurrent-suites.ts';
+import { fencepost } from '../../helpers/fencepost.ts';
+import { repetitions } from './repetitions.ts';
+
+const replicated = ['redis', 'redis-sentinel', 'redis-cluster'];
+
+/** The columns of the matrix for each scenario. The others run on the first that they support. */
+const columnsOf: Readonly<Record<string, readonly string[]>> = {
+  'paused-holder-resumes': [
+    ...replicated,
+    'redis-wait-fenced',
+    'redis-cluster/redis-wait-fenced',
+    'redlock',
+    'etcd',
+    'zookeeper',
+    'sql',
+    'none',
+  ],
+  'primary-lost-unreplicated': replicated,
+  'fence-lost-with-primary': replicated,
+  'fence-survives-primary': replicated,
+  'failover-clean': ['redis-sentinel', 'redis-cluster'],
+  'primary-crashes': ['redis-sentinel', 'redis-cluster'],
+  'leader-changed': ['etcd', 'zookeeper'],
+  'quorum-lost': ['etcd', 'zookeeper'],
+  'batch-half-done': ['redis', 'none'],
+  'check-then-delete': ['redis', 'sql'],
+  'requests-cut': ['etcd', 'sql'],
+  'request-lost': ['etcd'],
+  'pool-exhausted': ['etcd'],
+  'replies-cut': ['zookeeper'],
+  'reply-lost': ['zookeeper'],
+  'half-open': ['zookeeper'],
+};
+
+/** What the text report must show for `SCENARIO on COLUMN`. */
+const evidenceOf: Readonly<Record<string, readonly RegExp[]>> = {
+  'clock-set-back on redis': [/A CLOCK-JUMP by 1h way back +wall clock off by/],
+  'connections-killed on redis': [/A KILL-CONNECTIONS +1 connections .* before, 0 of them after/],
+  'half-open on zookeeper': [
+    /A HALF-OPEN +[1-9] of [1-9] connections are open only on the worker's side/,
+  ],
+  'key-evicted on redis': [/A EVICT +1 keys evicted, 0 expired/],
+  'leader-changed on etcd': [/A CHANGE-LEADER +the leader changed from etcd-\d to etcd-\d/],
+  'lease-revoked on etcd': [/A REVOKE-LEASE +lease [0-9a-f]+: TTL \d+ ms before, none after/],
+  'pool-exhausted on etcd': [
+    /A EXHAUST-POOL +the worker started [1-9]\d* requests .* sent 0 bytes/,
+  ],
+  'primary-crashes on redis-cluster': [/A CRASH-PRIMARY/],
+  'quorum-lost on zookeeper': [/A LOSE-QUORUM .*reports no leader for 1000ms/],
+  'record-removed on redis': [/A REMOVE-RECORD +DEL answered 1 with \d+ ms left/],
+  'redlock-clock-forward on redlock': [/A SERVER-CLOCK-JUMP .*server 3 +TIME advanced by/],
+  'renewals-late on redis': [/A DELAY by 4000ms way to-server +to-server: [1-9]\d* bytes delayed/],
+  'renewals-starve on redis': [/A STARVE +none for 200 ms, state [RS]/],
+  'replies-cut on zookeeper': [/A CUT .*to-worker: 0 bytes forwarded, [1-9]\d* dropped/],
+  'reply-lost on zookeeper': [/A acquires +outcome unknown[^]*A confirms +ok/],
+  'request-lost on etcd': [/A releases +outcome unknown/],
+  'requests-cut on etcd': [/A CUT .*to-server: 0 bytes forwarded, [1-9]\d* dropped/],
+  'restarted-empty on redis': [/A RESTART-EMPTY +run id is new/],
+  'retry-herd on redis': [
+    /A RETRY-HERD .*12 clients: [1-9]\d* attempts refused and [1-9]\d* granted/,
+  ],
+  'server-clock-forward on redis': [/A SERVER-CLOCK-JUMP .*TIME advanced by 6\d{4} ms/],
+  'session-expired on zookeeper': [/A EXPIRE-SESSION +session 0x[0-9a-f]+ is expired/],
+  'writes-paused on redis': [/A PAUSE-WRITES .*answered after 3\d{3} ms/],
+  'primary-lost-unreplicated on redis': [
+    /A HOLD-REPLICATION .* bytes dropped/,
+    /A LOSE-PRIMARY .*ECONNREFUSED.*replica-1 is master.*replica-1 does not have the lock/,
+    /^ {2}mutual-exclusion service +violated, as expected$/m,
+    /mutual-exclusion:service is expected to be violated: the promoted replica never received the grant/,
+  ],
+};
+
+/** The verdict of `last-update-kept` after a pause of over 5 s with a lease of 2 s. */
+const lastUpdate = { 'lost-update': 'violated', 'lost-update-refused': 'held' };
+
+const listed = await fencepost(['run', '--list', '-o', 'json']);
+const { scenarios } = z
+  .object({ scenarios: z.array(z.object({ name: z.string(), lab: z.array(z.string()) })) })
+  .parse(JSON.parse(listed.stdout));
+const cases = scenarios
+  .filter(({ name }) => !(name in lastUpdate))
+  .flatMap(({ name, lab }) =>
+    (columnsOf[name] ?? lab.slice(0, 1)).map((column) => ({
+      name,
+      column,
+      title: `${name} on ${column}`,
+    })),
+  );
+
+/** A `python3` with the client library that the bundled worker requires. */
+const python = pythonWith({ module: 'redis', debian: 'python3-redis', pypi: 'redis' });
+const folder = mkdtempSync(join(tmpdir(), 'fencepost-built-in-'));
+afterAll(() => {
+  rmSync(folder, { recursive: true });
+});
+
+async function expectPassed(name: string, ...args: readonly string[]) {
+  const out = mkdtempSync(join(folder, 'run-'));
+  const { code, stdout, stderr } = await fencepost(
+    ['run', name, '--lab', '--repeat', String(repetitions), '--out', out, ...args],
+    { XDG_STATE_HOME: out, PATH: [dirname(python), process.env.PATH].join(delimiter) },
+  );
+  expect(code, stdout + stderr).toBe(0);
+  const saved = readFileSync(join(out, 'latest', 'run.json'), 'utf8');
+  const { cells } = runReportShape.parse(JSON.parse(saved));
+  expect(cells.map(({ outcome }) => outcome)).toEqual(Array(repetitions).fill('passed'));
+  return { stdout, cells };
+}
+
+test('the tables of this file name only cases that run', () => {
+  expect(scenarios.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(columnsOf)));
+  expect(cases.map(({ title }) => title)).toEqual(expect.arrayContaining(Object.keys(evidenceOf)));
+});
+
+// A run has up to three executions at once, and repetitions keep all three busy.
+limitConcurrency(repetitions === 1 ? 2 : 1);
+
+describe('the built-in scenario', { concurrent: true }, () => {
+  for (const { name, column, title } of cases) {
+    test(`${title} passes`, async () => {
+      const { stdout } = await expectPassed(name, '--matrix', column);
+      // The report of a repeated run is a summary without the steps.
+      if (repetitions > 1) return;
+      for (const line of evidenceOf[title] ?? []) expect(stdout).toMatch(line);
+    });
+  }
+
+  for (const [name, verdict] of Object.entries(lastUpdate)) {
+    test(`${name} finds last-update-kept ${verdict} with each seed`, async () => {
+      const { cells } = await expectPassed(name, '--vary-seed', '--seed', `${name}-1`);
+      expect(new Set(cells.map(({ seed }) => seed)).size).toBe(repetitions);
+      for (const { main } of cells) {
+        const pause = main?.faults.find(({ fault }) => fault === 'pause');
+        expect((pause?.endedAtMs ?? 0) - (pause?.beganAtMs ?? 0)).toBeGreaterThan(5000);
+        expect(main?.invariants).toContainEqual(
+          expect.objectContaining({ invariant: 'last-update-kept', verdict }),
+        );
+      }
+    });
+  }
+});
