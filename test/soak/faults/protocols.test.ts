@@ -50,23 +50,6 @@ for (const system of ['redis-sentinel', 'redis-cluster'] as const) {
   });
 }
 
-describeConcurrently('Redlock', () => {
-  const lab = useLab({ system: 'redlock' });
-  const shared = {
-    lab,
-    leaseMs: 1000,
-    repeatedAcquire: 'same-grant',
-    silenceIsSeenAs: 'expired',
-    afterNoAnswer: 'clean-up',
-    endsWithinMs: 1050,
-  } as const;
-
-  describeProtocol({ ...shared, id: 'redlock-fenced', releaseIsSeenAs: 'released' });
-
-  // A plain DEL leaves no trace.
-  describeProtocol({ ...shared, id: 'redlock-plain', releaseIsSeenAs: 'removed-early' });
-});
-
 describeConcurrently('Redis with replicas', () => {
   const lab = useLab({ system: 'redis', members: 3 });
 
@@ -149,4 +132,22 @@ describeConcurrently('Redis with replicas', () => {
       expect(await observer.state(lock)).toEqual({ kind: 'absent' });
     });
   });
+});
+
+// Redlock gives each server a third of the request timeout, which other suites could use up.
+describe('Redlock', () => {
+  const lab = useLab({ system: 'redlock' });
+  const shared = {
+    lab,
+    leaseMs: 1000,
+    repeatedAcquire: 'same-grant',
+    silenceIsSeenAs: 'expired',
+    afterNoAnswer: 'clean-up',
+    endsWithinMs: 1050,
+  } as const;
+
+  describeProtocol({ ...shared, id: 'redlock-fenced', releaseIsSeenAs: 'released' });
+
+  // A plain DEL leaves no trace.
+  describeProtocol({ ...shared, id: 'redlock-plain', releaseIsSeenAs: 'removed-early' });
 });

@@ -1,5 +1,5 @@
 /** Contracts of the faults that affect one worker or its grant, on every topology. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { cut } from '../../../src/scenario-run/faults/cut.ts';
 import { removingRecord } from '../../../src/scenario-run/faults/remove-record.ts';
 import { revokingLease } from '../../../src/systems/etcd/faults/revoke-lease.ts';
@@ -78,7 +78,8 @@ describeConcurrently('Cluster', () => {
   describeKillConnections(lab, redisFenced);
 });
 
-describeConcurrently('Redlock', () => {
+// Redlock gives each server a third of the request timeout, which other suites could use up.
+describe('Redlock', () => {
   const lab = useLab({ system: 'redlock' });
 
   describeWorkerFaults(lab, redlockFenced, false);
