@@ -74,7 +74,7 @@ const evidenceOf: Readonly<Record<string, readonly RegExp[]>> = {
   'primary-lost-unreplicated on redis': [
     /A HOLD-REPLICATION .* bytes dropped/,
     /A LOSE-PRIMARY .*ECONNREFUSED.*replica-1 is master.*replica-1 does not have the lock/,
-    /^ {2}mutual-exclusion service +violated, as expected$/m,
+    /^ {2}mutual-exclusion service +violated, as expected/m,
     /mutual-exclusion:service is expected to be violated: the promoted replica never received the grant/,
   ],
 };
@@ -128,8 +128,6 @@ describe('the built-in scenario', { concurrent: true }, () => {
   for (const { name, column, title } of cases) {
     test(`${title} passes`, async () => {
       const { stdout } = await expectPassed(name, '--matrix', column);
-      // The report of a repeated run is a summary without the steps.
-      if (repetitions > 1) return;
       for (const line of evidenceOf[title] ?? []) expect(stdout).toMatch(line);
     });
   }
