@@ -346,7 +346,9 @@ function nextLines(
 }
 
 function dataLossLines(dataLoss: string | undefined): readonly string[] {
-  return dataLoss === undefined ? [] : [`the release requires an override of no-data-loss: ${dataLoss}`];
+  return dataLoss === undefined
+    ? []
+    : [`the release requires an override of no-data-loss: ${dataLoss}`];
 }
 
 const nameItsLayout =

@@ -40,8 +40,14 @@ beforeAll(async () => {
   const admin = await openPostgresService(urlWith(''));
   await admin.sql?.execute('CREATE DATABASE plain');
   await admin.sql?.execute('SELECT pg_reload_conf()');
-  await until('TLS is on', async () => (await admin.sql?.query('SHOW ssl'))?.[0]?.ssl === 'on');
   await admin.close();
+  // The server refuses connections without TLS as soon as it has read the new files.
+  await until('TLS is on', () =>
+    openPostgresService(urlWith('sslmode=require')).then(
+      (service) => service.close().then(() => true),
+      () => false,
+    ),
+  );
 });
 
 const query = 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()';

@@ -72,10 +72,11 @@ describe('PostgreSQL', () => {
     await idle.query('BEGIN; LOCK lock_keys');
     const { holes, hints } = await until('it has been idle for long', async () => {
       const { summary } = await operator.ls();
-      return summary.hints !== undefined && summary;
+      return summary.hints?.some((hint) => hint.includes('has been idle')) === true && summary;
     });
-    const naming = [expect.stringContaining(`blocker:${idle.id}`)];
-    expect({ holes, hints }).toEqual({ holes: naming, hints: naming });
+    const naming: unknown = expect.stringContaining(`blocker:${idle.id}`);
+    expect(holes).toEqual([naming]);
+    expect(hints).toContainEqual(naming);
   });
 });
 

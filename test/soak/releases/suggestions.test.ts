@@ -9,7 +9,11 @@ import {
   runLine,
   suggestedIn,
 } from '../../contract/inspect/release/suggested-commands.ts';
-import { readFixtures, resolveTime, resolveWord } from '../../contract/locks/conventions/fixture.ts';
+import {
+  readFixtures,
+  resolveTime,
+  resolveWord,
+} from '../../contract/locks/conventions/fixture.ts';
 import { rawEtcd, seedEtcd } from '../../contract/systems/etcd/etcd-seeder.ts';
 import { rawRedis } from '../../contract/systems/redis/redis-seeder.ts';
 import { connect, conventionsFile, type Session } from '../../contract/systems/sql/database.ts';

@@ -143,7 +143,11 @@ interface Cure extends Partial<SuggestedRelease> {
 }
 
 /** Falls back to `show` if the usual fix would be refused, or if the record may not be a lock. */
-async function cureOf({ lock, detail }: Subject, backend: Backend, signal: AbortSignal): Promise<Cure> {
+async function cureOf(
+  { lock, detail }: Subject,
+  backend: Backend,
+  signal: AbortSignal,
+): Promise<Cure> {
   const { action } = causeOf(lock);
   const leftovers = detail?.leftovers && { leftovers: detail.leftovers };
   const { release, clean, dataLoss } = await suggest(backend, { ...lock, ...leftovers }, signal);

@@ -184,7 +184,9 @@ async function nextCommands(
   { lock, sample }: Pick<ShownLock, 'lock' | 'sample'>,
   options: ShowOptions,
   signal: AbortSignal,
-): Promise<Pick<ShownLock, 'releaseCommand' | 'cleanCommand' | 'freesItself' | 'refusal' | 'dataLoss'>> {
+): Promise<
+  Pick<ShownLock, 'releaseCommand' | 'cleanCommand' | 'freesItself' | 'refusal' | 'dataLoss'>
+> {
   const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
   const command = releaseCommand(lock, options, ['--wait-expiry']);

@@ -99,7 +99,13 @@ describe('a parent that gets a new child before every attempt', () => {
     const state = { XDG_STATE_HOME: lab.lab.folder, FENCEPOST_TARGET: relay.url() };
     const shown = await fencepost(['show', path, '--observe', 'off', '-o', 'json'], state);
     const token = /"expect": ?"([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
-    const overridden = ['owner-connection', 'no-renewal', 'format-recognised', 'not-again', ...guards];
+    const overridden = [
+      'owner-connection',
+      'no-renewal',
+      'format-recognised',
+      'not-again',
+      ...guards,
+    ];
     return fencepost(
       [
         ...['release', path, '--execute', '--expect', token, '--confirm', path],
