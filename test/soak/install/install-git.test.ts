@@ -2,7 +2,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { useLab } from '../../helpers/servers.ts';
-import { checkout, createSandbox, documented, expectWorkingCommand } from '../../install/sandbox.ts';
+import {
+  checkout,
+  createSandbox,
+  documented,
+  expectWorkingCommand,
+} from '../../install/sandbox.ts';
 
 const redis = useLab({ system: 'redis' });
 

@@ -5,7 +5,11 @@
 import { describe, expect, test } from 'vitest';
 import { within } from '../../../src/domain/deferred.ts';
 import { useCommands } from '../../contract/locks/real-clients/commands.ts';
-import { startJvmForTest, type JavaThread, type Jvm } from '../../contract/locks/real-clients/jvm.ts';
+import {
+  startJvmForTest,
+  type JavaThread,
+  type Jvm,
+} from '../../contract/locks/real-clients/jvm.ts';
 import { drivers } from '../../contract/locks/release-contract/drivers.ts';
 import { recordsOf } from '../../contract/locks/release-contract/records.ts';
 import { subjects, type Subject } from '../../contract/locks/release-contract/subjects.ts';

@@ -144,7 +144,9 @@ describe.each(['postgres', 'mysql'])('%s', (system) => {
     const admin = await connect(lab.target);
     const sessions: Session[] = [];
     const closeSessions = () => Promise.all(sessions.splice(0).map((one) => one.close()));
-    onTestFinished(async () => void (await Promise.all([closeSessions(), admin.close()])));
+    onTestFinished(async () => {
+      await Promise.all([closeSessions(), admin.close()]);
+    });
     const seed = async () => {
       await closeSessions();
       const force = system === 'postgres' ? ' WITH (FORCE)' : '';
