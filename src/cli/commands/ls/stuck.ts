@@ -64,12 +64,14 @@ export class StuckListing {
       this.#triage.finish(backends, this.#io.signal),
     );
     const cures: string[] = [];
+    let allNeedRelease = true;
     const wanted = stuck.filter(({ lock }) => this.#options.state?.includes(lock.state) !== false);
     for (const [index, subject] of wanted.entries()) {
       if (totals.full()) break;
       const { lock, target } = subject;
       const { code, text, advice } = causeOf(lock);
       const cure = await this.#cure(subject);
+      allNeedRelease &&= needsOnlyRelease(subject, cure);
       const command = cure && this.#command(subject, cure);
       const diagnosis = { cause: code, text, advice: cure?.advice ?? advice, command };
       totals.count(lock);
@@ -78,7 +80,8 @@ export class StuckListing {
       if (index < maxPrintedCures) cures.push(...cureLines(lock, diagnosis));
       if (index === maxPrintedCures) cures.push('For the other diagnoses, use -o json.');
     }
-    totals.setStuck(summary, [...cures, ...(await this.#bulkCure(wanted))]);
+    const bulkCure = allNeedRelease && wanted.length > 1 ? this.#bulkCure() : [];
+    totals.setStuck(summary, [...cures, ...bulkCure]);
   }
 
   async #cure(subject: Subject): Promise<Cure | undefined> {
@@ -118,15 +121,10 @@ export class StuckListing {
     return targetFlag({ ...options, target: urls.slice(index, index + 1) });
   }
 
-  /** Offered only if every listed lock needs a release. A cycle needs just one. */
-  async #bulkCure(stuck: readonly Subject[]): Promise<readonly string[]> {
+  /** Offered only for the complete listing of one target. */
+  #bulkCure(): readonly string[] {
     const { save, state, limit } = this.#options;
-    if (this.#sources.length > 1 || stuck.length < 2 || (state ?? limit) !== undefined) return [];
-    for (const subject of stuck) {
-      const cure = await this.#cure(subject);
-      if (cure?.action !== 'release' || cure.endSession === true || subject.isInCycle === true)
-        return [];
-    }
+    if (this.#sources.length > 1 || (state ?? limit) !== undefined) return [];
     const words = [shellQuote(save ?? 'FILE'), ...this.#targetFlags(0, 'release'), '--execute'];
     return [
       `To release all of them${save === undefined ? ', add --save FILE, then run' : ''}:`,
@@ -166,6 +164,11 @@ function releaseCure(lock: LockSnapshot, release: SuggestedRelease, dataLoss?: G
   return release.ref.convention === undefined
     ? { action: 'release', ...release }
     : { action: 'show', ref: lock.ref };
+}
+
+/** A cycle needs the release of just one of its locks. */
+function needsOnlyRelease({ isInCycle }: Subject, cure: Cure | undefined): boolean {
+  return cure?.action === 'release' && cure.endSession !== true && isInCycle !== true;
 }
 
 function expectFlags(expect: string | undefined): readonly string[] {
