@@ -18,6 +18,7 @@ import {
 import {
   redissonCommand,
   redissonVersions,
+  selectedVersions,
   startJvm,
   startJvmForTest,
   type Jvm,
@@ -73,67 +74,73 @@ function useStage(version: string, lab: LabHandle): Stage {
   return stage;
 }
 
-describe.each(redissonVersions)('Redisson %s', (version) => {
-  describe('one server', () => {
-    const stage = useStage(version, useLab({ system: 'redis' }));
-    testKinds(stage, kinds);
-    testSeveralHolders(stage);
-    testFairQueue(stage);
-    testSemaphores(stage);
-  });
+describe.each(selectedVersions(redissonVersions))('Redisson %s', (version) => {
+  const single = useStage(version, useLab({ system: 'redis' }));
+  const topologies = [
+    { stage: single, selected: kinds },
+    ...(['redis-sentinel', 'redis-cluster'] as const).map((system) => ({
+      stage: useStage(version, usePatientLab(system)),
+      selected: [plainLock, fairLock],
+    })),
+  ];
 
-  describe.each(['redis-sentinel', 'redis-cluster'] as const)('%s', (system) => {
-    testKinds(useStage(version, usePatientLab(system)), [plainLock, fairLock]);
-  });
-});
+  for (const { stage, selected } of topologies)
+    test.each(selected)(
+      `${stage.lab.system}, $label: is reported, and a waiter proceeds after a release`,
+      async (kind) => {
+        const subject = subjectOf(kind, 'long');
+        await expectHeld(stage.commands, subject, await hold(stage.holder, subject, longLeaseMs));
+        await expectHandOver(stage.commands, subject, stage.waiter);
+      },
+    );
 
-function testKinds(stage: Stage, selected: readonly Kind[]): void {
-  const { commands } = stage;
-  /** Observes in this process, because the leases could end before so many `show` commands start. */
-  const expectVerdicts = async (names: readonly string[], verdict: object): Promise<void> => {
-    const observed = await Promise.all(names.map((name) => observe(stage.lab.target, name)));
-    expect(observed).toEqual(names.map(() => verdict));
-  };
-
-  test.each(selected)(
-    '$label: is reported, and a waiter proceeds after a release',
-    async (kind) => {
-      const subject = subjectOf(kind, 'long');
-      await expectHeld(commands, subject, await hold(stage.holder, subject, longLeaseMs));
-      await expectHandOver(commands, subject, stage.waiter);
-    },
-  );
-
+  // These wait for leases, so the topologies run at the same time.
   test('holders are alive while the watchdog renews, and are found once they are killed', async () => {
-    const doomed = await startJvmForTest(stage.command);
-    const subjects = selected.map((kind) => subjectOf(kind, 'watched'));
-    const names = subjects.map(({ name }) => name);
-    const watch = commands.watch('watched:*');
-    for (const subject of subjects) await hold(doomed, subject);
-    await expectVerdicts(names, alive);
-    for (const name of names) await watch.sees(name, { kind: 'renewed' }, 3);
-    expect(await commands.ls('watched:*', '--stuck')).toEqual([]);
-    for (const name of names)
-      expect(watch.changes(name)).not.toContainEqual(
-        expect.objectContaining({ kind: 'renewal-missed' }),
-      );
-
-    await doomed.kill();
-    await expectVerdicts(names, overdue);
-    for (const name of names) {
-      await watch.sees(name, { kind: 'renewal-missed' });
-      await watch.sees(name, { kind: 'freed', ended: 'lease-may-have-ended' });
-    }
+    await Promise.all(topologies.map(({ stage, selected }) => expectWatchdog(stage, selected)));
   });
 
   test('a live holder with an explicit lease is not called dead', async () => {
-    const subjects = selected.map((kind) => subjectOf(kind, 'fixed'));
-    for (const subject of subjects) await hold(stage.holder, subject, 30_000);
-    await expectVerdicts(
-      subjects.map(({ name }) => name),
-      overdue,
+    await Promise.all(
+      topologies.map(async ({ stage, selected }) => {
+        const subjects = selected.map((kind) => subjectOf(kind, 'fixed'));
+        for (const subject of subjects) await hold(stage.holder, subject, 30_000);
+        await expectVerdicts(stage, subjects, overdue);
+      }),
     );
   });
+
+  testSeveralHolders(single);
+  testFairQueue(single);
+  testSemaphores(single);
+});
+
+/** Observes in this process, because the leases could end before so many `show` commands start. */
+async function expectVerdicts({ lab }: Stage, subjects: readonly Subject[], verdict: object) {
+  const observed = await Promise.all(subjects.map(({ name }) => observe(lab.target, name)));
+  expect(observed, lab.system).toEqual(subjects.map(() => verdict));
+}
+
+async function expectWatchdog(stage: Stage, selected: readonly Kind[]): Promise<void> {
+  const { commands } = stage;
+  const doomed = await startJvmForTest(stage.command);
+  const subjects = selected.map((kind) => subjectOf(kind, 'watched'));
+  const names = subjects.map(({ name }) => name);
+  const watch = commands.watch('watched:*');
+  for (const subject of subjects) await hold(doomed, subject);
+  await expectVerdicts(stage, subjects, alive);
+  for (const name of names) await watch.sees(name, { kind: 'renewed' }, 3);
+  expect(await commands.ls('watched:*', '--stuck')).toEqual([]);
+  for (const name of names)
+    expect(watch.changes(name)).not.toContainEqual(
+      expect.objectContaining({ kind: 'renewal-missed' }),
+    );
+
+  await doomed.kill();
+  await expectVerdicts(stage, subjects, overdue);
+  for (const name of names) {
+    await watch.sees(name, { kind: 'renewal-missed' });
+    await watch.sees(name, { kind: 'freed', ended: 'lease-may-have-ended' });
+  }
 }
 
 function testSeveralHolders(stage: Stage): void {

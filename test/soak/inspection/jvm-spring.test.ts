@@ -12,6 +12,7 @@ import {
   type Subject,
 } from '../../contract/locks/real-clients/jvm-steps.ts';
 import {
+  selectedVersions,
   springCommand,
   springVersions,
   startJvm,
@@ -77,64 +78,67 @@ const storedKeys = {
   renewed: '758f0e9e-a526-3f2c-a587-384176f5bbf3',
 };
 
-describe.each(springVersions)('Spring Integration $integration, ShedLock $shedlock', (version) => {
-  describe('redis', () => {
-    const stage = useStage(version, 'redis');
-    const { commands } = stage;
-    testHandOver(stage, [
-      shedLockOnRedis('nightly'),
-      registryOnRedis('spin', 'locks:spin'),
-      registryOnRedis('pub-sub', 'locks:pub-sub'),
-      registryOnRedis('pub-sub', 'shop:locks:nested'),
-    ]);
-    testLiveness(stage, [shedLockOnRedis('kept'), registryOnRedis('spin', 'locks:renewed')]);
-
-    test('a registry without a lock name is listed on request, and its waiter is notified', async () => {
-      await stage.holder.acquire('pub-sub', 'orders:1', longLeaseMs);
-      const next = stage.waiter.acquire('pub-sub', 'orders:1', longLeaseMs);
-      expect(await commands.ls('orders:*')).toEqual([]);
-      const flags = ['--pattern', 'orders:*', '--convention', 'spring-integration'];
-      expect(await commands.ls(...flags)).toMatchObject([{ name: 'orders:1' }]);
-      expect(await commands.forceRelease('orders:1', ...flags)).toMatchObject({ code: 0 });
-      await next;
-    });
-
-    test('history has the time at which ShedLock acquired the lock', async () => {
-      const subject = shedLockOnRedis('timed');
-      await hold(stage.holder, subject, longLeaseMs);
-      const { holders } = await commands.peek(subject.name);
-      const [, time = ''] = /ADDED:(.*?)@/.exec(JSON.stringify(holders)) ?? [];
-      expect(await commands.history(subject.name)).toMatchObject([
-        { grantedAt: { value: new Date(time).toISOString() } },
+describe.each(selectedVersions(springVersions))(
+  'Spring Integration $integration, ShedLock $shedlock',
+  (version) => {
+    describe('redis', () => {
+      const stage = useStage(version, 'redis');
+      const { commands } = stage;
+      testHandOver(stage, [
+        shedLockOnRedis('nightly'),
+        registryOnRedis('spin', 'locks:spin'),
+        registryOnRedis('pub-sub', 'locks:pub-sub'),
+        registryOnRedis('pub-sub', 'shop:locks:nested'),
       ]);
-    });
-  });
+      testLiveness(stage, [shedLockOnRedis('kept'), registryOnRedis('spin', 'locks:renewed')]);
 
-  describe.each(['postgres', 'mysql'])('%s', (system) => {
-    const stage = useStage(version, system);
-    const isCurrent = version === springVersions[0];
-    const registryRow = (key: keyof typeof storedKeys): Subject => ({
-      kind: 'jdbc',
-      key,
-      name: `DEFAULT/${storedKeys[key]}`,
-      convention: isCurrent ? 'spring-integration' : 'spring-integration-6',
-      hidesWaiters: true,
-    });
-    testHandOver(stage, [
-      shedLockRow('shedlock', 'local-time'),
-      shedLockRow('shedlock-db-time', 'db-time'),
-      registryRow('orders'),
-    ]);
-    testLiveness(stage, [shedLockRow('shedlock-db-time', 'kept'), registryRow('renewed')]);
+      test('a registry without a lock name is listed on request, and its waiter is notified', async () => {
+        await stage.holder.acquire('pub-sub', 'orders:1', longLeaseMs);
+        const next = stage.waiter.acquire('pub-sub', 'orders:1', longLeaseMs);
+        expect(await commands.ls('orders:*')).toEqual([]);
+        const flags = ['--pattern', 'orders:*', '--convention', 'spring-integration'];
+        expect(await commands.ls(...flags)).toMatchObject([{ name: 'orders:1' }]);
+        expect(await commands.forceRelease('orders:1', ...flags)).toMatchObject({ code: 0 });
+        await next;
+      });
 
-    test.each(['orders', 'DEFAULT/orders'])('show %s gives the stored name', async (name) => {
-      expect(await stage.commands.run('show', name)).toMatchObject({
-        code: 6,
-        stderr: expect.stringContaining(registryRow('orders').name) as string,
+      test('history has the time at which ShedLock acquired the lock', async () => {
+        const subject = shedLockOnRedis('timed');
+        await hold(stage.holder, subject, longLeaseMs);
+        const { holders } = await commands.peek(subject.name);
+        const [, time = ''] = /ADDED:(.*?)@/.exec(JSON.stringify(holders)) ?? [];
+        expect(await commands.history(subject.name)).toMatchObject([
+          { grantedAt: { value: new Date(time).toISOString() } },
+        ]);
       });
     });
-  });
-});
+
+    describe.each(['postgres', 'mysql'])('%s', (system) => {
+      const stage = useStage(version, system);
+      const isCurrent = version === springVersions[0];
+      const registryRow = (key: keyof typeof storedKeys): Subject => ({
+        kind: 'jdbc',
+        key,
+        name: `DEFAULT/${storedKeys[key]}`,
+        convention: isCurrent ? 'spring-integration' : 'spring-integration-6',
+        hidesWaiters: true,
+      });
+      testHandOver(stage, [
+        shedLockRow('shedlock', 'local-time'),
+        shedLockRow('shedlock-db-time', 'db-time'),
+        registryRow('orders'),
+      ]);
+      testLiveness(stage, [shedLockRow('shedlock-db-time', 'kept'), registryRow('renewed')]);
+
+      test.each(['orders', 'DEFAULT/orders'])('show %s gives the stored name', async (name) => {
+        expect(await stage.commands.run('show', name)).toMatchObject({
+          code: 6,
+          stderr: expect.stringContaining(registryRow('orders').name) as string,
+        });
+      });
+    });
+  },
+);
 
 function testHandOver(stage: Stage, subjects: readonly Subject[]): void {
   const { commands } = stage;
@@ -148,37 +152,40 @@ function testHandOver(stage: Stage, subjects: readonly Subject[]): void {
   );
 }
 
+/** The subjects wait for leases, so they run at the same time, once all their JVMs have started. */
 function testLiveness(stage: Stage, subjects: readonly Subject[]): void {
-  const { commands } = stage;
-  test.each(subjects)(
-    '$kind $key: is alive while it renews, and is found once it is killed',
-    async (subject) => {
-      const { name } = subject;
-      const doomed = await startJvmForTest(stage.command);
-      // The first acquisition loads classes, which can use up much of its lease.
-      await doomed.acquire(subject.kind, `${subject.key}-warm-up`, 1000);
-      await hold(doomed, subject);
-      const watch = commands.watch(name);
-      await expectAlive(
-        commands,
-        name,
-        '--observe',
-        subject.kind.startsWith('shedlock') ? '17s' : '4s',
-      );
-      const hasTtl = (await commands.peek(name)).lease.kind === 'ttl';
-      if (hasTtl) await watch.sees(name, { kind: 'renewed' }, 3);
+  test('a holder is alive while it renews, and is found once it is killed', async () => {
+    const holders = await Promise.all(
+      subjects.map(async (subject) => {
+        const doomed = await startJvmForTest(stage.command);
+        // The first acquisition loads classes, which can use up much of its lease.
+        await doomed.acquire(subject.kind, `${subject.key}-warm-up`, 1000);
+        return { subject, doomed };
+      }),
+    );
+    await Promise.all(
+      holders.map(({ subject, doomed }) => expectLiveness(stage.commands, subject, doomed)),
+    );
+  });
+}
 
-      await doomed.kill();
-      if (hasTtl) {
-        // On a busy machine, a registry's lease of 6 s can end before a renewal counts as missed.
-        if (subject.kind === 'shedlock') await watch.sees(name, { kind: 'renewal-missed' });
-        await watch.sees(name, { kind: 'freed', ended: 'lease-may-have-ended' });
-      } else {
-        // Without an expiry in a known time zone, only the absence of renewals can be reported.
-        expect(await commands.show(name, '--observe', '17s')).toMatchObject({
-          sample: { outcome: 'not-renewed' },
-        });
-      }
-    },
-  );
+async function expectLiveness(commands: Commands, subject: Subject, doomed: Jvm): Promise<void> {
+  const { name, kind } = subject;
+  await hold(doomed, subject);
+  const watch = commands.watch(name);
+  await expectAlive(commands, name, '--observe', kind.startsWith('shedlock') ? '17s' : '4s');
+  const hasTtl = (await commands.peek(name)).lease.kind === 'ttl';
+  if (hasTtl) await watch.sees(name, { kind: 'renewed' }, 3);
+
+  await doomed.kill();
+  if (hasTtl) {
+    // On a busy machine, a registry's lease of 6 s can end before a renewal counts as missed.
+    if (kind === 'shedlock') await watch.sees(name, { kind: 'renewal-missed' });
+    await watch.sees(name, { kind: 'freed', ended: 'lease-may-have-ended' });
+  } else {
+    // Without an expiry in a known time zone, only the absence of renewals can be reported.
+    expect(await commands.show(name, '--observe', '17s')).toMatchObject({
+      sample: { outcome: 'not-renewed' },
+    });
+  }
 }

@@ -59,6 +59,7 @@ test.each([
       env: { LOCK_URL: '${lock.url}', DB_URL: '${db.url}' },
     },
     lock: { system: 'redis' },
+    faults: ['pause'],
     dependencies: { db: { type: 'mysql', url } },
     setup: [{ sql: { on: 'db', query: setup } }],
     invariants: [

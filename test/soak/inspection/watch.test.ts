@@ -1,6 +1,7 @@
 /**
  * Runs the live screen on 500 locks with 100 handovers per second. CPU use must stay under 30% of
- * one core and memory must not grow. FENCEPOST_WATCH_MINUTES sets the duration.
+ * one core and memory must not grow. FENCEPOST_WATCH_MINUTES sets the duration for each system;
+ * the default finds only a fast leak.
  */
 import { readFile } from 'node:fs/promises';
 import { spawnSync } from 'node:child_process';
@@ -13,7 +14,7 @@ import { RawZooKeeper } from '../../contract/systems/zookeeper/zookeeper-seeder.
 import { useLab } from '../../helpers/servers.ts';
 import { onTerminal } from '../../helpers/terminal.ts';
 
-const minutes = Number(process.env.FENCEPOST_WATCH_MINUTES ?? '10');
+const minutes = Number(process.env.FENCEPOST_WATCH_MINUTES ?? '0.5');
 const lockCount = 500;
 const changesPerSecond = 100;
 

@@ -92,7 +92,7 @@ test.each(['/dev/full', '/dev/null/x/log'])(
   },
 );
 
-test('an release log on a full disk refuses the release and leaves no lock file', async () => {
+test('a release log on a full disk refuses the release and leaves no lock file', async () => {
   await stage.raw.set('lock:a', token);
   const log = join(folder, 'no-room', 'log.jsonl');
   const args = [

@@ -1,5 +1,5 @@
 /** Runs the shell steps of the templates in ci/ in a new repository. test/install covers the installation. */
-import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -48,27 +48,14 @@ async function expectJob(
   expect((steps.find(({ code }) => code !== 0) ?? steps[0])?.code, output).toBe(exitCode);
 }
 
-function emptyRepository() {
+function mailerRepository(variant: string) {
   const parent = scratchFolder();
   writeFileSync(join(parent, 'package.json'), '{ "type": "module" }');
-  mkdirSync(join(parent, 'repository'));
-  return join(parent, 'repository');
-}
-
-function mailerRepository(variant: string) {
-  const folder = emptyRepository();
+  const folder = join(parent, 'repository');
+  mkdirSync(folder);
   for (const file of ['mailer.js', 'clients.js']) copyFileSync(fixture(file), join(folder, file));
   const app = { command: ['node', 'mailer.js', variant] };
   writeFileSync(join(folder, 'fencepost.app.yaml'), stringify(mailer(variant, { app })));
-  return folder;
-}
-
-function exampleRepository(version: 'faulty' | 'fixed') {
-  const folder = emptyRepository();
-  const example = join(root, 'scenarios/apps/reminder-job');
-  symlinkSync(join(root, 'node_modules'), join(folder, '../node_modules'));
-  copyFileSync(join(example, `${version}.js`), join(folder, `${version}.js`));
-  copyFileSync(join(example, `${version}.yaml`), join(folder, 'fencepost.app.yaml'));
   return folder;
 }
 
@@ -100,18 +87,11 @@ test('the release waits for the gate, and runs only after a push to the main bra
   expect(gitlab.locks).toMatchObject({ stage: 'test' });
 });
 
-test.each([
-  ['faulty', 1, 'VIOLATED'],
-  ['fixed', 0, 'PASSED'],
-] as const)(
-  'on GitHub, the %s example alone exits %i',
-  async (version, exitCode, verdict) => {
-    const folder = exampleRepository(version);
-    await expectJob('github', folder, exitCode);
-    expect(read(folder, '../summary.md')).toContain(`# ${verdict}`);
-  },
-  300_000,
-);
+test('on GitHub, a faulty program alone exits 1', async () => {
+  const folder = mailerRepository('blind-release');
+  await expectJob('github', folder, 1);
+  expect(read(folder, '../summary.md')).toContain('# VIOLATED');
+});
 
 test.each([
   ['blind-release', 1],
@@ -126,6 +106,7 @@ test('the job runs the scenario that the checklist needs, and the test answers t
   const folder = mailerRepository('fixed');
   writeChecklist(folder, { owner: { scenarios: ['unlock-after-expiry'] } });
   await expectJob('github', folder, 0);
+  expect(read(folder, '../summary.md')).toContain('# PASSED');
   expect(read(folder, '../summary.md')).toContain('# Checklist of orders: passed');
 });
 

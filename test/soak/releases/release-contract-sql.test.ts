@@ -76,8 +76,9 @@ describe.each(sqlSystems)('%s', (system) => {
     program: Program,
     ending?: string,
   ) {
-    await server.query(`CREATE DATABASE library_${++count}`);
-    const url = server.url().replace(/\w+$/, `library_${count}`);
+    const database = `library_${++count}`;
+    await server.query(`CREATE DATABASE ${database}`);
+    const url = server.url().replace(/\w+$/, database);
     const admin = await connect(url);
     onTestFinished(admin.close);
     const readRow = async (): Promise<Row> => {
@@ -127,8 +128,11 @@ describe.each(sqlSystems)('%s', (system) => {
     let installed: Promise<Program> | undefined;
     async function compare(ending?: string) {
       const program = await (installed ??= library.install(scratch));
-      const own = await run(library, 'library', program, ending);
-      expect(await run(library, 'fencepost', program, ending)).toEqual(own);
+      const [own, ours] = await Promise.all([
+        run(library, 'library', program, ending),
+        run(library, 'fencepost', program, ending),
+      ]);
+      expect(ours).toEqual(own);
       return own;
     }
 

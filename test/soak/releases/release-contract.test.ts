@@ -5,11 +5,8 @@
 import { describe, expect, test } from 'vitest';
 import { within } from '../../../src/domain/deferred.ts';
 import { useCommands } from '../../contract/locks/real-clients/commands.ts';
-import {
-  startJvmForTest,
-  type JavaThread,
-  type Jvm,
-} from '../../contract/locks/real-clients/jvm.ts';
+import type { ClientCommand } from '../../contract/locks/real-clients/client-program.ts';
+import { startJvm, type JavaThread, type Jvm } from '../../contract/locks/real-clients/jvm.ts';
 import { drivers } from '../../contract/locks/release-contract/drivers.ts';
 import { recordsOf } from '../../contract/locks/release-contract/records.ts';
 import { subjects, type Subject } from '../../contract/locks/release-contract/subjects.ts';
@@ -67,7 +64,8 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('%s', (system) => {
     const selection = flags[0] === '--convention' ? flags : [];
     const { recognition } = await commands.peek(lock, ...selection);
     expect([recognition.convention, ...recognition.candidates]).toContain(convention);
-    const result = await commands.forceRelease(lock, ...flags);
+    // The other tests write to the same release log.
+    const result = await commands.forceRelease(lock, ...flags, '--override=not-many=a test run');
     expect(result).toMatchObject({ result: { outcome: 'released' } });
     if (keepsSession) expect(JSON.stringify(result)).toContain('is not notified');
   }
@@ -83,12 +81,21 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('%s', (system) => {
     return { passesCheck, removed, successorHolds: await succeeds(scene.successor.check()) };
   }
 
-  test.each(subjects[system])('$convention: $driver $kind', async (subject) => {
-    const command = await drivers[subject.driver](lab.lab);
-    const [holder, waiter] = await Promise.all([
-      startJvmForTest(command),
-      startJvmForTest(command),
-    ]);
+  const installed = new Map<Subject['driver'], Promise<ClientCommand>>();
+  function install(driver: Subject['driver']) {
+    const command = installed.get(driver) ?? Promise.resolve(drivers[driver](lab.lab));
+    installed.set(driver, command);
+    return command;
+  }
+
+  // Most of the time is spent waiting for leases.
+  test.concurrent.for(subjects[system])('$convention: $driver $kind', async (subject, context) => {
+    const start = async () => {
+      const client = await startJvm(await install(subject.driver));
+      context.onTestFinished(() => client.kill());
+      return client;
+    };
+    const [holder, waiter] = await Promise.all([start(), start()]);
     const proceeds = ({ acquired }: Scene, ms: number) =>
       within(
         acquired.then(() => true),
@@ -107,12 +114,12 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('%s', (system) => {
 
     const own = await setScene(subject, holder, waiter, leasesMs.short);
     if (subject.recovery !== undefined) {
-      const operator = await startJvmForTest(command);
+      const operator = await start();
       for (const word of own.words) await operator.acquire(subject.recovery, word, leasesMs.long);
     }
     expect(await proceeds(own, 3 * handOverMs), 'the library recovers').toBe(true);
     if (subject.sweep !== undefined) await waiter.acquire(subject.sweep, own.words[1]);
-    await expect.poll(() => records(own), { timeout: 10_000, interval: 250 }).toEqual(left);
+    await context.expect.poll(() => records(own), { timeout: 10_000, interval: 250 }).toEqual(left);
     const afterExpiry = await resume(holder, own);
     if (subject.keepsSession) expect(afterExpiry.passesCheck).toEqual([false, false]);
     const unaware = subject.keepsSession && { passesCheck: [true, true] };

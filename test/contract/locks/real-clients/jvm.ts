@@ -16,6 +16,11 @@ export const springVersions = [
 ] as const;
 export type SpringVersion = (typeof springVersions)[number];
 
+/** The versions for slow tests: the newest, or all with `FENCEPOST_ALL_VERSIONS=1`. */
+export function selectedVersions<T>(versions: readonly T[]): readonly T[] {
+  return process.env.FENCEPOST_ALL_VERSIONS === '1' ? versions : versions.slice(0, 1);
+}
+
 export interface JavaThread {
   /** Resolves with the owner when the thread has the lock. Without a lease, the library renews it. */
   acquire(kind: string, name: string, leaseMs?: number): Promise<string>;
