@@ -128,6 +128,7 @@ export async function startJvm({ file, args, env }: ClientCommand): Promise<Jvm>
   const thread = (): JavaThread => {
     const label = `thread-${++lastId}`;
     const send = async (command: string): Promise<string> => {
+      if (child.exitCode !== null) throw new Error(`${command}: the program exited: ${stderr}`);
       const id = String(++lastId);
       child.stdin.write(`${id} ${label} ${command}\n`);
       const [status, ...words] = await reply(id);
