@@ -183,7 +183,7 @@ const controls: Readonly<Record<string, Key | 'interrupt' | 'suspend'>> = {
 /** Parses a chunk of terminal input into keys. Unknown sequences are ignored. */
 export function keysOf(text: string): readonly (Key | 'interrupt' | 'suspend')[] {
   const keys: (Key | 'interrupt' | 'suspend')[] = [];
-  // eslint-disable-next-line no-control-regex -- escape sequences begin with a control character
+  // oxlint-disable-next-line no-control-regex -- escape sequences begin with a control character
   for (const [part, sequence] of text.matchAll(/\u001b(O.|\[[\d;]*[A-Za-z~])|\u001b|./gsu)) {
     if (sequence !== undefined)
       keys.push(...(sequences[sequence] === undefined ? [] : [sequences[sequence]]));

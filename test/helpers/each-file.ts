@@ -20,7 +20,7 @@ function cpuMs(): number {
 }
 
 const startMs = cpuMs();
-// eslint-disable-next-line no-empty-pattern -- Vitest requires a pattern for the fixtures.
+// oxlint-disable-next-line no-empty-pattern -- Vitest requires a pattern for the fixtures.
 afterAll(async ({}, file) => {
   await stopWarmPrograms();
   file.meta.cpuMs = cpuMs() - startMs;

@@ -157,6 +157,7 @@ class Counts {
   readonly #proxies: readonly WorkerProxy[];
   readonly #begun: readonly Readonly<Record<Direction, ReturnType<WorkerProxy['counters']>>>[];
   /** Counts from the start of the cut, including the replies to in-flight requests. */
+  // oxlint-disable-next-line no-unused-private-class-members -- the rule misses `this.#opened.#since`
   readonly #opened: Counts;
 
   constructor(proxies: readonly WorkerProxy[], opened?: Counts) {

@@ -264,7 +264,7 @@ export class ZooKeeperSession {
       path,
       'write',
       (_, done) => {
-        // eslint-disable-next-line no-restricted-syntax -- addOperation preserves version 0
+        // oxlint-disable-next-line no-restricted-properties -- addOperation preserves version 0
         const transaction = this.#raw.transaction();
         for (const one of operations)
           addOperation(transaction, { ...one, path: fullPath(this.#chroot, one.path) });

@@ -125,7 +125,7 @@ export function describeReading(world: World): void {
       const text = JSON.stringify(detail, (_, value: unknown) =>
         typeof value === 'bigint' ? String(value) : value,
       );
-      // eslint-disable-next-line no-control-regex -- control bytes are what must not be there
+      // oxlint-disable-next-line no-control-regex -- control bytes are what must not be there
       expect(text).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
       expect(holderNames(detail, world.facts)).toEqual([grant.owner]);
       await world.seeder.end(grant);

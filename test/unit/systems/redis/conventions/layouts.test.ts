@@ -301,7 +301,7 @@ test('no convention throws on arbitrary records or returns control characters', 
     convention.keysMatching?.(one.key);
     const release = convention.release(one, decoded, holder?.owner);
     const said = stringsIn([decoded, release]).join('');
-    // eslint-disable-next-line no-control-regex -- control bytes are what must not be there
+    // oxlint-disable-next-line no-control-regex -- control bytes are what must not be there
     expect(said).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
   };
   fc.assert(
