@@ -18,7 +18,7 @@ const maxSwitches = 2;
 
 /**
  * - `out of reach`: a pass, where the bug needs more switches
- * - `like a skip`: a pass, where no observer can tell the faulty job from a correct one
+ * - `like a skip`: a pass with a warning, where no observer can tell the faulty job from a correct one
  */
 export type Score =
   'right' | 'false violation' | 'false pass' | 'inconclusive' | 'out of reach' | 'like a skip';
@@ -70,10 +70,11 @@ export function useComparer(): Comparer {
       ...options,
     ]);
     if (code !== 0 && code !== 1 && code !== 3) throw new Error(`${file}: exit ${code}\n${stderr}`);
-    const score = scoreOf(truth, code);
+    const { problems, findings, tookMs, trials } = JSON.parse(stdout) as AppReport;
+    const hasWarning = trials.some(({ warnings = [] }) => warnings.length > 0);
+    const score = scoreOf(truth, code, hasWarning);
     if (score === 'right') rmSync(folder, { recursive: true });
     else writeFileSync(join(folder, 'truth.json'), JSON.stringify(truth, undefined, 2));
-    const { problems, findings, tookMs } = JSON.parse(stdout) as AppReport;
     const reasons = new Set([
       ...problems.map((one) => one.code),
       ...findings.map((one) => one.invariant),
@@ -92,10 +93,10 @@ export function useComparer(): Comparer {
   return { truthOf, compare };
 }
 
-function scoreOf({ bug, looksLikeSkip }: Truth, exitCode: 0 | 1 | 3): Score {
+function scoreOf({ bug, looksLikeSkip }: Truth, exitCode: 0 | 1 | 3, hasWarning: boolean): Score {
   if (exitCode === 3) return 'inconclusive';
   if (exitCode === 1) return bug === undefined ? 'false violation' : 'right';
   if (bug === undefined) return 'right';
-  if (looksLikeSkip) return 'like a skip';
+  if (looksLikeSkip && hasWarning) return 'like a skip';
   return bug.switches > maxSwitches ? 'out of reach' : 'false pass';
 }

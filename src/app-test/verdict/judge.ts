@@ -133,7 +133,10 @@ function judgeRule(
   };
   const verdict = judgeSerial(rule, trial, reference);
   const checked = rule.name;
-  if (verdict.result === 'held') return { checked };
+  if (verdict.result === 'held') {
+    const warning = `a job exited 0 without doing its work, and ${rule.name} took that for a deliberate skip. If the job ignores a write that matched no row, its update was lost`;
+    return verdict.assumesSkip ? { checked, warning } : { checked };
+  }
   const { closest } = verdict;
   if (verdict.result === 'undecided') return { problem: undecidedProblem(rule, closest) };
   if (verdict.result === 'only-bodies') {

@@ -40,7 +40,11 @@ export interface OrderComparison extends TableComparison {
 }
 
 export type SerialVerdict =
-  | { readonly result: 'held' }
+  | {
+      readonly result: 'held';
+      /** It holds only without a job that exited 0, and that no lock had refused. */
+      readonly assumesSkip: boolean;
+    }
   | {
       readonly result: 'only-bodies' | 'undecided' | 'violated';
       readonly closest: OrderComparison;
@@ -57,7 +61,9 @@ export function judgeSerial(
   const strict = check.compareAll(true);
   const closest = closestOf(strict);
   if (closest === undefined) throw new Error('a test with a serial invariant has serial runs');
-  if (strict.some(settles)) return { result: 'held' };
+  const equal = strict.filter(settles);
+  if (equal.length > 0)
+    return { result: 'held', assumesSkip: equal.every(({ order }) => omitsJob(order, trial)) };
   const lenient = rule.bodies ? strict : check.compareAll(false);
   const sufficient = lenient.findIndex(settles);
   if (sufficient !== -1) return { result: 'only-bodies', closest: strict[sufficient] ?? closest };
@@ -83,6 +89,13 @@ function closestOf(all: readonly OrderComparison[]): OrderComparison | undefined
 
 function absentFrom(order: SerialOrder): readonly InstanceName[] {
   return (['A', 'B'] as const).filter((name) => !order.includes(name));
+}
+
+function omitsJob(order: SerialOrder, { result, hasFault }: SerialTrial): boolean {
+  return absentFrom(order).some((name) => {
+    const { outcome, refusedLock } = result.operations[name] ?? {};
+    return outcome?.kind === 'exit' && outcome.code === 0 && refusedLock === false && !hasFault;
+  });
 }
 
 function settles(one: OrderComparison): boolean {

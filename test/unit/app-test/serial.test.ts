@@ -36,6 +36,14 @@ describe('an operation is left out', () => {
     ]);
   });
 
+  it('with a warning if no lock refused that job', () => {
+    const job = { ...debit, exit: 0 };
+    const { judge } = tester(debits, job);
+    expect(judge(account(90), job, { exit: 0 }).warnings).toHaveLength(1);
+    expect(judge(account(90), job, { exit: 0, refusedLock: true }).warnings).toEqual([]);
+    expect(judge(account(80), job, job).warnings).toEqual([]);
+  });
+
   it('but not for a balance that it read back', () => {
     const { outcome } = tester(
       (count) => ({ ...debits(count, 0, 0), answers: [{ left: 90 }, { left: 80 }] }),
