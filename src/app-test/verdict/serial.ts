@@ -83,8 +83,10 @@ export function compareWithout(
   return closestOf(check.compare(name === 'A' ? 'B' : 'A', rule.bodies));
 }
 
+/** An order that lacks an operation which may have done its work explains least. */
 function closestOf(all: readonly OrderComparison[]): OrderComparison | undefined {
-  return all.toSorted((a, b) => distance(a) - distance(b))[0];
+  const isUnproven = ({ doubt }: OrderComparison): number => Number(doubt === 'unknown-effect');
+  return all.toSorted((a, b) => isUnproven(a) - isUnproven(b) || distance(a) - distance(b))[0];
 }
 
 function absentFrom(order: SerialOrder): readonly InstanceName[] {

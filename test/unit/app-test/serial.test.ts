@@ -123,6 +123,17 @@ describe('the advice to ignore a table', () => {
     ]);
   });
 
+  it('is not given for a lost update whose write has an unknown effect', () => {
+    const job = { exit: 0, writes: ['cart', 'stock'] };
+    const { judge } = tester((count) => ({ tables: shop(count, 0, 9 - count) }), job);
+    const [violation] = judge(shop(2, 0, 8), job, {
+      exit: 0,
+      writes: ['cart?', 'stock?'],
+    }).violations;
+    expect(violation?.differences?.map(({ table }) => table)).toEqual(['stock', 'stock']);
+    expect(violation?.ignore).toBeUndefined();
+  });
+
   it.each([
     ['a service', bought],
     ['a job', { exit: 0 }],
