@@ -132,6 +132,8 @@ function silenceGuard(detail: LockDetail, sample: RenewalSample): Guard {
   const minLeftMs = lease.kind === 'unknown' ? lease.minTtlMs : leftOf({ detail });
   if (minLeftMs === undefined || minLeftMs > maxAdvisedWindowMs)
     return { ...base, state: 'unknown', remedy: checkProcess, unverifiable: true };
+  if (minLeftMs <= 0 && lease.kind !== 'unknown')
+    return { ...base, state: 'unknown', remedy: 'the lease has just ended: run the command again' };
   const expires = lease.kind === 'unknown' ? 'may expire' : 'expires';
   return {
     ...base,

@@ -133,11 +133,11 @@ function clearNameConfidence(record: RedisRecord, isLockName: LockNameTest): Con
   return hasLockValue(record) && (isDeclared || isUsedAsLock(record)) ? 'medium' : 'low';
 }
 
-/** Documents and numbers are data, unless they carry an owner token or the key's own expiry. */
+/** Documents and numbers are data, unless they carry an owner token and a TTL, or the key's own expiry. */
 function hasLockValue(record: RedisRecord): boolean {
   const { value } = record;
   if (value === undefined) return false;
-  if (!looksLikeData(value) || hasTokenField(value)) return true;
+  if (!looksLikeData(value) || (hasTokenField(value) && record.ttlMs !== undefined)) return true;
   return expiresAt(record, Number(value)) || expiresAt(record, Number(value) * 1000);
 }
 

@@ -9,9 +9,13 @@ import type { SqlColumn } from './dialect.ts';
 export const lockLikePattern = 'lock|mutex|semaphore|lease|leader|claim|reserved|picked|worker';
 
 const claimColumn = /^(?:is_?)?(?:lock|leas|claim|reserved|picked|worker)/;
+/** In a table of data, `owner` and `valid_until` describe the data, and a release must not overwrite them. */
+const lockColumn = /lock|leas|claim|reserv|pick|worker|heartbeat|visible|taken|attempted/;
 const nameColumns = [/^(?:lock_?)?(?:name|key)$|^resource/, /^(?:lock_?)?id$/, /name$|key$/];
 
 const migrationWord = /migrat|schema|change_?log|upgrade|evolution/i;
+/** Finished jobs often keep the columns of their last claim. */
+const historyWord = /complete|finished|history|archive/i;
 const counterColumn = /version|revision|counter|^rvn$/;
 /** The other tables of known libraries hold no lock that can get stuck. */
 const libraryTable = /(?:^|\.)(?:river|oban|good_job|solid_queue|kysely)_/;
@@ -24,12 +28,13 @@ export function asUndescribed(
 ): UndescribedTable | undefined {
   const columns = [...types.keys()];
   const name = stringToText(table);
-  if (namesAccount(name) || belongsToLibrary(table, columns)) return undefined;
-  const roles = guessRoles([...columns.filter((one) => claimColumn.test(one)), ...columns]);
-  const claims = [...roles.values()].filter((one) => claimColumn.test(one));
+  if (namesAccount(name) || holdsNoLock(table, columns)) return undefined;
+  const guessed = guessRoles([...columns.filter((one) => claimColumn.test(one)), ...columns]);
+  const claims = [...guessed.values()].filter((one) => claimColumn.test(one));
   // Words such as "lease" count only if the columns agree.
-  const isLockTable = hasLockWord(name, roles.size > 1) || /semaphore/i.test(name);
+  const isLockTable = hasLockWord(name, guessed.size > 1) || /semaphore/i.test(name);
   if (!isLockTable && claims.length < 2) return undefined;
+  const roles = new Map([...guessed].filter(([, one]) => isLockTable || lockColumn.test(one)));
   const others = columns.filter((one) => ![...roles.values()].includes(one));
   const key = nameColumn(others, isLockTable ? undefined : types) ?? columns[0] ?? '';
   // The values of a status column are not known without reading rows.
@@ -48,12 +53,13 @@ export function asUndescribed(
     `table: ${quote(table)}`,
     `columns: { ${list.join(', ')} }`,
     ...(isLockTable ? cautiousKeys : []),
-    `never-release: ${JSON.stringify(uncheckedReason(ignored))}`,
+    `never-release: ${JSON.stringify(uncheckedReason(usable, ignored))}`,
   ];
   return { table: name, convention: stringToText(`{ ${entry.join(', ')} }`) };
 }
 
-function belongsToLibrary(table: string, columns: readonly string[]): boolean {
+function holdsNoLock(table: string, columns: readonly string[]): boolean {
+  if (historyWord.test(table.replace(/.*\./, ''))) return true;
   // Quartz only locks the rows of its table with SELECT FOR UPDATE, which shows as a blocker.
   return columns.includes('sched_name') || libraryTable.test(table);
 }
@@ -96,7 +102,15 @@ function marksFreeRows(
   return isOptional && !ignored.some((one) => counterColumn.test(one));
 }
 
-function uncheckedReason(ignored: readonly string[]): string {
+function uncheckedReason(
+  roles: readonly (readonly [role: string, column: string])[],
+  ignored: readonly string[],
+): string {
   const names = ignored.slice(0, 8).join(', ') + (ignored.length > 8 ? ', …' : '');
-  return `this description has not been checked${names === '' ? '' : `, and it ignores ${names}`}`;
+  const used = roles.map(([, column]) => column).join(', ');
+  return [
+    'this description has not been checked',
+    ...(used === '' ? [] : [`a release may overwrite ${used}`]),
+    ...(names === '' ? [] : [`it ignores ${names}`]),
+  ].join('; ');
 }

@@ -129,6 +129,11 @@ test.each([
   expect(lock.notes.map(({ code }) => code)).toEqual(notes);
 });
 
+test('a document with a token may be data if it has no TTL', async () => {
+  await raw.set('price_lock:order:991', JSON.stringify({ token: uuid, price: 1999 }));
+  expect((await inspect('price_lock:order:991')).recognition.confidence).toBe('low');
+});
+
 test('a number is a lock value only if it is the expiry time of its key', async () => {
   const endMs = Date.now() + 60_000;
   await raw.set('lock.a', endMs, 'PXAT', endMs);

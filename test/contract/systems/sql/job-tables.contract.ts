@@ -258,6 +258,19 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
       expect(await inspect(backend, name)).toMatchObject({ state: 'free' });
     });
 
+    test('leaves the owner and the expiry of the data alone, and skips finished jobs', async () => {
+      const columns = `id int NOT NULL, owner text, locked_by text, locked_at ${time}, valid_until ${time}, expires_at ${time}`;
+      await database.query(`CREATE TABLE coupons (${columns}); CREATE TABLE coupons_history (${columns});
+        INSERT INTO coupons VALUES (91, 'anna', 'w', ${ago(1)}, NULL, NULL)`);
+      const { backend } = await guessed('coupons');
+      await backend.release(await inspect(backend, '91'), how, forever);
+      expect((await database.query('SELECT * FROM coupons')).rows).toEqual([
+        [91, 'anna', null, null, null, null],
+      ]);
+      const { undescribedTables = [] } = (await listAll(backend)).tally;
+      expect(undescribedTables.map(({ table }) => table)).not.toContain('coupons_history');
+    });
+
     test('names the columns that it ignores, and a row that changes has a live holder', async () => {
       await database.query(`CREATE TABLE locks (name varchar(255) PRIMARY KEY, record_version_number bigint, data ${isMysql ? 'blob' : 'bytea'}, owner varchar(255));
         INSERT INTO locks VALUES ('report', 1, NULL, 'a')`);
