@@ -14,9 +14,10 @@ import { startDriver } from '../../public-software/drivers.ts';
 import { sqlLibraries, type SqlLibrary } from '../../public-software/sql-libraries.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'fencepost-contract-'));
+// It holds the installed libraries and their runtimes.
 afterAll(() => {
   rmSync(scratch, { recursive: true, force: true });
-});
+}, 600_000);
 
 const pastEveryLeaseS = 5 * 3600;
 /** Enough for a time in whole seconds to differ from the successor's. */

@@ -39,7 +39,8 @@ async function walk(raw: RawZooKeeper, path: string): Promise<string[]> {
 const readers: Readonly<Record<string, Reader>> = {
   async redis(target, word) {
     const raw = rawRedis(target);
-    const keys = await raw.keys(`*${word}*`);
+    // BullMQ's workers write this key on a timer, whoever holds a job.
+    const keys = (await raw.keys(`*${word}*`)).filter((key) => !key.endsWith(':stalled-check'));
     const records = await Promise.all(keys.map((key) => describeKey(raw, key)));
     await raw.quit();
     return records;
