@@ -1,5 +1,5 @@
 /** Recognizes what an instance is waiting for. */
-import { databaseLock } from '../record/trial.ts';
+import { databaseLock, heldConnection } from '../record/trial.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
@@ -30,8 +30,7 @@ export class Waiting {
       return { kind: 'polling', text: 'what seems to be a lock' };
     if (eager && this.#isPolling(name))
       return { kind: 'polling', text: 'a request that it keeps repeating' };
-    if (this.#waitsForConnection(name))
-      return { kind: 'silence', text: "the connection of A's held request" };
+    if (this.#waitsForConnection(name)) return { kind: 'silence', text: heldConnection };
     const { execution } = this.#scene;
     const silenceMs = execution.completion.silenceMs(this.#scene.instance(name));
     if (silenceMs === undefined || this.#scene.isFinished(name)) return undefined;

@@ -140,3 +140,6 @@ export interface TrialFacts {
 export interface TrialRecord extends TrialFacts {
   readonly violations: readonly RecordedViolation[];
 }
+
+/** What B waits for if both requests of one process use one connection. */
+export const heldConnection = "the connection of A's held request";

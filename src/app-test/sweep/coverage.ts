@@ -3,6 +3,7 @@ import { shortRequest } from '../../domain/run/short-request.ts';
 import { amount } from '../../domain/amount.ts';
 import { placeText, type TrialReport } from '../../domain/run/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
+import { heldConnection } from '../record/trial.ts';
 import { signatureOf } from '../traffic/trace.ts';
 import type { SweepOptions } from './sweep.ts';
 
@@ -15,6 +16,7 @@ export function coverageGaps(
   return [
     ...baseline.notCovered,
     ...untested(trials),
+    ...queuedRequests(trials),
     ...(isPartial ? [] : unreachedWrites(baseline, trials)),
   ];
 }
@@ -30,6 +32,14 @@ function untested(trials: readonly TrialReport[]): readonly string[] {
     ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(
       (note) => `${amount(pairs.filter((one) => one.note === note).length, 'pair')}: ${note}.`,
     ),
+  ];
+}
+
+function queuedRequests(trials: readonly TrialReport[]): readonly string[] {
+  const { length } = trials.filter(({ blocked }) => blocked === heldConnection);
+  if (length === 0) return [];
+  return [
+    `${amount(length, 'trial')} in one process: B used the connection on which A was held, so it could not overtake A.`,
   ];
 }
 

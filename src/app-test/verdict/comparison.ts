@@ -16,7 +16,7 @@ import { remainders, type Variation } from './variation.ts';
 
 /** A row that only one of the runs has. */
 export interface DifferentRow {
-  readonly table: TableName;
+  readonly table: TableName & Pick<TableChange, 'keys'>;
   readonly run: 'serial' | 'concurrent';
   readonly row: EncodedRow;
   /** The columns of its table that hold generated values. */

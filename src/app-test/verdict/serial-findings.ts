@@ -175,8 +175,9 @@ function shown(
     if (column === callerColumn) return order[Number(cell)] ?? '';
     if (secretColumn.test(column)) return '***';
     const tokens = wordsOf(cell).flat();
+    const isTelling = byReference === true || table.keys?.[column]?.drawn === false;
     const isPlain =
-      tokens.some((token) => token.startsWith('t')) || (byReference === true && isNumberCell(cell));
+      tokens.some((token) => token.startsWith('t')) || (isTelling && isNumberCell(cell));
     if (!generated.has(column) || isPlain) return safe(reveal(cell));
     // A random value may be a credential. Its digest shows where else it occurs.
     const label = byReference === true ? ` ${cell.slice(0, 4)}` : '';

@@ -84,7 +84,9 @@ it('finds the bug of a worker with --jobs, and repeats the evidence alone', asyn
 });
 
 it('sees that a second request waits on the connection of the first', async () => {
-  const { trials } = await expectExit(0, wallet('').spec, '--fault', 'overlap', '--max-pairs', '0');
+  const options = ['--fault', 'overlap', '--max-pairs', '0'];
+  const { trials, notCovered } = await expectExit(0, wallet('').spec, ...options);
+  expect(notCovered).toContainEqual(expect.stringContaining('could not overtake A'));
   const release = trials.find(
     ({ point, variant }) => point.lockEffect === 'release' && variant === 'same-process',
   );
