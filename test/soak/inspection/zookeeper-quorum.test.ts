@@ -1,10 +1,8 @@
-/** An ensemble of three: a member down, no quorum, and an isolated follower. */
-import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+/** An ensemble of three: a member down, and no quorum. */
+import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../src/locks/backend.ts';
 import { FencepostError } from '../../../src/domain/errors.ts';
 import { parseText } from '../../../src/domain/text.ts';
-import { waitUntilStopped } from '../../../src/platform/processes/pause-evidence.ts';
-import { queryZooKeeper } from '../../../src/systems/zookeeper/lab/plan.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
@@ -67,30 +65,4 @@ describe('without a quorum', () => {
     });
     expect(after.stdout).toMatch(/^\/locks\/a .* w1 /m);
   }, 120_000);
-});
-
-describe('on a follower that cannot reach the leader', () => {
-  test('reads fail with exit code 4 instead of reporting that a lock is absent', async () => {
-    const { servers } = lab.lab;
-    const follower = await until('a member is a follower', async () => {
-      const replies = await Promise.all(servers.map(({ port }) => queryZooKeeper(port, 'srvr')));
-      return servers[replies.findIndex((reply) => reply.includes('Mode: follower'))];
-    });
-    const reader = await openTarget(`zk://127.0.0.1:${follower.port}?admin=off`);
-    onTestFinished(() => reader.close());
-    const absent = { name: parseText('/locks/b') };
-    expect(await reader.inspect(absent, forever)).toBeUndefined();
-    const others = servers.filter((one) => one !== follower);
-    for (const { pid } of others) process.kill(pid, 'SIGSTOP');
-    try {
-      await waitUntilStopped(others);
-      const reads = await Promise.allSettled([
-        reader.inspect(absent, forever),
-        collect(reader.list({ ...everyLock, pattern: absent.name }, forever).locks),
-      ]);
-      expect(reads).toMatchObject(Array(2).fill({ status: 'rejected', reason: { exitCode: 4 } }));
-    } finally {
-      for (const { pid } of others) process.kill(pid, 'SIGCONT');
-    }
-  });
 });

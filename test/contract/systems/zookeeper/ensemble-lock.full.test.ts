@@ -1,14 +1,48 @@
-/** A lock in a three-member ensemble survives the loss of the member that its clients use. */
-import { expect, test } from 'vitest';
+/** An ensemble of three: an isolated follower, and the loss of the member that the clients use. */
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { attach } from '../../../../src/systems/zookeeper/client/attach.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
+import { parseText, stringToText } from '../../../../src/domain/text.ts';
 import { zooKeeperSequential } from '../../../../src/systems/zookeeper/protocols/sequential.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { take } from '../../chaos/protocol/protocol-stage.ts';
+import { waitUntilStopped } from '../../../../src/platform/processes/pause-evidence.ts';
+import { queryZooKeeper } from '../../../../src/systems/zookeeper/lab/plan.ts';
+import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
+import { openTarget } from './zookeeper-seeder.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const ensemble = useLab({ system: 'zookeeper', members: 3 });
+
+describe('on a follower that cannot reach the leader', () => {
+  test('reads fail with exit code 4 instead of reporting that a lock is absent', async () => {
+    const { servers } = ensemble.lab;
+    const follower = await until('a member is a follower', async () => {
+      const replies = await Promise.all(servers.map(({ port }) => queryZooKeeper(port, 'srvr')));
+      return servers[replies.findIndex((reply) => reply.includes('Mode: follower'))];
+    });
+    const reader = await openTarget(`zk://127.0.0.1:${follower.port}?admin=off`);
+    onTestFinished(() => reader.close());
+    const absent = { name: parseText('/locks/b') };
+    expect(await reader.inspect(absent, forever)).toBeUndefined();
+    const others = servers.filter((one) => one !== follower);
+    for (const { pid } of others) process.kill(pid, 'SIGSTOP');
+    try {
+      await waitUntilStopped(others);
+      const reads = await Promise.allSettled([
+        reader.inspect(absent, forever),
+        collect(reader.list({ ...everyLock, pattern: absent.name }, forever).locks),
+      ]);
+      expect(reads).toMatchObject(Array(2).fill({ status: 'rejected', reason: { exitCode: 4 } }));
+    } finally {
+      for (const { pid } of others) process.kill(pid, 'SIGCONT');
+    }
+    await until('every member serves again', async () => {
+      const replies = await Promise.all(servers.map(({ port }) => queryZooKeeper(port, 'srvr')));
+      return replies.every((reply) => reply.includes('Mode:'));
+    });
+  });
+});
 
 test('a lock and its queue survive the loss of the member that all clients use', async () => {
   const { lab } = ensemble;

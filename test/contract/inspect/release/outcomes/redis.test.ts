@@ -75,6 +75,15 @@ describe('options', () => {
     expect(await release(await open(lab.target), 'job:lock', options)).toBe('wrong-type');
   });
 
+  test('the plan for a record without the format of --convention shows none of its values', async () => {
+    await raw.hset('results', 'task-1', 'private-result', 'task-2', 'another-result');
+    const args = ['results', '--convention', 'redisson', '--target', lab.target];
+    const { code, stdout } = await fencepost(['release', ...args, '-o', 'json']);
+    expect(code).toBe(5);
+    expect(JSON.parse(stdout)).toMatchObject({ preview: { deletes: [] } });
+    expect(stdout).not.toContain('private-result');
+  });
+
   test('show includes --pattern in the suggested release command', async () => {
     await raw.set('cron:billing', 'worker-3');
     const args = ['cron:billing', '--pattern', 'cron:*', '--target', lab.target];
