@@ -164,10 +164,14 @@ export class InstanceGate {
     this.#closed.resolve(undefined);
   }
 
-  /** Whether the server answered the held request, or the client's retry on a new connection. */
+  /**
+   * Whether the server answered the held request, or the client's retry on a new connection. A blocking
+   * read may never get an answer, so it only has to be sent on an open connection.
+   */
   get delivered(): boolean {
     if (this.hold === undefined) return false;
-    const { exchange: held, suspends } = this.hold;
+    const { exchange: held, suspends, closedMs = Infinity } = this.hold;
+    if (held.request.blocking === true && (held.sentMs ?? Infinity) < closedMs) return true;
     const { exchanges } = this.trace;
     const reconnectedByMs =
       suspends === 'requests' && held.channel === lockChannel ? (held.sentMs ?? 0) : 0;

@@ -3,7 +3,7 @@ import { InstanceGate } from '../../../src/app-test/instance/gate.ts';
 import { pointOf } from '../../../src/app-test/traffic/trace.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
 
-it('counts a lost request as delivered once the client has retried it', async () => {
+function openGate() {
   const store = {
     nameOf: String,
     find: () => Promise.resolve([]),
@@ -15,11 +15,15 @@ it('counts a lost request as delivered once the client has retried it', async ()
     { records: [], includes: () => true, isLock: () => true },
     false,
   );
-  const gate = new InstanceGate('A', tracker, {
+  return new InstanceGate('A', tracker, {
     exceedsBound: () => false,
     mayRenew: () => false,
     onError: () => expect.unreachable(),
   });
+}
+
+it('counts a lost request as delivered once the client has retried it', async () => {
+  const gate = openGate();
   const send = async (text: string, answered: boolean) => {
     const complete = await gate.forChannel('db').admit({ text, effect: 'write' });
     await complete?.(answered ? { text: 'ok', status: 'accepted' } : undefined);
@@ -33,3 +37,23 @@ it('counts a lost request as delivered once the client has retried it', async ()
   await send('UPDATE', true);
   expect(gate.delivered).toBe(true);
 });
+
+it.each([
+  [undefined, true],
+  [0, false],
+])(
+  'decides on an unanswered blocking read by its connection (closed at %s)',
+  async (closedMs, delivered) => {
+    const gate = openGate();
+    await gate.forChannel('cache').admit({ text: 'BLPOP jobs', effect: 'write', blocking: true });
+    const [exchange = expect.unreachable()] = gate.trace.exchanges;
+    gate.hold = {
+      exchange,
+      point: pointOf(exchange),
+      at: 'request',
+      fromMs: 0,
+      ...(closedMs === 0 && { closedMs }),
+    };
+    expect(gate.delivered).toBe(delivered);
+  },
+);
