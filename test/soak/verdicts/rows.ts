@@ -1,0 +1,34 @@
+/** Runs the programs whose right verdicts are known. WRITE_FIXTURES=1 saves the records of their trials. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { expectExit, startTest } from '../../e2e/app/harness.ts';
+import { knownVerdicts, readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
+
+/** Registers a test for each row of one fixture folder, so that the folders can run side by side. */
+export function testRows(folder: 'verdicts' | 'reports'): void {
+  for (const row of knownVerdicts)
+    if (row.name.startsWith(`${folder}/`)) it(row.name, () => expectVerdict(row));
+}
+
+async function expectVerdict(row: (typeof knownVerdicts)[number]): Promise<void> {
+  const { name, file, options, exitCodes, invariant, cause } = row;
+  const { out, ended } = startTest(file, ...options, ...(cause ? [] : ['--fail-fast']));
+  const { code, stdout, stderr } = await ended;
+  const folder = join(out, 'latest');
+  expect(exitCodes, stdout + stderr).toContain(code);
+  const { findings } = JSON.parse(readFileSync(join(folder, 'run.json'), 'utf8')) as AppReport;
+  if (invariant)
+    expect(
+      findings.map((one) => one.invariant),
+      stdout,
+    ).toContain(invariant);
+  if (cause) {
+    const { trial = '' } = findings.find((one) => one.cause?.code === cause) ?? {};
+    expect(trial, stdout).not.toBe('');
+    const replay = await expectExit(1, file, '--only', trial);
+    expect(replay.findings.map((one) => one.cause?.code)).toContain(cause);
+  }
+  if (process.env.WRITE_FIXTURES === '1') saveRecords(name, readRecords(folder));
+}
