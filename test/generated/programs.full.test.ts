@@ -1,4 +1,4 @@
-/** A sample of test/soak/verdicts/generated-programs.test.ts, and the oracle on programs whose truth is well known. */
+/** A sample of test/soak/schedules/generated-programs.test.ts, and the oracle on programs whose truth is well known. */
 import { expect, it } from 'vitest';
 import { useComparer } from './compare.ts';
 import { generate } from './generate.ts';
