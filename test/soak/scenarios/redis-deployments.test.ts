@@ -6,9 +6,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LabServer } from '../../../src/lab/lab.ts';
-import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
 import { fencepost, type Ran } from '../../helpers/fencepost.ts';
 import { accounts, onCluster, onSentinel } from '../../helpers/documented-accounts.ts';
 import { useLab } from '../../helpers/servers.ts';
@@ -31,8 +30,9 @@ const deployments = [
   { system: 'redlock', members: 5, readOnly: 'lists' },
 ] as const;
 
+// One at a time: the workers of a run must finish their TLS handshakes within two seconds.
 for (const { system, members, readOnly } of deployments) {
-  describeConcurrently(`${system} over TLS, with a password and accounts`, () => {
+  describe(`${system} over TLS, with a password and accounts`, () => {
     const handle = useLab({ system, members, tls: true, options: { requirepass: 'lab' } });
     let folder: string;
 
