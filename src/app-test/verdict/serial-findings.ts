@@ -170,15 +170,15 @@ function shown(
   reveal: Reveal,
 ): RowDifference {
   const safe = (text: string): string => stringToText(text.slice(0, maxValueChars));
+  /** Times, and numbers that may be the difference: references, and keys that the program chose. */
+  const isTelling = (column: string, cell: string): boolean =>
+    wordsOf(cell).some((word) => word.some((token) => token.startsWith('t'))) ||
+    (isNumberCell(cell) && (byReference === true || table.keys?.[column]?.drawn === false));
   const valueOf = (column: string, cell: EncodedCell): EncodedCell => {
     if (cell === null) return null;
     if (column === callerColumn) return order[Number(cell)] ?? '';
     if (secretColumn.test(column)) return '***';
-    const tokens = wordsOf(cell).flat();
-    const isTelling = byReference === true || table.keys?.[column]?.drawn === false;
-    const isPlain =
-      tokens.some((token) => token.startsWith('t')) || (isTelling && isNumberCell(cell));
-    if (!generated.has(column) || isPlain) return safe(reveal(cell));
+    if (!generated.has(column) || isTelling(column, cell)) return safe(reveal(cell));
     // A random value may be a credential. Its digest shows where else it occurs.
     const label = byReference === true ? ` ${cell.slice(0, 4)}` : '';
     return isNumberCell(cell) || wordsOf(cell).length === 1
