@@ -14,8 +14,8 @@ const subfolders = {
   'app-test': [
     'detect',
     'sweep',
-    'reuse',
     'baseline',
+    'reuse',
     'engine',
     'explain',
     'strategies',

@@ -15,6 +15,8 @@ export interface DataAccess {
   readonly writes: readonly WrittenObject[];
   /** It may also write objects that it does not name, as a stored function does. */
   readonly opaque: boolean;
+  /** It may depend on objects that it does not name, as a script or a watched transaction does. */
+  readonly readsMore?: boolean;
 }
 
 /** A call of the database's own lock functions. */
@@ -32,6 +34,8 @@ export interface SqlRequestFacts {
    * - `other`: savepoints, settings, or a mixture
    */
   readonly control: 'begin' | 'end' | 'other' | undefined;
+  /** It only begins a transaction, or sets or releases a savepoint. No other client can notice that. */
+  readonly isPrivate?: boolean;
   readonly changesSchema: boolean;
   /** What it does to rows. */
   readonly verbs: readonly ('insert' | 'update' | 'delete')[];

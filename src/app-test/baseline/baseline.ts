@@ -1,4 +1,11 @@
 /** Runs the program without a fault, to find its lock and its points. */
+import { readChannelFacts } from './channel-facts.ts';
+import type { ChannelFacts } from '../traffic/footprints.ts';
+import type { KeptProcesses } from '../reuse/kept-processes.ts';
+import type { ColdBehavior, ColdRun } from '../reuse/kept-state.ts';
+import { findBackground, profileWith, triggeredRun, type Background } from './background.ts';
+import { recordOperation } from '../engine/operations.ts';
+import { workOf } from '../traffic/transactions.ts';
 import type { UsualBehavior } from '../engine/scene.ts';
 import { idempotencyKeyOf } from '../engine/data-state.ts';
 import type { LockModel } from '../engine/lock-model.ts';
@@ -20,7 +27,7 @@ import {
   requireRepeatable,
 } from './checks.ts';
 import { limitsOf } from './limits.ts';
-import { idleSignatures, pointsOf, replyPoints, workOf, type Points } from './points.ts';
+import { idleSignatures, pointsOf, replyPoints, warmPoints, type Points } from './points.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { Execution, ProgramModel } from '../engine/execution.ts';
 import type { FaultSelection } from './fault-selection.ts';
@@ -41,16 +48,16 @@ import { outsideDatabases } from '../environment/outside-databases.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { strategies } from '../strategies/registry.ts';
-import { startWatched, warmUp, type WarmUp } from './warm-up.ts';
-import { idleMs, maxSlowdownMs } from '../environment/timing.ts';
+import { startWatched, untilSettled, warmUp, type WarmUp } from './warm-up.ts';
+import { maxSlowdownMs } from '../environment/timing.ts';
 
 export interface Baseline
-  extends UsualBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
+  extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
   /** The requests of A's work, before B started. */
   readonly work: readonly Exchange[];
   readonly furtherRuns: FurtherRuns;
-  /** The requests of each run in which a new process of an instance began alone. */
-  readonly aloneRuns: Readonly<Record<InstanceName, readonly (readonly Exchange[])[]>>;
+  /** Set if equivalent `overlap` schedules can be recognized. */
+  readonly channels: ChannelFacts | undefined;
   /** It connected to a server without a proxy. */
   readonly hasDirectConnections: boolean;
   readonly notCovered: readonly string[];
@@ -59,6 +66,18 @@ export interface Baseline
 }
 
 type Model = LockModel & { readonly serialRuns: SerialRuns };
+
+interface FirstRuns {
+  readonly model: Model;
+  readonly sequence: Sequence;
+  readonly slow: readonly Exchange[];
+  readonly usual: Usual;
+  readonly settings: ReturnType<typeof serialSettings>;
+}
+
+type Usual = Pick<Baseline, 'idle' | 'periodic'> & {
+  readonly recurring: readonly string[] | undefined;
+};
 
 interface Sequence {
   /** The requests of the first instance, before the second started. */
@@ -69,20 +88,29 @@ interface Sequence {
   readonly violations: readonly Violation[];
 }
 
-/** @throws {Inconclusive} */
-export function findBaseline(context: TestContext, selection: FaultSelection): Promise<Baseline> {
-  return new BaselineRuns(context).run(selection);
+/**
+ * @param pool keeps the processes of a service for the later runs, and for the trials
+ * @throws {Inconclusive}
+ */
+export function findBaseline(
+  context: TestContext,
+  selection: FaultSelection,
+  pool?: KeptProcesses,
+): Promise<Baseline> {
+  return new BaselineRuns(context, pool).run(selection);
 }
 
 class BaselineRuns {
   readonly #context: TestContext;
+  readonly #pool: KeptProcesses | undefined;
   readonly #direct: Endpoint[] = [];
-  readonly #alone: Record<InstanceName, (readonly Exchange[])[]> = { A: [], B: [] };
+  readonly #coldRuns: Record<InstanceName, ColdRun[]> = { A: [], B: [] };
   readonly #further: FurtherRuns;
   #failure: AppProblem | undefined;
 
-  constructor(context: TestContext) {
+  constructor(context: TestContext, pool: KeptProcesses | undefined) {
     this.#context = context;
+    this.#pool = pool;
     this.#further = new FurtherRuns(context);
   }
 
@@ -93,27 +121,21 @@ class BaselineRuns {
     const both = b === undefined ? [a] : [a, b];
     const { faults, skippedFaults, problem } = missingLock(this.#context, selection, a, b ?? a);
     requireDependenciesUsed(file, a.instance, b?.instance);
-    const scope = joinScopes(both.map((one) => one.scope));
-    const untriggered = await this.#untriggered({ scope, profile: a.profile });
-    const consumesQueue = untriggered.some(
-      ({ repetition, request }) => repetition > 1 || request.blocking,
-    );
-    const lockNames = [...new Set(both.flatMap((one) => one.lockNames))];
-    const lock = {
-      scope,
-      lockNames,
-      profile: { ...a.profile, consumesQueue, ...(b && { b: b.profile }) },
-    };
-    const settings = serialSettings(file, lock, both);
-    const model = { ...lock, serialRuns: new SerialRuns(this.#context, settings) };
-    const sequence = await this.#inSequence(model, 'A');
+    const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b);
     const { first, instance, faultFree } = sequence;
-    const slow = await this.#slowRun(model, a.section);
-    const { idle, recurring, periodic } = this.#compareRuns(a, sequence, { slow, untriggered });
+    const { idle, recurring, periodic } = usual;
+    const { scope, lockNames } = model;
+    const cold = pointsOf([first, slow], idle, recurring);
+    this.#shareEvidence({ ...model, idle, background: cold.background });
     await this.#inOtherOrders(model, faults, { faultFree, periodic }, settings.symmetric);
+    await this.#pool?.prepare();
+    const { notCovered, ...points } = warmPoints(
+      cold,
+      this.#pool?.evidence.warmRuns.get('A'),
+      idle,
+    );
 
     const { reference } = model.serialRuns.basis;
-    const { notCovered, ...points } = pointsOf([first, slow], idle, recurring);
     if (faults.includes('pause')) await this.#checkPause(model, points);
     const needsLock = faults.some((fault) => strategies[fault].needsLock);
     return {
@@ -126,7 +148,8 @@ class BaselineRuns {
       recoveryMs: file.app.takeover ?? file.app.timeout,
       work: workOf(first),
       furtherRuns: this.#further,
-      aloneRuns: this.#alone,
+      coldRuns: this.#coldRuns,
+      channels: await readChannelFacts(this.#context, model.profile, this.#direct.length > 0),
       hasDirectConnections: this.#direct.length > 0,
       notCovered: [
         ...limitsOf(file, a, both, { direct: this.#direct, periodic }),
@@ -147,15 +170,50 @@ class BaselineRuns {
     };
   }
 
+  /** The runs with which those of a reused process are compared. @throws {Inconclusive} */
+  async #withNewProcesses(a: WarmUp, b: WarmUp | undefined): Promise<FirstRuns> {
+    const both = b === undefined ? [a] : [a, b];
+    const scope = joinScopes(both.map((one) => one.scope));
+    const background = await findBackground(this.#context, a, scope);
+    const lock = {
+      scope,
+      lockNames: [...new Set(both.flatMap((one) => one.lockNames))],
+      profile: { ...profileWith(background, a), ...(b && { b: profileWith(background, b, []) }) },
+    };
+    const settings = serialSettings(this.#context.file, lock, both);
+    const early = { ...lock, serialRuns: new SerialRuns(this.#context, settings) };
+    this.#shareEvidence({ ...early, idle: new Set(), background: new Map() });
+    const sequence = await this.#inSequence(early, 'A');
+    const profile = profileWith(background, a, [triggeredRun(sequence.instance)]);
+    const model = { ...early, profile: { ...lock.profile, ...profile } };
+    const slow = await this.#slowRun(model, a.section);
+    if (b?.result !== undefined) {
+      const operation = recordOperation('B', b.instance, model, model.serialRuns.encoder);
+      const result = { ...b.result, order: 'B', operations: { B: operation } } as const;
+      this.#coldRuns.B.push({ exchanges: b.instance.gate.trace.exchanges, result });
+    }
+    const usual = this.#compareRuns({ ...a, profile }, sequence, slow, background);
+    return { model, sequence, slow, usual, settings };
+  }
+
+  #shareEvidence(cold: Omit<ColdBehavior, 'coldRuns'>): void {
+    if (this.#pool !== undefined) this.#pool.evidence.cold = { ...cold, coldRuns: this.#coldRuns };
+  }
+
   /** Separates the work from what a service sends on its own. @throws {Inconclusive} */
   #compareRuns(
     { profile, section, scope }: WarmUp,
     { first, second, faultFree, violations }: Sequence,
-    { slow, untriggered }: Readonly<Record<'slow' | 'untriggered', readonly Exchange[]>>,
-  ): Pick<Baseline, 'idle' | 'periodic'> & { readonly recurring: readonly string[] | undefined } {
+    slow: readonly Exchange[],
+    { untriggered }: Background,
+  ): Usual {
     const loops = this.#facts().kind === 'looping';
     const foundNoWork = loops && profile.takesLock && !second.some((one) => one.lockEffect);
-    const idle = idleSignatures(foundNoWork ? second : untriggered, [...first, ...slow]);
+    const workless = foundNoWork ? second : profile.consumesQueue === true ? untriggered : [];
+    const idle = new Set([
+      ...idleSignatures(workless, [...first, ...slow]),
+      ...(profile.housekeeping?.keys() ?? []),
+    ]);
     // A timer may fire in the first run only, which is the slowest.
     const work = section.filter(
       ({ signature }) => !idle.has(signature) && !profile.renewals.includes(signature),
@@ -205,26 +263,29 @@ class BaselineRuns {
       under.some((one) => faults.includes(one)),
     );
     if (!symmetric && (compares || (file.app.b !== undefined && (overlaps || wantsReuse(file))))) {
+      await this.#pool?.prepare();
       const { violations } = await this.#inSequence(model, 'B', usual);
       // Otherwise an invariant that depends on the order would look like a race.
       if (overlaps) requireNone(violations, 'after B ran before A');
     }
-    if (compares) await this.#further.run(model, overlaps && this.#facts().canShareProcess);
+    if (compares)
+      await this.#further.run(model, overlaps && this.#facts().canShareProcess, this.#pool);
   }
 
-  #recordAlone(instance: Instance): void {
+  #recordAlone(instance: Instance, result: ColdRun['result']): void {
     const { file } = this.#context;
     const failure = (this.#failure ??= failsAlone(file, instance));
     // Trials can still violate another invariant, but `serial` would compare two failures.
     if (failure !== undefined && serialRules(file).length > 0)
       throw new Inconclusive(failure.code, failure.message, failure.hint);
+    if (instance.isReused) return;
     for (const name of file.app.b === undefined ? (['A', 'B'] as const) : [instance.name])
-      this.#alone[name].push([...instance.gate.trace.exchanges]);
+      this.#coldRuns[name].push({ exchanges: [...instance.gate.trace.exchanges], result });
   }
 
   /** A trial runs two instances, so the invariants must hold when two run without a fault. */
   #inSequence(model: Model, name: InstanceName, usual?: UsualRequests): Promise<Sequence> {
-    return this.#execute(model, name === 'A' ? 'sequence' : 'sequence-b', async (execution) => {
+    const work = async (execution: Execution): Promise<Sequence> => {
       const recorder = new SequenceRecorder(
         this.#context,
         execution,
@@ -232,9 +293,8 @@ class BaselineRuns {
         model.serialRuns.encoder,
       );
       const noteRun = await this.#further.watch();
-      await recorder.record('');
-      const instance = await this.#runAlone(execution, model, name);
-      await recorder.record(name);
+      if (this.#pool?.hasStarted !== true) await recorder.record('');
+      const instance = await this.#runAlone(execution, model, name, recorder);
       const first = [...instance.gate.trace.exchanges];
       const other = name === 'A' ? 'B' : 'A';
       if (execution.tracker.heldBy(name).length === 0) {
@@ -262,20 +322,9 @@ class BaselineRuns {
       await noteRun(recorder.runs);
       const second = faultFree.filter((one) => one.instance === other);
       return { first, second, instance, faultFree, violations };
-    });
-  }
-
-  /** What a service sends on its own. A trigger that does not wait may reach it through a queue. */
-  async #untriggered(model: Pick<Model, 'scope' | 'profile'>): Promise<readonly Exchange[]> {
-    const { triggerWaits, startupMs, takesLock } = model.profile;
-    if (this.#facts().kind !== 'triggered' || triggerWaits || !takesLock) return [];
-    return this.#execute(model, 'idle', async (execution) => {
-      const { gate, startedMs } = await execution.start('A', { untriggered: true });
-      await execution.waitFor(
-        () => performance.now() - Math.max(gate.trace.progressMs, startedMs + startupMs) > idleMs,
-      );
-      return gate.trace.exchanges;
-    });
+    };
+    const label = name === 'A' ? 'sequence' : 'sequence-b';
+    return executeBaseline(this.#context, model, label, work, this.#pool);
   }
 
   /** Delays the requests of the critical section, so that timers send more than in the other run. */
@@ -288,14 +337,9 @@ class BaselineRuns {
     // The other name shows whether the content of a request depends on ${instance}.
     const name = this.#context.file.app.b === undefined ? 'B' : 'A';
     return this.#execute(model, 'slow', async (execution) => {
-      const { gate } = await this.#runAlone(execution, model, name, delayOf);
-      const recorder = new SequenceRecorder(
-        this.#context,
-        execution,
-        model,
-        model.serialRuns.encoder,
-      );
-      await recorder.record(name);
+      const { encoder } = model.serialRuns;
+      const recorder = new SequenceRecorder(this.#context, execution, model, encoder);
+      const { gate } = await this.#runAlone(execution, model, name, recorder, delayOf);
       model.serialRuns.add(...recorder.runs);
       return gate.trace.exchanges;
     });
@@ -313,9 +357,17 @@ class BaselineRuns {
     execution: Execution,
     { profile }: Model,
     name: InstanceName,
+    recorder: SequenceRecorder,
     delayMs?: (exchange: Exchange) => number,
   ): Promise<Instance> {
-    const instance = await startWatched(execution, name, this.#direct, delayMs);
+    const instance = await startWatched(execution, name, this.#direct, {
+      delayMs,
+      untriggered: true,
+    });
+    const { housekeeping, triggerWaits } = profileFor(profile, name);
+    if (housekeeping?.size && triggerWaits && !instance.isReused)
+      await untilSettled(execution, instance, [...housekeeping.keys()]);
+    instance.allowTrigger();
     const { file, env, environment } = this.#context;
     // The warm-up may have missed a brief connection.
     const mayStray = outsideDatabases(file, env).length > 0;
@@ -324,7 +376,8 @@ class BaselineRuns {
       .finally(mayStray ? watchDirectConnections(instance, this.#direct) : null);
     await requireNoBypass(this.#direct, environment);
     requireNoStrayDatabase(this.#direct, this.#context);
-    this.#recordAlone(instance);
+    await recorder.record(name);
+    this.#recordAlone(instance, recorder.runs.at(-1));
     if (execution.tracker.grantsOf(name).length > 0) return instance;
     if (hasCrashed(instance)) throw crashed(instance);
     if (!profileFor(profile, name).takesLock) return instance;

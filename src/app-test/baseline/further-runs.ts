@@ -1,8 +1,9 @@
 /** Repeats the serial runs, to show which values are generated and what one process does with two triggers. */
+import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import type { TestContext } from '../environment/context.ts';
-import { Execution, type ProgramModel } from '../engine/execution.ts';
+import { Execution, type ProcessPool, type ProgramModel } from '../engine/execution.ts';
 import { isData, type LockModel } from '../engine/lock-model.ts';
 import type { ObservedRun, SerialRuns } from '../engine/serial-runs.ts';
 import type { AppFile } from '../file/read.ts';
@@ -24,16 +25,23 @@ import { slowStartMs } from '../environment/timing.ts';
 
 type Model = LockModel & { readonly serialRuns: SerialRuns };
 
+interface Place {
+  readonly context: TestContext;
+  /** Without it, the run has new processes. */
+  readonly pool?: KeptProcesses | undefined;
+}
+
 export async function executeBaseline<T>(
   context: TestContext,
   model: ProgramModel,
   name: string,
   work: (execution: Execution) => Promise<T>,
+  pool?: ProcessPool,
 ): Promise<T> {
   const { startupMs = 0 } = model.profile ?? {};
   const cost = startupMs > slowStartMs ? ` (each start takes ${formatDuration(startupMs)})` : '';
   context.onProgress(`baseline: ${name}${cost}`);
-  const execution = new Execution(context, model, `baselines/${name}`);
+  const execution = new Execution(context, model, `baselines/${name}`, pool);
   try {
     await execution.setUp();
     return await work(execution);
@@ -95,10 +103,11 @@ export class FurtherRuns {
   }
 
   /** @throws {Inconclusive} */
-  async run(model: Model, sharesProcess: boolean): Promise<void> {
-    for (const first of this.#paths.keys()) await this.#again(this.#context, model, first);
+  async run(model: Model, sharesProcess: boolean, pool: KeptProcesses | undefined): Promise<void> {
+    const place = { context: this.#context, pool };
+    for (const first of this.#paths.keys()) await this.#again(place, model, first);
     for (const first of sharesProcess ? this.#paths.keys() : []) {
-      const runs = await this.#sequence(this.#context, model, first, true);
+      const runs = await this.#sequence(place, model, first, true);
       model.serialRuns.add(...runs.map((run) => ({ ...run, oneProcess: run.order.length === 2 })));
     }
   }
@@ -109,13 +118,13 @@ export class FurtherRuns {
    */
   async repeat(context: TestContext, model: Model): Promise<boolean> {
     const known = model.serialRuns.basis.reference.variation.size;
-    await this.#again(context, model, 'A');
+    await this.#again({ context }, model, 'A');
     return model.serialRuns.basis.reference.variation.size > known;
   }
 
   /** If the program does something else with other IDs, no counter is advanced from then on. */
-  async #again(context: TestContext, model: Model, first: InstanceName): Promise<void> {
-    const runs = await this.#sequence(context, model, first, false).catch((error: unknown) => {
+  async #again(place: Place, model: Model, first: InstanceName): Promise<void> {
+    const runs = await this.#sequence(place, model, first, false).catch((error: unknown) => {
       if (error instanceof Inconclusive && this.#counters.size > 0) return [];
       throw error;
     });
@@ -128,11 +137,11 @@ export class FurtherRuns {
       return;
     }
     this.#counters.clear();
-    await this.#again(context, model, first);
+    await this.#again(place, model, first);
   }
 
-  #sequence(
-    context: TestContext,
+  async #sequence(
+    { context, pool }: Place,
     model: Model,
     first: InstanceName,
     oneProcess: boolean,
@@ -140,11 +149,11 @@ export class FurtherRuns {
     const { trigger, b } = context.file.app;
     const second = otherInstance(first);
     const name = `${oneProcess ? 'one-process' : 'again'}${first === 'B' ? '-b' : ''}`;
-    return executeBaseline(context, model, name, async (execution) => {
+    const work = async (execution: Execution): Promise<readonly ObservedRun[]> => {
       const recorder = new SequenceRecorder(context, execution, model, model.serialRuns.encoder);
       const counters = [...this.#counters.values()];
       await advanceCounters(context, counters);
-      if (!oneProcess) await recorder.record('');
+      if (!oneProcess && pool?.hasStarted !== true) await recorder.record('');
       const instance = await execution.start(first);
       await execution.finish();
       if (!oneProcess) await recorder.record(first);
@@ -154,8 +163,10 @@ export class FurtherRuns {
         else await execution.start(second);
         await execution.finish();
       }
-      await recorder.record(orderFrom(first), () => execution.stop());
+      await recorder.record(orderFrom(first), () => execution.stop(true));
       return recorder.runs.map((run) => ({ ...run, advanced: counters.length > 0 }));
-    });
+    };
+    await pool?.prepare();
+    return executeBaseline(context, model, name, work, pool);
   }
 }

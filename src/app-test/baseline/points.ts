@@ -1,14 +1,19 @@
 /** Derives the points of a test from its runs without a fault. */
+import { amount } from '../../domain/amount.ts';
+import { shortRequest } from '../../domain/run/short-request.ts';
 import { lockChannel, type PausePoint } from '../../domain/run/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange } from '../traffic/trace.ts';
-import { emptyTransactions, isTransactionControl } from '../traffic/transactions.ts';
-import { selectPoints } from '../strategies/points.ts';
+import { isTransactionControl, workOf } from '../traffic/transactions.ts';
+import { isSamePoint, selectPoints } from '../strategies/points.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
 
 export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'stable'> {
-  /** Session setup and idle requests under the lock. They are tested only if `--only` names them. */
-  readonly setupPoints: readonly PausePoint[];
+  /**
+   * Session setup, idle requests, and reads that only a new process sends. They are tested only if
+   * `--only` names them.
+   */
+  readonly otherPoints: readonly PausePoint[];
   /** Reads that follow a timer: their descriptions, by signature. */
   readonly background: ReadonlyMap<string, string>;
 }
@@ -30,11 +35,6 @@ export function idleSignatures(
   );
 }
 
-export function workOf(run: readonly Exchange[]): readonly Exchange[] {
-  const empty = emptyTransactions(run);
-  return run.filter((one) => one.ordinal > 0 && !empty.has(one));
-}
-
 /** @param recurring signatures whose number depends on the time */
 export function pointsOf(
   runs: readonly (readonly Exchange[])[],
@@ -52,7 +52,9 @@ export function pointsOf(
   const background = new Map([...underLock.background, ...anywhere.background]);
   return {
     points: underLock.points.filter((point) => work.has(signatureOf(point))),
-    setupPoints: underLock.points.filter((point) => !work.has(signatureOf(point))),
+    otherPoints: [...underLock.points, ...anywhere.points].filter(
+      (point) => !work.has(signatureOf(point)),
+    ),
     anyPoints: anywhere.points.filter(
       (point) =>
         workIds.has(point.id) &&
@@ -66,6 +68,36 @@ export function pointsOf(
     notCovered: [...new Map([...anywhere.skipped, ...underLock.skipped])].flatMap(
       ([signature, note]) => (work.has(signature) ? note : []),
     ),
+  };
+}
+
+/** @param warm the requests of a process that has run before. Its caches may save it reads. */
+export function warmPoints(
+  cold: ReturnType<typeof pointsOf>,
+  warm: readonly Exchange[] | undefined,
+  idle: ReadonlySet<string>,
+): ReturnType<typeof pointsOf> {
+  if (warm === undefined) return cold;
+  const own = pointsOf([warm], idle);
+  const sent = [...warm.map(pointOf), ...warm.map(anyPointOf)];
+  const isSaved = (point: PausePoint): boolean =>
+    !point.writes && !sent.some((one) => isSamePoint(one, point));
+  const saved = [...cold.points, ...cold.anyPoints].filter(isSaved);
+  const shortened = new Set(saved.map(signatureOf));
+  const merge = (key: 'points' | 'anyPoints'): readonly PausePoint[] => {
+    // Of a read that it repeats less often, the last occurrence is another one.
+    const last = own[key].filter(
+      (point) => shortened.has(signatureOf(point)) && !cold[key].some(({ id }) => id === point.id),
+    );
+    return [...cold[key].filter((point) => !saved.includes(point)), ...last];
+  };
+  const note = `${amount(shortened.size, 'read')} that a process skips once it has run before, such as ${saved[0]?.channel ?? ''} ${shortRequest(saved[0]?.request ?? '')}, had no trial. To test a process's first request, set "reuse: false" under "app".`;
+  return {
+    ...cold,
+    points: merge('points'),
+    anyPoints: merge('anyPoints'),
+    otherPoints: [...cold.otherPoints, ...saved],
+    notCovered: saved.length === 0 ? cold.notCovered : [...cold.notCovered, note],
   };
 }
 

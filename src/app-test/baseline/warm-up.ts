@@ -1,10 +1,14 @@
 /** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
+import type { ObservedRun } from '../engine/serial-runs.ts';
+import { wantsReuse } from '../instance/sharing.ts';
+import { housekeepingIn } from '../traffic/housekeeping.ts';
+import { drainMs, firstDrainMs } from '../environment/timing.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Endpoint } from '../../domain/target.ts';
 import { ConnectionSampler } from '../../platform/processes/connections.ts';
 import { hasCrashed, lockNotTaken, requireNone } from './checks.ts';
 import type { TestContext } from '../environment/context.ts';
-import { Execution, type ProgramModel } from '../engine/execution.ts';
+import { Execution, type InstanceOptions, type ProgramModel } from '../engine/execution.ts';
 import type { Inconclusive } from '../servers/inconclusive.ts';
 import {
   directConnections,
@@ -24,6 +28,12 @@ export interface WarmUp {
   readonly instance: Instance;
   readonly scope: LockScope;
   readonly profile: TimingProfile;
+  /** The requests of a service before its trigger. */
+  readonly startup: readonly Exchange[];
+  /** Its grants of the lock. */
+  readonly grants: readonly InstanceGrant[];
+  /** What it left in the servers, if its processes may be reused. */
+  readonly result: Pick<ObservedRun, 'state' | 'fromEpochMs' | 'toEpochMs'> | undefined;
   /** Empty if it took no lock that fencepost recognizes. */
   readonly lockNames: readonly string[];
   readonly otherLockNames: readonly string[];
@@ -64,7 +74,8 @@ export async function warmUp(
   try {
     await execution.setUp();
     requireNone(await checkInvariants(context, 'before'), 'before the program started');
-    const instance = await startWatched(execution, name, direct);
+    const instance = await startWatched(execution, name, direct, { untriggered: true });
+    const startup = await trigger(execution, instance);
     const { exchanges } = instance.gate.trace;
     const loops = file.app.mode === 'service' && file.app.trigger === undefined;
     const service = watchForService(context, instance);
@@ -91,6 +102,9 @@ export async function warmUp(
       instance,
       scope,
       profile: profileOf(instance, grants),
+      grants,
+      startup,
+      result: wantsReuse(file) ? await resultOf(execution) : undefined,
       lockNames: discovery.namesOf(grants),
       otherLockNames: otherNames,
       noLock,
@@ -101,19 +115,55 @@ export async function warmUp(
   }
 }
 
+/** @returns the requests that a service sent before its trigger */
+async function trigger(execution: Execution, instance: Instance): Promise<readonly Exchange[]> {
+  const { trace } = instance.gate;
+  if (instance.process.context.file.app.trigger === undefined) return [];
+  await untilSettled(execution, instance);
+  const startup = [...trace.exchanges];
+  // Until the housekeeping is known, no repetition of a request without effect prolongs the run.
+  instance.onAnswer = () => (trace.housekeeping = housekeepingIn(trace.exchanges));
+  instance.allowTrigger();
+  return startup;
+}
+
+/**
+ * Lets the loops that start with a service send their first requests before it is triggered.
+ * @param expected their signatures, if an earlier run has shown them
+ */
+export async function untilSettled(
+  execution: Execution,
+  instance: Instance,
+  expected?: readonly string[],
+): Promise<void> {
+  const { gate, program } = instance;
+  await execution.waitFor(() => instance.isReady || program.closed);
+  const readyMs = performance.now();
+  const hasSettled = (): boolean =>
+    expected?.every((signature) => gate.trace.repetitions([signature]) > 0) ??
+    performance.now() - Math.max(readyMs, gate.activeMs) > drainMs;
+  await execution.waitFor(hasSettled, firstDrainMs);
+}
+
+async function resultOf(execution: Execution): Promise<WarmUp['result']> {
+  const state = await execution.readData(false);
+  return { state, fromEpochMs: execution.fromEpochMs, toEpochMs: Date.now() };
+}
+
 /** Samples the direct connections of the instance at each new request. */
 export async function startWatched(
   execution: Execution,
   name: InstanceName,
   direct: Endpoint[],
-  delayMs: (exchange: Exchange) => number = () => 0,
+  { delayMs, untriggered = false }: InstanceOptions = {},
 ): Promise<Instance> {
   const sampler = new ConnectionSampler();
   const instance: Instance = await execution.start(name, {
+    untriggered,
     delayMs: (exchange) => {
       if (exchange.ordinal === 1 || exchange.occurrence === 1)
         direct.push(...directConnections(instance, sampler));
-      return delayMs(exchange);
+      return delayMs?.(exchange) ?? 0;
     },
   });
   return instance;

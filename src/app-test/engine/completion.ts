@@ -6,7 +6,7 @@ import type { LockTracker } from '../lock/tracker.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { hasCovered, type Routine } from '../instance/routine.ts';
-import type { Exchange, Trace } from '../traffic/trace.ts';
+import { takesTask, type Exchange, type Trace } from '../traffic/trace.ts';
 import {
   drainMs,
   firstDrainMs,
@@ -178,7 +178,9 @@ export class Completion {
       return (hasReleased && !this.#didNoWork(instance)) || triggered?.ok === false;
     }
     return (
-      profile.triggerWaits || gate.trace.repetitions(profile.releases) >= rounds * triggers.size
+      profile.triggerWaits ||
+      gate.trace.repetitions(profile.releases) >= rounds * triggers.size ||
+      (profile.blocksWhenIdle === true && awaitsNextTask(gate.trace, triggers.size))
     );
   }
 
@@ -224,6 +226,17 @@ export class Completion {
   #holds(name: InstanceName): boolean {
     return this.#grantsOf(name).some(({ toMs }) => toMs === undefined);
   }
+}
+
+/** Whether it has taken that many tasks, and then sent another blocking read. */
+function awaitsNextTask({ exchanges, housekeeping }: Trace, tasks: number): boolean {
+  const taken = exchanges.filter((one) => takesTask(one, housekeeping));
+  const latest = exchanges.findLast(({ request }) => request.blocking === true);
+  return (
+    taken.length >= tasks &&
+    latest?.idle === true &&
+    latest.arrivedMs > (taken.at(-1)?.arrivedMs ?? 0)
+  );
 }
 
 function routineWaitMs({ periodMs }: Routine): number {

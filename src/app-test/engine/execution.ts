@@ -41,7 +41,7 @@ export interface ProcessPool {
   reset(): Promise<void>;
   take(name: InstanceName): AppProcess | undefined;
   /** @returns whether it keeps the process of an instance that has finished */
-  offer(instance: Instance, tracker: LockTracker): boolean;
+  offer(instance: Instance, execution: Execution): Promise<boolean>;
 }
 
 export class Execution {
@@ -127,6 +127,8 @@ export class Execution {
     });
     this.completion.traces.push(gate.trace);
     gate.breakpoint = options.breakpoint;
+    const { housekeeping } = this.#profile === undefined ? {} : profileFor(this.#profile, name);
+    if (housekeeping !== undefined) gate.trace.housekeeping = housekeeping;
     if (options.standby === true) gate.suspend(this.#standbySuspends);
     const kept = this.#pool?.take(name);
     const process = kept ?? (await startProcess(this.#context, name, gate));
@@ -219,10 +221,10 @@ export class Execution {
   stop(haveFinished = false): Promise<readonly InstanceReport[]> {
     for (const instance of this.instances.slice(this.#stopped.length)) {
       const isRerun = this.instances.find(({ name }) => name === instance.name) !== instance;
-      const keep = haveFinished && this.#pool?.offer(instance, this.tracker) === true;
-      this.#stopped.push(
-        instance.stop(this.#folder, `${instance.name}${isRerun ? '-again' : ''}`, keep),
-      );
+      const stop = (keep: boolean): Promise<InstanceReport> =>
+        instance.stop(this.#folder, `${instance.name}${isRerun ? '-again' : ''}`, keep);
+      const offer = haveFinished ? this.#pool?.offer(instance, this) : undefined;
+      this.#stopped.push(offer?.catch(() => false).then(stop) ?? stop(false));
     }
     return Promise.all(this.#stopped);
   }

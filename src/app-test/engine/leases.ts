@@ -109,7 +109,8 @@ export function disturbanceOf(scene: Scene): string | undefined {
 function hasLapsed(scene: Scene, name: InstanceName): boolean {
   const work = scene
     .exchangesOf(name)
-    .filter((one) => one.ordinal > 0 && !scene.baseline.background.has(one.signature));
+    .filter((one) => one.ordinal > 0 && one.idle !== true)
+    .filter((one) => !scene.baseline.background.has(one.signature));
   return scene.execution.tracker
     .grantsToActor(name)
     .filter(({ releasedBy, taken }) => releasedBy === undefined && taken === undefined)

@@ -6,7 +6,7 @@ import { DeadlockWatch } from './deadlock.ts';
 import type { Scene } from './scene.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { Waiting } from './waiting.ts';
-import { lockPollMs, maxLeaseReserveMs } from '../environment/timing.ts';
+import { idleMs, lockPollMs, maxLeaseReserveMs } from '../environment/timing.ts';
 
 export interface Settled {
   readonly timedOut: boolean;
@@ -27,7 +27,7 @@ export class Settler {
 
   readonly #checks: Readonly<Record<Condition, Check>> = {
     ready: ({ instance }) => this.#isReady(instance) || this.#obstacle(instance, false),
-    point: ({ instance }) => this.#hasStopped(instance),
+    point: ({ instance }) => this.#hasStopped(instance) && !this.#mayTakeTask(instance),
     stuck: ({ instance }) => this.#hasStopped(instance) || this.#obstacle(instance, false),
     turn: async ({ instance }) =>
       this.#hasStopped(instance) ||
@@ -88,6 +88,13 @@ export class Settler {
 
   #hasStopped(name: InstanceName): boolean {
     return this.#scene.isHeld(name) || this.#scene.isFinished(name);
+  }
+
+  /** The blocking read of a held worker would receive the task that is meant for the other. */
+  #mayTakeTask(name: InstanceName): boolean {
+    const { gate } = this.#scene.instance(name);
+    const limitMs = Math.min(idleMs, (this.#scene.baseline.profile.leaseMs ?? Infinity) / 3);
+    return gate.awaitsTimeout && performance.now() - (gate.hold?.fromMs ?? 0) < limitMs;
   }
 
   async #obstacle(name: InstanceName, eager: boolean): Promise<BlockedBy | false> {

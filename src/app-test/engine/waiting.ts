@@ -137,12 +137,16 @@ export class Waiting {
   #isPolling(name: InstanceName): boolean {
     const { requests } = profileFor(this.#scene.baseline.profile, name);
     const latest = this.#work(name).slice(0, attemptsOfWaiter - 1);
+    // The ordinals of a second trigger to one process include the requests of the first.
+    const own = this.#scene.exchangesOf(name).filter(({ ordinal }) => ordinal > 0);
+    const counted = latest.map(({ signature, ordinal }) => ({
+      usual: Math.max(1, requests.get(signature) ?? 0),
+      count: own.filter((one) => one.signature === signature && one.ordinal <= ordinal).length,
+    }));
     return (
-      latest.length > 0 &&
-      latest.every(
-        ({ signature, ordinal }) => ordinal > Math.max(1, requests.get(signature) ?? 0),
-      ) &&
-      latest.some(({ ordinal }) => ordinal >= attemptsOfWaiter)
+      counted.length > 0 &&
+      counted.every(({ count, usual }) => count > usual) &&
+      counted.some(({ count }) => count >= attemptsOfWaiter)
     );
   }
 
@@ -152,7 +156,7 @@ export class Waiting {
     return this.#scene
       .exchangesOf(name)
       .slice(-200)
-      .filter((one) => one.ordinal > 0 && one.sentMs !== undefined)
+      .filter((one) => one.ordinal > 0 && one.sentMs !== undefined && one.idle !== true)
       .filter((one) => one.lockEffect !== 'renew' && !background.has(one.signature))
       .reverse();
   }

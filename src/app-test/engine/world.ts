@@ -33,6 +33,8 @@ export class World {
   blocked: string | undefined;
   /** When B had acquired a contested record, as of that check. */
   takeoverMs: number | undefined;
+  /** An instance has waited for something that no server reports, or its turn was cut short. */
+  hasUnexplainedWait = false;
   readonly result: TrialResult;
   readonly #scene: Scene;
   readonly #options: WorldOptions;
@@ -145,8 +147,10 @@ export class World {
     const { timedOut, blockedBy } = await this.#settler.settle(action);
     this.#timedOut = timedOut;
     this.#obstacles.set(name, blockedBy);
-    if (blockedBy !== undefined && until !== 'ready')
+    if (blockedBy !== undefined && until !== 'ready') {
       scene.addEvent(name, 'blocked', blockedBy.text);
+      this.hasUnexplainedWait ||= !['lock', 'database'].includes(blockedBy.kind);
+    }
     const { hold } = scene.instance(name).gate;
     if (hold === undefined || !scene.isHeld(name) || this.#notedHolds.has(hold)) return;
     if (this.#notedHolds.size === 0) {

@@ -124,6 +124,14 @@ export class InstanceGate {
     return this.#suspended.length > 0;
   }
 
+  /** Whether a blocking read from before the hold may yet take a task, and will soon time out. */
+  get awaitsTimeout(): boolean {
+    const { inFlight, housekeeping } = this.trace;
+    return [...inFlight].some(
+      ({ request, signature }) => request.blocking === true && housekeeping.get(signature)?.size,
+    );
+  }
+
   /** Whether a second trigger has led to a request that must wait for the held one. */
   get isQueuedBehindHold(): boolean {
     return this.isHolding && (this.#heldConnection?.bytesRead ?? 0) > this.#heldBytes;
@@ -133,6 +141,7 @@ export class InstanceGate {
   actAs(actor: InstanceName): void {
     this.actor = actor;
     this.#heldBytes = this.#heldConnection?.bytesRead ?? Infinity;
+    this.suspend(undefined);
   }
 
   suspend(what: Suspension | undefined): void {
@@ -268,6 +277,9 @@ export class InstanceGate {
   }
 
   #isSuspended(exchange: Exchange): boolean {
+    // A held worker must not take the task of the other instance.
+    const asksForTask = exchange.idle === true && exchange.request.blocking === true;
+    if (asksForTask && this.isHolding && this.actor === this.#name) return true;
     if (this.#suspension !== 'work') return this.#suspension !== undefined;
     return (exchange.original ?? exchange).ordinal > 0 && !this.#rules.mayRenew(exchange);
   }

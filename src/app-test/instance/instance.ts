@@ -30,6 +30,7 @@ export class Instance {
   isStopping = false;
   /** The service can be triggered. */
   isReady = false;
+  onAnswer: (() => void) | undefined;
   /** The result of each actor's trigger, or undefined until it has returned. */
   readonly triggers = new Map<InstanceName, TriggerResult | undefined>();
   readonly #context: TestContext;
@@ -142,6 +143,7 @@ export class Instance {
       // Only a refused connection shows that the service did not receive the request.
       if (result.text === 'ECONNREFUSED') return result;
       this.triggers.set(actor, { ...result, atMs: performance.now() });
+      this.onAnswer?.();
       return { ...result, ok: true };
     });
   }

@@ -4,7 +4,14 @@ import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
-import { isNovel, longestGapMs, type Exchange } from '../traffic/trace.ts';
+import { housekeepingMatcher } from '../traffic/housekeeping.ts';
+import {
+  takesTask,
+  isNovel,
+  longestGapMs,
+  type Exchange,
+  type Housekeeping,
+} from '../traffic/trace.ts';
 import { idleMs } from '../environment/timing.ts';
 
 export interface TimingProfile {
@@ -37,6 +44,10 @@ export interface TimingProfile {
   readonly triggerWaits: boolean;
   /** Its trigger does not wait, and it polls a server, where the trigger may leave a task for any instance. */
   readonly consumesQueue?: boolean;
+  /** Set for a service with a trigger. */
+  readonly housekeeping?: Housekeeping | undefined;
+  /** It sends a blocking read only when it has finished a task. */
+  readonly blocksWhenIdle?: boolean;
   /** Set for a service without a trigger that releases no lock. */
   readonly routine?: Routine | undefined;
   /** How often its work has each request, by signature. */
@@ -50,8 +61,14 @@ export function profileFor(profile: TimingProfile, name: InstanceName): TimingPr
 }
 
 /** @param grants in order */
-export function profileOf(instance: Instance, grants: readonly InstanceGrant[]): TimingProfile {
-  const { exchanges } = instance.gate.trace;
+export function profileOf(
+  instance: Instance,
+  grants: readonly InstanceGrant[],
+  housekeeping?: Housekeeping,
+): TimingProfile {
+  const all = instance.gate.trace.exchanges;
+  const isIdle = housekeepingMatcher(all, housekeeping ?? new Map());
+  const exchanges = all.filter((one) => one.lockEffect !== undefined || !isIdle(one));
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);
   const firstMs = work[0]?.arrivedMs ?? instance.startedMs;
   const acquiredMs = grants[0]?.fromMs ?? firstMs;
@@ -86,7 +103,19 @@ export function profileOf(instance: Instance, grants: readonly InstanceGrant[]):
     triggerWaits: returnedAfter(instance, releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,
     requests: new Map(work.map(({ signature, ordinal }) => [signature, ordinal])),
+    ...(housekeeping && { housekeeping, blocksWhenIdle: blocksWhenIdle(all, housekeeping) }),
   };
+}
+
+function blocksWhenIdle(exchanges: readonly Exchange[], housekeeping: Housekeeping): boolean {
+  const isIdle = housekeepingMatcher(exchanges, housekeeping);
+  const taken = exchanges.findIndex((one) => takesTask(one, housekeeping));
+  const next = exchanges.findIndex(({ request }, at) => at > taken && request.blocking === true);
+  return (
+    taken !== -1 &&
+    next !== -1 &&
+    exchanges.slice(next).every((one) => one.ordinal === 0 || isIdle(one))
+  );
 }
 
 /** A request that must be sent again, as after NOSCRIPT, has only prepared the next attempt. */

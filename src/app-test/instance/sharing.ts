@@ -21,7 +21,6 @@ export function writesAtStartup(profile: TimingProfile): boolean {
 /** Why a service with a trigger must be started for every trial. */
 export function reuseObstacle(file: AppFile, profile: TimingProfile): string | undefined {
   if (profile.keepsLock) return 'it keeps its lock.';
-  if (profile.consumesQueue === true) return 'it takes its work from a queue.';
   if (writesAtStartup(profile) && file.setup.length > 0)
     return `it writes at start-up, and a step would undo that. ${moveToPrepare}`;
   // A process could go on writing to a file that has been deleted.
@@ -58,7 +57,7 @@ function mayResetFiles({ setup }: AppFile): boolean {
   );
 }
 
-function mayCheckFiles({ invariants }: AppFile): boolean {
+export function mayCheckFiles({ invariants }: AppFile): boolean {
   return invariants.some(({ command }) => command !== undefined && !namesServer(command.run));
 }
 

@@ -1,25 +1,38 @@
 /**
- * Keeps the processes of a service running between trials. A process is reused only if a probe has
+ * Keeps the processes of a service running between runs. A process is reused only if a probe has
  * shown that the path of its last run leaves no state: it runs once alone, and must act like a new one.
  */
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Baseline } from '../baseline/baseline.ts';
-import type { TestContext } from '../environment/context.ts';
 import { Execution, type ProcessPool } from '../engine/execution.ts';
-import { Inconclusive } from '../servers/inconclusive.ts';
+import { recordOperation } from '../engine/operations.ts';
+import { resetServers, takeSnapshot } from '../engine/reset.ts';
+import type { TestContext } from '../environment/context.ts';
+import { probeMarginMs } from '../environment/timing.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
-import type { LockTracker } from '../lock/tracker.ts';
-import { connectionOf } from '../traffic/trace.ts';
-import { resetServers, takeSnapshot } from '../engine/reset.ts';
+import { reuseObstacle, wantsReuse, writesAtStartup } from '../instance/sharing.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import type { RestoreData } from '../servers/server-data.ts';
-import { behavesAsNew, codePathOf } from './kept-state.ts';
-import { writesAtStartup } from '../instance/sharing.ts';
-import { probeMarginMs } from '../environment/timing.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { codePathOf, resultDifference, writeDifference, type ColdBehavior } from './kept-state.ts';
+import { bringToRest, isIntact, onlyBlocks } from './rest.ts';
 
-/** Whether each path has left a process like new. All the pools of a test share it. */
-export type PathVerdicts = Map<string, boolean>;
+/** What the probes have shown. All the pools of a test share it. */
+export class ReuseEvidence {
+  /** Undefined until the first runs are done. */
+  cold: ColdBehavior | undefined;
+  /** By path: how a process then differs from a new one, or undefined if it does not. */
+  readonly differences = new Map<string, string | undefined>();
+  /** How many processes were replaced, by reason. */
+  readonly restarts = new Map<string, number>();
+  /** The requests of the first probe that each instance passed. */
+  readonly warmRuns = new Map<InstanceName, readonly Exchange[]>();
+
+  noteRestart(reason: string): void {
+    this.restarts.set(reason, (this.restarts.get(reason) ?? 0) + 1);
+  }
+}
 
 interface Spare {
   readonly process: AppProcess;
@@ -32,30 +45,46 @@ const names = ['A', 'B'] as const;
 const maxProbes = 2;
 
 export class KeptProcesses implements ProcessPool {
+  readonly evidence: ReuseEvidence;
   readonly #context: TestContext;
-  readonly #baseline: Baseline;
-  readonly #paths: PathVerdicts;
   readonly #spares = new Map<InstanceName, Spare>();
-  /** Both processes must start together, because the servers hold what they wrote then. */
-  readonly #startsAsPair: boolean;
   #restoreStarted: RestoreData | undefined;
   #probed: InstanceName | undefined;
 
-  constructor(context: TestContext, baseline: Baseline, paths: PathVerdicts) {
+  constructor(context: TestContext, evidence = new ReuseEvidence()) {
     this.#context = context;
-    this.#baseline = baseline;
-    this.#paths = paths;
-    this.#startsAsPair = writesAtStartup(baseline.profile);
+    this.evidence = evidence;
   }
 
-  /** Call it before a trial that may reuse processes. */
+  /** Undefined if no process may be kept. */
+  get #cold(): ColdBehavior | undefined {
+    const { file } = this.#context;
+    const { cold } = this.evidence;
+    return cold && wantsReuse(file) && !reuseObstacle(file, cold.profile) ? cold : undefined;
+  }
+
+  /** Both processes must start together, because the servers hold what they wrote then. */
+  get #startsAsPair(): boolean {
+    return this.#cold !== undefined && writesAtStartup(this.#cold.profile);
+  }
+
+  /** Whether a reset leaves what its processes wrote when they started. */
+  get hasStarted(): boolean {
+    return this.#restoreStarted !== undefined;
+  }
+
+  /** Call it before a run that may reuse processes. */
   async prepare(): Promise<void> {
+    const cold = this.#cold;
+    if (cold === undefined) return;
     for (const name of names) {
       for (let probes = 0; probes < maxProbes && this.#isUnproven(name); probes += 1)
-        await this.#probe(name);
+        await this.#probe(name, cold);
+      const difference = this.evidence.differences.get(this.#spares.get(name)?.path ?? '');
+      if (difference !== undefined) this.evidence.noteRestart(difference);
       if (!this.#isUsable(name)) await this.#discard(name);
     }
-    if (this.#startsAsPair && this.#spares.size < names.length) await this.#startPair();
+    if (this.#startsAsPair && this.#spares.size < names.length) await this.#startPair(cold);
   }
 
   async clear(): Promise<void> {
@@ -76,37 +105,42 @@ export class KeptProcesses implements ProcessPool {
     return spare.process;
   }
 
-  offer(instance: Instance, tracker: LockTracker): boolean {
+  async offer(instance: Instance, execution: Execution): Promise<boolean> {
     const { name, gate, triggered } = instance;
-    if (this.#spares.has(name) || !isAtRest(instance, tracker)) return false;
+    const cold = this.#cold;
+    if (cold === undefined || triggered === undefined || !isIntact(instance, execution))
+      return false;
     if (this.#startsAsPair && (this.#restoreStarted === undefined || !instance.isReused))
       return false;
     const path = [
       this.#context.file.app.b && name,
-      triggered?.text,
-      codePathOf(gate.trace.exchanges, this.#baseline),
+      triggered.text,
+      codePathOf(gate.trace.exchanges, cold),
     ].join();
-    if (triggered === undefined || this.#paths.get(path) === false) return false;
-    this.#keep(instance, tracker, path);
-    return true;
+    const reason = this.evidence.differences.get(path) ?? (await bringToRest(instance, execution));
+    if (reason !== undefined) this.evidence.noteRestart(reason);
+    return reason === undefined && this.#keep(instance, execution, path);
   }
 
-  #keep({ name, process }: Instance, { sessions }: LockTracker, path: string | undefined): void {
+  #keep({ name, process }: Instance, { tracker }: Execution, path: string | undefined): boolean {
+    if (this.#spares.has(name)) return false;
     // A database connection is seen again with its next statement.
-    process.sessions = sessions.filter(
+    process.sessions = tracker.sessions.filter(
       ({ owner, timeoutMs }) => owner === name && timeoutMs !== undefined,
     );
     this.#spares.set(name, { process, path });
+    return true;
   }
 
   #isUnproven(name: InstanceName): boolean {
     const { path, process } = this.#spares.get(name) ?? {};
-    return path !== undefined && !this.#paths.has(path) && process?.program.ended === undefined;
+    const isKnown = path === undefined || this.evidence.differences.has(path);
+    return !isKnown && process?.program.ended === undefined;
   }
 
   #isUsable(name: InstanceName): boolean {
-    const { path, process } = this.#spares.get(name) ?? {};
-    const isClean = path === undefined || this.#paths.get(path) === true;
+    const { path = '', process } = this.#spares.get(name) ?? {};
+    const isClean = !this.#isUnproven(name) && this.evidence.differences.get(path) === undefined;
     return process !== undefined && process.program.ended === undefined && isClean;
   }
 
@@ -116,81 +150,80 @@ export class KeptProcesses implements ProcessPool {
     await spare?.process.end();
   }
 
-  async #probe(name: InstanceName): Promise<void> {
-    const baseline = this.#baseline;
+  async #probe(name: InstanceName, cold: ColdBehavior): Promise<void> {
     const { path = '' } = this.#spares.get(name) ?? {};
-    const execution = new Execution(this.#context, baseline, 'baselines/reuse', this);
-    let isClean = false;
+    const execution = new Execution(this.#context, cold, 'baselines/reuse', this);
+    let difference: string | undefined = 'could not go on after the servers were reset';
     try {
       await execution.setUp();
       this.#probed = name;
       // The reset may have ended it.
-      if (this.#spares.has(name)) isClean = await this.#runsAsNew(execution, name);
-      await execution.stop(isClean);
+      if (this.#spares.has(name)) difference = await this.#runAlone(execution, name, cold);
+      await execution.stop(difference === undefined);
     } catch (error) {
       if (!(error instanceof Inconclusive)) throw error;
     } finally {
       this.#probed = undefined;
-      await execution.close(baseline.scope);
+      await execution.close(cold.scope);
     }
-    this.#paths.set(path, isClean);
+    this.evidence.differences.set(path, difference);
+    if (difference !== undefined) this.evidence.noteRestart(difference);
   }
 
-  async #runsAsNew(execution: Execution, name: InstanceName): Promise<boolean> {
-    const baseline = this.#baseline;
-    const { serialRuns, profile } = baseline;
+  /** @returns how it differs from a new process */
+  async #runAlone(
+    execution: Execution,
+    name: InstanceName,
+    cold: ColdBehavior,
+  ): Promise<string | undefined> {
     const instance = await execution.start(name);
-    const withinMs = 2 * profileFor(profile, name).workMs + probeMarginMs;
+    const { exchanges } = instance.gate.trace;
+    const withinMs = 2 * profileFor(cold.profile, name).workMs + probeMarginMs;
     if (!(await execution.waitFor(() => execution.completion.isFinished(instance), withinMs)))
-      return false;
-    if (!behavesAsNew(name, instance.gate.trace.exchanges, baseline)) return false;
-    // A value in its memory can change what it writes, and not how.
-    const { basis } = serialRuns;
-    const state = await execution.readData(false);
-    if (state === undefined || basis.reference.alone(name).length < 2) return true;
-    const changes = basis.changesOf(state, serialRuns.newEncoder());
-    const times = { fromEpochMs: execution.fromEpochMs, toEpochMs: Date.now() };
-    return basis.reference.hasData({ ...times, operations: {}, changes }, [name], () => true);
+      return 'did not finish its work';
+    const operation = recordOperation(name, instance, cold, cold.serialRuns.newEncoder());
+    const difference =
+      writeDifference(name, exchanges, cold) ??
+      resultDifference(
+        name,
+        {
+          order: name,
+          operations: { [name]: operation },
+          state: await execution.readData(false),
+          fromEpochMs: execution.fromEpochMs,
+          toEpochMs: Date.now(),
+        },
+        cold,
+      );
+    if (difference === undefined && !this.evidence.warmRuns.has(name))
+      this.evidence.warmRuns.set(name, [...exchanges]);
+    return difference;
   }
 
-  /** If that fails, the trial starts its own processes, and reports the cause. */
-  async #startPair(): Promise<void> {
+  /** If that fails, the run starts its own processes, and reports the cause. */
+  async #startPair(cold: ColdBehavior): Promise<void> {
     await this.clear();
-    const offer = (instance: Instance, tracker: LockTracker): boolean => {
-      const isKept = instance.isReady && isAtRest(instance, tracker);
-      if (isKept) this.#keep(instance, tracker, undefined);
-      return isKept;
-    };
+    const offer = async (instance: Instance, execution: Execution): Promise<boolean> =>
+      instance.isReady &&
+      isIntact(instance, execution) &&
+      (await bringToRest(instance, execution)) === undefined &&
+      this.#keep(instance, execution, undefined);
     const pool = { reset: () => resetServers(this.#context), take: () => undefined, offer };
-    const execution = new Execution(this.#context, this.#baseline, 'baselines/reuse', pool);
+    const execution = new Execution(this.#context, cold, 'baselines/reuse', pool);
     try {
       await execution.setUp();
       for (const name of names) {
         const instance = await execution.start(name, { untriggered: true });
-        const isStarted = (): boolean => instance.isReady && isAtRest(instance, execution.tracker);
+        const isStarted = (): boolean =>
+          instance.isReady && isIntact(instance, execution) && onlyBlocks(instance);
         await execution.waitFor(() => isStarted() || instance.program.closed);
       }
       await execution.stop(true);
       if (this.#spares.size === names.length)
         this.#restoreStarted = await takeSnapshot(this.#context);
     } finally {
-      await execution.close(this.#baseline.scope);
+      await execution.close(cold.scope);
     }
     if (this.#restoreStarted === undefined) await this.clear();
   }
-}
-
-/** Whether it is running, and has nothing in a server that a reset would disturb or wait for. */
-function isAtRest({ name, program, gate, isStopping }: Instance, tracker: LockTracker): boolean {
-  const { exchanges, inFlight } = gate.trace;
-  const lastByConnection = new Map(exchanges.map((one) => [connectionOf(one), one]));
-  return (
-    program.ended === undefined &&
-    !isStopping &&
-    !gate.isHolding &&
-    !gate.hasSuspendedRequests &&
-    inFlight.size === 0 &&
-    tracker.heldBy(name).length === 0 &&
-    ![...lastByConnection.values()].some(({ reply }) => reply?.uncommitted === true)
-  );
 }

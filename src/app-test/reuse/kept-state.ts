@@ -1,16 +1,31 @@
-/** Recognizes a process that has kept state from an earlier run: it does not send what a new one sends. */
+/** Recognizes a process that has kept state from an earlier run: it does not act as a new one does. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Baseline } from '../baseline/baseline.ts';
-import type { Scene } from '../engine/scene.ts';
+import { shortRequest } from '../../domain/run/short-request.ts';
+import type { LockModel } from '../engine/lock-model.ts';
+import type { Scene, UsualBehavior } from '../engine/scene.ts';
+import type { ObservedRun } from '../engine/serial-runs.ts';
+import type { SerialRun } from '../record/result.ts';
 import { anyPointOf, type Exchange } from '../traffic/trace.ts';
-import { workOf } from '../baseline/points.ts';
+import { workOf } from '../traffic/transactions.ts';
+import { codeText } from '../verdict/outcomes.ts';
+import { isResponse, notIgnored, tablesOf, type Covers } from '../verdict/tables.ts';
 
-type Usual = Pick<Baseline, 'aloneRuns' | 'background' | 'idle' | 'profile'>;
+/** A run in which a new process of an instance began alone. */
+export interface ColdRun {
+  readonly exchanges: readonly Exchange[];
+  readonly result: ObservedRun | undefined;
+}
+
+/** What a process that has run before is compared with. */
+export interface ColdBehavior
+  extends LockModel, Pick<UsualBehavior, 'idle' | 'background' | 'serialRuns'> {
+  readonly coldRuns: Readonly<Record<InstanceName, readonly ColdRun[]>>;
+}
 
 /** Without the requests of timers. */
 function stepsOf(
   exchanges: readonly Exchange[],
-  { background, idle, profile }: Usual,
+  { background, idle, profile }: ColdBehavior,
 ): readonly Exchange[] {
   return workOf(exchanges).filter(
     ({ signature, lockEffect }) =>
@@ -22,49 +37,90 @@ function stepsOf(
 }
 
 /** The distinct requests and replies of a run. Runs with the same path are taken to leave the same state. */
-export function codePathOf(exchanges: readonly Exchange[], usual: Usual): string {
-  const steps = stepsOf(exchanges, usual).map(
+export function codePathOf(exchanges: readonly Exchange[], cold: ColdBehavior): string {
+  const steps = stepsOf(exchanges, cold).map(
     ({ signature, reply }) => `${signature} ${reply?.text ?? ''}`,
   );
   return [...new Set(steps)].sort().join('\n');
 }
 
 /**
- * Whether a process that ran alone sent everything that a new one always sends, and nothing else.
+ * Compares the writes of a process that ran alone with those of a new one. A cache may save reads.
  * @param isPrefix it was stopped at its last request
+ * @returns what it did differently, completing "a process that had run before"
  */
-export function behavesAsNew(
+export function writeDifference(
   name: InstanceName,
   exchanges: readonly Exchange[],
-  usual: Usual,
+  cold: ColdBehavior,
   isPrefix = false,
-): boolean {
-  const idsOf = (run: readonly Exchange[]): readonly string[] =>
-    stepsOf(run, usual).map(
-      (one) => `${anyPointOf(one).id} ${isPrefix ? '' : (one.reply?.text ?? '')}`,
+): string | undefined {
+  const idOf = (one: Exchange): string =>
+    `${anyPointOf(one).id} ${isPrefix ? '' : (one.reply?.text ?? '')}`;
+  const isWrite = ({ request }: Exchange): boolean =>
+    request.effect === 'write' && request.sql?.control === undefined;
+  const runs = cold.coldRuns[name].map((run) => stepsOf(run.exchanges, cold));
+  const [first = []] = runs;
+  const ids = runs.map((run) => new Set(run.map(idOf)));
+  const sent = stepsOf(exchanges, cold);
+  const actual = new Set(sent.map(idOf));
+  const last = sent.at(-1);
+  const end = isPrefix ? first.findIndex((one) => last && idOf(one) === idOf(last)) + 1 : undefined;
+  const missing = first
+    .slice(0, end)
+    .find(
+      (one) => isWrite(one) && !actual.has(idOf(one)) && ids.every((run) => run.has(idOf(one))),
     );
-  const runs = usual.aloneRuns[name].map(idsOf);
-  const [first = [], ...others] = runs;
-  const sent = idsOf(exchanges);
-  const [all, actual, otherRuns] = [
-    new Set(runs.flat()),
-    new Set(sent),
-    others.map((run) => new Set(run)),
-  ];
-  const expected = isPrefix ? first.slice(0, first.indexOf(sent.at(-1) ?? '') + 1) : first;
-  return (
-    sent.every((id) => all.has(id)) &&
-    expected.every((id) => actual.has(id) || otherRuns.some((run) => !run.has(id)))
-  );
+  const added = sent.find((one) => isWrite(one) && !ids.some((run) => run.has(idOf(one))));
+  const textOf = ({ channel, request }: Exchange): string =>
+    `${channel} ${shortRequest(request.text)}`;
+  if (added !== undefined && added.signature === missing?.signature)
+    return `got another reply to ${textOf(added)}`;
+  return missing ? `did not send ${textOf(missing)}` : added && `also sent ${textOf(added)}`;
+}
+
+/**
+ * A value in the memory of a process can change what it writes or answers, and not how.
+ * @returns what differs from every run of a new process, completing "a process that had run before"
+ */
+export function resultDifference(
+  name: InstanceName,
+  run: ObservedRun,
+  { coldRuns, serialRuns }: ColdBehavior,
+): string | undefined {
+  const { basis } = serialRuns;
+  const { serial } = basis.reference.baseline;
+  const encode = ({ state, ...rest }: ObservedRun): SerialRun => ({
+    ...rest,
+    changes: state && basis.changesOf(state, serialRuns.newEncoder()),
+  });
+  const isCompared: Covers = (table, column) =>
+    serial.some(({ ignore }) => notIgnored(ignore)(table, column)) ||
+    (serial.length === 0 && !isResponse(table));
+  const actual = encode(run);
+  const [operation] = Object.values(actual.operations);
+  const differences = coldRuns[name].flatMap(({ result }) => {
+    const usual = result && encode(result);
+    const [usualOperation] = Object.values(usual?.operations ?? {});
+    if (usual === undefined || usualOperation === undefined || operation === undefined) return [];
+    if (codeText(operation.outcome) !== codeText(usualOperation.outcome))
+      return `answered with ${codeText(operation.outcome)}`;
+    const [left, right] = [tablesOf(usual, [usualOperation]), tablesOf(actual, [operation])];
+    const [row] = basis.reference.compare(left, right, isCompared).rows;
+    if (row === undefined || !usual.changes || !actual.changes) return [undefined];
+    return isResponse(row.table) ? 'gave another response' : `left other data in ${row.table.name}`;
+  });
+  return differences.includes(undefined) ? undefined : differences[0];
 }
 
 /** Whether A left the path of the baseline before its first hold, or a process worked before its trigger. */
-export function hasKeptState({ execution, events }: Scene, baseline: Baseline): boolean {
+export function hasKeptState({ execution, events }: Scene, cold: ColdBehavior): boolean {
   const reused = execution.instances.filter(({ isReused }) => isReused);
   if (reused.length === 0) return false;
   const writes = new Set(
-    baseline.work.flatMap(({ signature, request }) =>
-      request.effect === 'write' && !request.transactional ? signature : [],
+    cold.coldRuns.A.flatMap(({ exchanges }) => workOf(exchanges)).flatMap(
+      ({ signature, request }) =>
+        request.effect === 'write' && !request.transactional ? signature : [],
     ),
   );
   const isLate = ({ signature, ordinal, original, reply, occurrence }: Exchange): boolean =>
@@ -73,12 +129,13 @@ export function hasKeptState({ execution, events }: Scene, baseline: Baseline): 
     !original &&
     reply?.status === 'accepted' &&
     writes.has(signature) &&
-    !baseline.idle.has(signature);
+    !cold.idle.has(signature);
   if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate))) return true;
   const [a] = execution.instances;
   if (a?.isReused !== true) return false;
-  if (a.gate.hold === undefined) return !behavesAsNew('A', a.gate.trace.exchanges, baseline, true);
-  const untilMs = Math.min(a.gate.hold.fromMs, events[0]?.atMs ?? Infinity);
+  const untilMs = a.gate.hold
+    ? Math.min(a.gate.hold.fromMs, events[0]?.atMs ?? Infinity)
+    : Infinity;
   const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
-  return !behavesAsNew('A', before, baseline, true);
+  return writeDifference('A', before, cold, true) !== undefined;
 }

@@ -1,4 +1,5 @@
 /** What application tests require of a lock system and of a dependency. `systems/` implements it. */
+import type { SchemaLinks } from './schema-links.ts';
 import type { ConnectionOptions } from 'node:tls';
 import type { Feature } from '../../domain/feature.ts';
 import type { Endpoint, Target, TargetKind } from '../../domain/target.ts';
@@ -62,6 +63,7 @@ export interface SqlAccess {
   query(statement: string): Promise<readonly SqlRow[]>;
   /** The connections that hold a database lock for which one of `backendIds` is waiting. */
   blockers(backendIds: readonly number[]): Promise<readonly number[]>;
+  readLinks(): Promise<SchemaLinks>;
 }
 
 /** One holder or waiter in a lock record. */

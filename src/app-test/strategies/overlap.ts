@@ -1,4 +1,5 @@
 /** `overlap`: nothing fails. B runs while A is held before a request and keeps its lease. */
+import type { PausePoint } from '../../domain/run/app-report.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, WorldState } from './state.ts';
@@ -75,9 +76,12 @@ function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<Strateg
 }
 
 /** With equal instances, the pairs of the first point are the single trials with A and B swapped. */
-function hasPairs({ point }: TrialPlan, { anyPoints, profile }: ProgramFacts): boolean {
-  const first = anyPoints.find(({ begins }) => begins !== true);
-  return point.begins !== true && (point.id !== first?.id || profile.b !== undefined);
+export function mirroredPoint({ anyPoints, profile }: ProgramFacts): PausePoint | undefined {
+  return profile.b === undefined ? anyPoints.find(({ begins }) => begins !== true) : undefined;
+}
+
+function hasPairs({ point }: TrialPlan, program: ProgramFacts): boolean {
+  return point.begins !== true && point.id !== mirroredPoint(program)?.id;
 }
 
 function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {

@@ -1,4 +1,5 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
+import type { Interleaving } from '../traffic/interleaving.ts';
 import type { ScheduleEnding } from '../record/trial.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { PausePoint, TrialReport, TrialSpec, Violation } from '../../domain/run/app-report.ts';
@@ -57,6 +58,8 @@ export interface FinishedTrial {
   readonly outcome: StrategyResult;
   /** A reused process did not behave as a new one does, so the trial does not count. */
   readonly keptState?: boolean;
+  /** Set if other schedules may be skipped because they are equivalent to it. */
+  readonly interleaving?: Interleaving | undefined;
 }
 
 export interface Strategy {

@@ -1,7 +1,7 @@
 /** What a test did not cover. */
 import { shortRequest } from '../../domain/run/short-request.ts';
 import { amount } from '../../domain/amount.ts';
-import { placeText, type TrialReport } from '../../domain/run/app-report.ts';
+import { placeText, trialId, type TrialReport } from '../../domain/run/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { heldConnection } from '../record/trial.ts';
 import { signatureOf } from '../traffic/trace.ts';
@@ -11,13 +11,14 @@ export function coverageGaps(
   baseline: Baseline,
   trials: readonly TrialReport[],
   { only, shard }: SweepOptions,
+  skipped: readonly string[],
 ): readonly string[] {
   const isPartial = only !== undefined || shard !== undefined || trials.length === 0;
   return [
     ...baseline.notCovered,
     ...untested(trials),
     ...queuedRequests(trials),
-    ...(isPartial ? [] : unreachedWrites(baseline, trials)),
+    ...(isPartial ? [] : unreachedWrites(baseline, trials, skipped)),
   ];
 }
 
@@ -44,10 +45,18 @@ function queuedRequests(trials: readonly TrialReport[]): readonly string[] {
 }
 
 /** Those that have a trial of their own are reported with it. */
-function unreachedWrites({ work }: Baseline, trials: readonly TrialReport[]): readonly string[] {
-  const tried = new Set(trials.map(({ point }) => signatureOf(point)));
+function unreachedWrites(
+  { work, anyPoints, idle }: Baseline,
+  trials: readonly TrialReport[],
+  skipped: readonly string[],
+): readonly string[] {
+  const covered = anyPoints.filter((point) =>
+    skipped.includes(trialId({ fault: 'overlap', point })),
+  );
+  const tried = new Set([...trials.map(({ point }) => point), ...covered].map(signatureOf));
   const writes = work.filter(
-    ({ request, signature }) => request.effect === 'write' && !tried.has(signature),
+    ({ request, signature }) =>
+      request.effect === 'write' && !tried.has(signature) && !idle.has(signature),
   );
   return [
     ...new Set(writes.map(({ channel, request }) => `${channel} ${shortRequest(request.text)}`)),

@@ -10,6 +10,9 @@ interface FaultCounts {
   done: number;
   /** The pairs that the finished trials call for. Undefined once they are part of `planned`. */
   pairs: number | undefined;
+  /** An estimate of all its distinct pairs. */
+  allPairs?: number | undefined;
+  readonly maxPairs: number;
 }
 
 /** The first trials include the start of the processes, so they say little about the rest. */
@@ -20,28 +23,37 @@ export class SweepProgress {
   activity = '';
   readonly #counts = new Map<AppFaultName, FaultCounts>();
   readonly #violated = new Set<string>();
-  readonly #maxPairs: number;
+  readonly #maxPairsOf: (fault: AppFaultName) => number;
   readonly #startedMs: number;
 
-  constructor(maxPairs: number, nowMs: number) {
-    this.#maxPairs = maxPairs;
+  constructor(maxPairsOf: (fault: AppFaultName) => number, nowMs: number) {
+    this.#maxPairsOf = maxPairsOf;
     this.#startedMs = nowMs;
   }
 
   /** @param expectsPairs the results of these trials may call for pairs */
   plan(fault: AppFaultName, trials: number, expectsPairs: boolean): void {
-    const { planned = 0, done = 0, pairs = 0 } = this.#counts.get(fault) ?? {};
+    const { done = 0, pairs = 0, allPairs } = this.#counts.get(fault) ?? {};
+    const maxPairs = this.#maxPairsOf(fault);
     this.#counts.set(fault, {
-      planned: planned + trials,
+      planned: done + trials,
       done,
-      pairs: expectsPairs ? pairs : undefined,
+      pairs: expectsPairs && maxPairs > 0 ? pairs : undefined,
+      allPairs,
+      maxPairs,
     });
   }
 
-  finish({ report, outcome }: FinishedTrial): void {
+  /**
+   * @param left the trials of its batch that are still expected to run
+   * @param pairs those that the whole batch is expected to call for, if equivalent ones are skipped
+   */
+  finish({ report, outcome }: FinishedTrial, left: number, pairs?: number): void {
     const counts = this.#counts.get(report.fault);
     if (counts === undefined) return;
     counts.done += 1;
+    counts.planned = counts.done + left;
+    counts.allPairs = pairs ?? counts.allPairs;
     if (counts.pairs !== undefined && report.variant === undefined)
       counts.pairs += outcome.pairs?.length ?? 0;
     for (const { invariant, tolerated } of report.violations)
@@ -54,7 +66,7 @@ export class SweepProgress {
       counts.reduce((total, one) => total + valueOf(one), 0);
     const done = sum((one) => one.done);
     const total = sum((one) => one.planned + this.#expectedPairs(one));
-    const isExact = counts.every(({ pairs }) => pairs === undefined) || this.#maxPairs === 0;
+    const isExact = counts.every(({ pairs, allPairs }) => (pairs ?? allPairs) === undefined);
     const leftMs = ((nowMs - this.#startedMs) / done) * (total - done);
     const parts = [
       `${done}/${isExact ? '' : '~'}${total} trials`,
@@ -67,11 +79,11 @@ export class SweepProgress {
   }
 
   /** Before any result, each point is assumed to pair with a third of the points. */
-  #expectedPairs({ planned, done, pairs }: FaultCounts): number {
+  #expectedPairs({ planned, done, pairs, allPairs, maxPairs }: FaultCounts): number {
     if (pairs === undefined) return 0;
     return Math.min(
-      this.#maxPairs,
-      Math.round(planned * (done === 0 ? planned / 3 : pairs / done)),
+      maxPairs,
+      allPairs ?? Math.round(planned * (done === 0 ? planned / 3 : pairs / done)),
     );
   }
 }

@@ -1,4 +1,5 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
+import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import {
   unrepeatedTexts,
   type AppProblem,
@@ -15,7 +16,7 @@ import type { FaultSelection } from '../baseline/fault-selection.ts';
 import { invariantsOf } from '../file/schema.ts';
 import { findingsOf } from '../explain/findings.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
-import { openSandboxes, sharingOf } from './sandbox.ts';
+import { openPool, openSandboxes, restartHints, sharingOf } from './sandbox.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { planTrials } from '../strategies/registry.ts';
 import { Sweep, type SweepOptions } from './sweep.ts';
@@ -52,6 +53,7 @@ interface TestState {
   readonly startedAt: Date;
   readonly problems: AppProblem[];
   baseline?: Baseline;
+  pool?: KeptProcesses;
   sweep?: Sweep;
   speedHints?: readonly string[];
 }
@@ -69,7 +71,8 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   let undoFailures: readonly AppProblem[];
   try {
     const context = await session.openContext();
-    const baseline = (state.baseline = await findBaseline(context, request));
+    const pool = (state.pool = openPool(context, session.undoing));
+    const baseline = (state.baseline = await findBaseline(context, request, pool));
     if (!request.listOnly) {
       const { jobs, hints } = sharingOf(context, baseline, request.jobs ?? 1);
       const contexts = [
@@ -78,7 +81,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       ];
       state.speedHints = hints;
       state.sweep = new Sweep(context, baseline, { ...request, endsAtMs });
-      await state.sweep.run(openSandboxes(contexts, baseline, session.undoing));
+      await state.sweep.run(openSandboxes(pool, contexts, baseline, session.undoing));
       // A later serial run may have shown that all the compared data varies.
       const blind = serialProblem(baseline.serialRuns.basis.reference, baseline.faults);
       if (blind !== undefined && baseline.problems.length === 0) state.problems.push(blind);
@@ -151,11 +154,14 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
     findings,
     problems,
     notCovered: [
-      ...(baseline === undefined ? [] : coverageGaps(baseline, trials, request)),
+      ...(baseline === undefined
+        ? []
+        : coverageGaps(baseline, trials, request, sweep?.equivalent.points ?? [])),
       ...notCovered,
     ],
-    speedHints: state.speedHints,
+    speedHints: state.pool && state.speedHints?.concat(restartHints(state.pool.evidence)),
     trials,
+    equivalent: sweep?.equivalent,
     confirmations,
   };
 }

@@ -3,7 +3,7 @@ import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { TestContext } from '../environment/context.ts';
-import { KeptProcesses, type PathVerdicts } from '../reuse/kept-processes.ts';
+import { KeptProcesses, type ReuseEvidence } from '../reuse/kept-processes.ts';
 import {
   parallelObstacle,
   reuseObstacle,
@@ -12,6 +12,8 @@ import {
 } from '../instance/sharing.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { runTrial, type TrialOptions } from './trial.ts';
+
+const [minRestarts, maxRestartHints] = [2, 3];
 
 /** How many sandboxes a test can use, and what makes it slower than it could be. */
 export function sharingOf(
@@ -31,32 +33,53 @@ export function sharingOf(
   };
 }
 
+/** Why processes were replaced, most frequent reason first. */
+export function restartHints({ restarts }: ReuseEvidence): readonly string[] {
+  return [...restarts]
+    .filter(([, count]) => count >= minRestarts)
+    .sort(([, a], [, b]) => b - a)
+    .slice(0, maxRestartHints)
+    .map(
+      ([reason, count]) =>
+        `The service was restarted ${count} times, because a process that had run before ${reason}.`,
+    );
+}
+
+/** @param first has the processes of the baseline */
 export function openSandboxes(
+  first: KeptProcesses,
   contexts: readonly Promise<TestContext>[],
   baseline: Baseline,
   undoing: Undoing,
 ): readonly Promise<Sandbox>[] {
-  const paths: PathVerdicts = new Map();
-  return contexts.map(async (context) => {
-    const sandbox = new Sandbox(await context, baseline, paths);
-    undoing.push('processes between trials', () => sandbox.close());
-    return sandbox;
+  return contexts.map(async (opening, index) => {
+    const context = await opening;
+    const pool = index === 0 ? first : openPool(context, undoing, first.evidence);
+    return new Sandbox(context, baseline, pool);
   });
+}
+
+export function openPool(
+  context: TestContext,
+  undoing: Undoing,
+  evidence?: ReuseEvidence,
+): KeptProcesses {
+  const pool = new KeptProcesses(context, evidence);
+  undoing.push('processes between trials', () => pool.clear());
+  return pool;
 }
 
 export class Sandbox {
   readonly #context: TestContext;
   readonly #baseline: Baseline;
-  readonly #pool: KeptProcesses | undefined;
+  readonly #pool: KeptProcesses;
   /** The faults under which B has been started, or need not be. */
   readonly #faults = new Set<AppFaultName>(['overlap']);
 
-  constructor(context: TestContext, baseline: Baseline, paths: PathVerdicts) {
-    const { file } = context;
-    const reuses = wantsReuse(file) && reuseObstacle(file, baseline.profile) === undefined;
+  constructor(context: TestContext, baseline: Baseline, pool: KeptProcesses) {
     this.#context = context;
     this.#baseline = baseline;
-    this.#pool = reuses ? new KeptProcesses(context, baseline, paths) : undefined;
+    this.#pool = pool;
   }
 
   /** @param fresh starts new processes */
@@ -68,7 +91,7 @@ export class Sandbox {
     const [context, baseline, pool] = [this.#context, this.#baseline, this.#pool];
     // The primary does not survive its trial.
     if (plan.fault === 'lose-primary') {
-      await pool?.clear();
+      await pool.clear();
       return context.environment.withNewLockService((environment) =>
         runTrial({ ...context, environment }, baseline, plan, { ...options, pool: undefined }),
       );
@@ -76,17 +99,13 @@ export class Sandbox {
     // What B writes when it starts during a fault can be the bug, such as a cleanup of stale locks.
     const testsStartup = writesAtStartup(baseline.profile) && !this.#faults.has(plan.fault);
     this.#faults.add(plan.fault);
-    await (fresh || testsStartup ? pool?.clear() : pool?.prepare());
+    await (fresh || testsStartup ? pool.clear() : pool.prepare());
     return runTrial(context, baseline, plan, { ...options, pool });
   }
 
   /** @returns whether the run showed that something more varies between serial runs */
   async repeatSerialRun(): Promise<boolean> {
-    await this.#pool?.clear();
+    await this.#pool.clear();
     return this.#baseline.furtherRuns.repeat(this.#context, this.#baseline);
-  }
-
-  async close(): Promise<void> {
-    await this.#pool?.clear();
   }
 }

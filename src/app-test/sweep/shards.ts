@@ -45,6 +45,10 @@ export function mergeTrialShards(shards: NonEmpty<TrialShard>): AppReport {
     findings,
     problems: unique(problems, ({ message }) => message),
     trials,
+    equivalent: first.equivalent && {
+      count: shards.reduce((sum, { equivalent }) => sum + (equivalent?.count ?? 0), 0),
+      points: shards.flatMap(({ equivalent }) => equivalent?.points ?? []),
+    },
     confirmations: shards.flatMap((shard) => shard.confirmations),
   };
 }
@@ -60,7 +64,12 @@ function outcomeOf(
 
 /** Trials that one shard expected and their own shard did not run. */
 function lostTrials(shards: readonly TrialShard[]): readonly AppProblem[] {
-  const ran = new Set(shards.flatMap(({ trials }) => trials.map(({ id }) => id)));
+  const ran = new Set(
+    shards.flatMap(({ trials, equivalent }) => [
+      ...trials.map(({ id }) => id),
+      ...(equivalent?.points ?? []),
+    ]),
+  );
   return unique(shards.flatMap(({ shard }) => shard.planned))
     .filter((id) => !ran.has(id))
     .map((id) => ({

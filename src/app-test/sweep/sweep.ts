@@ -1,4 +1,6 @@
 /** Runs the trials of a test: for each fault, its points, follow-ups and confirmations. */
+import { DistinctTrials } from './distinct-trials.ts';
+import { limitsFor, ranking, type TrialLimits } from './selection.ts';
 import pLimit from 'p-limit';
 import { isInShard } from '../../chaos/store/shard-share.ts';
 import { amount } from '../../domain/amount.ts';
@@ -31,14 +33,12 @@ import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { SweepProgress } from './progress.ts';
 import { TrialQueue } from './trial-queue.ts';
 
-export interface SweepOptions {
+export interface SweepOptions extends TrialLimits {
   /** Trial IDs, separated by commas. */
   readonly only: string | undefined;
   readonly shard: Shard | undefined;
   readonly naturalExpiry: boolean;
   readonly failFast: boolean;
-  readonly maxPoints: number;
-  readonly maxPairs: number;
 }
 
 type Options = SweepOptions & {
@@ -60,28 +60,34 @@ export class Sweep {
   readonly notCovered: string[] = [];
   /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
   readonly expected: string[] = [];
+  readonly equivalent = { count: 0, points: [] as string[] };
   readonly #context: TestContext;
   readonly #baseline: Baseline;
   readonly #options: Options;
   readonly #takeovers = new TakeoverTimes();
   readonly #queue: TrialQueue<Sandbox>;
   readonly #progress: SweepProgress;
-  /** By fault, in the order of their plans. A trial that has not run leaves a gap. */
-  readonly #reports: ReadonlyMap<AppFaultName, (TrialReport | undefined)[]>;
+  /** By fault, in the order of their plans. */
+  readonly #reports: ReadonlyMap<AppFaultName, TrialReport[]>;
   readonly #confirming = pLimit(1);
-  #isParallel = false;
+  readonly #rankOf: (plan: TrialPlan) => number;
+  #sandboxes = 1;
 
   constructor(context: TestContext, baseline: Baseline, options: Options) {
     this.#context = context;
     this.#baseline = baseline;
     this.#options = options;
     this.#queue = new TrialQueue(baseline.faults, options.failFast);
-    this.#progress = new SweepProgress(options.maxPairs, performance.now());
+    this.#progress = new SweepProgress(
+      (fault) => limitsFor(fault, options, baseline).maxPairs,
+      performance.now(),
+    );
+    this.#rankOf = ranking(baseline);
     this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
   }
 
   get trials(): readonly TrialReport[] {
-    return [...this.#reports.values()].flat().filter((report) => report !== undefined);
+    return [...this.#reports.values()].flat();
   }
 
   /** @param sandboxes each runs trials as soon as it is ready */
@@ -89,7 +95,7 @@ export class Sweep {
     const { faults } = this.#baseline;
     const { only } = this.#options;
     if (only !== undefined) this.notCovered.push(`--only restricted the test to ${only}.`);
-    this.#isParallel = sandboxes.length > 1;
+    this.#sandboxes = sandboxes.length;
     const ticker = setInterval(() => {
       this.#show();
     }, progressEveryMs);
@@ -129,30 +135,29 @@ export class Sweep {
       for (const id of new Set(only.split(','))) {
         if (id.startsWith(`${fault}:`)) plans.push(await this.#findPlan(fault, id));
       }
-      await this.#runEach(fault, 'trial', plans);
+      await this.#runEach(fault, 'trial', new DistinctTrials(plans, [], false));
     }
     this.#progress.plan(fault, 0, false);
     await this.#confirming(() => this.#confirm(fault));
   }
 
   #runPlanned(fault: AppFaultName): Trials {
-    const { maxPoints, shard } = this.#options;
+    const { shard } = this.#options;
     const planned = planTrials([fault], this.#baseline);
+    const { maxPoints } = limitsFor(fault, this.#options, this.#baseline);
     const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
     this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
     const isStable = ({ point }: TrialPlan): boolean =>
       this.#baseline.stable.some((one) => isSamePoint(one, point));
     this.expected.push(...specs.filter(isStable).map(trialId));
-    return this.#runEach(
-      fault,
-      'point',
-      specs.filter((spec) => isInShard(spec, shard)),
-    );
+    const own = specs.filter((spec) => isInShard(spec, shard));
+    return this.#runEach(fault, 'point', new DistinctTrials(own, []));
   }
 
   async #followUp(fault: AppFaultName, singles: readonly FinishedTrial[]): Promise<void> {
     const finished = [...singles];
     const seen = new Set<string>();
+    const { maxPairs } = limitsFor(fault, this.#options, this.#baseline);
     if (['pause', 'lose-primary'].includes(fault)) this.#noteUnreached(fault, singles);
     for (;;) {
       const plans = (strategies[fault].followUps?.(finished, this.#baseline) ?? []).filter(
@@ -162,52 +167,57 @@ export class Sweep {
       for (const plan of plans) seen.add(trialId(plan));
       const arePairs = plans.some(({ pair }) => pair !== undefined);
       const noun = arePairs ? 'pair' : 'follow-up';
-      const chosen = limitByRank(
-        plans,
-        arePairs ? this.#options.maxPairs : Infinity,
-        ({ point, pair = point }) => priority(point) + priority(pair),
-      );
-      const ran = await this.#runEach(fault, noun, chosen);
-      finished.push(...ran);
-      if (ran.length < chosen.length) return;
-      this.#noteLimit(chosen.length, plans.length, `${fault} ${noun}`, '--max-pairs');
+      const batch = new DistinctTrials(plans, finished);
+      const { length } = batch.pending;
+      const kept = batch.limit(arePairs ? maxPairs : Infinity);
+      finished.push(...(await this.#runEach(fault, noun, batch)));
+      if (batch.pending.length > 0) return;
+      this.#noteLimit(kept, length, `${fault} ${noun}`, '--max-pairs');
     }
   }
 
-  /** @returns those that ran, in the order of `plans` */
-  async #runEach(fault: AppFaultName, noun: string, plans: readonly TrialPlan[]): Trials {
+  /** @returns those that ran, in the order in which they were planned */
+  async #runEach(fault: AppFaultName, noun: string, batch: DistinctTrials): Trials {
     const reports = this.#reports.get(fault) ?? [];
     const first = reports.length;
-    reports.length += plans.length;
     const expectsPairs =
       strategies[fault].followUps !== undefined && ['point', 'follow-up'].includes(noun);
-    this.#progress.plan(fault, plans.length, expectsPairs);
-    const runs = plans.map(async (plan, index) => {
-      const result = await this.#runOne(plan);
-      if (result === undefined) return [];
-      reports[first + index] = result.report;
-      this.#progress.finish(result);
-      if (this.#options.failFast) await this.#confirming(() => this.#confirm(fault));
-      return [result];
-    });
+    this.#progress.plan(fault, batch.estimate, expectsPairs);
+    const work = async (): Promise<void> => {
+      for (let plan = batch.next(this.#rankOf); plan; plan = batch.next(this.#rankOf)) {
+        const result = await this.#runOne(plan);
+        if (result === undefined) return;
+        batch.finish(plan, result);
+        reports.splice(first, Infinity, ...batch.finished.map(({ report }) => report));
+        const pairs = noun === 'point' ? batch.estimatePairs(this.#baseline.anyPoints) : undefined;
+        this.#progress.finish(result, batch.estimate, pairs);
+        if (this.#options.failFast) await this.#confirming(() => this.#confirm(fault));
+      }
+    };
     try {
-      return (await this.#all(runs)).flat();
+      await this.#all(Array.from({ length: this.#sandboxes }, work));
+      return batch.finished;
     } finally {
-      const left = plans.filter((_, index) => reports[first + index] === undefined).length;
+      const { pending, skipped } = batch;
+      this.equivalent.count += skipped.length;
+      this.equivalent.points.push(...skipped.filter(({ pair }) => !pair).map(trialId));
       const reason = this.#reasonToStop() ?? 'the test ended early';
-      if (left > 0)
-        this.notCovered.push(`${amount(left, `${fault} ${noun}`)} not run (${reason}).`);
+      if (pending.length > 0)
+        this.notCovered.push(`${amount(pending.length, `${fault} ${noun}`)} not run (${reason}).`);
     }
   }
 
   /** @returns undefined if the sweep has stopped */
   async #runOne(plan: TrialPlan): Promise<FinishedTrial | undefined> {
     const { fault } = plan;
-    const result = await this.#queue.submit({ fault, rank: rankOf(plan) }, async (sandbox) => {
-      if (this.#reasonToStop() !== undefined) return undefined;
-      this.#show(`${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`);
-      return this.#runTrial(sandbox, plan, { shares: true });
-    });
+    const result = await this.#queue.submit(
+      { fault, rank: this.#rankOf(plan) },
+      async (sandbox) => {
+        if (this.#reasonToStop() !== undefined) return undefined;
+        this.#show(`${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`);
+        return this.#runTrial(sandbox, plan, { shares: true });
+      },
+    );
     if (result === undefined) return undefined;
     const needsSerialRun = ({ report }: FinishedTrial): boolean =>
       report.violations.some(({ kind }) => kind === 'serial') &&
@@ -247,7 +257,8 @@ export class Sweep {
     };
     const result = await sandbox.run(plan, options, !shares);
     const { report } = result;
-    const isShared = shares && (this.#isParallel || report.instances.some(({ reused }) => reused));
+    const isShared =
+      shares && (this.#sandboxes > 1 || report.instances.some(({ reused }) => reused));
     return isShared ? { ...result, report: { ...report, shared: true } } : result;
   }
 
@@ -259,14 +270,18 @@ export class Sweep {
   }
 
   async #findPlan(fault: AppFaultName, id: string): Promise<TrialPlan> {
-    const { points, setupPoints, anyPoints } = this.#baseline;
+    const { points, otherPoints } = this.#baseline;
     const unknown = new Inconclusive(
       'unknown-trial',
       `no trial of this program has the ID ${id}`,
       "A trial ID changes when the program's request changes. List the current IDs with --list.",
     );
-    const underLock = [...setupPoints, ...points];
-    const plan = [this.#baseline, { ...this.#baseline, points: underLock }]
+    const underLock = [...otherPoints.filter(({ anywhere }) => !anywhere), ...points];
+    const anyPoints = [
+      ...this.#baseline.anyPoints,
+      ...otherPoints.filter(({ anywhere }) => anywhere),
+    ];
+    const plan = [this.#baseline, { ...this.#baseline, points: underLock, anyPoints }]
       .flatMap((program) => planTrials([fault], program))
       .find((one) => trialId(one) === plannedId(id));
     if (plan === undefined) throw unknown;
@@ -321,7 +336,7 @@ export class Sweep {
   ): void {
     const reports = this.#reports.get(fault) ?? [];
     for (const [index, trial] of reports.entries()) {
-      if (trial?.expiry !== 'shortened' || trial.violations.length === 0) continue;
+      if (trial.expiry !== 'shortened' || trial.violations.length === 0) continue;
       if (this.confirmations.some(({ id }) => id === trial.id)) continue;
       reports[index] = { ...trial, unrepeated: trial.unrepeated ?? obstacle(trial) };
     }
@@ -353,9 +368,4 @@ export class Sweep {
         `${amount(unreached.length, `${fault} pair`)} not reached: instance B did not send the expected request, or was blocked.`,
       );
   }
-}
-
-/** Two instances before one write is the classic race. */
-function rankOf({ point, pair = point }: TrialPlan): number {
-  return priority(point) + priority(pair) + (pair.id === point.id ? 0 : 1);
 }

@@ -1,4 +1,6 @@
 /** Runs one trial: applies the actions of a strategy to a world, and saves the record. */
+import { mirroredPoint } from '../strategies/overlap.ts';
+import { interleavingOf } from '../engine/interleaving-of.ts';
 import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { faultNeeds } from '../../domain/run/app-faults.ts';
@@ -71,14 +73,31 @@ export async function runTrial(
       tookMs: Math.round(performance.now() - startedMs),
     };
     saveRecord(context, report, record, originMs);
+    const interleaving =
+      baseline.channels && isOrderly(report, outcome, world)
+        ? interleavingOf(scene, baseline.channels)
+        : undefined;
+    const mirrored = mirroredPoint(baseline);
+    const isMirrored = mirrored !== undefined && interleaving?.covers({ a: mirrored.id }) === true;
     return {
       report: withDetails(report, context),
-      outcome,
+      outcome: isMirrored ? { ...outcome, pairs: [] } : outcome,
       keptState: hasKeptState(scene, baseline),
+      interleaving,
     };
   } finally {
     await world.close();
   }
+}
+
+/** Whether the planned `overlap` schedule took place, in two processes. */
+function isOrderly(
+  { fault, variant, problem }: TrialReport,
+  { outcome, need }: StrategyResult,
+  world: World,
+): boolean {
+  const isPlain = fault === 'overlap' && variant === undefined && need === undefined;
+  return isPlain && outcome === 'passed' && problem === undefined && !world.hasUnexplainedWait;
 }
 
 async function play(world: World, scene: Scene, plan: TrialPlan): Promise<StrategyResult> {

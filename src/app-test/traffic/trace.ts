@@ -24,6 +24,8 @@ export interface Exchange {
   occurrence: number;
   /** Counted from 1 since the start or the trigger. It is 0 for start-up and session setup. */
   ordinal: number;
+  /** The service also sends it without a trigger, and its reply shows no work that a trigger made. */
+  idle?: boolean;
   sentMs?: number;
   repliedMs?: number;
   reply?: WireReply | undefined;
@@ -39,6 +41,9 @@ export interface Exchange {
   /** There, the writes of the transaction that this request committed, including itself. */
   committed?: readonly Exchange[];
 }
+
+/** What a service sends without a trigger: the replies that it then gets, by signature. */
+export type Housekeeping = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** Further repetitions of a request are polling or retries, and do not show progress. */
 const novelRepetitions = 2;
@@ -94,6 +99,7 @@ export function signatureOf({ id }: PausePoint): string {
 export class Trace {
   /** A service that has not been triggered yet is starting up. */
   startingUp = false;
+  housekeeping: Housekeeping = new Map();
   /** In order of arrival, without control requests. */
   readonly exchanges: Exchange[] = [];
   /** Forwarded and not yet answered. */
@@ -106,6 +112,9 @@ export class Trace {
   readonly #digests = new Map<string, string>();
   readonly #ordinals = new Map<string, number>();
   readonly #repetitions = new Map<string, number>();
+  readonly #finds = new Map<string, number>();
+  /** The latest request of each database connection. */
+  readonly #latest = new Map<string, Exchange>();
 
   add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
     const signature = `${channel}:${this.#digestOf(request.text)}`;
@@ -125,14 +134,41 @@ export class Trace {
       ordinal: isWork ? count(this.#ordinals, signature, 1) : 0,
     };
     this.exchanges.push(exchange);
+    if (this.housekeeping.size > 0) this.#noteHousekeeping(exchange);
     this.#touch(exchange);
     return exchange;
   }
 
   complete(exchange: Exchange): void {
     this.inFlight.delete(exchange);
+    if (exchange.idle === true && findsWork(exchange, this.housekeeping)) {
+      exchange.idle = false;
+      // The reply to a heartbeat may be a counter.
+      if (count(this.#finds, exchange.signature, 1) <= novelRepetitions)
+        this.progressMs = performance.now();
+    }
     this.#touch(exchange);
-    if (exchange.reply?.status !== 'resend') return;
+    if (exchange.reply?.status === 'resend') this.#uncount(exchange);
+  }
+
+  /** BEGIN and COMMIT have the same signature in every transaction, so they follow their statements. */
+  #noteHousekeeping(exchange: Exchange): void {
+    const { signature, request } = exchange;
+    exchange.idle = this.housekeeping.has(signature);
+    if (request.backendId === undefined) return;
+    const previous = this.#latest.get(connectionOf(exchange));
+    this.#latest.set(connectionOf(exchange), exchange);
+    if (previous?.reply?.uncommitted !== true) return;
+    const control =
+      request.sql?.control !== undefined && previous.idle === true
+        ? exchange
+        : exchange.idle && previous.request.sql?.control === 'begin' && previous;
+    if (control === false) return;
+    control.idle = true;
+    this.#uncount(control);
+  }
+
+  #uncount(exchange: Exchange): void {
     if (exchange.occurrence > 0) count(this.#occurrences, exchange.signature, -1);
     if (exchange.ordinal > 0) count(this.#ordinals, exchange.signature, -1);
     exchange.occurrence = exchange.ordinal = 0;
@@ -163,9 +199,27 @@ export class Trace {
 
   #touch(exchange: Exchange): void {
     const changesLock = exchange.lockEffect !== undefined && exchange.lockEffect !== 'renew';
+    const mayBeIdle = exchange.idle !== undefined && exchange.request.sql?.control === 'begin';
+    if (!changesLock && (exchange.idle === true || mayBeIdle)) return;
     if (isNovel(exchange) || changesLock) this.progressMs = performance.now();
     if (exchange.request.effect === 'write') this.writeMs = performance.now();
   }
+}
+
+/** Whether a request of the housekeeping got a reply that it does not get without a trigger. */
+export function findsWork({ signature, reply }: Exchange, housekeeping: Housekeeping): boolean {
+  const usual = housekeeping.get(signature);
+  return (
+    usual !== undefined &&
+    reply !== undefined &&
+    reply.status !== 'resend' &&
+    !usual.has(reply.text)
+  );
+}
+
+/** Whether a blocking read has received a task. */
+export function takesTask(exchange: Exchange, housekeeping: Housekeeping): boolean {
+  return exchange.request.blocking === true && findsWork(exchange, housekeeping);
 }
 
 function count(counts: Map<string, number>, key: string, change: number): number {

@@ -26,6 +26,12 @@ export function emptyTransactions(exchanges: readonly Exchange[]): ReadonlySet<E
   return empty;
 }
 
+/** Without start-up, session setup and empty transactions. */
+export function workOf(run: readonly Exchange[]): readonly Exchange[] {
+  const empty = emptyTransactions(run);
+  return run.filter((one) => one.ordinal > 0 && !empty.has(one));
+}
+
 /** What a request did to the data, before any rollback. */
 export function effectOf({ request, reply, sentMs, effect }: Exchange): WriteEffect {
   if (sentMs === undefined || request.effect !== 'write') return 'wrote-nothing';

@@ -251,8 +251,8 @@ function completedResult(
   };
 }
 
-function isComplete({ origin, planned, trials }: AppReport, fault: string): boolean {
-  const ran = new Set(trials.map(({ id }) => id));
+function isComplete({ origin, planned, trials, equivalent }: AppReport, fault: string): boolean {
+  const ran = new Set([...trials.map(({ id }) => id), ...(equivalent?.points ?? [])]);
   return (
     origin?.only === undefined &&
     planned.every((spec) => spec.fault !== fault || ran.has(trialId(spec)))

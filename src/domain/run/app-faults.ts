@@ -58,3 +58,6 @@ export interface SkippedFault {
   readonly fault: AppFaultName;
   readonly reason: string;
 }
+
+/** For each fault, unless an option sets another. */
+export const defaultTrialLimits = { maxPoints: 40, maxPairs: 100 } as const;

@@ -295,6 +295,13 @@ export interface SourceChange {
   readonly text: string;
 }
 
+export interface EquivalentTrials {
+  /** Includes pairs. */
+  readonly count: number;
+  /** The IDs of those among `planned`. */
+  readonly points: readonly string[];
+}
+
 /** `shard.planned` holds the IDs of the trials that some shard must run. */
 export interface AppReport extends Sharded<string> {
   readonly schemaVersion: 1;
@@ -328,6 +335,8 @@ export interface AppReport extends Sharded<string> {
   /** Reads that follow a timer rather than the work. They are not points. */
   readonly background: readonly string[];
   readonly trials: readonly TrialReport[];
+  /** The `overlap` schedules that did not run, because they equal one that did. Absent in older reports. */
+  readonly equivalent?: EquivalentTrials | undefined;
   /** Violating trials, repeated with natural expiry. */
   readonly confirmations: readonly TrialReport[];
   readonly findings: readonly Finding[];

@@ -60,6 +60,7 @@ export function summary(report: AppReport): string {
     (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
   );
   const pairs = tested.filter(({ pair }) => pair !== undefined).length;
+  const skipped = report.equivalent?.count ?? 0;
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
     `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
@@ -67,6 +68,7 @@ export function summary(report: AppReport): string {
     ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
+    ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
     ...(expiries.has('shortened') ? ['shortened leases'] : []),
     ...(expiries.has('natural')
       ? [expiries.has('shortened') ? 'natural expiry in some trials' : 'natural expiry']

@@ -25,6 +25,7 @@ const controlCommands =
 const setupCommand = /^(?:config get|function (?:load|list)|module list|acl whoami|echo .*)$/s;
 const scriptCall = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
 const crossesDatabases = /^(?:move|copy|migrate)$/;
+const namesKeysInOptions = /^(?:sort|georadius)/;
 /** Commands that take one key and any number of values. */
 const singleKey = /^(?:hm?set|hdel|[lr]push|[szx]add|[sz]rem)$/;
 const tlsHandshake = 0x16;
@@ -139,7 +140,7 @@ function transaction(commands: readonly WireRequest[], watched: boolean): WireRe
     ...(!conditions.includes(undefined) && { condition: isHidden ? 'hidden' : 'none' }),
     text: `EXEC (${[...new Set(commands.map(({ text }) => text))].join(', ')})`,
     effect: commands.some(({ effect }) => effect === 'write') ? 'write' : 'read',
-    access: joinAccess(commands),
+    access: joinAccess(commands, watched),
     unreported: commands.every(({ effect, unreported }) => effect !== 'write' || unreported),
     records: named.slice(0, maxArguments),
     confined: named.length <= maxArguments && commands.every(({ confined }) => confined),
@@ -163,7 +164,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   const { unconditional, condition } = conditionOf(command, tokens);
   return {
     text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
-    ...writeFacts(command, keys, tokens, args.length <= maxArguments),
+    ...writeFacts(command, keys, tokens, args),
     setup:
       setupCommand.test(`${command} ${words[0]?.toLowerCase() ?? ''}`) ||
       isHousekeeping(command, keys),
@@ -181,13 +182,15 @@ function writeFacts(
   command: string,
   keys: readonly string[],
   values: readonly string[],
-  isWhole: boolean,
+  args: readonly Buffer[],
 ): Pick<WireRequest, 'effect' | 'access' | 'unreported'> {
   const writes = !exists(command) || !isRead(command);
-  const fields = isWhole && /^hm?set$/.test(command) ? values : undefined;
+  const readsMore =
+    !exists(command) || namesKeysInOptions.test(command) || !isConfined(command, args, keys);
+  const fields = args.length <= maxArguments && /^hm?set$/.test(command) ? values : undefined;
   return {
     effect: writes ? 'write' : 'read',
-    access: accessOf(keys, writes, fields),
+    access: { ...accessOf(keys, writes, fields), readsMore },
     unreported: writes && mayWriteNothing(command, values),
   };
 }

@@ -8,6 +8,7 @@ import { isReadOnly, isTransactional } from './statement.ts';
 const lockFunction =
   /^(?:pg_(?:try_)?advisory_(?:xact_)?(?:un)?lock\w*|get_lock|release_lock|release_all_locks)$/;
 const workKinds: readonly StatementKind[] = ['query', 'write', 'schema', 'program'];
+const privateKinds: readonly StatementKind[] = ['begin', 'savepoint', 'release'];
 
 /** @param texts normalized; none for a control request */
 export function describeStatements(
@@ -34,6 +35,7 @@ export function describeStatements(
     unreported: statements.some(isUnreported),
     sql: {
       control: controlOf(statements.map(({ kind }) => kind)),
+      isPrivate: statements.every(({ kind }) => privateKinds.includes(kind)),
       changesSchema: statements.some(({ kind }) => kind === 'schema'),
       verbs: [...new Set(statements.flatMap(({ verbs }) => verbs))],
       calls,

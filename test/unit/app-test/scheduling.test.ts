@@ -53,7 +53,7 @@ it('starts nothing after a failure', async () => {
 });
 
 it('counts the trials of all faults, with the pairs that are likely to follow', () => {
-  const progress = new SweepProgress(100, 0);
+  const progress = new SweepProgress(() => 100, 0);
   const trial = (violations: object[]) =>
     ({
       report: { fault: 'overlap', violations },
@@ -61,10 +61,11 @@ it('counts the trials of all faults, with the pairs that are likely to follow', 
     }) as unknown as FinishedTrial;
   progress.plan('overlap', 4, true);
   progress.plan('crash', 3, false);
-  for (const violations of [[], [{ invariant: 'once' }], [{ invariant: 'once' }]])
-    progress.finish(trial(violations));
+  [[], [{ invariant: 'once' }], [{ invariant: 'once' }]].forEach((violations, done) => {
+    progress.finish(trial(violations), 3 - done);
+  });
   expect(progress.text(6000)).toBe('3/~15 trials, 1 violation, about 24s left');
-  progress.plan('overlap', 5, false);
+  progress.plan('overlap', 6, false);
   expect(progress.text(6000)).toBe('3/12 trials, 1 violation, about 18s left');
 });
 

@@ -143,15 +143,13 @@ function addRunOptions(command: Command): void {
   command
     .option(
       '--max-points <n>',
-      "maximum number of the program's requests at which to inject each fault",
+      "maximum number of the program's requests at which to inject each fault (default: 40, and all distinct ones for overlap)",
       countValue,
-      40,
     )
     .option(
       '--max-pairs <n>',
-      'maximum number of extra trials per fault in which the second program instance is also held at a request; 0 runs none',
+      'maximum number of extra trials per fault in which the second program instance is also held at a request; 0 runs none (default: 100, and all distinct ones for overlap)',
       limitValue,
-      100,
     )
     .option(
       '--jobs <n>',

@@ -26,8 +26,8 @@ export interface TestOptions
   readonly only?: string;
   readonly naturalExpiry?: true;
   readonly allowWrites?: readonly string[];
-  readonly maxPoints: number;
-  readonly maxPairs: number;
+  readonly maxPoints?: number;
+  readonly maxPairs?: number;
   readonly jobs: number;
 }
 

@@ -10,7 +10,7 @@ import { invariantsOf } from '../../../app-test/file/schema.ts';
 import { runAppTest } from '../../../app-test/sweep/runner.ts';
 import { requireCleanJournals } from '../../../chaos/heal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
-import { serverFaults } from '../../../domain/run/app-faults.ts';
+import { defaultTrialLimits, serverFaults } from '../../../domain/run/app-faults.ts';
 import type { ExitCode } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
@@ -142,7 +142,7 @@ function planOf(
     invariants: invariantsOf(file).map(({ invariant }) => invariant),
     steps: [
       `Run the ${file.app.mode} without faults to find the requests at which it can be held.`,
-      `Test up to ${maxPoints} points and ${maxPairs} pairs per fault, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
+      `Test up to ${maxPoints ?? defaultTrialLimits.maxPoints} points and ${maxPairs ?? defaultTrialLimits.maxPairs} pairs per fault${(maxPoints ?? maxPairs) === undefined ? ', or every distinct overlap schedule' : ''}, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
     ],
     cleanup: [
       'Kill the instances, end their leases, and remove the temporary servers.',

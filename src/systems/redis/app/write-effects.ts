@@ -33,12 +33,13 @@ export function accessOf(
   };
 }
 
-export function joinAccess(requests: readonly WireRequest[]): DataAccess {
+export function joinAccess(requests: readonly WireRequest[], isWatched: boolean): DataAccess {
   const all = requests.flatMap(({ access }) => access ?? []);
   return {
     reads: [...new Set(all.flatMap(({ reads }) => reads))],
     writes: all.flatMap(({ writes }) => writes),
     opaque: all.some(({ opaque }) => opaque),
+    readsMore: isWatched || all.some(({ readsMore }) => readsMore),
   };
 }
 

@@ -1,4 +1,5 @@
 /** MySQL or MariaDB in an application test. */
+import { readMysqlLinks } from './links.ts';
 import {
   type DirectConnection,
   type SqlAccess,
@@ -72,6 +73,7 @@ export async function openMysqlService(
       execute: (script) =>
         withSession(true, (send) => runScript(send, script, waits === mariaDbWaits)),
       query,
+      readLinks: () => readMysqlLinks(query),
       blockers: blockersFrom(() => query(waits)),
     },
   };

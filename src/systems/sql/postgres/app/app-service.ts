@@ -1,4 +1,5 @@
 /** PostgreSQL as a dependency in an application test. */
+import { readPostgresLinks } from './links.ts';
 import type { FunctionCatalog } from '../../app/proxy.ts';
 import { postgresWatch, readFunctions } from './write-evidence.ts';
 import type { ConnectionOptions } from 'node:tls';
@@ -60,6 +61,7 @@ export async function openPostgresService(
           await client.query('ROLLBACK');
           return rows;
         }),
+      readLinks: () => readPostgresLinks(useDatabase),
       async blockers(backendIds) {
         const { rows } = await use((client) => client.query<SqlRow>(blockersQuery, [backendIds]));
         return rows.map((row) => Number(row['pid']));

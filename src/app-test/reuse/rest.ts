@@ -1,0 +1,51 @@
+/** Brings a process to a state in which a reset of the servers neither disturbs it nor waits for it. */
+import { shortRequest } from '../../domain/run/short-request.ts';
+import type { Execution } from '../engine/execution.ts';
+import { idleMs, promptReplyMs } from '../environment/timing.ts';
+import type { Instance } from '../instance/instance.ts';
+import { connectionOf, type Exchange } from '../traffic/trace.ts';
+
+/** Whether it is running, and no fault has left it in the middle of something. */
+export function isIntact(
+  { name, program, gate, isStopping }: Instance,
+  { tracker }: Execution,
+): boolean {
+  return (
+    program.ended === undefined &&
+    !isStopping &&
+    !gate.isHolding &&
+    !gate.hasSuspendedRequests &&
+    tracker.heldBy(name).length === 0
+  );
+}
+
+/** Its requests that are unanswered, or have left a transaction open. */
+function unfinishedRequests({ gate: { trace } }: Instance): readonly Exchange[] {
+  const lastByConnection = new Map(trace.exchanges.map((one) => [connectionOf(one), one]));
+  const open = [...lastByConnection.values()].filter(({ reply }) => reply?.uncommitted === true);
+  return [...trace.inFlight, ...open];
+}
+
+/** Whether it waits for nothing but tasks. */
+export function onlyBlocks(instance: Instance): boolean {
+  return unfinishedRequests(instance).every(({ request }) => request.blocking === true);
+}
+
+/**
+ * Lets the housekeeping of an instance finish its current requests, and holds the later ones.
+ * @returns why it is not at rest, completing "a process that had run before"
+ */
+export async function bringToRest(
+  instance: Instance,
+  execution: Execution,
+): Promise<string | undefined> {
+  const { gate, process } = instance;
+  if (gate.trace.housekeeping.size > 0)
+    await execution.waitFor(() => onlyBlocks(instance), promptReplyMs);
+  process.gates.detach();
+  await execution.waitFor(() => !gate.awaitsTimeout, idleMs);
+  const [open] = unfinishedRequests(instance);
+  if (open === undefined) return undefined;
+  const state = open.reply === undefined ? 'still waited for' : 'kept a transaction open after';
+  return `${state} ${open.channel} ${shortRequest(open.request.text)}`;
+}

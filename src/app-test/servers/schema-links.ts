@@ -1,0 +1,20 @@
+/** What a statement can reach in a database, beyond the tables that it names. Names are in lower case. */
+
+export interface TableLinks {
+  /** A read of it may read any table, as that of a view does. */
+  readsMore: boolean;
+  /** A write to it may write any table, as a trigger does. */
+  writesMore: boolean;
+  /** The tables to which its foreign keys refer. */
+  readonly parents: Set<string>;
+  /** The tables that refer to it, each with whether a change cascades to them. */
+  readonly children: Map<string, boolean>;
+}
+
+export interface SchemaLinks {
+  readonly tables: ReadonlyMap<string, TableLinks>;
+  /** Whether a function may use a table, a sequence or a lock. */
+  readonly isStateful: (name: string) => boolean;
+  /** An uncommitted write can neither be seen by a plain read, nor block it. */
+  readonly isolatesWrites: boolean;
+}

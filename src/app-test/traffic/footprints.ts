@@ -1,0 +1,143 @@
+/** What each request of a run can affect or depend on. Two requests commute unless their footprints conflict. */
+import type { SchemaLinks } from '../servers/schema-links.ts';
+import { connectionOf, type Exchange } from './trace.ts';
+
+/**
+ * - `read`: it reads what is committed
+ * - `share`: it also takes or releases a shared lock
+ * - `lock`: it takes or releases an exclusive lock, as an uncommitted write does
+ * - `publish`: it changes what others read
+ */
+type Mode = 'read' | 'share' | 'lock' | 'publish';
+
+/** The strongest mode for each table or key. Two channels may lead to one server, so names have no channel. */
+export type Footprint = ReadonlyMap<string, Mode>;
+
+/** By channel: the schema of a database, or `stub` for a server whose replies never change. */
+export type ChannelFacts = ReadonlyMap<string, SchemaLinks | 'stub'>;
+
+type Use = readonly [name: string, mode: Mode];
+
+/** Stands for every object. No table or masked key has this name. */
+const everything = '\0';
+const unknown: readonly Use[] = [[everything, 'publish']];
+const strength: Readonly<Record<Mode, number>> = { read: 0, share: 1, lock: 2, publish: 3 };
+
+function modesConflict(a: Mode, b: Mode | undefined): boolean {
+  return b !== undefined && strength[a] + strength[b] >= strength.publish;
+}
+
+export function conflicts(a: Footprint, b: Footprint): boolean {
+  const [smaller, larger] = a.size <= b.size ? [a, b] : [b, a];
+  for (const [name, mode] of smaller) {
+    const others =
+      name === everything ? [...larger.values()] : [larger.get(name), larger.get(everything)];
+    if (others.some((other) => modesConflict(mode, other))) return true;
+  }
+  return false;
+}
+
+/** @param exchanges the requests of one instance, in the order in which they were sent */
+export function footprintsOf(
+  exchanges: readonly Exchange[],
+  channels: ChannelFacts,
+): readonly Footprint[] {
+  const footprints = new Map(
+    transactionsOf(exchanges).flatMap((transaction) =>
+      transactionFootprints(transaction, channels.get(transaction[0]?.channel ?? '')),
+    ),
+  );
+  return exchanges.map((exchange) => footprints.get(exchange) ?? new Map(unknown));
+}
+
+/** A request outside a transaction is one of its own. */
+function transactionsOf(exchanges: readonly Exchange[]): readonly (readonly Exchange[])[] {
+  const all: Exchange[][] = [];
+  const open = new Map<string, Exchange[]>();
+  for (const exchange of exchanges) {
+    const transaction = open.get(connectionOf(exchange)) ?? [];
+    if (transaction.push(exchange) === 1) all.push(transaction);
+    const { uncommitted, committed } = exchange.reply ?? {};
+    if (uncommitted === true && committed === undefined)
+      open.set(connectionOf(exchange), transaction);
+    else open.delete(connectionOf(exchange));
+  }
+  return all;
+}
+
+function transactionFootprints(
+  transaction: readonly Exchange[],
+  facts: SchemaLinks | 'stub' | undefined,
+): readonly (readonly [Exchange, Footprint])[] {
+  const own = transaction.map((exchange) => usesOf(exchange, facts));
+  // The isolation level is unknown, so any statement up to the first plain read may take the snapshot.
+  const firstRead = own.findIndex((uses) => uses.length > 0 && uses.every(isRead));
+  const snapshot = [...footprintOf(own.flat()).keys()].map((name): Use => [name, 'read']);
+  const hidesWrites = typeof facts === 'object' && facts.isolatesWrites;
+  let held: Footprint = new Map();
+  let hasBegun = false;
+  return transaction.map((exchange, at) => {
+    const { request, reply } = exchange;
+    const uses = own[at] ?? [];
+    const isLast = at === transaction.length - 1;
+    const isPrivate = request.sql?.isPrivate === true;
+    held = footprintOf([...held, ...uses.filter((use) => !isRead(use))]);
+    const mayRelease =
+      isLast || reply?.status === 'rejected' || (request.sql?.control !== undefined && !isPrivate);
+    const acts = mayRelease ? [...uses, ...held] : uses;
+    const maySnapshot = !isPrivate && (at <= firstRead || !hasBegun);
+    hasBegun ||= uses.length > 0;
+    const visible = hidesWrites && !isLast ? acts.map(uncommitted) : acts;
+    return [exchange, footprintOf(maySnapshot ? [...visible, ...snapshot] : visible)];
+  });
+}
+
+function isRead([, mode]: Use): boolean {
+  return mode === 'read';
+}
+
+/** What is unknown may take effect at once, as a sequence or a session lock does. */
+function uncommitted([name, mode]: Use): Use {
+  return [name, mode === 'publish' && name !== everything ? 'lock' : mode];
+}
+
+function footprintOf(uses: readonly Use[]): Footprint {
+  const footprint = new Map<string, Mode>();
+  for (const [name, mode] of uses)
+    if (strength[mode] >= strength[footprint.get(name) ?? 'read']) footprint.set(name, mode);
+  return footprint;
+}
+
+/** What one request does, if it were committed at once. */
+function usesOf(
+  { channel, request }: Exchange,
+  facts: SchemaLinks | 'stub' | undefined,
+): readonly Use[] {
+  const { access, sql, setup, effect } = request;
+  if (facts === 'stub') return [[`${everything}${channel}`, 'publish']];
+  if (setup === true || sql?.control !== undefined) return [];
+  if (access === undefined || access.opaque || access.readsMore === true) return unknown;
+  const uses = [
+    ...access.reads.map((name): Use => [name, effect === 'write' ? 'lock' : 'read']),
+    ...access.writes.map(({ name }): Use => [name, 'publish']),
+  ];
+  if (uses.length === 0) return unknown;
+  if (sql === undefined) return uses;
+  if (facts === undefined || sql.calls.some(facts.isStateful)) return unknown;
+  return uses.flatMap((use) => withLinks(use, facts));
+}
+
+/** Adds what views, triggers and foreign keys reach. */
+function withLinks(use: Use, schema: SchemaLinks, seen = new Set<string>()): readonly Use[] {
+  const [name, mode] = use;
+  const links = schema.tables.get(name);
+  if (links === undefined) return unknown;
+  if (links.readsMore) return mode === 'read' ? [[everything, 'read']] : unknown;
+  if (mode !== 'publish' || seen.has(name)) return [use];
+  if (links.writesMore) return unknown;
+  seen.add(name);
+  const children = [...links.children].flatMap(([child, cascades]) =>
+    cascades ? withLinks([child, 'publish'], schema, seen) : [[child, 'share'] as const],
+  );
+  return [use, ...[...links.parents].map((parent): Use => [parent, 'share']), ...children];
+}

@@ -1,0 +1,75 @@
+/** Separates what a service sends on its own, such as polls and heartbeats, from the work of a trigger. */
+import { findsWork, type Exchange, type Housekeeping } from './trace.ts';
+import { effectOf, isTransactionControl } from './transactions.ts';
+
+/** A run in which one trigger was sent to a new process. */
+export interface TriggeredRun {
+  readonly exchanges: readonly Exchange[];
+  readonly answeredMs: number;
+}
+
+/** A write counts only if it recurs. One from the start-up may also be part of the work. */
+export function housekeepingIn(untriggered: readonly Exchange[]): Housekeeping {
+  const replies = new Map<string, Set<string>>();
+  for (const exchange of untriggered) {
+    const { signature, request, reply, repetition } = exchange;
+    if (request.setup === true || isTransactionControl(exchange)) continue;
+    if (repetition === 1 && effectOf(exchange) !== 'wrote-nothing') continue;
+    const texts = replies.get(signature) ?? new Set();
+    replies.set(signature, reply === undefined ? texts : texts.add(reply.text));
+  }
+  return replies;
+}
+
+/** Whether a request belongs to the housekeeping, or only begins or ends one of its transactions. */
+export function housekeepingMatcher(
+  exchanges: readonly Exchange[],
+  housekeeping: Housekeeping,
+): (exchange: Exchange) => boolean {
+  const isIdle = (one: Exchange | undefined): boolean =>
+    one !== undefined && housekeeping.has(one.signature) && !findsWork(one, housekeeping);
+  const controls = new Set<Exchange>();
+  const latest = new Map<number | undefined, Exchange>();
+  for (const exchange of exchanges) {
+    const previous = latest.get(exchange.request.backendId);
+    latest.set(exchange.request.backendId, exchange);
+    if (previous?.reply?.uncommitted !== true) continue;
+    if (isTransactionControl(previous) && isIdle(exchange)) controls.add(previous);
+    if (isTransactionControl(exchange) && isIdle(previous)) controls.add(exchange);
+  }
+  return (exchange) => isIdle(exchange) || controls.has(exchange);
+}
+
+/**
+ * A handler may send the same request as a timer or the start-up. It then does so in every run, and at
+ * the same place, whereas a timer that fires during the work lands anywhere.
+ * @param recurring the signatures that were repeated without a trigger
+ */
+export function withoutWork(
+  housekeeping: Housekeeping,
+  recurring: ReadonlySet<string>,
+  runs: readonly TriggeredRun[],
+): Housekeeping {
+  const [first = new Set<string>(), ...others] = runs.map(({ exchanges, answeredMs }) => {
+    const isIdle = housekeepingMatcher(exchanges, housekeeping);
+    const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
+    const endMs = Math.max(answeredMs, sent.findLast((one) => !isIdle(one))?.arrivedMs ?? 0);
+    const places = new Set<string>();
+    let after = '';
+    for (const exchange of sent.filter(({ arrivedMs }) => arrivedMs <= endMs)) {
+      const { signature, ordinal, request, lockEffect } = exchange;
+      if (!housekeeping.has(signature)) after = `${signature}.${ordinal}`;
+      else if (lockEffect !== undefined || (request.blocking !== true && !recurring.has(signature)))
+        places.add(signature);
+      else if (request.blocking !== true && exchange.arrivedMs <= answeredMs)
+        places.add(`${signature} ${after}`);
+    }
+    return places;
+  });
+  const work = new Set(
+    [...first].flatMap((place) =>
+      others.every((run) => run.has(place)) ? place.split(' ', 1) : [],
+    ),
+  );
+  return new Map([...housekeeping].filter(([signature]) => !work.has(signature)));
+}

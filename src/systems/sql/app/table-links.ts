@@ -1,0 +1,33 @@
+/** Builds the links between tables from the rows of a catalog query. */
+import type { TableLinks } from '../../../app-test/servers/schema-links.ts';
+import type { SqlRow } from '../../../app-test/servers/services.ts';
+
+/**
+ * Tables with the same name in several schemas are merged.
+ * @param rows each has a `name`, a `fact` about it, and for a foreign key its `parent`
+ */
+export function tableLinksOf(rows: readonly SqlRow[]): ReadonlyMap<string, TableLinks> {
+  const tables = new Map<string, TableLinks>();
+  const linksOf = (name: string): TableLinks => {
+    const links = tables.get(name) ?? {
+      readsMore: false,
+      writesMore: false,
+      parents: new Set(),
+      children: new Map(),
+    };
+    tables.set(name, links);
+    return links;
+  };
+  for (const row of rows) {
+    const [name = '', parent = ''] = [row['name']?.toLowerCase(), row['parent']?.toLowerCase()];
+    const { fact } = row;
+    const links = linksOf(name);
+    links.readsMore ||= fact === 'reads-more';
+    links.writesMore ||= fact === 'reads-more' || fact === 'writes-more';
+    if (fact !== 'refers' && fact !== 'cascades') continue;
+    const { children } = linksOf(parent);
+    links.parents.add(parent);
+    children.set(name, children.get(name) === true || fact === 'cascades');
+  }
+  return tables;
+}
