@@ -58,6 +58,8 @@ export interface Baseline
   readonly furtherRuns: FurtherRuns;
   /** Set if equivalent `overlap` schedules can be recognized. */
   readonly channels: ChannelFacts | undefined;
+  /** It is a service with a trigger, whose process cannot do the work of A twice. */
+  readonly restartsService: boolean;
   /** It connected to a server without a proxy. */
   readonly hasDirectConnections: boolean;
   readonly notCovered: readonly string[];
@@ -150,6 +152,8 @@ class BaselineRuns {
       furtherRuns: this.#further,
       coldRuns: this.#coldRuns,
       channels: await readChannelFacts(this.#context, model.profile, this.#direct.length > 0),
+      restartsService:
+        file.app.trigger !== undefined && this.#pool?.evidence.warmRuns.has('A') !== true,
       hasDirectConnections: this.#direct.length > 0,
       notCovered: [
         ...limitsOf(file, a, both, { direct: this.#direct, periodic }),

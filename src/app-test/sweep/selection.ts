@@ -8,16 +8,27 @@ import { anyPointOf } from '../traffic/trace.ts';
 /** Undefined: the user has set none. */
 export type TrialLimits = Readonly<Record<keyof typeof defaultTrialLimits, number | undefined>>;
 
-/** `overlap` needs no limit where equivalent schedules are skipped. */
+/** Two long operations on the same tables can have tens of thousands of distinct pairs. */
+const maxDistinctPairs = 1000;
+const lastRank = 100;
+
+interface Limits extends Readonly<Record<keyof TrialLimits, number>> {
+  /** The most pairs that run, of those that `maxPairs` has selected. */
+  readonly maxPairRuns: number;
+}
+
+/** By default, `overlap` runs every distinct schedule, unless each needs new processes of a service. */
 export function limitsFor(
   fault: AppFaultName,
   { maxPoints, maxPairs }: TrialLimits,
-  { channels }: Pick<Baseline, 'channels'>,
-): Readonly<Record<keyof TrialLimits, number>> {
-  const isComplete = fault === 'overlap' && channels !== undefined;
+  { channels, restartsService }: Pick<Baseline, 'channels' | 'restartsService'>,
+): Limits {
+  const isComplete = fault === 'overlap' && channels !== undefined && !restartsService;
+  const defaults = isComplete ? { maxPoints: Infinity, maxPairs: Infinity } : defaultTrialLimits;
   return {
-    maxPoints: maxPoints ?? (isComplete ? Infinity : defaultTrialLimits.maxPoints),
-    maxPairs: maxPairs ?? (isComplete ? Infinity : defaultTrialLimits.maxPairs),
+    maxPoints: maxPoints ?? defaults.maxPoints,
+    maxPairs: maxPairs ?? defaults.maxPairs,
+    maxPairRuns: maxPairs ?? Math.min(defaults.maxPairs, maxDistinctPairs),
   };
 }
 
@@ -30,10 +41,11 @@ export function ranking({ work }: Pick<Baseline, 'work'>): (plan: TrialPlan) => 
     if (writes.some(({ name }) => read.has(name))) rewrites.add(anyPointOf(exchange).id);
     if (writes.length === 0) for (const name of reads) read.add(name);
   }
-  return ({ point, pair = point, variant }) => {
-    const doubts = [pair.id !== point.id, !rewrites.has(point.id), variant === 'same-process'];
+  return ({ fault, point, pair = point, variant }) => {
+    const rank = priority(point) + priority(pair) + Number(pair.id !== point.id);
+    if (fault !== 'overlap') return rank;
     // A trial at BEGIN has no pairs, so it cannot stand for the one at the next request.
-    const isLast = point.begins === true ? priority({ ...point, writes: false }) * 4 : 0;
-    return priority(point) + priority(pair) + isLast + doubts.filter(Boolean).length / 2;
+    if (point.begins === true) return rank + lastRank;
+    return rank + (rewrites.has(point.id) ? 0 : 0.5) + (variant === 'same-process' ? 0.25 : 0);
   };
 }

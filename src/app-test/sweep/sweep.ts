@@ -79,7 +79,7 @@ export class Sweep {
     this.#options = options;
     this.#queue = new TrialQueue(baseline.faults, options.failFast);
     this.#progress = new SweepProgress(
-      (fault) => limitsFor(fault, options, baseline).maxPairs,
+      (fault) => limitsFor(fault, options, baseline).maxPairRuns,
       performance.now(),
     );
     this.#rankOf = ranking(baseline);
@@ -157,7 +157,7 @@ export class Sweep {
   async #followUp(fault: AppFaultName, singles: readonly FinishedTrial[]): Promise<void> {
     const finished = [...singles];
     const seen = new Set<string>();
-    const { maxPairs } = limitsFor(fault, this.#options, this.#baseline);
+    const { maxPairs, maxPairRuns } = limitsFor(fault, this.#options, this.#baseline);
     if (['pause', 'lose-primary'].includes(fault)) this.#noteUnreached(fault, singles);
     for (;;) {
       const plans = (strategies[fault].followUps?.(finished, this.#baseline) ?? []).filter(
@@ -168,11 +168,15 @@ export class Sweep {
       const arePairs = plans.some(({ pair }) => pair !== undefined);
       const noun = arePairs ? 'pair' : 'follow-up';
       const batch = new DistinctTrials(plans, finished);
-      const { length } = batch.pending;
-      const kept = batch.limit(arePairs ? maxPairs : Infinity);
+      if (arePairs) batch.limit(maxPairs, maxPairRuns);
       finished.push(...(await this.#runEach(fault, noun, batch)));
-      if (batch.pending.length > 0) return;
-      this.#noteLimit(kept, length, `${fault} ${noun}`, '--max-pairs');
+      if (batch.unfinished > 0) return;
+      this.#noteLimit(
+        plans.length - batch.excluded,
+        plans.length,
+        `${fault} ${noun}`,
+        '--max-pairs',
+      );
     }
   }
 
@@ -198,12 +202,12 @@ export class Sweep {
       await this.#all(Array.from({ length: this.#sandboxes }, work));
       return batch.finished;
     } finally {
-      const { pending, skipped } = batch;
+      const { unfinished, skipped } = batch;
       this.equivalent.count += skipped.length;
       this.equivalent.points.push(...skipped.filter(({ pair }) => !pair).map(trialId));
       const reason = this.#reasonToStop() ?? 'the test ended early';
-      if (pending.length > 0)
-        this.notCovered.push(`${amount(pending.length, `${fault} ${noun}`)} not run (${reason}).`);
+      if (unfinished > 0)
+        this.notCovered.push(`${amount(unfinished, `${fault} ${noun}`)} not run (${reason}).`);
     }
   }
 

@@ -1,7 +1,7 @@
 /** test/soak/engine/app-reuse.test.ts has more kinds of state, and the other servers. */
 import { expect, it } from 'vitest';
 import { expectExit } from './harness.ts';
-import { lastTen, wallet } from './wallet.ts';
+import { lastTen, slots, wallet } from './wallet.ts';
 
 it('runs a correct service in two sandboxes, without starting it for each trial', async () => {
   const { spec, starts, alive } = wallet('');
@@ -9,7 +9,7 @@ it('runs a correct service in two sandboxes, without starting it for each trial'
   expect(report.trials).toHaveLength(15);
   expect(report.speedHints).toEqual([]);
   expect(report.verdicts?.[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
-  // The baselines start it six times, and each sandbox twice.
+  // The baselines start it four times, and the second sandbox twice.
   expect(starts()).toBeLessThan(report.trials.length);
   expect(await alive()).toEqual([]);
 });
@@ -26,4 +26,20 @@ it('finds the same bug in a service with a cache, with and without reuse', async
     results.push(trials.map(({ id, outcome }) => [id, outcome]));
   }
   expect(results[0]).toEqual(results[1]);
+});
+
+it('tests only the distinct schedules of the work, in processes with caches and loops', async () => {
+  const { spec, starts } = slots('loops caches');
+  const { trials, planned, equivalent, notCovered } = await expectExit(0, spec);
+  const requests = planned.filter(({ variant }) => !variant).map(({ point }) => point.request);
+  expect(requests).toEqual([
+    'SELECT * FROM banner',
+    'SELECT * FROM footer',
+    'UPDATE slot SET taken = taken + ? WHERE taken < ?',
+  ]);
+  // Only the updates conflict, so B either overtakes the update of A or does not.
+  expect(trials.filter(({ variant }) => !variant)).toHaveLength(1);
+  expect(equivalent?.points).toHaveLength(2);
+  expect(notCovered).toContainEqual(expect.stringContaining('SELECT * FROM site'));
+  expect(starts()).toBeLessThanOrEqual(5);
 });

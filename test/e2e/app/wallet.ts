@@ -1,4 +1,4 @@
-/** Application files for wallet.js. */
+/** Application files for wallet.js and slots.js. */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { fixture, pidLog } from './harness.ts';
@@ -9,10 +9,19 @@ interface Wallet {
 }
 
 /** @param variants its arguments, separated by spaces */
-export function wallet(variants: string, { app = {}, ...rest }: Record<string, object> = {}) {
-  const base = parse(readFileSync(fixture('wallet.yaml'), 'utf8')) as Wallet;
+export const wallet = (variants: string, changes?: Record<string, object>) =>
+  variantOf('wallet', variants, changes);
+export const slots = (variants: string, changes?: Record<string, object>) =>
+  variantOf('slots', variants, changes);
+
+function variantOf(
+  name: string,
+  variants: string,
+  { app = {}, ...rest }: Record<string, object> = {},
+) {
+  const base = parse(readFileSync(fixture(`${name}.yaml`), 'utf8')) as Wallet;
   const pids = pidLog();
-  const command = [process.execPath, fixture('wallet.js'), ...variants.split(' ')];
+  const command = [process.execPath, fixture(`${name}.js`), ...variants.split(' ')];
   const env = { ...base.app.env, PID_FILE: pids.file };
   const spec = { ...base, app: { ...base.app, command, env, ...app }, ...rest };
   const starts = () => readFileSync(pids.file, 'utf8').trim().split('\n').length;

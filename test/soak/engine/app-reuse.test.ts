@@ -2,10 +2,18 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { expectExit, mailer, scratchFolder, service } from '../../e2e/app/harness.ts';
-import { lastTen, wallet } from '../../e2e/app/wallet.ts';
+import {
+  expectExit,
+  fixture,
+  mailer,
+  pidLog,
+  pointId,
+  scratchFolder,
+  service,
+} from '../../e2e/app/harness.ts';
+import { lastTen, slots, wallet } from '../../e2e/app/wallet.ts';
 
-const outcomes = ({ trials }: Awaited<ReturnType<typeof expectExit>>) =>
+const outcomes = ({ trials }: Pick<Awaited<ReturnType<typeof expectExit>>, 'trials'>) =>
   trials.map(({ id, outcome }) => [id, outcome]);
 
 it.each([
@@ -94,4 +102,54 @@ it('sees that a second request waits on the connection of the first', async () =
     outcome: 'passed',
     blocked: expect.stringContaining('connection') as string,
   });
+});
+
+it.each(['racy', 'racy loops', 'racy sweeps'])(
+  'finds the race of "%s", whose check reads a view',
+  async (variants) => {
+    const { findings, equivalent } = await expectExit(1, slots(variants).spec);
+    expect(findings).toMatchObject([{ invariant: 'same-as-serial', fault: 'overlap' }]);
+    expect(equivalent?.count).toBeGreaterThan(0);
+  },
+);
+
+it('runs a skipped trial, and one that only a new process reaches, with --only', async () => {
+  const ids = ['SELECT * FROM site', 'SELECT * FROM banner', 'SELECT * FROM footer'].map(
+    (text) => `overlap:${pointId(text, 'db')}`,
+  );
+  const { trials } = await expectExit(0, slots('caches').spec, '--only', ids.join());
+  expect(outcomes({ trials })).toEqual(ids.map((id) => [id, 'passed']));
+});
+
+it('names the table that shows why a process is not reused', async () => {
+  const query = 'SELECT * FROM slot WHERE taken > 1';
+  const invariants = [{ sql: { name: 'one-slot', on: 'db', query, rows: 0 } }];
+  const { speedHints } = await expectExit(0, slots('counts', { invariants }).spec);
+  expect(speedHints).toContainEqual(expect.stringContaining('left other data in visit'));
+});
+
+it.each([
+  ['conditional', 0],
+  ['racy', 1],
+])('reuses the %s worker of a queue, and gives each its own task', async (variant, exitCode) => {
+  const pids = pidLog();
+  const command = [process.execPath, fixture('task-worker.js'), variant];
+  const { trials, planned } = await expectExit(exitCode, {
+    version: 1,
+    name: 'task-worker',
+    app: {
+      command,
+      mode: 'service',
+      env: { REDIS_URL: '${data.url}', PID_FILE: pids.file },
+      trigger: { command: [...command, 'add'] },
+    },
+    dependencies: { data: { type: 'redis' } },
+    invariants: [
+      { command: { name: 'one-bonus', run: 'redis-cli -u ${data.url} GET balance', value: '10' } },
+    ],
+  });
+  expect(planned.map(({ point }) => point.request).join()).not.toMatch(/heartbeat|BRPOPLPUSH/);
+  expect(trials.filter(({ outcome }) => outcome === 'inconclusive')).toEqual([]);
+  expect(trials.some(({ instances }) => instances.every(({ reused }) => reused))).toBe(true);
+  expect(await pids.alive()).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** A second trigger to the process of A, at 5 ms. A resumes at 500 ms. */
 import { expect, it } from 'vitest';
 import { separateTriggers } from '../../../../src/app-test/engine/same-process.ts';
-import { acquire, release, type FakeProgram } from './fake-program.ts';
+import { acquire, release, signature, type FakeProgram } from './fake-program.ts';
 import { advanceUntil, sleep } from './virtual-clock.ts';
 import {
   triggered,
@@ -144,4 +144,21 @@ it('gives a statement to the trigger that began its transaction', async () => {
     { request: { backendId: 2 }, actor: 'B', actorUncertain: false },
     { request: { backendId: 1 }, actor: 'A', actorUncertain: false },
   ]);
+});
+
+it('does not take a second trigger that repeats the loop of the first for a poll', async () => {
+  const handler: ProgramScript = async (program) => {
+    for (let rows = 0; rows < 3; rows += 1) await program.send('SELECT row').then(() => sleep(10));
+    await program.send(write);
+  };
+  const requests = new Map([
+    [signature('SELECT row'), 3],
+    [signature(write), 1],
+  ]);
+  const profile = { requests, triggerWaits: true, takesLock: false };
+  const trial = new VirtualTrial({ app: triggered, A: handler, profile });
+  await trial.holdA(write);
+  await trial.apply({ type: 'start', instance: 'B', sameProcess: true });
+  const { B } = await trial.apply({ type: 'wait', instance: 'B', until: 'turn' });
+  expect(B).toMatchObject({ finished: true, blockedBy: undefined });
 });
