@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { compare, type Bench, type Contestant, type Row, type Sample } from './bench.ts';
 import { fencepost, measure } from './child.ts';
 
-const fromRoot = (path: string): string =>
+export const fromRoot = (path: string): string =>
   fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 const startMs = 5000;
 
@@ -57,7 +57,7 @@ export const appReuse: Bench = {
   about: 'the default test of a correct service that takes 5 s to start, beside one start',
   run: (options) =>
     inFolder((folder) => {
-      const test = passingTest(folder, fromRoot('test/fixtures/apps/wallet.yaml'), 40);
+      const test = passingTest(folder, fromRoot('test/fixtures/apps/wallet.yaml'), 20);
       const subject = { name: 'test --lab', goal: { ratio: 15 }, measure: test };
       return compare(
         'app-reuse',
@@ -103,5 +103,25 @@ export const appJobs: Bench = {
         passingTest(folder, fromRoot('test/fixtures/apps/queue-worker.yaml'), 10, '--jobs', jobs);
       const subject = { name: '--jobs 4', goal: { ratio: 0.4 }, measure: test('4') };
       return compare('app-jobs', { name: '--jobs 1', measure: test('1') }, [subject], options);
+    }),
+};
+
+export const appLoops: Bench = {
+  name: 'app-loops',
+  about:
+    'the default test of a service with three housekeeping loops, beside the same without them',
+  run: (options) =>
+    inFolder((folder) => {
+      const file = readFileSync(fromRoot('test/fixtures/apps/slots.yaml'), 'utf8');
+      const test = (variant: string): Contestant['measure'] => {
+        const program = JSON.stringify(fromRoot('test/fixtures/apps/slots.js'));
+        writeFileSync(
+          join(folder, `${variant}.yaml`),
+          file.replace('slots.js', `${program}, ${variant}`),
+        );
+        return passingTest(folder, join(folder, `${variant}.yaml`), 4);
+      };
+      const subject = { name: 'loops', goal: { ratio: 1.5, peakMib: 300 }, measure: test('loops') };
+      return compare('app-loops', { name: 'no loops', measure: test('none') }, [subject], options);
     }),
 };

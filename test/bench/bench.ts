@@ -206,7 +206,7 @@ function ifAny(values: readonly number[], statistic: Statistic): number | undefi
 }
 
 /** Returns the middle value, or the mean of the two middle values. */
-function median(values: readonly number[]): number {
+export function median(values: readonly number[]): number {
   const upper = [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
   return (quantile(values, 0.5) + upper) / 2;
 }
