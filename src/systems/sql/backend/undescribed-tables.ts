@@ -8,14 +8,15 @@ import type { SqlColumn } from './dialect.ts';
 /** A regular expression for both databases. Tables with such a name or column are examined. */
 export const lockLikePattern = 'lock|mutex|semaphore|lease|leader|claim|reserved|picked|worker';
 
-const claimColumn = /^(?:is_?)?(?:lock|leas|claim|reserved|picked|worker)/;
+const claimWords = 'lock|leas|claim|reserved|picked|worker';
+const claimColumn = new RegExp(`^(?:is_?)?(?:${claimWords})`);
 /** In a table of data, `owner` and `valid_until` describe the data, and a release must not overwrite them. */
-const lockColumn = /lock|leas|claim|reserv|pick|worker|heartbeat|visible|taken|attempted/;
+const lockColumn = new RegExp(`${claimWords}|heartbeat|visible|taken|attempted`);
 const nameColumns = [/^(?:lock_?)?(?:name|key)$|^resource/, /^(?:lock_?)?id$/, /name$|key$/];
 
 const migrationWord = /migrat|schema|change_?log|upgrade|evolution/i;
 /** Finished jobs often keep the columns of their last claim. */
-const historyWord = /complete|finished|history|archive/i;
+const historyWord = /(?<!in|un)(?:complete|finished)|history|archive/i;
 const counterColumn = /version|revision|counter|^rvn$/;
 /** The other tables of known libraries hold no lock that can get stuck. */
 const libraryTable = /(?:^|\.)(?:river|oban|good_job|solid_queue|kysely)_/;
@@ -33,7 +34,8 @@ export function asUndescribed(
   const claims = [...guessed.values()].filter((one) => claimColumn.test(one));
   // Words such as "lease" count only if the columns agree.
   const isLockTable = hasLockWord(name, guessed.size > 1) || /semaphore/i.test(name);
-  if (!isLockTable && claims.length < 2) return undefined;
+  const ownName = table.replace(/.*\./, '');
+  if (!isLockTable && (claims.length < 2 || historyWord.test(ownName))) return undefined;
   const roles = new Map([...guessed].filter(([, one]) => isLockTable || lockColumn.test(one)));
   const others = columns.filter((one) => ![...roles.values()].includes(one));
   const key = nameColumn(others, isLockTable ? undefined : types) ?? columns[0] ?? '';
@@ -45,7 +47,7 @@ export function asUndescribed(
   const list = [['name', key], ...usable].map(([role, column = '']) => `${role}: ${quote(column)}`);
   const cautiousKeys = [
     marksFreeRows(new Map(usable), ignored, types) ? [] : 'row-is-lock: true',
-    isSingleLock(table, others) ? 'migration: true' : [],
+    isSingleLock(ownName, others) ? 'migration: true' : [],
   ].flat();
   const entry = [
     `name: ${conventionId(table)}-table`,
@@ -59,7 +61,6 @@ export function asUndescribed(
 }
 
 function holdsNoLock(table: string, columns: readonly string[]): boolean {
-  if (historyWord.test(table.replace(/.*\./, ''))) return true;
   // Quartz only locks the rows of its table with SELECT FOR UPDATE, which shows as a blocker.
   return columns.includes('sched_name') || libraryTable.test(table);
 }
@@ -87,8 +88,8 @@ function nameColumn(
 }
 
 /** @param others the columns that could name a row */
-function isSingleLock(table: string, others: readonly string[]): boolean {
-  return others.length === 0 || migrationWord.test(table.replace(/.*\./, ''));
+function isSingleLock(ownName: string, others: readonly string[]): boolean {
+  return others.length === 0 || migrationWord.test(ownName);
 }
 
 /** An empty owner does not show a free row if the owner is required, or if a counter may be the lock. */

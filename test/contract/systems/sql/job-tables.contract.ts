@@ -258,17 +258,25 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
       expect(await inspect(backend, name)).toMatchObject({ state: 'free' });
     });
 
-    test('leaves the owner and the expiry of the data alone, and skips finished jobs', async () => {
+    test('leaves the owner and the expiry of the data alone', async () => {
       const columns = `id int NOT NULL, owner text, locked_by text, locked_at ${time}, valid_until ${time}, expires_at ${time}`;
-      await database.query(`CREATE TABLE coupons (${columns}); CREATE TABLE coupons_history (${columns});
+      await database.query(`CREATE TABLE coupons (${columns});
         INSERT INTO coupons VALUES (91, 'anna', 'w', ${ago(1)}, NULL, NULL)`);
       const { backend } = await guessed('coupons');
       await backend.release(await inspect(backend, '91'), how, forever);
       expect((await database.query('SELECT * FROM coupons')).rows).toEqual([
         [91, 'anna', null, null, null, null],
       ]);
-      const { undescribedTables = [] } = (await listAll(backend)).tally;
-      expect(undescribedTables.map(({ table }) => table)).not.toContain('coupons_history');
+    });
+
+    test('skips finished jobs, but not locks or open jobs with such a word in their name', async () => {
+      const shown = ['archive_lock', 'history_mutex', 'incomplete_jobs', 'unfinished_jobs'];
+      const tables = [...shown, 'background_task_completedtask', 'coupons_history'];
+      for (const table of tables)
+        await database.query(`CREATE TABLE ${table} (id int, locked_by text, locked_at ${time})`);
+      const { undescribedTables = [] } = (await listAll(await database.backend())).tally;
+      const found = undescribedTables.map(({ table }) => table);
+      expect(tables.filter((table) => found.includes(table))).toEqual(shown);
     });
 
     test('names the columns that it ignores, and a row that changes has a live holder', async () => {
