@@ -130,14 +130,20 @@ function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confide
 /** The user's own pattern is evidence. The word "lock" is not. */
 function clearNameConfidence(record: RedisRecord, isLockName: LockNameTest): Confidence {
   const isDeclared = isLockName !== hasLockWord;
-  return hasLockValue(record) && (isDeclared || isUsedAsLock(record)) ? 'medium' : 'low';
+  return hasLockValue(record, isDeclared) && (isDeclared || isUsedAsLock(record))
+    ? 'medium'
+    : 'low';
 }
 
-/** Documents and numbers are data, unless they carry an owner token and a TTL, or the key's own expiry. */
-function hasLockValue(record: RedisRecord): boolean {
+/**
+ * Documents and numbers are data, unless they carry an owner token or the key's own expiry. The
+ * token counts only if the key has a TTL or matches the user's own pattern.
+ */
+function hasLockValue(record: RedisRecord, isDeclared: boolean): boolean {
   const { value } = record;
   if (value === undefined) return false;
-  if (!looksLikeData(value) || (hasTokenField(value) && record.ttlMs !== undefined)) return true;
+  if (!looksLikeData(value)) return true;
+  if (hasTokenField(value) && (isDeclared || record.ttlMs !== undefined)) return true;
   return expiresAt(record, Number(value)) || expiresAt(record, Number(value) * 1000);
 }
 

@@ -129,9 +129,17 @@ test.each([
   expect(lock.notes.map(({ code }) => code)).toEqual(notes);
 });
 
-test('a document with a token may be data if it has no TTL', async () => {
-  await raw.set('price_lock:order:991', JSON.stringify({ token: uuid, price: 1999 }));
-  expect((await inspect('price_lock:order:991')).recognition.confidence).toBe('low');
+test('a document with a token and no TTL may be data, unless a pattern declares it', async () => {
+  const key = 'price_lock:order:991';
+  await raw.set(key, JSON.stringify({ token: uuid, price: 1999 }));
+  expect((await inspect(key)).recognition.confidence).toBe('low');
+  const run = (...args: string[]) => fencepost([...args, '--target', lab.target]);
+  expect((await run('ls', '--stuck', '--observe', 'off')).stdout).not.toContain(
+    'fencepost release',
+  );
+  const objects = async (...args: string[]) =>
+    (await run('release', key, ...args)).stdout.includes('--override format-recognised');
+  expect([await objects(), await objects('--pattern', 'price_lock:*')]).toEqual([true, false]);
 });
 
 test('a number is a lock value only if it is the expiry time of its key', async () => {
