@@ -34,6 +34,9 @@ export interface LabInfo {
   readonly ownerPid: number | undefined;
 }
 
+/** By a description, such as `settings`. The values are only compared. */
+export type UncopiedState = Readonly<Record<string, string>>;
+
 export interface Lab extends LabInfo {
   /** Holds data and logs; removed by `stop`. */
   readonly folder: string;
@@ -46,6 +49,12 @@ export interface Lab extends LabInfo {
   kill(server: string): Promise<void>;
   /** Starts a killed server again, with its data or `empty`. */
   start(server: string, how?: { readonly empty?: boolean }): Promise<void>;
+  /** Whether another lab with the same spec can start from a copy of its data folders. */
+  readonly hasPortableData: boolean;
+  /** For each server, what such a copy would lose. */
+  uncopiedState(): Promise<readonly UncopiedState[]>;
+  /** Stops the servers cleanly, so that `work` can copy or replace their data, and restarts them. */
+  whileStopped<T>(work: () => Promise<T>): Promise<T>;
   /** Stops everything and removes its folder. Idempotent. */
   stop(): Promise<void>;
 }

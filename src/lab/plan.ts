@@ -1,7 +1,7 @@
 /** The startup plan for a lab's servers, created by the system's recipe. */
 import type { Environment } from '../domain/env.ts';
 import type { LabCertificates } from './certificates.ts';
-import type { LabSpec } from './lab.ts';
+import type { LabSpec, UncopiedState } from './lab.ts';
 
 export interface SystemUser {
   readonly uid: number;
@@ -23,6 +23,10 @@ export interface ServerPlan {
   readonly account?: SystemUser | undefined;
   /** Each child process has its own process group. A kill then ends all processes of the lab. */
   readonly detachesChildren?: true;
+  /** Stops the server cleanly. Set only if a server of another lab can start from its data folder. */
+  readonly stopSignal?: NodeJS.Signals | undefined;
+  /** Reads what a copy of the data folder would lose. Without `stopSignal`, that includes the data. */
+  readonly uncopiedState?: () => Promise<UncopiedState>;
   /** Whether the server is ready. A rejection means not yet. */
   readonly isReady: () => Promise<boolean>;
   /**

@@ -5,11 +5,13 @@ import {
   chownSync,
   closeSync,
   existsSync,
+  lchownSync,
   openSync,
+  readdirSync,
   readFileSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Interrupted, TargetError } from '../domain/errors.ts';
 import { bytesToText } from '../domain/text.ts';
@@ -120,6 +122,22 @@ export function waitForEnd(child: ChildProcess): Promise<void> {
       resolve();
     });
   });
+}
+
+/** @throws {TargetError} if the server fails or times out, because its data may then be incomplete */
+export async function stopCleanly(plan: ServerPlan, child: ChildProcess): Promise<void> {
+  const timer = setTimeout(() => child.kill('SIGKILL'), readyDeadlineMs);
+  child.kill(plan.stopSignal);
+  await waitForEnd(child);
+  clearTimeout(timer);
+  if (child.exitCode !== 0) throw notReady(plan, 'did not shut down cleanly');
+}
+
+/** Gives the files in the data folder to the user that runs the server. */
+export function handOverData({ account, dataDir }: ServerPlan): void {
+  if (account === undefined || !existsSync(dataDir)) return;
+  for (const name of readdirSync(dataDir, { recursive: true, encoding: 'utf8' }))
+    lchownSync(join(dataDir, name), account.uid, account.gid);
 }
 
 /** Whether the child never started or has ended. */

@@ -14,7 +14,7 @@ import { makeLabFolder, recordsFolder } from './folders.ts';
 import type { Environment } from '../domain/env.ts';
 import { identify, killGroup, killLabProcesses } from './kill.ts';
 import { noteStarter } from './leftovers.ts';
-import type { Lab, LabServer, LabSpec } from './lab.ts';
+import type { Lab, LabServer, LabSpec, UncopiedState } from './lab.ts';
 import type { LabPlan, ServerPlan } from './plan.ts';
 import { reservePorts } from './ports.ts';
 import {
@@ -26,9 +26,11 @@ import {
   type LabRecord,
 } from './records.ts';
 import {
+  handOverData,
   hasEnded,
   PortTaken,
   spawnServer,
+  stopCleanly,
   waitForEnd,
   waitUntilReady,
   waitUntilTogether,
@@ -139,6 +141,7 @@ class RunningLab implements Lab {
   readonly #running = new Map<string, Running>();
   #record: LabRecord;
   #reaper: ChildProcess | undefined;
+  #restart: Promise<unknown> | undefined;
 
   constructor(plan: LabPlan, record: LabRecord, file: string, env: Environment) {
     this.#plan = plan;
@@ -167,6 +170,9 @@ class RunningLab implements Lab {
   }
   get servers(): readonly LabServer[] {
     return describeRecord(this.#record).servers;
+  }
+  get hasPortableData(): boolean {
+    return this.#plan.servers.every(({ stopSignal }) => stopSignal !== undefined);
   }
 
   async startAll(signal: AbortSignal | undefined): Promise<void> {
@@ -204,7 +210,29 @@ class RunningLab implements Lab {
     await this.#untilReady(server, undefined);
   }
 
+  uncopiedState(): Promise<readonly UncopiedState[]> {
+    return Promise.all(this.#plan.servers.map(async (one) => (await one.uncopiedState?.()) ?? {}));
+  }
+
+  whileStopped<T>(work: () => Promise<T>): Promise<T> {
+    const restart = async (): Promise<T> => {
+      for (const server of this.#plan.servers)
+        await stopCleanly(server, this.#childOf(server.name));
+      try {
+        return await work();
+      } finally {
+        for (const server of this.#plan.servers) {
+          handOverData(server);
+          await this.start(server.name);
+        }
+      }
+    };
+    return (this.#restart = restart());
+  }
+
   async stop(): Promise<void> {
+    // A restart in progress would leave a server behind.
+    if (this.#restart !== undefined) await Promise.allSettled([this.#restart]);
     await removeLab(this.#file, this.#record);
     await Promise.all([...this.#running.values()].map(({ child }) => waitForEnd(child)));
     this.#running.clear();
@@ -242,9 +270,13 @@ class RunningLab implements Lab {
   }
 
   async #untilReady(plan: ServerPlan, signal: AbortSignal | undefined): Promise<void> {
-    const running = this.#running.get(plan.name);
-    if (running === undefined) throw unknownServer(plan.name, this.#plan);
-    await waitUntilReady(plan, running.child, signal);
+    await waitUntilReady(plan, this.#childOf(plan.name), signal);
+  }
+
+  #childOf(name: string): ChildProcess {
+    const running = this.#running.get(name);
+    if (running === undefined) throw unknownServer(name, this.#plan);
+    return running.child;
   }
 
   #planOf(name: string): ServerPlan {

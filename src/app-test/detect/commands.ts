@@ -147,7 +147,10 @@ function fixedServer(text: string): string | undefined {
 }
 
 /** A command, and the npm scripts and shell scripts that it runs, by their description. */
-function expansions(command: string, { scripts, texts }: Project): ReadonlyMap<string, string> {
+export function expansions(
+  command: string,
+  { scripts, texts }: Project,
+): ReadonlyMap<string, string> {
   const found = new Map([[`the command "${command.split(/\s/, 1).join('')} …"`, command]]);
   for (const text of found.values()) {
     for (const [, name = ''] of text.matchAll(/\b(?:npm|yarn|pnpm) +(?:run +)?([\w:-]+)/g))

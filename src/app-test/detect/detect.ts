@@ -34,14 +34,18 @@ export async function observeProgram(
   draft: AppFileDraft,
   requestFor: RequestFor,
   tried: readonly (string | undefined)[] = [draft.lockSystem],
+  earlierSlowestMs = 0,
 ): Promise<{ draft: AppFileDraft; seen: ProbeResult }> {
-  const seen = await withSession(requestFor(draft), probe).catch((error: unknown) => {
+  const probed = await withSession(requestFor(draft), probe).catch((error: unknown) => {
     const mayMigrate = draft.trigger !== undefined && draft.startsFirst !== true;
     if (mayMigrate && error instanceof Inconclusive && lacksTable(error.message)) return undefined;
     throw error;
   });
   // Flyway and Hibernate create the tables when the service starts.
-  if (seen === undefined) return observeProgram({ ...draft, startsFirst: true }, requestFor, tried);
+  if (probed === undefined)
+    return observeProgram({ ...draft, startsFirst: true }, requestFor, tried);
+  // Only the first run shows how long the setup takes. The others load its saved data.
+  const seen = { ...probed, slowestMs: Math.max(probed.slowestMs, earlierSlowestMs) };
   const channels = channelsOf(draft);
   // The user can correct the response of a stub only in the file, so that must be written.
   if (seen.failure !== undefined && stubsUsed(draft, seen).length === 0) throw seen.failure;
@@ -59,7 +63,8 @@ export async function observeProgram(
     return { seen, draft: finalDraft(draft, seen) };
   }
   const servers = draft.servers.filter((one) => !onlyLock.test(one));
-  return observeProgram({ ...draft, servers, lockSystem: next }, requestFor, [...tried, next]);
+  const nextDraft = { ...draft, servers, lockSystem: next };
+  return observeProgram(nextDraft, requestFor, [...tried, next], seen.slowestMs);
 }
 
 function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[] {
@@ -94,7 +99,7 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const idle = draft.servers.filter(
     (one) =>
       !isIn(seen.used, one) &&
-      (isIn(seen.connected, one) ||
+      (isIn([...seen.connected, ...seen.filled], one) ||
         (databases.includes(one) &&
           steps.some((step) => isSqlFile(step) || step.includes('migrat')))),
   );

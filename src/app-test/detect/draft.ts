@@ -24,6 +24,8 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   /** Other variables that the program needs. */
   readonly defaults: Readonly<Record<string, string>>;
   readonly steps: readonly string[];
+  /** The files that the steps depend on, if they are known. */
+  readonly prepareInputs?: readonly string[] | undefined;
   /** The service creates the tables that the steps fill. */
   readonly startsFirst?: boolean;
   readonly trigger: Trigger | undefined;
@@ -106,6 +108,7 @@ function contentOf(draft: AppFileDraft): object {
     dependencies: dependencies.length === 0 ? undefined : Object.fromEntries(dependencies),
     prepare:
       steps.length === 0 ? undefined : [...(draft.startsFirst ? [{ start: 'app' }] : []), ...steps],
+    prepareInputs: draft.startsFirst ? undefined : draft.prepareInputs,
     invariants: [
       {
         serial: { name: 'same-as-serial', bodies: true, under: lockSystem && ['overlap', 'pause'] },
@@ -124,6 +127,8 @@ const comments: Readonly<Record<string, string>> = {
   lock: 'The server of the lock. Without "name", fencepost finds the lock.',
   dependencies: 'Temporary servers. An HTTP stub answers 200 and {}; change that with "respond".',
   prepare: 'Runs once. Every trial starts from the data that it leaves.',
+  prepareInputs:
+    'Later tests reuse that data until one of these files changes. Add any other file that the steps read.',
   invariants:
     'serial: concurrent runs must leave the same data, and give the same answers, as runs one after the other.\n If a column may differ, as a count of attempts does, add: ignore: [table.column]\n Add your own, such as: - sql: { name: in-stock, on: db, query: SELECT * FROM stock WHERE n < 0, rows: 0 }',
 };

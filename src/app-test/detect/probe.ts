@@ -17,6 +17,8 @@ export interface ProbeResult {
   /** The channels that received a request, and those that received a connection. */
   readonly used: readonly string[];
   readonly connected: readonly string[];
+  /** The channels in which the setup left data. */
+  readonly filled: readonly string[];
   /** It exited by itself. */
   readonly isJob: boolean;
   readonly listens: boolean;
@@ -45,6 +47,7 @@ export async function probe(context: TestContext): Promise<ProbeResult> {
     const beganMs = performance.now();
     context.onProgress('running the setup');
     await execution.setUp();
+    const filled = await filledChannels(context);
     context.onProgress('running the program');
     const run = new Run(context, await execution.start('A'));
     const ofWork = (): readonly InstanceGrant[] =>
@@ -61,13 +64,20 @@ export async function probe(context: TestContext): Promise<ProbeResult> {
     const { instance, work } = run;
     const workMs = grants[0]?.fromMs ?? work[0]?.arrivedMs ?? 0;
     return {
-      ...{ work, lockNames, ...run.facts, failure: run.failure() },
+      ...{ work, lockNames, filled, ...run.facts, failure: run.failure() },
       lockName: name === undefined || other === undefined ? undefined : maskName(name),
       slowestMs: Math.max(instance.startedMs - beganMs, workMs - instance.startedMs),
     };
   } finally {
     await execution.close(scope);
   }
+}
+
+async function filledChannels({ environment }: TestContext): Promise<readonly string[]> {
+  const filled: string[] = [];
+  for (const [channel, { data }] of environment.services)
+    if (((await data?.read?.(0, () => false)) ?? []).length > 0) filled.push(channel);
+  return filled;
 }
 
 class Run {

@@ -1,9 +1,8 @@
 /** Reads the settings that a project declares or uses. Nothing is run. */
-import { readdirSync, type Dirent } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { systemCode } from '../../domain/errors.ts';
 import { interpolate, readEnvFiles, textOf } from '../../platform/files/env-files.ts';
+import { listProjectFiles } from '../../platform/files/project-files.ts';
 import { entriesOf, memberOf } from '../../platform/files/shapes.ts';
 import type { Variables } from '../file/templates.ts';
 
@@ -28,7 +27,6 @@ export interface Project {
   readonly scripts: Readonly<Record<string, string>>;
 }
 
-const maxEntries = 20_000;
 const maxTexts = 3000;
 const skippedFolder =
   /^(?:\..*|node_modules|vendor|target|build|dist|coverage|site-packages|__\w+__|fencepost-runs|tests?|spec|docs?|static|public)$/;
@@ -40,7 +38,7 @@ const springFile = /(?:^|\/)(?:application|bootstrap)(?:-[\w-]+)?\.(?:properties
 const exampleFiles = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'example.env'];
 
 export function readProject(folder: string, env: Variables): Project {
-  const paths = listFiles(folder);
+  const { paths } = listProjectFiles(folder, skippedFolder);
   const texts = new Map(
     paths
       .filter((path) => sourceFile.test(path) && !skippedFile.test(path))
@@ -71,31 +69,6 @@ type Pair = readonly [name: string, value: string | undefined];
 
 function settingsOf(pairs: readonly Pair[], source: string, kind: Setting['kind']): Setting[] {
   return pairs.map(([name, value = '']) => ({ name, value: value.trim(), source, kind }));
-}
-
-/** Breadth first, so that the limit cuts off the deepest files. */
-function listFiles(folder: string): readonly string[] {
-  const [folders, files] = [[''], [] as string[]];
-  for (const parent of folders) {
-    const entries = entriesIn(join(folder, parent));
-    if (entries.some(({ name }) => name === 'pyvenv.cfg') && parent !== '') continue;
-    for (const entry of entries) {
-      if (!entry.isDirectory()) files.push(join(parent, entry.name));
-      else if (!skippedFolder.test(entry.name)) folders.push(join(parent, entry.name));
-    }
-    if (folders.length + files.length > maxEntries) break;
-  }
-  return files;
-}
-
-function entriesIn(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true });
-  } catch (error) {
-    // The program cannot read it either.
-    if (systemCode(error, '') === '') throw error;
-    return [];
-  }
 }
 
 function withoutComments(text: string): string {

@@ -12,10 +12,16 @@ const oneAtATime = pLimit(1);
 export async function resetServers(context: TestContext): Promise<void> {
   const { environment, file, signal } = context;
   const { prepared, temporary } = environment;
-  if (prepared.restore === undefined || !(await untilAborted(prepared.restore(), signal))) {
+  const erase = async (): Promise<void> => {
     await untilAborted(Promise.all(temporary.map((service) => service.erase())), signal);
+  };
+  const run = (): Promise<void> => oneAtATime(() => runSteps(context, 'prepare'));
+  if (prepared.restore === undefined || !(await untilAborted(prepared.restore(), signal))) {
+    await erase();
     if (file.prepare.length > 0) {
-      await oneAtATime(() => runSteps(context, 'prepare'));
+      const { first } = prepared;
+      prepared.first = undefined;
+      await (first?.({ run, erase }) ?? run());
       prepared.restore = await takeSnapshot(context);
     }
   }

@@ -50,6 +50,29 @@ export interface EnvironmentRequest {
   readonly labRecipe: (topology: string) => Promise<LabRecipe>;
   readonly env: Variables;
   readonly onProgress: (text: string) => void;
+  readonly savedData?: DataKeeper | undefined;
+}
+
+export interface PrepareSteps {
+  readonly run: () => Promise<void>;
+  /** Empties the temporary servers. */
+  readonly erase: () => Promise<void>;
+}
+
+export interface Preparation extends PrepareSteps {
+  readonly request: EnvironmentRequest;
+  readonly labs: readonly Lab[];
+  readonly services: AppEnvironment['services'];
+}
+
+/** Keeps the result of `prepare` for other servers. */
+export interface DataKeeper {
+  /** Loads saved data into empty servers, or else runs the steps. It may restart the servers. */
+  prepare(preparation: Preparation): Promise<void>;
+  /** For the report: which data of an earlier command was used. */
+  readonly reuseNotes: readonly string[];
+  /** For the report: why slow steps had to run. */
+  readonly speedHints: readonly string[];
 }
 
 export interface AppEnvironment {
@@ -64,8 +87,12 @@ export interface AppEnvironment {
   readonly services: ReadonlyMap<string, Service>;
   /** The services that this test started. They are erased before every trial. */
   readonly temporary: readonly Service[];
-  /** What `prepare` left in them, once it has run. */
-  readonly prepared: { restore?: RestoreData | undefined };
+  readonly prepared: {
+    /** What `prepare` left in them, once it has run. */
+    restore?: RestoreData | undefined;
+    /** Set until their first reset. After that, a restart could break the program's connections. */
+    first?: ((steps: PrepareSteps) => Promise<void>) | undefined;
+  };
   /** Template values with direct addresses. */
   readonly variables: Variables;
   /** Runs `work` with the same dependencies and new lock servers, which are then removed. */
@@ -87,7 +114,13 @@ export async function openEnvironment(
   undoing: Undoing,
   signal: AbortSignal,
 ): Promise<AppEnvironment> {
-  return connect(request, await startLabs(request, undoing, signal), undoing, signal);
+  const labs = await startLabs(request, undoing, signal);
+  const environment = await connect(request, labs, undoing, signal);
+  const { prepared, services } = environment;
+  prepared.first = (steps) =>
+    request.savedData?.prepare({ ...steps, request, labs: [...labs.values()], services }) ??
+    steps.run();
+  return environment;
 }
 
 async function connect(

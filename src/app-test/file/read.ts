@@ -15,6 +15,7 @@ import {
 } from '../../platform/files/yaml-source.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';
 import { valuesAsTyped } from './as-typed.ts';
+import { findInputs } from './prepare-inputs.ts';
 import { fileProblems, templateFileProblems } from './rendered-files.ts';
 import { appShape, type AppSpec } from './schema.ts';
 import { withUsualSpellings } from './spellings.ts';
@@ -27,6 +28,8 @@ export interface AppFile extends AppSpec {
   readonly folder: string;
   /** The variables in `app.env_file`. */
   readonly envFromFiles: Variables;
+  /** The absolute paths of the files that `prepareInputs` matches. */
+  readonly inputFiles?: readonly string[] | undefined;
 }
 
 /** What commands inherit, and what `${env.NAME}` refers to. As with dotenv, `env` takes precedence. */
@@ -69,10 +72,11 @@ export function parseAppFile(text: string, file: string, given: FileContext): Ap
   const cwd = resolve(folder, spec.app.cwd ?? '');
   problems.push(...loadSql(spec, folder), ...loadTemplates(spec, folder), ...cwdProblems(cwd));
   problems.push(...validate(spec, context), ...fileProblems(spec, context));
+  const inputFiles = findInputs(spec, folder, problems);
   throwProblems(problems, source, kind);
   const inTemplates = [...templateFileProblems(spec, context, dirname(file))];
   if (inTemplates.length > 0) throw joinErrors(inTemplates, kind);
-  return { ...spec, folder: cwd, envFromFiles };
+  return { ...spec, folder: cwd, envFromFiles, inputFiles };
 }
 
 function readText(file: string): string {

@@ -303,6 +303,13 @@ const baseShape = z.strictObject({
     .array(oneOf(setupStep, 'sql', 'command', 'start'))
     .default([])
     .describe('Runs once. Every trial starts from a snapshot of the temporary servers.'),
+  prepareInputs: z
+    .array(text, 'write a list of files, folders or globs, such as [migrations, seed.py]')
+    .min(1)
+    .optional()
+    .describe(
+      'The files, folders or globs that "prepare" depends on. Its data is reused until one changes.',
+    ),
   setup: z
     .array(oneOf(setupStep, 'sql', 'command', 'start'))
     .default([])

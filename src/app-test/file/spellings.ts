@@ -11,6 +11,8 @@ const systemAliases = new Map([
   ['zk', 'zookeeper'],
 ]);
 const keyAliases = new Map([
+  ['.prepare_inputs', 'prepareInputs'],
+  ['.prepare-inputs', 'prepareInputs'],
   ['app.envFile', 'env_file'],
   ['app.env-file', 'env_file'],
   ['app.environment', 'env'],
@@ -24,7 +26,7 @@ export function withUsualSpellings(file: unknown, env: Variables): unknown {
     [/^(?:lock\.system|dependencies\.[^.]+\.type)$/, systemOf],
     [/^app\.(?:b\.)?env$/, (value) => variablesOf(value, env)],
     [/^app\.(?:ready|(?:b\.)?trigger)$/, (one) => (typeof one === 'string' ? actionOf(one) : one)],
-    [/^app\.env_file$/, (value) => (typeof value === 'string' ? [value] : value)],
+    [/^(?:app\.env_file|prepareInputs)$/, (value) => (typeof value === 'string' ? [value] : value)],
     [/^(?:setup|prepare)$/, (value) => (typeof value === 'string' ? [value] : value)],
     [/^(?:setup|prepare)\.\d+$/, (value) => stepOf(value, database)],
   ];

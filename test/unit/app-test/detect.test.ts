@@ -9,6 +9,7 @@ import {
   suggestedSteps,
   withOwnPort,
 } from '../../../src/app-test/detect/commands.ts';
+import { likelyInputs } from '../../../src/app-test/detect/inputs.ts';
 import { readProject } from '../../../src/app-test/detect/project.ts';
 import { scratchFolder } from '../../e2e/app/harness.ts';
 
@@ -178,4 +179,29 @@ it('offers migrations before seeds', () => {
     '.venv/bin/python3 manage.py seed_demo',
     'db/seed.sql',
   ]);
+});
+
+it.each([
+  [
+    'manage.py shop/migrations/0001.py cart/migrations/0001.py shop/settings.py seed.py requirements.txt',
+    ['python manage.py migrate', 'python seed.py'],
+    ['*/migrations', 'seed.py', 'requirements.txt', 'shop/settings.py'],
+  ],
+  [
+    'bin/rails db/migrate/1.rb db/schema.rb db/seeds.rb Gemfile.lock',
+    ['bin/rails db:schema:load db:seed'],
+    ['db/schema.rb', 'db/migrate', 'db/seeds.rb', 'Gemfile.lock'],
+  ],
+  ['fill.js schema.sql', ['schema.sql', 'node ./fill.js'], ['fill.js']],
+  // The migrations are those of a library, or the command's source is unknown.
+  ['manage.py seed.py', ['python manage.py migrate', 'python seed.py'], undefined],
+  [
+    'manage.py shop/migrations/1.py',
+    ['python manage.py migrate', 'python manage.py demo'],
+    undefined,
+  ],
+  ['schema.sql', ['schema.sql'], undefined],
+])('finds the inputs of the setup among %s', (paths, steps, inputs) => {
+  const files = Object.fromEntries(paths.split(' ').map((path) => [path, '']));
+  expect(likelyInputs(projectOf(files), steps)?.sort()).toEqual(inputs?.sort());
 });

@@ -22,11 +22,14 @@ import {
   type AppFileDraft,
 } from '../../../app-test/detect/draft.ts';
 import type { ProbeResult } from '../../../app-test/detect/probe.ts';
+import { likelyInputs } from '../../../app-test/detect/inputs.ts';
 import { readProject, type Project } from '../../../app-test/detect/project.ts';
 import { parseAppFile } from '../../../app-test/file/read.ts';
 import { isSqlFile } from '../../../app-test/file/spellings.ts';
 import { Inconclusive } from '../../../app-test/servers/inconclusive.ts';
 import { isSecretName } from '../../../app-test/environment/redactor.ts';
+import { SavedData } from '../../../app-test/environment/saved-data.ts';
+import type { SessionRequest } from '../../../app-test/environment/test-session.ts';
 import { requireCleanJournals } from '../../../chaos/heal.ts';
 import { newRunId } from '../../../chaos/store/run-folder.ts';
 import { formatDuration } from '../../../domain/duration.ts';
@@ -54,7 +57,15 @@ export async function detectAppFile(
   await requireCleanJournals(io.env);
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-detect-'));
   const progress = testProgress(io);
-  const requestFor = await requester(options.file, folder, io, progress.show);
+  const savedData = new SavedData({
+    env: io.env,
+    ownPaths: [options.file, folder],
+    use: 'detection',
+  });
+  const requestFor = await requester(options.file, folder, io, {
+    savedData,
+    onProgress: progress.show,
+  });
   const letExit = io.holdExit();
   let problems: readonly AppProblem[] = [];
   try {
@@ -63,9 +74,11 @@ export async function detectAppFile(
     ({ problems } = verified);
     progress.clear();
     writeAppFile(draftText(verified.draft), options);
+    const isSaved = await savedData.handOver(() => requestFor(verified.draft));
     const next = problems.length === 0 ? 'Run' : 'Correct the problem below, and then run';
     const lines = [
       ...findings(verified, seen),
+      ...(isSaved ? ['Setup:      its data was saved for the test'] : savedData.speedHints),
       '',
       `Wrote ${options.file}. ${next}:`,
       `  ${nextTestCommand(options)}`,
@@ -77,6 +90,7 @@ export async function detectAppFile(
     problems = [error.problem, ...portlessHosts(first), ...unusedSuggestions(input, suggestions)];
   } finally {
     progress.clear();
+    savedData.close();
     letExit();
     if (problems.length === 0) rmSync(folder, { recursive: true, force: true });
   }
@@ -119,6 +133,7 @@ function firstDraft(
       }),
     },
     steps: input.steps.map((step) => (isSqlFile(step) ? fromFile(step) : step)),
+    prepareInputs: likelyInputs(project, input.steps)?.map(fromFile),
     trigger: input.trigger,
     mode: input.trigger === undefined ? 'job' : 'service',
     timeout: '3m',
@@ -148,18 +163,22 @@ async function requester(
   path: string,
   folder: string,
   io: Io,
-  onProgress: (text: string) => void,
+  shared: Pick<SessionRequest, 'onProgress' | 'savedData'>,
 ): Promise<RequestFor> {
   const [systems, chaos] = [await appSystems(), await chaosSystems()];
   const { env, signal } = io;
+  const warned = new Set<string>();
   return (draft) => {
     const file = parseAppFile(draftText(draft), path, { env, systems });
     const { lockSystem } = draft;
-    for (const address of strayAddresses({ file, systems, lockSystem, env }, []))
-      io.err(`fencepost: warning: ${printable(address)}, which the test does not replace\n`);
+    for (const address of strayAddresses({ file, systems, lockSystem, env }, [])) {
+      if (!warned.has(address))
+        io.err(`fencepost: warning: ${printable(address)}, which the test does not replace\n`);
+      warned.add(address);
+    }
     return {
       ...{ file, lockSystem, systems, chaos, parseTarget, labRecipe, env, signal, folder },
-      ...{ onProgress, target: undefined, permissions: undefined, runId: newRunId(new Date()) },
+      ...{ ...shared, target: undefined, permissions: undefined, runId: newRunId(new Date()) },
     };
   };
 }

@@ -19,7 +19,7 @@ export function identityOf(
   { shard, only, maxPoints, maxPairs, naturalExpiry }: TestOptions,
 ): Pick<TestRequest, 'origin' | 'shard'> {
   // These differ between machines, as the environment does.
-  const spec = { ...file, envFromFiles: undefined };
+  const spec = { ...file, envFromFiles: undefined, inputFiles: undefined };
   const origin = {
     file: path === defaultAppFile ? undefined : path,
     example: folder.startsWith(shippedScenarios + sep),

@@ -25,6 +25,7 @@ export interface TestOptions
   readonly fault?: readonly string[];
   readonly only?: string;
   readonly naturalExpiry?: true;
+  readonly refreshData?: true;
   readonly allowWrites?: readonly string[];
   readonly maxPoints?: number;
   readonly maxPairs?: number;

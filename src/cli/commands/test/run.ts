@@ -4,6 +4,7 @@ import {
   labSpecOf,
   type EnvironmentRequest,
 } from '../../../app-test/environment/environment.ts';
+import { SavedData } from '../../../app-test/environment/saved-data.ts';
 import { selectFaults, type FaultSelection } from '../../../app-test/baseline/fault-selection.ts';
 import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
@@ -50,6 +51,12 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
   const folder = makeRunFolder(options.out, runId);
   writeRunFile(folder, 'plan.json', planJson);
   savePermission(folder, permitted);
+  const savedData = new SavedData({
+    env: io.env,
+    ownPaths: [path, folder],
+    use: options.jobs > 1 ? 'jobs' : 'test',
+    refresh: options.refreshData,
+  });
   const letExit = io.holdExit();
   try {
     const report = await runAppTest({
@@ -57,6 +64,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
       ...identityOf(path, request, options),
       runId,
       folder,
+      savedData,
       signal: io.signal,
       tool: version(),
       command: replayCommand(path, options),
@@ -73,6 +81,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
     return await publishReport(report, folder, options, io);
   } finally {
     progress.clear();
+    savedData.close();
     letExit();
   }
 }

@@ -71,6 +71,10 @@ function planMember(
       process.arch === 'arm64' ? { ...program.env, ETCD_UNSUPPORTED_ARCH: 'arm64' } : program.env,
     files: {},
     isReady: () => isReady(member.port, tls),
+    uncopiedState: async () => {
+      const { body } = await postJson(member.port, '/v3/kv/range', { key: 'AA==' }, tls);
+      return { data: /"revision":"\d+"/.exec(body)?.[0] ?? body };
+    },
     rejoinEmpty: async (livingPorts) => {
       if (members.length === 1) return flags('new');
       await replaceMember(member, livingPorts, tls);

@@ -1,5 +1,6 @@
 /** Configuration, readiness checks and queries for a lab's redis-server in any role. */
 import { join } from 'node:path';
+import type { UncopiedState } from '../../../lab/lab.ts';
 import type { LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { requireProgram } from '../../../lab/programs.ts';
 import { findRedis } from './program.ts';
@@ -46,6 +47,8 @@ export function planRedisServer(deployment: LabDeployment, part: RedisPart): Ser
     ['dir', dataDir],
     ...part.directives,
   ];
+  // Replicas and clusters record the addresses of their peers.
+  const isPortable = deployment.spec.members === 1 || deployment.spec.system === 'redlock';
   return {
     name: part.name,
     port: part.port,
@@ -62,6 +65,35 @@ export function planRedisServer(deployment: LabDeployment, part: RedisPart): Ser
     },
     isReady: async () =>
       /^(\+PONG|-NOAUTH|-NOPERM)/m.test(await request(deployment, part.port, [['PING']])),
+    stopSignal: isPortable ? 'SIGTERM' : undefined,
+    uncopiedState: () => readUncopied(deployment, part.port, isPortable),
+  };
+}
+
+/** A TTL also runs out while the data is saved, which is for a day at most. */
+const countExpiring = `local count = 0
+for database in string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') do
+  redis.pcall('SELECT', database)
+  for _, key in ipairs(redis.call('KEYS', '*')) do
+    local ttlS = redis.call('TTL', key)
+    if ttlS >= 0 and ttlS < 2 * 86400 then count = count + 1 end
+  end
+end
+return count`;
+
+async function readUncopied(
+  deployment: LabDeployment,
+  port: number,
+  isPortable: boolean,
+): Promise<UncopiedState> {
+  const read = (...command: readonly string[]): Promise<string> =>
+    request(deployment, port, [command]);
+  const lines = ((await read('CONFIG', 'GET', '*')) + (await read('ACL', 'LIST'))).split('\n');
+  return {
+    settings: lines.sort().join(),
+    ...(isPortable
+      ? { 'keys that expire within two days': await read('EVAL', countExpiring, '0') }
+      : { data: (await read('INFO', 'keyspace')) + (await read('FUNCTION', 'LIST')) }),
   };
 }
 

@@ -87,6 +87,9 @@ function planMember(
       ...(members.length > 1 ? { [join(dataDir, 'myid')]: `${member.number}\n` } : {}),
     },
     isReady: () => isReady(member),
+    uncopiedState: async () => ({
+      data: /Node count: \d+/.exec(await queryZooKeeper(member.port, 'srvr'))?.[0] ?? '',
+    }),
   };
 }
 

@@ -64,8 +64,9 @@ async function plan({ env, folder, spec, port: reservePort }: LabDeployment): Pr
     'pid-file': join(dataDir, 'pid'),
     'init-file': initFile,
   }).map(([setting, value]) => `--${setting}=${value}`);
+  const target = `mysql://root@127.0.0.1:${port}/app`;
   return {
-    target: `mysql://root@127.0.0.1:${port}/app`,
+    target,
     servers: [
       {
         name,
@@ -78,6 +79,8 @@ async function plan({ env, folder, spec, port: reservePort }: LabDeployment): Pr
         env: { ...program.env, TZ: 'UTC', BASE: base, DATA: dataDir, TMPDIR: dataDir },
         files: { [initFile]: 'CREATE DATABASE IF NOT EXISTS app;\n' },
         account,
+        stopSignal: 'SIGTERM',
+        uncopiedState: async () => (await import('./memory-state.ts')).readMemoryState(target),
         // The greeting has protocol version 10 after its four-byte header.
         isReady: async () => (await querySocket(port, '', () => true)).charCodeAt(4) === 10,
       },

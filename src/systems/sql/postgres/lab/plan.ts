@@ -70,6 +70,8 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
         files: password === undefined ? {} : { [join(home, 'password')]: password },
         account,
         detachesChildren: true,
+        // SIGTERM would wait for the clients to disconnect.
+        stopSignal: 'SIGINT',
         isReady: () => acceptsConnections(port),
       },
     ],

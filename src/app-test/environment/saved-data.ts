@@ -1,0 +1,225 @@
+/** Decides when the data that `prepare` left in the temporary servers is saved, and when it is reused. */
+import { randomUUID } from 'node:crypto';
+import { formatDuration } from '../../domain/duration.ts';
+import type { Environment } from '../../domain/env.ts';
+import { stringToText } from '../../domain/text.ts';
+import { DataStore, NotSaved, type DataEntry, type EntryFiles } from '../../lab/data-store.ts';
+import { cacheFolder, stateFolder } from '../../lab/folders.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { AppFile } from '../file/read.ts';
+import { topologyOfConnection } from '../servers/services.ts';
+import type { DataKeeper, EnvironmentRequest, Preparation } from './environment.ts';
+import { digestOfStamps, keyOf, readSources, stampProject } from './prepare-key.ts';
+
+export interface SavedDataOptions {
+  readonly env: Environment;
+  /** The application file and the run folder. They may be in the project, but are not part of it. */
+  readonly ownPaths: readonly string[];
+  /** `jobs`: a test that prepares several sets of servers. */
+  readonly use: 'detection' | 'test' | 'jobs';
+  readonly refresh?: boolean | undefined;
+  /** Faster steps are not worth a restart of the servers. */
+  readonly minStepsMs?: number;
+}
+
+const maxHandOverAgeMs = 3_600_000;
+const slowStepsMs = 10_000;
+
+/** One for each command. Without `prepareInputs`, its entries have private keys and end with it. */
+export class SavedData implements DataKeeper {
+  readonly reuseNotes: string[] = [];
+  readonly speedHints: string[] = [];
+  readonly #options: SavedDataOptions;
+  readonly #store: DataStore;
+  readonly #id = randomUUID();
+  readonly #privateKeys = new Set<string>();
+  /** All servers of a test use one key, even if an input changes meanwhile. */
+  #testKey: Promise<string> | undefined;
+  #hasRunSteps = false;
+
+  constructor(options: SavedDataOptions) {
+    this.#options = options;
+    this.#store = new DataStore(options.env);
+  }
+
+  async prepare(preparation: Preparation): Promise<void> {
+    const { request, labs, run } = preparation;
+    const { file, target } = request;
+    if (target !== undefined || Object.values(file.dependencies).some(({ url }) => url)) {
+      if (file.inputFiles !== undefined)
+        this.#hint('"prepareInputs" had no effect, because the steps can reach your own servers.');
+      return run();
+    }
+    if (!labs.some((lab) => lab.hasPortableData)) return run();
+    const key =
+      this.#options.use === 'detection'
+        ? this.#privateKey(readSources(file).digest)
+        : await (this.#testKey ??= this.#openTestKey(request));
+    if (await this.#load(key, preparation)) return;
+    this.#hasRunSteps = true;
+    if (this.#options.use !== 'test' || file.inputFiles !== undefined)
+      return this.#runAndSave(key, preparation);
+    if ((await durationMsOf(run)) > slowStepsMs)
+      this.#hint(
+        'To reuse the data of "prepare", list the files that it reads in "prepareInputs".',
+      );
+  }
+
+  /** Leaves the data of a detection to the test of its final file. @returns whether there is any */
+  async handOver(finalRequest: () => EnvironmentRequest): Promise<boolean> {
+    if (![...this.#privateKeys].some((key) => this.#store.find(key))) return false;
+    const request = finalRequest();
+    const sources = readSources(request.file);
+    const ownKey = this.#privateKey(sources.digest);
+    const entry = this.#store.find(ownKey);
+    if (entry === undefined || this.#whyStale(entry, request.file, true) !== undefined)
+      return false;
+    this.#store.rename(ownKey, await keyOf(request, sources));
+    return true;
+  }
+
+  close(): void {
+    for (const key of this.#privateKeys) this.#store.remove(key);
+  }
+
+  #privateKey(digest: string): string {
+    const key = `${digest}.${this.#id}`;
+    this.#privateKeys.add(key);
+    return key;
+  }
+
+  async #openTestKey(request: EnvironmentRequest): Promise<string> {
+    const key = await keyOf(request, readSources(request.file));
+    if (this.#options.refresh === true) this.#store.remove(key);
+    if (request.file.inputFiles !== undefined) return key;
+    // Only a detection leaves an entry without inputs, and only one test may take it.
+    const ownKey = this.#privateKey(key);
+    this.#store.rename(key, ownKey);
+    const entry = this.#store.find(ownKey);
+    if (entry !== undefined) this.#discardIf(ownKey, this.#whyStale(entry, request.file, true));
+    return ownKey;
+  }
+
+  /** @param isHandOver without inputs, any file of the project may be one */
+  #whyStale(entry: DataEntry, file: AppFile, isHandOver = false): string | undefined {
+    const { stamps } = this.#stamp(file);
+    const [changed] =
+      Object.entries(entry.writtenFiles).find(([path, stamp]) => (stamps[path] ?? '') !== stamp) ??
+      [];
+    if (changed !== undefined)
+      return `${stringToText(changed)} was written while they ran, and has changed since`;
+    if (!isHandOver || file.inputFiles !== undefined) return undefined;
+    if (Date.now() - entry.savedAtMs > maxHandOverAgeMs)
+      return 'the detection was more than an hour ago';
+    return entry.projectDigest === digestOfStamps(stamps)
+      ? undefined
+      : 'a file of the project has changed since the detection';
+  }
+
+  #discardIf(key: string, reason: string | undefined): boolean {
+    if (reason === undefined) return false;
+    this.#store.remove(key);
+    this.#hint(`The "prepare" steps ran again, because ${reason}.`);
+    return true;
+  }
+
+  async #load(key: string, { request, labs, erase }: Preparation): Promise<boolean> {
+    const entry = this.#store.find(key);
+    if (entry === undefined || this.#discardIf(key, this.#whyStale(entry, request.file)))
+      return false;
+    request.onProgress('loading the saved data of "prepare"');
+    const isLoaded = await this.#store.load(key, entry, labs).catch((error: unknown) => {
+      // Data from which a server cannot start must not fail the next test too.
+      this.#store.remove(key);
+      throw error;
+    });
+    if (isLoaded) {
+      if (!this.#hasRunSteps) this.reuseNotes[0] ??= reuseNote(entry, request.file);
+      return true;
+    }
+    this.#discardIf(key, 'their saved data was damaged');
+    await erase();
+    return false;
+  }
+
+  async #runAndSave(key: string, preparation: Preparation): Promise<void> {
+    const { request, labs, run } = preparation;
+    const { minStepsMs = 2000 } = this.#options;
+    const project = this.#stamp(request.file);
+    const state = await uncopiedState(labs);
+    if ((await durationMsOf(run)) < minStepsMs) return;
+    try {
+      const after = await uncopiedState(labs);
+      const [lost] = [...state, ...after].find(([id]) => state.get(id) !== after.get(id)) ?? [];
+      if (lost !== undefined) throw new NotSaved(`a copy would lose ${lost.replace(/^\d+ /, '')}`);
+      const files = filesOf(project, this.#stamp(request.file));
+      await this.#store.save(key, labs, files, addressCheck(preparation));
+    } catch (error) {
+      if (!(error instanceof NotSaved)) throw error;
+      this.#hint(`The data of "prepare" was not saved, because ${error.message}.`);
+    }
+  }
+
+  #stamp({ folder }: AppFile): Project {
+    const { env, ownPaths } = this.#options;
+    return stampProject(folder, [...ownPaths, cacheFolder(env), stateFolder(env)]);
+  }
+
+  #hint(text: string): void {
+    if (!this.speedHints.includes(text)) this.speedHints.push(text);
+  }
+}
+
+async function durationMsOf(work: () => Promise<void>): Promise<number> {
+  const startedMs = performance.now();
+  await work();
+  return performance.now() - startedMs;
+}
+
+/** By the number of the server and a description. A state that cannot be read equals no other. */
+async function uncopiedState(labs: readonly Lab[]): Promise<ReadonlyMap<string, string>> {
+  const states = await Promise.all(
+    labs.map(async (lab) =>
+      (await lab.uncopiedState().catch(() => [{ state: randomUUID() }]))
+        .flatMap((state) => Object.entries(state))
+        .map(([what, value]) => [`the ${what} of ${lab.spec.system}`, value] as const),
+    ),
+  );
+  return new Map(states.flat().map(([what, value], index) => [`${index} ${what}`, value]));
+}
+
+type Project = ReturnType<typeof stampProject>;
+
+/** A file that the steps wrote, such as a token or an upload, belongs with their data. */
+function filesOf({ stamps: before }: Project, { stamps: after, isComplete }: Project): EntryFiles {
+  const written = Object.keys({ ...before, ...after }).filter((one) => before[one] !== after[one]);
+  return {
+    writtenFiles: Object.fromEntries(written.map((path) => [path, after[path] ?? ''])),
+    // A file that was edited while the steps ran keeps its earlier stamp, and so counts as changed.
+    projectDigest: isComplete ? digestOfStamps({ ...after, ...before }) : undefined,
+  };
+}
+
+/** The servers that load the data have other ports. */
+function addressCheck({ services }: Preparation): (content: Buffer) => void {
+  const addresses = [...services].flatMap(([name, service]) =>
+    topologyOfConnection(service).seeds.flatMap(({ host, port }) =>
+      [host, 'localhost'].map((one) => ({ name, text: `${one}:${port}` })),
+    ),
+  );
+  return (content) => {
+    const found = addresses.find(({ text }) => content.includes(text));
+    if (found !== undefined)
+      throw new NotSaved(`it contains the address of "${found.name}". Store that in "setup"`);
+  };
+}
+
+function reuseNote({ savedAtMs }: DataEntry, { prepareInputs }: AppFile): string {
+  const time = new Date(savedAtMs).toISOString().replace(/\.\d+/, '');
+  const age = formatDuration(Math.max(1, Math.round((Date.now() - savedAtMs) / 1000)) * 1000);
+  const basis =
+    prepareInputs === undefined
+      ? 'by the detection. No file of the project has changed since'
+      : `for the same inputs: ${stringToText(prepareInputs.join(', '))}`;
+  return `The "prepare" steps did not run. Their data was saved at ${time} (${age} ago) ${basis}. To run them, add --refresh-data.`;
+}
