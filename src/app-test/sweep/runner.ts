@@ -128,11 +128,7 @@ function problemOf(
 function reportOf(request: TestRequest, state: TestState): AppReport {
   const { file, runId, tool } = request;
   const { startedAt, baseline, sweep } = state;
-  const { trials, confirmations, notCovered } = sweep ?? {
-    trials: [],
-    confirmations: [],
-    notCovered: [],
-  };
+  const { trials = [], confirmations = [], equivalent } = sweep ?? {};
   const findings = findingsOf([...trials, ...confirmations], request.command);
   const problems = problemsOf(request, state, findings);
   const invariants = invariantsOf(file);
@@ -153,17 +149,32 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
     ...scopeOf(request, baseline),
     findings,
     problems,
-    notCovered: [
-      ...(baseline === undefined
-        ? []
-        : coverageGaps(baseline, trials, request, sweep?.equivalent.points ?? [])),
-      ...notCovered,
-    ],
-    speedHints: state.pool && state.speedHints?.concat(restartHints(state.pool.evidence)),
+    notCovered: gapsOf(request, state),
+    speedHints: speedHintsOf(request, state),
     trials,
-    equivalent: sweep?.equivalent,
+    equivalent,
     confirmations,
   };
+}
+
+function gapsOf(request: TestRequest, { baseline, sweep }: TestState): readonly string[] {
+  const { trials = [], notCovered = [], equivalent } = sweep ?? {};
+  return [
+    ...(baseline ? coverageGaps(baseline, trials, request, equivalent?.points ?? []) : []),
+    ...notCovered,
+    ...(request.savedData?.reuseNotes ?? []),
+  ];
+}
+
+function speedHintsOf(
+  { savedData }: TestRequest,
+  { speedHints = [], pool }: TestState,
+): readonly string[] {
+  return [
+    ...speedHints,
+    ...(pool ? restartHints(pool.evidence) : []),
+    ...(savedData?.speedHints ?? []),
+  ];
 }
 
 function withShard(report: AppReport, { shard }: TestRequest, { sweep }: TestState): AppReport {
