@@ -35,7 +35,7 @@ export function asUndescribed(
   // Words such as "lease" count only if the columns agree.
   const isLockTable = hasLockWord(name, guessed.size > 1) || /semaphore/i.test(name);
   const ownName = table.replace(/.*\./, '');
-  if (!isLockTable && (claims.length < 2 || historyWord.test(ownName))) return undefined;
+  if (!isLockTable && !holdsClaims(ownName, claims)) return undefined;
   const roles = new Map([...guessed].filter(([, one]) => isLockTable || lockColumn.test(one)));
   const others = columns.filter((one) => ![...roles.values()].includes(one));
   const key = nameColumn(others, isLockTable ? undefined : types) ?? columns[0] ?? '';
@@ -58,6 +58,10 @@ export function asUndescribed(
     `never-release: ${JSON.stringify(uncheckedReason(usable, ignored))}`,
   ];
   return { table: name, convention: stringToText(`{ ${entry.join(', ')} }`) };
+}
+
+function holdsClaims(ownName: string, claimColumns: readonly string[]): boolean {
+  return claimColumns.length >= 2 && !historyWord.test(ownName);
 }
 
 function holdsNoLock(table: string, columns: readonly string[]): boolean {

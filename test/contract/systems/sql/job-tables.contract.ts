@@ -275,7 +275,7 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
       for (const table of tables)
         await database.query(`CREATE TABLE ${table} (id int, locked_by text, locked_at ${time})`);
       const { undescribedTables = [] } = (await listAll(await database.backend())).tally;
-      const found = undescribedTables.map(({ table }) => table);
+      const found = undescribedTables.map(({ table }): string => table);
       expect(tables.filter((table) => found.includes(table))).toEqual(shown);
     });
 
