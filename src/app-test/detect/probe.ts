@@ -101,7 +101,10 @@ class Run {
     );
   }
 
-  get facts(): Omit<ProbeResult, 'work' | 'lockNames' | 'lockName' | 'slowestMs' | 'failure'> {
+  get facts(): Omit<
+    ProbeResult,
+    'filled' | 'work' | 'lockNames' | 'lockName' | 'slowestMs' | 'failure'
+  > {
     const { gate, proxies, program, triggered, summary } = this.instance;
     const hasConnected = (_: string, index: number): boolean =>
       this.#remotePorts.has(proxies[index]?.endpoint.port ?? 0);

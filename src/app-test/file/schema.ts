@@ -304,7 +304,7 @@ const baseShape = z.strictObject({
     .default([])
     .describe('Runs once. Every trial starts from a snapshot of the temporary servers.'),
   prepareInputs: z
-    .array(text, 'write a list of files, folders or globs, such as [migrations, seed.py]')
+    .array(text)
     .min(1)
     .optional()
     .describe(

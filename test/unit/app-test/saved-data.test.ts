@@ -44,11 +44,20 @@ function shop(text = withInputs) {
   const write = (path: string, content = 'changed') => {
     fs.mkdirSync(dirname(join(folder, path)), { recursive: true });
     fs.writeFileSync(join(folder, path), content);
+    return path;
   };
   for (const path of ['schema.sql', 'seed.sh', 'cart/migrations/1.py', '.env'])
     write(path, '# $SEED');
   const env: Record<string, string> = { XDG_CACHE_HOME: cache, lower: 'hunter22' };
-  const state = { text, env, version: '15', settings: '', rows: 'rows', runs: 0, onRun: () => {} };
+  const state = {
+    text,
+    env,
+    version: '15',
+    settings: '',
+    rows: 'rows',
+    runs: 0,
+    onRun: (): unknown => undefined,
+  };
   const ownPaths = [join(folder, 'app.yaml')];
   const program = {
     name: 'postgres',
@@ -92,7 +101,9 @@ function shop(text = withInputs) {
   const savedPaths = () =>
     fs.readdirSync(root, { recursive: true, encoding: 'utf8' }).map((one) => join(root, one));
   const damage = (name: string) => {
-    fs.writeFileSync(savedPaths().find((path) => path.endsWith(name)) ?? '', '{');
+    const path = savedPaths().find((one) => one.endsWith(name)) ?? '';
+    fs.writeFileSync(path, '{');
+    return path;
   };
   const edit = (from: string, to: string) => (state.text = state.text.replace(from, to));
   return { folder, state, write, edit, command, savedPaths, damage, request };
@@ -177,7 +188,7 @@ it('a file that the steps wrote must still be there', async () => {
 
 it.each<[string, Change]>([
   ['the address of "mail"', ({ state }) => (state.rows = 'http://localhost:4567/hook')],
-  ['the settings of postgres', ({ state }) => (state.onRun = () => void (state.settings += 'x'))],
+  ['the settings of postgres', ({ state }) => (state.onRun = () => (state.settings += 'x'))],
   ['your own servers', ({ edit }) => edit('db:', 'api: { type: http, url: "http://a" }, db:')],
   ['cannot be written', ({ state }) => (state.env['XDG_CACHE_HOME'] = '/dev/null/cache')],
 ])('nothing is saved, and the report says: %s', async (reason, change) => {
