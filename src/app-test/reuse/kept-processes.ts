@@ -15,7 +15,12 @@ import { reuseObstacle, wantsReuse, writesAtStartup } from '../instance/sharing.
 import { Inconclusive } from '../servers/inconclusive.ts';
 import type { RestoreData } from '../servers/server-data.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { codePathOf, resultDifference, writeDifference, type ColdBehavior } from './kept-state.ts';
+import {
+  codePathOf,
+  resultDifference,
+  requestDifference,
+  type ColdBehavior,
+} from './kept-state.ts';
 import { bringToRest, isIntact, onlyBlocks } from './rest.ts';
 
 /** What the probes have shown. All the pools of a test share it. */
@@ -183,7 +188,7 @@ export class KeptProcesses implements ProcessPool {
       return 'did not finish its work';
     const operation = recordOperation(name, instance, cold, cold.serialRuns.newEncoder());
     const difference =
-      writeDifference(name, exchanges, cold) ??
+      requestDifference(name, exchanges, cold) ??
       resultDifference(
         name,
         {

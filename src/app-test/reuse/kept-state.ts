@@ -45,11 +45,12 @@ export function codePathOf(exchanges: readonly Exchange[], cold: ColdBehavior): 
 }
 
 /**
- * Compares the writes of a process that ran alone with those of a new one. A cache may save reads.
+ * Compares the requests of a process that ran alone with those of a new one. A cache may save it reads,
+ * but not of what the work changes: after a restore, that cache would outlast the data.
  * @param isPrefix it was stopped at its last request
  * @returns what it did differently, completing "a process that had run before"
  */
-export function writeDifference(
+export function requestDifference(
   name: InstanceName,
   exchanges: readonly Exchange[],
   cold: ColdBehavior,
@@ -59,6 +60,7 @@ export function writeDifference(
     `${anyPointOf(one).id} ${isPrefix ? '' : (one.reply?.text ?? '')}`;
   const isWrite = ({ request }: Exchange): boolean =>
     request.effect === 'write' && request.sql?.control === undefined;
+  const readsChanged = changedDataMatcher(cold);
   const runs = cold.coldRuns[name].map((run) => stepsOf(run.exchanges, cold));
   const [first = []] = runs;
   const ids = runs.map((run) => new Set(run.map(idOf)));
@@ -69,7 +71,10 @@ export function writeDifference(
   const missing = first
     .slice(0, end)
     .find(
-      (one) => isWrite(one) && !actual.has(idOf(one)) && ids.every((run) => run.has(idOf(one))),
+      (one) =>
+        (isWrite(one) || readsChanged(one)) &&
+        !actual.has(idOf(one)) &&
+        ids.every((run) => run.has(idOf(one))),
     );
   const added = sent.find((one) => isWrite(one) && !ids.some((run) => run.has(idOf(one))));
   const textOf = ({ channel, request }: Exchange): string =>
@@ -77,6 +82,17 @@ export function writeDifference(
   if (added !== undefined && added.signature === missing?.signature)
     return `got another reply to ${textOf(added)}`;
   return missing ? `did not send ${textOf(missing)}` : added && `also sent ${textOf(added)}`;
+}
+
+/** Whether a request reads a table or key that the work of either instance may write. */
+function changedDataMatcher(cold: ColdBehavior): (exchange: Exchange) => boolean {
+  const writes = [...cold.coldRuns.A, ...cold.coldRuns.B]
+    .flatMap(({ exchanges }) => stepsOf(exchanges, cold))
+    .flatMap(({ request }) => (request.effect === 'write' ? (request.access ?? []) : []));
+  const names = new Set(writes.flatMap((access) => access.writes.map(({ name }) => name)));
+  const isOpaque = writes.some(({ opaque }) => opaque);
+  return ({ request }) =>
+    request.access?.reads.some((name) => isOpaque || names.has(name)) === true;
 }
 
 /**
@@ -137,5 +153,5 @@ export function hasKeptState({ execution, events }: Scene, cold: ColdBehavior): 
     ? Math.min(a.gate.hold.fromMs, events[0]?.atMs ?? Infinity)
     : Infinity;
   const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
-  return writeDifference('A', before, cold, true) !== undefined;
+  return requestDifference('A', before, cold, true) !== undefined;
 }
