@@ -27,7 +27,14 @@ import {
   requireRepeatable,
 } from './checks.ts';
 import { limitsOf } from './limits.ts';
-import { idleSignatures, pointsOf, replyPoints, warmPoints, type Points } from './points.ts';
+import {
+  idleSignatures,
+  pointsOf,
+  replyPoints,
+  startupSignatures,
+  warmPoints,
+  type Points,
+} from './points.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { Execution, ProgramModel } from '../engine/execution.ts';
 import type { FaultSelection } from './fault-selection.ts';
@@ -216,6 +223,7 @@ class BaselineRuns {
     const workless = foundNoWork ? second : profile.consumesQueue === true ? untriggered : [];
     const idle = new Set([
       ...idleSignatures(workless, [...first, ...slow]),
+      ...startupSignatures(loops ? [] : workless, [...first, ...slow]),
       ...(profile.housekeeping?.keys() ?? []),
     ]);
     // A timer may fire in the first run only, which is the slowest.

@@ -35,6 +35,22 @@ export function idleSignatures(
   );
 }
 
+/** A worker may be triggered while it still starts up. These requests are as frequent without a trigger. */
+export function startupSignatures(
+  untriggered: readonly Exchange[],
+  working: readonly Exchange[],
+): readonly string[] {
+  const counts = new Map(untriggered.map(({ signature, repetition }) => [signature, repetition]));
+  for (const one of working)
+    if (
+      one.repetition > (counts.get(one.signature) ?? 0) ||
+      one.lockEffect ||
+      isTransactionControl(one)
+    )
+      counts.delete(one.signature);
+  return [...counts.keys()];
+}
+
 /** @param recurring signatures whose number depends on the time */
 export function pointsOf(
   runs: readonly (readonly Exchange[])[],

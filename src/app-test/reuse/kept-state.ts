@@ -8,7 +8,13 @@ import type { SerialRun } from '../record/result.ts';
 import { anyPointOf, type Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { codeText } from '../verdict/outcomes.ts';
-import { isResponse, notIgnored, tablesOf, type Covers } from '../verdict/tables.ts';
+import {
+  isResponse,
+  notIgnored,
+  tablesOf,
+  type Covers,
+  type TableName,
+} from '../verdict/tables.ts';
 
 /** A run in which a new process of an instance began alone. */
 export interface ColdRun {
@@ -84,15 +90,32 @@ export function requestDifference(
   return missing ? `did not send ${textOf(missing)}` : added && `also sent ${textOf(added)}`;
 }
 
+function namesWrittenBy(exchanges: readonly Exchange[]): ReadonlySet<string> {
+  return new Set(
+    exchanges.flatMap(({ request }) => request.access?.writes.map(({ name }) => name) ?? []),
+  );
+}
+
+function allWork(cold: ColdBehavior): readonly Exchange[] {
+  return [...cold.coldRuns.A, ...cold.coldRuns.B].flatMap(({ exchanges }) =>
+    stepsOf(exchanges, cold),
+  );
+}
+
 /** Whether a request reads a table or key that the work of either instance may write. */
 function changedDataMatcher(cold: ColdBehavior): (exchange: Exchange) => boolean {
-  const writes = [...cold.coldRuns.A, ...cold.coldRuns.B]
-    .flatMap(({ exchanges }) => stepsOf(exchanges, cold))
-    .flatMap(({ request }) => (request.effect === 'write' ? (request.access ?? []) : []));
-  const names = new Set(writes.flatMap((access) => access.writes.map(({ name }) => name)));
-  const isOpaque = writes.some(({ opaque }) => opaque);
+  const work = allWork(cold);
+  const names = namesWrittenBy(work);
+  const isOpaque = work.some(({ request }) => request.access?.opaque);
   return ({ request }) =>
     request.access?.reads.some((name) => isOpaque || names.has(name)) === true;
+}
+
+/** Whether only the start-up and the housekeeping write a table, as they do a list of workers. */
+function startupDataMatcher(cold: ColdBehavior): (table: TableName) => boolean {
+  const ofWork = namesWrittenBy(allWork(cold));
+  const ofAll = namesWrittenBy(cold.coldRuns.A.flatMap(({ exchanges }) => exchanges));
+  return ({ name }) => ofAll.has(name) && !ofWork.has(name);
 }
 
 /**
@@ -102,8 +125,10 @@ function changedDataMatcher(cold: ColdBehavior): (exchange: Exchange) => boolean
 export function resultDifference(
   name: InstanceName,
   run: ObservedRun,
-  { coldRuns, serialRuns }: ColdBehavior,
+  cold: ColdBehavior,
 ): string | undefined {
+  const { coldRuns, serialRuns } = cold;
+  const isOwn = startupDataMatcher(cold);
   const { basis } = serialRuns;
   const { serial } = basis.reference.baseline;
   const encode = ({ state, ...rest }: ObservedRun): SerialRun => ({
@@ -111,8 +136,9 @@ export function resultDifference(
     changes: state && basis.changesOf(state, serialRuns.newEncoder()),
   });
   const isCompared: Covers = (table, column) =>
-    serial.some(({ ignore }) => notIgnored(ignore)(table, column)) ||
-    (serial.length === 0 && !isResponse(table));
+    !isOwn(table) &&
+    (serial.some(({ ignore }) => notIgnored(ignore)(table, column)) ||
+      (serial.length === 0 && !isResponse(table)));
   const actual = encode(run);
   const [operation] = Object.values(actual.operations);
   const differences = coldRuns[name].flatMap(({ result }) => {

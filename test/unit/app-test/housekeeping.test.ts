@@ -1,0 +1,62 @@
+/** Telling what a service sends on its own from the work of its trigger. */
+import { expect, it } from 'vitest';
+import { housekeepingIn, withoutWork } from '../../../src/app-test/traffic/housekeeping.ts';
+import { Trace, type Housekeeping } from '../../../src/app-test/traffic/trace.ts';
+import { describeStatements } from '../../../src/systems/sql/request.ts';
+import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
+
+const [poll, beat, check, take] = [
+  'SELECT id FROM task',
+  'UPDATE worker SET seen = now()',
+  'SELECT taken FROM slot',
+  'UPDATE slot SET taken = 1',
+];
+
+/** One request each millisecond. A poll finds a task if it ends in `!`. */
+function run(statements: readonly string[], housekeeping: Housekeeping = new Map()) {
+  const trace = Object.assign(new Trace(), { housekeeping });
+  let uncommitted = false;
+  statements.forEach((statement, at) => {
+    const text = statement.replace(/!$/, '');
+    const request = describeStatements(
+      [text],
+      parseStatements(text, () => false),
+    );
+    const exchange = trace.add('A', 'db', { ...request, backendId: 1 }, false);
+    uncommitted = text === 'BEGIN' || (uncommitted && text !== 'COMMIT');
+    const reply = {
+      text: statement === poll ? '0 rows' : '1 row',
+      status: 'accepted',
+      uncommitted,
+    };
+    trace.complete(Object.assign(exchange, { arrivedMs: at, sentMs: at, reply }));
+  });
+  return trace.exchanges;
+}
+
+const textsOf = (housekeeping: Housekeeping) =>
+  run([poll, beat, check, take]).flatMap(({ signature, request }) =>
+    housekeeping.has(signature) ? request.text : [],
+  );
+
+it('takes a write for housekeeping only if it recurs', () => {
+  expect(textsOf(housekeepingIn(run([poll, take, beat, beat])))).toEqual([poll, beat]);
+});
+
+it('counts a poll as work once it finds a task, and skips the transactions of the others', () => {
+  const statements = ['BEGIN', poll, 'COMMIT', 'BEGIN', `${poll}!`, 'COMMIT'];
+  const exchanges = run(statements, housekeepingIn(run([poll])));
+  expect(exchanges.map(({ idle }) => idle)).toEqual([true, true, true, true, false, false]);
+  expect(exchanges.at(-1)?.ordinal).toBe(1);
+});
+
+it.each([
+  ['at one place of both runs', [check, take, poll, beat], [check, poll, take, beat], 9, [poll]],
+  ['after the answer', [take, check, poll], [take, check, poll], 0, [poll, check]],
+  ['in only one run', [check, take], [take], 9, [poll, check]],
+])('tells a timer from a request that is sent %s', (_, first, second, answeredMs, expected) => {
+  const untriggered = run([poll, check, poll, check]);
+  const recurring = new Set(untriggered.map(({ signature }) => signature));
+  const runs = [first, second].map((texts) => ({ exchanges: run(texts), answeredMs }));
+  expect(textsOf(withoutWork(housekeepingIn(untriggered), recurring, runs))).toEqual(expected);
+});
