@@ -9,25 +9,34 @@ import type { Exchange } from '../traffic/trace.ts';
 import type { CellEncoder } from '../record/cells.ts';
 import { tableId, type EncodedRow, type TableChange } from '../record/result.ts';
 import { encodeRow, keyColumn } from '../record/rows.ts';
-import type { DataRow, DataTable } from '../servers/server-data.ts';
+import type { DataChanges, DataRow, DataTable, ServerData } from '../servers/server-data.ts';
 import type { LockStore } from '../servers/services.ts';
 import { ignoreMatcher, without } from '../verdict/tables.ts';
 
 /** Keys and paths that differ only in their IDs are rows of one table. */
 export interface StateTable extends Pick<TableChange, 'channel' | 'name' | 'keys' | 'isLock'> {
+  /** The rows that `prepare` did not leave. */
   readonly rows: readonly DataRow[];
+  /** The rows of `prepare` that are gone. */
+  readonly removed?: readonly DataRow[];
   /** Each row has the exact name of its Redis key. */
   readonly areKeys?: boolean;
 }
 
 /** By `tableId`. */
-export type DataState = ReadonlyMap<string, StateTable>;
+export interface DataState extends ReadonlyMap<string, StateTable> {
+  /** What `prepare` left, by channel. A server with much data is missing. */
+  readonly prepared?: ReadonlyMap<string, readonly DataTable[]>;
+  /** The channels whose tables include the rows of `prepare`. */
+  readonly whole?: readonly string[];
+}
 
+/** The limit for the rows that differ from those of `prepare`. */
 export const maxStateRows = 100_000;
 
 /**
  * @param isLock whether a record of the lock service is a lock
- * @throws {Inconclusive} there is too much data
+ * @throws {Inconclusive} too much data has changed
  */
 export async function readDataState(
   context: TestContext,
@@ -42,25 +51,38 @@ export async function readDataState(
   const tables = httpWrites(context, exchanges).filter(
     ({ channel, name }) => !isIgnored(channel, name),
   );
+  const prepared = new Map<string, readonly DataTable[]>();
   for (const [channel, service] of services) {
     if (!temporary.includes(service)) continue;
-    const read = await service.data?.read?.(maxStateRows, (name) => isIgnored(channel, name));
-    for (const table of read ?? [])
+    const read = await readServer(context, service.data, (name) => isIgnored(channel, name));
+    if (read.prepared !== undefined) prepared.set(channel, read.prepared);
+    for (const table of read.tables)
       tables.push({ ...table, channel, isLock: channel === lockChannel && belongsToLock(table) });
   }
   requireBounded(tables);
-  return merged(tables);
+  return Object.assign(merged(tables), { prepared });
+}
+
+/** Without `prepare`, only some runs begin at a snapshot, so all are compared with empty servers. */
+async function readServer(
+  { file }: TestContext,
+  { read, changes }: Partial<ServerData> = {},
+  isIgnored: (name: string) => boolean,
+): Promise<DataChanges> {
+  const found = file.prepare.length > 0 ? await changes?.(maxStateRows, isIgnored) : undefined;
+  return found ?? { tables: (await read?.(maxStateRows, isIgnored)) ?? [], prepared: undefined };
 }
 
 type ReadTable = DataTable & StateTable;
 
 function requireBounded(tables: readonly ReadTable[]): void {
-  if (tables.reduce((sum, { rows }) => sum + rows.length, 0) <= maxStateRows) return;
-  const largest = tables.reduce((a, b) => (b.rows.length > a.rows.length ? b : a));
+  const sizeOf = ({ rows, removed = [] }: ReadTable): number => rows.length + removed.length;
+  if (tables.reduce((sum, table) => sum + sizeOf(table), 0) <= maxStateRows) return;
+  const largest = tables.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a));
   throw new Inconclusive(
     'invariant-unchecked',
-    `cannot compare the data with a serial run: it exceeds the limit of ${maxStateRows} rows`,
-    `Load less data, or add to the serial invariant: ignore: ['${maskName(largest.name)}']`,
+    `cannot compare the data with a serial run: more than ${maxStateRows} rows were added or removed after prepare`,
+    `Load seed data in prepare, or add to the serial invariant: ignore: ['${maskName(largest.name)}']`,
   );
 }
 
@@ -130,14 +152,15 @@ function contentOf({ body, digest, headers }: HttpRequestFacts): DataRow {
 }
 
 function merged(tables: readonly ReadTable[]): DataState {
-  const state = new Map<string, StateTable & { readonly rows: DataRow[] }>();
-  for (const { channel, record, rows, keys, isLock, name: exact } of tables) {
+  const state = new Map<string, StateTable & Record<'rows' | 'removed', DataRow[]>>();
+  for (const { channel, record, rows, removed = [], keys, isLock, name: exact } of tables) {
     const areKeys = record !== undefined;
     const name = areKeys ? maskName(exact) : exact;
     const id = tableId(channel, name);
-    const table = state.get(id) ?? { channel, name, keys, isLock, areKeys, rows: [] };
+    const table = state.get(id) ?? { channel, name, keys, isLock, areKeys, rows: [], removed: [] };
     state.set(id, table);
     for (const row of rows) table.rows.push(areKeys ? keyRow(exact, row) : row);
+    for (const row of removed) table.removed.push(areKeys ? keyRow(exact, row) : row);
   }
   return state;
 }
@@ -150,23 +173,54 @@ function keyRow(key: string, row: DataRow): DataRow {
   return { [keyColumn]: key, ...Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1))) };
 }
 
+/** Adds the rows of `prepare` to the tables of these channels. */
+function withPrepared(state: DataState, channels: readonly string[]): DataState {
+  const prepared = channels.flatMap((channel) =>
+    (state.prepared?.get(channel) ?? []).map((table) => ({ ...table, channel })),
+  );
+  const whole = new Map(state);
+  for (const [id, table] of merged(prepared)) {
+    const { rows = [], removed = [], ...own } = state.get(id) ?? {};
+    whole.set(id, { ...table, ...own, rows: without([...table.rows, ...rows], removed) });
+  }
+  return whole;
+}
+
 /** The rows that are in all of these states. */
-export function commonRows([
-  first = new Map<string, StateTable>(),
-  ...others
-]: readonly DataState[]): DataState {
-  const shared = (id: string, rows: readonly DataRow[]): readonly DataRow[] =>
-    others.reduce((rest, other) => without(rest, without(rest, other.get(id)?.rows ?? [])), rows);
-  return new Map([...first].map(([id, table]) => [id, { ...table, rows: shared(id, table.rows) }]));
+export function commonRows(states: readonly DataState[]): DataState {
+  // If `prepare` runs again for each run, its rows may have generated values, like those of the program.
+  const whole = [...(states[0]?.prepared ?? [])].flatMap(([channel, tables]) =>
+    states.some(({ prepared }) => prepared?.get(channel) !== tables) ? channel : [],
+  );
+  const common = new Map<string, StateTable>();
+  const all = states.map((state) => withPrepared(state, whole));
+  for (const [id, table] of new Map(all.flatMap((state) => [...state]))) {
+    const versions = all.map((state) => netOf(state.get(id)));
+    const rows = versions.map((one) => one.rows).reduce((a, b) => without(a, without(a, b)));
+    const removed = versions.map((one) => one.removed).reduce((a, b) => [...a, ...without(b, a)]);
+    common.set(id, { ...table, rows, removed });
+  }
+  return Object.assign(common, { whole });
+}
+
+/** A row may have moved, for example to another partition. */
+function netOf({ rows = [], removed = [] }: Partial<StateTable> = {}): Record<
+  'rows' | 'removed',
+  readonly DataRow[]
+> {
+  return { rows: without(rows, removed), removed: without(removed, rows) };
 }
 
 export function changesOf(
-  state: DataState,
+  read: DataState,
   initial: DataState,
   encoder: CellEncoder,
 ): readonly TableChange[] {
+  const state = withPrepared(read, initial.whole ?? []);
   return [...new Map([...initial, ...state])].flatMap(([id, table]) => {
-    const [before = [], after = []] = [initial.get(id)?.rows, state.get(id)?.rows];
+    const [first, last] = [netOf(initial.get(id)), netOf(state.get(id))];
+    const before = [...first.rows, ...last.removed];
+    const after = [...last.rows, ...first.removed];
     const encode = (row: DataRow): readonly EncodedRow[] => {
       if (table.areKeys !== true) return encodeRow(row, encoder);
       const { [keyColumn]: key = null, ...fields } = row;

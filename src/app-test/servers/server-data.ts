@@ -8,11 +8,26 @@ export type DataRow = Readonly<Record<string, string | null>>;
 export interface DataTable {
   readonly name: string;
   readonly rows: readonly DataRow[];
+  /** In `DataChanges`: the prepared rows that are gone. */
+  readonly removed?: readonly DataRow[];
   /** A key: its name in the notation of a `LockStore`. */
   readonly record?: string;
   /** The columns that hold keys, each with the column in which its keys originate. */
   readonly keys?: Readonly<Record<string, KeyOrigin>>;
 }
+
+/** How the data differs from the prepared data: that of the first snapshot since the server was erased. */
+export interface DataChanges {
+  /** Their `rows` are the added ones. An SQL table is listed even if it is unchanged. */
+  readonly tables: readonly DataTable[];
+  /** The prepared data, unless it exceeds `maxPreparedRows`. It is the same array until the next erase. */
+  readonly prepared: readonly DataTable[] | undefined;
+}
+
+export const maxPreparedRows = 10_000;
+
+/** It may stop after `maxRows + 1` rows. */
+export type ReadData<T> = (maxRows: number, isIgnored: (name: string) => boolean) => Promise<T>;
 
 /** @returns false if the data is no longer restorable, for example because the schema has changed */
 export type RestoreData = () => Promise<boolean>;
@@ -32,9 +47,14 @@ export interface ServerData {
    * @returns undefined if the server has data that a snapshot cannot hold
    */
   snapshot(): Promise<RestoreData | undefined>;
-  /** Absent if the `serial` invariant does not cover the system. It may stop after `maxRows + 1` rows. */
-  readonly read?: (
-    maxRows: number,
-    isIgnored: (name: string) => boolean,
-  ) => Promise<readonly DataTable[]>;
+  /** Absent if the `serial` invariant does not cover the system. */
+  readonly read?: ReadData<readonly DataTable[]>;
+  /** Costs only as much as the program has written. It returns undefined before the first snapshot. */
+  readonly changes?: ReadData<DataChanges | undefined>;
+}
+
+/** The data of a server that keeps track of its snapshots. */
+export interface TrackedData extends ServerData {
+  /** Must be called when the server is erased or closed. */
+  forget(): void;
 }

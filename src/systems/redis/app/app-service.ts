@@ -54,14 +54,19 @@ async function openRouted(options: ClientOptions): Promise<Servers> {
   const store = new RedisLockStore(connection, target);
   const sentinels = target.kind === 'redis-sentinel' ? await announcedSentinels(options) : [];
   const discovered = [...(await connection.announced()), ...sentinels];
+  const data = redisData([connection]);
   return {
     topology: { seeds: target.endpoints, discovered },
     store,
     primaryLoss: async () => (await import('./primary-loss.ts')).primaryLoss,
-    erase: () => store.erase(),
-    data: redisData([connection], () => store.erase()),
+    erase() {
+      data.forget();
+      return store.erase();
+    },
+    data,
     watchWrites: redisWatch([connection]),
     close() {
+      data.forget();
       connection.close();
       return Promise.resolve();
     },
@@ -91,7 +96,9 @@ async function openIndependent(options: ClientOptions): Promise<Servers> {
   const [seed, ...otherSeeds] = target.endpoints;
   const first = serverConnection(options, seed);
   const rest = otherSeeds.map((endpoint) => serverConnection(options, endpoint));
+  const data = redisData([first, ...rest]);
   const close = (): Promise<void> => {
+    data.forget();
     for (const connection of [first, ...rest]) connection.close();
     return Promise.resolve();
   };
@@ -105,13 +112,14 @@ async function openIndependent(options: ClientOptions): Promise<Servers> {
     ...rest.map((connection) => new RedisLockStore(connection, target)),
   ] as const;
   const erase = async (): Promise<void> => {
+    data.forget();
     await Promise.all(stores.map((store) => store.erase()));
   };
   return {
     topology: { seeds: target.endpoints, independent: true },
     store: majorityStore(stores),
     erase,
-    data: redisData([first, ...rest], erase),
+    data,
     watchWrites: redisWatch([first, ...rest]),
     close,
   };

@@ -1,67 +1,72 @@
 /** Reads, saves and restores the keys of a temporary Redis server. */
-import pLimit from 'p-limit';
-import type { DataRow, DataTable, ServerData } from '../../../app-test/servers/server-data.ts';
+import {
+  maxPreparedRows,
+  type DataChanges,
+  type DataTable,
+  type TrackedData,
+} from '../../../app-test/servers/server-data.ts';
 import type { WatchWrites } from '../../../app-test/servers/services.ts';
-import { TargetError } from '../../../domain/errors.ts';
-import { textToBytes } from '../../../domain/text.ts';
-import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';
-import { items, type RedisValue } from '../client/replies.ts';
-
-/** Returns `{ database, key, content(key) }` for every key. A cluster has only database 0. */
-const everyKey = (content: string): string => `
-local function content(key) ${content} end
-local keys = {}
-for database in string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') do
-  redis.pcall('SELECT', database)
-  for _, key in ipairs(redis.call('KEYS', '*')) do keys[#keys + 1] = { database, key, content(key) } end
-end
-return keys`;
-
-const dumpScript = everyKey(
-  `return { math.max(0, redis.call('PTTL', key)), redis.call('DUMP', key) }`,
-);
-const restoreScript = `redis.pcall('SELECT', ARGV[1]) return redis.call('RESTORE', KEYS[1], ARGV[2], ARGV[3], 'REPLACE')`;
-const readScript = everyKey(`
-local kind = redis.call('TYPE', key).ok
-if kind == 'string' then return { kind, { redis.call('GET', key) } }
-elseif kind == 'list' then return { kind, redis.call('LRANGE', key, 0, -1) }
-elseif kind == 'set' then return { kind, redis.call('SMEMBERS', key) }
-elseif kind == 'zset' then return { kind, redis.call('ZRANGE', key, 0, -1, 'WITHSCORES') }
-elseif kind == 'hash' then return { kind, redis.call('HGETALL', key) }
-elseif kind == 'stream' then return { kind, redis.call('XRANGE', key, '-', '+') } end
-return { kind, { redis.call('DUMP', key) } }`);
+import { without } from '../../../app-test/verdict/tables.ts';
+import type { TargetConnection } from '../client/outcomes.ts';
+import { readAllKeys, rowsOf, send, type KeyValue } from './key-values.ts';
+import { RedisSnapshots, type KeyChange } from './snapshots.ts';
 
 /** @param connections one for each independent server */
 export function redisData(
   connections: readonly Pick<TargetConnection, 'primaries' | 'send'>[],
-  erase: () => Promise<void>,
-): ServerData {
+): TrackedData {
+  let servers: readonly RedisSnapshots[] | undefined;
+  let prepared: DataChanges['prepared'];
   return {
     async snapshot() {
-      const saved = await Promise.all(
-        connections.map(async (to) => (await runOnAll(to, dumpScript)).map((key) => ({ to, key }))),
-      );
+      if (servers === undefined) {
+        servers = connections.map((connection) => new RedisSnapshots(connection));
+        const all = await Promise.all(servers.map((one) => one.start()));
+        const rowCount = all.reduce((sum, keys) => sum + keys.rowCount, 0);
+        prepared =
+          rowCount > maxPreparedRows
+            ? undefined
+            : all.flatMap((keys) => [...keys.names()].flatMap((name) => keys.get(name).map(tableOf)));
+      }
+      const owners = servers;
+      const restores = await Promise.all(owners.map((one) => one.take()));
       return async () => {
-        await erase();
-        await pLimit(32).map(saved.flat(), ({ to, key: [database, name, content] }) => {
-          const [ttlMs, dump] = items(content);
-          const [key, payload] = [textToBytes(String(name)), textToBytes(String(dump))];
-          return send(to, 'EVAL', restoreScript, 1, key, String(database), String(ttlMs), payload);
-        });
+        if (owners !== servers) return false;
+        await Promise.all(restores.map((restore) => restore()));
         return true;
       };
     },
     async read(_maxRows, isIgnored) {
-      const keys = (await Promise.all(connections.map((one) => runOnAll(one, readScript)))).flat();
-      return keys
-        .map(([database, key, content]): DataTable => {
-          const [kind, members] = items(content);
-          const record = `${String(database)}:${String(key)}`;
-          return { name: String(key), record, rows: rowsOf(String(kind), items(members)) };
-        })
-        .filter(({ name }) => !isIgnored(name));
+      const primaries = (await Promise.all(connections.map((one) => one.primaries()))).flat();
+      const keys = (await Promise.all(primaries.map(readAllKeys))).flat();
+      return keys.filter(([name]) => !isIgnored(name)).map(tableOf);
+    },
+    async changes(_maxRows, isIgnored) {
+      if (servers === undefined) return undefined;
+      const changes = (await Promise.all(servers.map((one) => one.changes()))).flat();
+      return { tables: changes.filter(({ name }) => !isIgnored(name)).flatMap(tablesOf), prepared };
+    },
+    forget() {
+      for (const server of servers ?? []) server.close();
+      servers = undefined;
     },
   };
+}
+
+function tableOf(key: KeyValue): DataTable {
+  const [name, database] = key;
+  return { name, record: `${database}:${name}`, rows: rowsOf(key) };
+}
+
+function tablesOf({ name, before, now }: KeyChange): readonly DataTable[] {
+  const [old, current] = [before.map(tableOf), now.map(tableOf)];
+  return [...new Set([...old, ...current].map(({ record = '' }) => record))].flatMap((record) => {
+    const [first = [], last = []] = [old, current].map(
+      (tables) => tables.find((table) => table.record === record)?.rows,
+    );
+    const [rows, removed] = [without(last, first), without(first, last)];
+    return rows.length + removed.length === 0 ? [] : { name, record, rows, removed };
+  });
 }
 
 /** Compares the servers' counts of changes, which a save resets. */
@@ -83,45 +88,4 @@ export function redisWatch(
     const before = await read();
     return async () => (before === '' ? undefined : (await read()) !== before);
   };
-}
-
-async function runOnAll(
-  connection: Pick<TargetConnection, 'primaries'>,
-  script: string,
-): Promise<readonly (readonly RedisValue[])[]> {
-  const primaries = await connection.primaries();
-  const replies = await Promise.all(primaries.map((primary) => send(primary, 'EVAL', script, 0)));
-  return replies.flatMap(items).map(items);
-}
-
-async function send(
-  server: Pick<RedisSender, 'send'>,
-  ...command: RedisCommand
-): Promise<RedisValue> {
-  const reply = await server.send(...command);
-  if (reply.outcome === 'ok') return reply.value;
-  throw new TargetError(
-    `cannot copy the keys of the temporary Redis server: ${reply.detail ?? reply.code}`,
-    {
-      code: 'observation-failed',
-      hint: 'repeat the test; if it fails again, give the program less data',
-    },
-  );
-}
-
-function rowsOf(kind: string, members: readonly RedisValue[]): readonly DataRow[] {
-  if (kind === 'hash') return [hashRow(members)];
-  if (kind === 'stream') return members.map((entry) => hashRow(items(items(entry)[1])));
-  if (kind === 'zset') return pairsOf(members).map(([value, score]) => ({ value, score }));
-  return members.map((value) => ({ value: String(value) }));
-}
-
-function hashRow(members: readonly RedisValue[]): DataRow {
-  return Object.fromEntries(pairsOf(members));
-}
-
-function pairsOf(members: readonly RedisValue[]): readonly (readonly [string, string])[] {
-  return members.flatMap((one, at) =>
-    at % 2 === 0 ? [[String(one), String(members[at + 1])] as const] : [],
-  );
 }

@@ -39,7 +39,16 @@ interface Connected {
   readonly cause: () => Error | undefined;
 }
 
-export type SessionSource = Pick<RedisConnection, 'display' | 'endpoint' | 'session' | 'close'>;
+export type SessionSource = Pick<
+  RedisConnection,
+  'display' | 'endpoint' | 'session' | 'trackKeys' | 'close'
+>;
+
+export interface KeyTracking {
+  /** Waits until every earlier change was reported. @throws {TargetError} if the socket was lost */
+  catchUp(): Promise<unknown>;
+  close(): void;
+}
 
 /** Discovers the server's current address. @throws {TargetError} if discovery fails */
 export type Locate = (signal: AbortSignal) => Promise<Endpoint>;
@@ -168,6 +177,30 @@ export class RedisConnection implements Sender {
       signal.removeEventListener('abort', end);
       if (!signal.aborted) on.lost();
     });
+  }
+
+  /**
+   * Reports on a separate socket the keys that any client changes, in any database.
+   * @param onChange gets null if the server was flushed
+   * @throws {PermissionError | TargetError} for example before Redis 6
+   */
+  async trackKeys(onChange: (keys: readonly Buffer[] | null) => void): Promise<KeyTracking> {
+    const how = { signal: neverAborted() };
+    const { client, cause } = await this.#connect(how.signal);
+    const session = this.#bind(client, cause);
+    const close = client.disconnect.bind(client, false);
+    client.on('messageBuffer', (_channel, keys: unknown) => {
+      onChange(Array.isArray(keys) ? keys : null);
+    });
+    try {
+      const id = String(await session.send(['CLIENT', 'ID'], how));
+      await session.send(['CLIENT', 'TRACKING', 'ON', 'REDIRECT', id, 'BCAST'], how);
+      await session.send(['subscribe', '__redis__:invalidate'], how);
+    } catch (error) {
+      close();
+      throw error;
+    }
+    return { catchUp: () => session.send(['ping'], how), close };
   }
 
   async #open(signal: AbortSignal, timeoutMs?: number): Promise<RedisSession> {

@@ -21,6 +21,7 @@ import { neverAborted } from '../../../domain/waiting.ts';
 import { databaseOf, serverTarget } from '../target.ts';
 import {
   RedisConnection,
+  type KeyTracking,
   type RedisConnectionOptions,
   type RedisSession,
   type SessionSource,
@@ -154,6 +155,10 @@ export class ServerConnection implements TargetConnection {
   async pin(): Promise<Pick<RedisSender, 'send'>> {
     const session = await this.#source.session(neverAborted()).catch(tolerated);
     return { send: (...command) => sendOn(session, command) };
+  }
+
+  trackKeys(onChange: (keys: readonly Buffer[] | null) => void): Promise<KeyTracking> {
+    return this.#source.trackKeys(onChange);
   }
 
   primaries(): Promise<readonly ServerConnection[]> {

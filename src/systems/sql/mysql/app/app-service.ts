@@ -50,6 +50,7 @@ export async function openMysqlService(
   const [server] = await query('SELECT VERSION() AS version');
   const waits = server?.['version']?.includes('MariaDB') === true ? mariaDbWaits : mysqlWaits;
   const functions = new Set<unknown>();
+  const data = mysqlData({ withSession });
   return {
     endpoint,
     tls: proxyTls,
@@ -65,8 +66,11 @@ export async function openMysqlService(
       // If the server is down, the program's own connection shows that.
       for (const { name } of await query(storedFunctions).catch(() => [])) functions.add(name);
     },
-    erase: () => withSession(false, (send) => eraseMysql(send, target)),
-    data: mysqlData({ withSession }),
+    erase() {
+      data.forget();
+      return withSession(false, (send) => eraseMysql(send, target));
+    },
+    data,
     close: () => Promise.resolve(),
     sql: {
       login: (proxy = endpoint) => loginOf(target, proxy),

@@ -5,7 +5,9 @@ export const isOwn = (schema: string): string => `${schema} NOT IN ${systemSchem
 export const quoted = (name: string): string =>
   `CONCAT('\`', REPLACE(${name}, '\`', '\`\`'), '\`')`;
 /** The name of a table in a statement. */
-export const source = `CONCAT(${quoted('TABLE_SCHEMA')}, '.', ${quoted('TABLE_NAME')})`;
+export const sourceOf = (schema: string, table: string): string =>
+  `CONCAT(${quoted(schema)}, '.', ${quoted(table)})`;
+export const source = sourceOf('TABLE_SCHEMA', 'TABLE_NAME');
 export const ownTables = `FROM information_schema.TABLES WHERE ${isOwn('TABLE_SCHEMA')}`;
 export const ownColumns = `FROM information_schema.COLUMNS WHERE ${isOwn('TABLE_SCHEMA')}`;
 export const hasCounter = "EXTRA LIKE '%auto_increment%'";

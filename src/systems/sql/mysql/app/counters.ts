@@ -21,9 +21,11 @@ interface Counter {
   readonly next: string;
 }
 
+/** MySQL caches the statistics of a table for a day. MariaDB skips this comment. */
+export const freshCounters = '/*!80003 , information_schema_stats_expiry = 0 */';
+
 async function listCounters(send: SendSql): Promise<readonly Counter[]> {
-  // MySQL caches the statistics of a table for a day. MariaDB skips this comment.
-  await send('SET @fencepost = 0 /*!80003 , information_schema_stats_expiry = 0 */');
+  await send(`SET @fencepost = 0 ${freshCounters}`);
   const all: Counter[] = [];
   for (const row of await send(counters)) {
     const source = row['source'] ?? '';
@@ -34,7 +36,7 @@ async function listCounters(send: SendSql): Promise<readonly Counter[]> {
 }
 
 /** The row of a sequence shows only the end of its cache, so this draws a value and puts it back. */
-async function nextOfSequence(send: SendSql, sequence: string): Promise<string> {
+export async function nextOfSequence(send: SendSql, sequence: string): Promise<string> {
   const valueOf = async (query: string): Promise<string> => (await send(query))[0]?.['n'] ?? '';
   await send(`LOCK TABLES ${sequence} WRITE`);
   try {

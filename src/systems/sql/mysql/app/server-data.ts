@@ -1,22 +1,35 @@
 /** Reads, saves and restores the data of a temporary MySQL or MariaDB server. */
-import type { ServerData } from '../../../../app-test/servers/server-data.ts';
+import type { TrackedData } from '../../../../app-test/servers/server-data.ts';
+import { budgetOf, type SendSql } from '../../app/read-tables.ts';
 import { unlessRefused } from '../../app/restore.ts';
 import type { Sessions } from '../client/sessions.ts';
 import { advanceCounters, readCounters } from './counters.ts';
-import { restoreSnapshot, saveSnapshot } from './snapshot.ts';
-import { readMysqlTables } from './tables.ts';
+import { MysqlSnapshots } from './snapshot.ts';
 
-export function mysqlData({ withSession }: Pick<Sessions, 'withSession'>): ServerData {
+export function mysqlData({ withSession }: Pick<Sessions, 'withSession'>): TrackedData {
+  let snapshots = new MysqlSnapshots();
+  const use = <T>(work: (send: SendSql) => Promise<T>): Promise<T> =>
+    withSession(false, (send) => work(snapshots.log.own(send)));
   return {
     counters: {
-      read: () => withSession(false, readCounters),
-      advance: (steps) => withSession(false, (send) => advanceCounters(send, steps)),
+      read: () => use(readCounters),
+      advance(steps) {
+        for (const source of steps.keys()) snapshots.log.touch(source);
+        return use((send) => advanceCounters(send, steps));
+      },
     },
-    read: (maxRows, isIgnored) =>
-      withSession(false, (send) => readMysqlTables(send, maxRows, isIgnored)),
+    read: (maxRows, isIgnored) => use((send) => snapshots.read(send, budgetOf(maxRows, isIgnored))),
+    changes: (maxRows, isIgnored) =>
+      use((send) => snapshots.changes(send, budgetOf(maxRows, isIgnored))),
     async snapshot() {
-      const saved = await withSession(false, saveSnapshot);
-      return unlessRefused(() => withSession(false, (send) => restoreSnapshot(send, saved)));
+      const owner = snapshots;
+      const saved = await use((send) => owner.take(send));
+      return unlessRefused(
+        async () => owner === snapshots && use((send) => owner.restore(send, saved)),
+      );
+    },
+    forget() {
+      snapshots = new MysqlSnapshots();
     },
   };
 }

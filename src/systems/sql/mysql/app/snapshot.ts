@@ -1,125 +1,150 @@
 /** Saves the rows and counters of a temporary MySQL or MariaDB server. Any other change invalidates the snapshot. */
-import { randomBytes } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
-import type { DataRow } from '../../../../app-test/servers/server-data.ts';
-import type { SendSql } from '../../app/read-tables.ts';
-import { copyPrefix, isOwn, isPeriod, ownColumns, ownTables, quoted, source } from './catalog.ts';
-import { readCounters } from './counters.ts';
+import {
+  maxPreparedRows,
+  type DataChanges,
+  type DataTable,
+} from '../../../../app-test/servers/server-data.ts';
+import {
+  budgetOf,
+  compareTables,
+  isSmall,
+  type RowBudget,
+  type SendSql,
+} from '../../app/read-tables.ts';
+import {
+  copyTable,
+  isUnchanged,
+  isUntouched,
+  restoreTable,
+  rowComparer,
+  type MysqlCopy,
+  type Session,
+} from './copies.ts';
+import { freshCounters, nextOfSequence, readCounters } from './counters.ts';
+import { readAccounts, type Schema } from './schema.ts';
+import { listTables, type MysqlTable } from './tables.ts';
+import { WriteLog } from './write-log.ts';
 
-const relations = `SELECT ${source} AS source, TABLE_TYPE AS kind ${ownTables} AND TABLE_TYPE <> 'VIEW' ORDER BY 1`;
-const storedColumns = `SELECT ${source} AS source, ${quoted('COLUMN_NAME')} AS name, ${isPeriod} AS period
-  ${ownColumns} AND (COALESCE(GENERATION_EXPRESSION, '') = '' OR ${isPeriod})`;
-const accountTables = `SELECT ${source} AS source FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'mysql'
-  AND TABLE_TYPE = 'BASE TABLE' AND TABLE_NAME REGEXP 'priv|role|grants|^(user|db|servers|func|plugin)$' ORDER BY 1`;
-const otherObjects = [
-  'SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA',
-  `TABLE_SCHEMA, TABLE_NAME, VIEW_DEFINITION FROM information_schema.VIEWS WHERE ${isOwn('TABLE_SCHEMA')}`,
-  `TRIGGER_SCHEMA, TRIGGER_NAME, CREATED FROM information_schema.TRIGGERS WHERE ${isOwn('TRIGGER_SCHEMA')}`,
-  `ROUTINE_SCHEMA, SPECIFIC_NAME, LAST_ALTERED, ROUTINE_DEFINITION FROM information_schema.ROUTINES WHERE ${isOwn('ROUTINE_SCHEMA')}`,
-  'EVENT_SCHEMA, EVENT_NAME, STATUS, LAST_ALTERED, EVENT_DEFINITION FROM information_schema.EVENTS',
-].map((rest) => `SELECT ${rest} ORDER BY 1, 2`);
-/** The rows are copied as they are, in any order, with their history. */
-const copying = `SET autocommit = 1, foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00'
-  /*M!101100 , system_versioning_insert_history = 1, system_versioning_alter_history = KEEP */`;
+/** The rows are copied as they are, in any order, with their history. Reading them waits for no lock. */
+const copying = [
+  `SET autocommit = 1, foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00' ${freshCounters}
+    /*M!101100 , system_versioning_insert_history = 1, system_versioning_alter_history = KEEP */`,
+  'SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED',
+];
+/** Triggers cannot be disabled. Each pass repairs the tables that those of the one before have written. */
+const maxPasses = 3;
 
-interface SavedTable {
-  readonly source: string;
-  readonly isVersioned: boolean;
-  readonly columns: string;
-  readonly copy: string;
-}
-
-/** Both are by the name of a table or sequence. */
-interface Contents {
-  readonly checksums: ReadonlyMap<string, string>;
+export interface Snapshot {
+  readonly definitions: string;
+  readonly accounts: string;
+  /** By the ID of their table. */
+  readonly copies: ReadonlyMap<string, MysqlCopy>;
+  /** By the source of a table or sequence. */
   readonly counters: ReadonlyMap<string, string>;
 }
 
-export interface Snapshot {
-  readonly schema: string;
-  readonly tables: readonly SavedTable[];
-  readonly contents: Contents;
-}
+/** The snapshots of a server until it is erased. They share the copies of unchanged tables. */
+export class MysqlSnapshots {
+  readonly log = new WriteLog();
+  /** By the ID of their table. */
+  readonly #copies = new Map<string, readonly MysqlCopy[]>();
+  #first: Snapshot | undefined;
+  #prepared: DataChanges['prepared'];
 
-export async function saveSnapshot(send: SendSql): Promise<Snapshot> {
-  await send(copying);
-  const prefix = `mysql.${copyPrefix}${randomBytes(4).toString('hex')}_`;
-  const stored = await send(storedColumns);
-  const tables: SavedTable[] = [];
-  for (const row of await send(relations)) {
-    if (row['kind'] === 'SEQUENCE') continue;
-    const source = row['source'] ?? '';
-    const isVersioned = row['kind'] === 'SYSTEM VERSIONED';
-    const own = stored.filter((column) => column['source'] === source);
-    const columns = columnList(own, isVersioned);
-    const copy = `${prefix}${tables.length}`;
-    const history = isVersioned ? 'FOR SYSTEM_TIME ALL' : '';
-    await send(`CREATE TABLE ${copy} AS SELECT ${columns} FROM ${source} ${history}`);
-    tables.push({ source, isVersioned, columns, copy });
+  async read(send: SendSql, budget: RowBudget): Promise<readonly DataTable[]> {
+    const compare = rowComparer(await this.#open(send));
+    return compareTables(await listTables(send), new Map(), compare, budget);
   }
-  return { schema: await readSchema(send), tables, contents: await readContents(send, tables) };
-}
 
-/** The catalog omits the columns of a period that the table does not declare. */
-function columnList(columns: readonly DataRow[], isVersioned: boolean): string {
-  const isImplicit = isVersioned && !columns.some(({ period }) => period === '1');
-  const implicit = isImplicit ? ['row_start', 'row_end'] : [];
-  return [...columns.map(({ name }) => name), ...implicit].join(', ');
-}
-
-async function readSchema(send: SendSql): Promise<string> {
-  const parts: unknown[] = [];
-  for (const { source, kind } of await send(relations)) {
-    const type = kind === 'SEQUENCE' ? kind : 'TABLE';
-    const [row = {}] = await send(`SHOW CREATE ${type} ${source ?? ''}`);
-    const definition = Object.values(row)[1];
-    parts.push(source, definition?.replace(/ AUTO_INCREMENT=\d+/, ''));
+  async changes(send: SendSql, budget: RowBudget): Promise<DataChanges | undefined> {
+    if (this.#first === undefined) return undefined;
+    const compare = rowComparer(await this.#open(send));
+    const { tables } = await this.log.catchUp(send);
+    const changed = await compareTables(tables, this.#first.copies, compare, budget);
+    return { tables: changed, prepared: this.#prepared };
   }
-  for (const query of otherObjects) parts.push(await send(query));
-  const accounts = (await send(accountTables)).map(({ source }) => source ?? '');
-  return JSON.stringify([parts, [...(await checksumsOf(send, accounts))]]);
+
+  async take(send: SendSql): Promise<Snapshot> {
+    const session = await this.#open(send);
+    const schema = await this.log.catchUp(send);
+    const copies = new Map<string, MysqlCopy>();
+    for (const table of schema.tables) copies.set(table.id, await this.#copyOf(session, table));
+    const counters = await readCounters(send);
+    const accounts = await readAccounts(send, schema);
+    const saved = { definitions: schema.definitions, accounts, copies, counters };
+    if (this.#first === undefined && isSmall([...copies.values()])) {
+      const budget = budgetOf(maxPreparedRows, () => false);
+      this.#prepared = await compareTables(schema.tables, new Map(), rowComparer(session), budget);
+    }
+    this.#first ??= saved;
+    for (const [source, next] of counters)
+      if (this.#first.counters.get(source) !== next) this.log.touch(source);
+    return saved;
+  }
+
+  async restore(send: SendSql, saved: Snapshot): Promise<boolean> {
+    const session = await this.#open(send);
+    for (let pass = 0; pass < maxPasses; pass += 1) {
+      const schema = await this.log.catchUp(send);
+      if (schema.definitions !== saved.definitions) return false;
+      if ((await readAccounts(send, schema)) !== saved.accounts) return false;
+      const written = await this.#restoreAll(session, schema, saved);
+      if (written.every(({ triggers }) => !triggers.includes('INSERT'))) return true;
+    }
+    return false;
+  }
+
+  async #open(send: SendSql): Promise<Session> {
+    for (const statement of copying) await send(statement);
+    return { send, log: this.log };
+  }
+
+  async #copyOf(session: Session, table: MysqlTable): Promise<MysqlCopy> {
+    const known = this.#copies.get(table.id) ?? [];
+    const [first] = known;
+    if (first !== undefined && (await isUnchanged(session, table, first))) return first;
+    const copy = await copyTable(session, table);
+    this.#copies.set(table.id, [...known, copy]);
+    // The log may not show why the copies differ.
+    if (first !== undefined) this.log.touch(table.source);
+    return copy;
+  }
+
+  /** @returns the tables whose rows it has written */
+  async #restoreAll(
+    session: Session,
+    { tables, sequences }: Schema,
+    { copies, counters }: Snapshot,
+  ): Promise<readonly MysqlTable[]> {
+    const { send, log } = session;
+    const written: MysqlTable[] = [];
+    for (const table of tables) {
+      const copy = copies.get(table.id);
+      if (copy === undefined || isUntouched(log, table, copy)) continue;
+      if (await restoreTable(session, table, copy)) {
+        written.push(table);
+        for (const other of this.#copies.get(table.id) ?? []) other.isOutdated ||= other !== copy;
+      }
+      await restoreCounter(send, table, counters.get(table.source));
+      copy.basis = log.basisOf(table);
+    }
+    for (const sequence of sequences) {
+      const next = counters.get(sequence) ?? '';
+      if ((await nextOfSequence(send, sequence)) !== next)
+        await send(`ALTER SEQUENCE ${sequence} RESTART WITH ${next}`);
+    }
+    return written;
+  }
 }
 
-async function checksumsOf(
+async function restoreCounter(
   send: SendSql,
-  sources: readonly string[],
-): Promise<ReadonlyMap<string, string>> {
-  const rows = sources.length === 0 ? [] : await send(`CHECKSUM TABLE ${sources.join(', ')}`);
-  return new Map(sources.map((one, index) => [one, rows[index]?.['Checksum'] ?? '']));
-}
-
-async function readContents(send: SendSql, tables: readonly SavedTable[]): Promise<Contents> {
-  const sources = tables.map(({ source }) => source);
-  return { checksums: await checksumsOf(send, sources), counters: await readCounters(send) };
-}
-
-export async function restoreSnapshot(send: SendSql, saved: Snapshot): Promise<boolean> {
-  await send(copying);
-  if ((await readSchema(send)) !== saved.schema) return false;
-  const { checksums, counters } = saved.contents;
-  const now = await readContents(send, saved.tables);
-  if (isDeepStrictEqual(now, saved.contents)) return true;
-  const hasMoved = (name: string): boolean => now.counters.get(name) !== counters.get(name);
-  for (const table of saved.tables) {
-    const { source } = table;
-    if (now.checksums.get(source) !== checksums.get(source) || hasMoved(source))
-      await restoreTable(send, table, counters.get(source));
-  }
-  for (const [name, next] of counters) {
-    if (!checksums.has(name) && hasMoved(name))
-      await send(`ALTER SEQUENCE ${name} RESTART WITH ${next}`);
-  }
-  // Triggers cannot be disabled. One may have changed a row.
-  return isDeepStrictEqual(await readContents(send, saved.tables), saved.contents);
-}
-
-async function restoreTable(
-  send: SendSql,
-  { source, isVersioned, columns, copy }: SavedTable,
+  { source, filter }: MysqlTable,
   next: string | undefined,
 ): Promise<void> {
-  const emptying = isVersioned ? ['DELETE FROM', 'DELETE HISTORY FROM'] : ['TRUNCATE TABLE'];
-  for (const verb of emptying) await send(`${verb} ${source}`);
-  await send(`INSERT INTO ${source} (${columns}) SELECT ${columns} FROM ${copy}`);
-  if (next !== undefined) await send(`ALTER TABLE ${source} AUTO_INCREMENT = ${next}`);
+  if (next === undefined) return;
+  const [row] = await send(
+    `SELECT AUTO_INCREMENT AS next FROM information_schema.TABLES WHERE ${filter}`,
+  );
+  if (row?.['next'] !== next) await send(`ALTER TABLE ${source} AUTO_INCREMENT = ${next}`);
 }

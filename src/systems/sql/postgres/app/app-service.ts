@@ -41,12 +41,16 @@ export async function openPostgresService(
       proxy !== undefined && tls !== undefined ? withoutTls(url) : url,
       proxy ?? endpoint,
     );
+  const data = postgresData(useDatabase);
   return {
     endpoint,
     tls,
     url: (proxy) => urlOf(proxy).href,
-    erase: () => erasePostgres(useDatabase),
-    data: postgresData(useDatabase),
+    erase() {
+      data.forget();
+      return erasePostgres(useDatabase);
+    },
+    data,
     mayWrite: await readFunctions(use),
     watchWrites: postgresWatch(use),
     close: () => pool.end(),

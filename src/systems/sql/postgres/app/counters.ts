@@ -2,7 +2,7 @@
 import type { Counters, DataRow } from '../../../../app-test/servers/server-data.ts';
 import { advanced } from '../../app/counter-room.ts';
 import { escapeLiteral, type PostgresConnection } from '../client/connection.ts';
-import { inEachDatabase, rowsOf, type UseDatabase } from './databases.ts';
+import { fileOf, inEachDatabase, rowsOf, sourceOf, type UseDatabase } from './databases.ts';
 
 /** The largest value that every column can hold which owns the sequence, or has it in its default. */
 const columnLimit = `SELECT min(CASE coalesce(nullif(typbasetype, 0), atttypid)
@@ -18,8 +18,8 @@ const columnLimit = `SELECT min(CASE coalesce(nullif(typbasetype, 0), atttypid)
       WHERE classid = 'pg_attrdef'::regclass AND refclassid = 'pg_class'::regclass AND refobjid = seqrelid)`;
 
 const ownSequences = `FROM pg_sequence JOIN pg_class c ON c.oid = seqrelid WHERE relpersistence <> 't'`;
-const sequences = `SELECT current_database() || ' ' || seqrelid::regclass AS name, seqrelid::regclass AS source,
-  seqcache > 1 AS cached ${ownSequences}`;
+const sequences = `SELECT current_database() || ' ' || seqrelid::regclass AS name, ${sourceOf('c')} AS source,
+  seqcache > 1 AS cached, relpersistence = 'p' AS logged, ${fileOf('c')} AS file ${ownSequences}`;
 const range = (source: string): string => `SELECT seqincrement AS increment,
     greatest(seqmin, -(${columnLimit})) AS min, least(seqmax, (${columnLimit})) AS max
   FROM pg_sequence WHERE seqrelid = ${escapeLiteral(source)}::regclass`;
@@ -31,22 +31,30 @@ export interface SequenceState {
   readonly isCalled: boolean;
   /** Each session draws several values at once. */
   readonly isCached: boolean;
+  readonly file: string;
+  /** The next value that is drawn writes to the log, which normally happens for one in 32. */
+  readonly logsNext: boolean;
 }
 
 export async function readSequences(client: PostgresConnection): Promise<readonly SequenceState[]> {
   const all = await rowsOf(client, `${sequences} ORDER BY 1`);
   if (all.length === 0) return [];
   const states = await client.query<DataRow>(
-    all.map(({ source }) => `SELECT last_value, is_called FROM ${source ?? ''}`).join(';'),
+    all.map(({ source }) => `SELECT last_value, is_called, log_cnt FROM ${source ?? ''}`).join(';'),
   );
   // pg returns a list of results if there are several statements.
-  return [states].flat().map(({ rows: [row] }, index) => ({
-    name: all[index]?.['name'] ?? '',
-    source: all[index]?.['source'] ?? '',
-    value: row?.['last_value'] ?? '',
-    isCalled: row?.['is_called'] === 't',
-    isCached: all[index]?.['cached'] === 't',
-  }));
+  return [states].flat().map(({ rows: [row = {}] }, index) => {
+    const { name, source, file, cached, logged } = all[index] ?? {};
+    return {
+      name: name ?? '',
+      source: source ?? '',
+      value: row['last_value'] ?? '',
+      isCalled: row['is_called'] === 't',
+      isCached: cached === 't',
+      file: file ?? '',
+      logsNext: logged === 't' && row['log_cnt'] === '0',
+    };
+  });
 }
 
 export function setSequence({ source, value, isCalled }: SequenceState): string {

@@ -9,6 +9,17 @@ export type UseDatabase = <T>(database: DatabaseName, work: PostgresWork<T>) => 
 /** Objects that initdb did not create. */
 export const isOwn = (oid: string): string => `${oid} >= 16384`;
 
+/** A snapshot copies the tables into this one. Programs do not list the tables of its schema. */
+export const savedPages = 'information_schema.fencepost_pages';
+
+/** Names the file of a row of pg_class as the write-ahead log does. */
+export const fileOf = (relation: string): string => `CASE WHEN ${relation}.relisshared THEN 0
+  ELSE (SELECT oid FROM pg_database WHERE datname = current_database()) END || '/' || pg_relation_filenode(${relation}.oid)`;
+
+/** The name of a row of pg_class in a statement, whatever the search path. */
+export const sourceOf = (relation: string): string =>
+  `${relation}.relnamespace::regnamespace || '.' || quote_ident(${relation}.relname)`;
+
 /** Overrides the settings of a database or role that would hinder fencepost's own statements. */
 export const unrestricted =
   'SET ROLE NONE; SET default_transaction_read_only = off; SET statement_timeout = 0; SET lock_timeout = 0';

@@ -1,6 +1,6 @@
 /** Returns a temporary PostgreSQL server to its initial state. */
 import type { PostgresConnection } from '../client/connection.ts';
-import { isOwn, rowsOf, unrestricted, type UseDatabase } from './databases.ts';
+import { isOwn, rowsOf, savedPages, unrestricted, type UseDatabase } from './databases.ts';
 
 const identified = (catalog: string): string =>
   `SELECT format('DROP %s IF EXISTS %s CASCADE', replace(type, '-', ' '), identity)
@@ -20,6 +20,7 @@ const steps: readonly string[] = [
     WHERE pid <> pg_backend_pid() AND (${isOwn('usesysid')} OR datid IN (SELECT oid ${ownDatabases}))`,
   `SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname) ${ownDatabases} AND datistemplate`,
   `SELECT format('DROP DATABASE %I WITH (FORCE)', datname) ${ownDatabases}`,
+  `SELECT 'DROP TABLE IF EXISTS ${savedPages}'`,
   identified('extension'),
   `SELECT format('DROP SCHEMA %I CASCADE', nspname) FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)'`,
   ['publication', 'foreign_data_wrapper', 'language', 'am'].map(identified).join(' UNION ALL '),

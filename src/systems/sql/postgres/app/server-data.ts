@@ -1,14 +1,19 @@
 /** Reads, saves and restores the data of a temporary PostgreSQL server. */
-import type { ServerData } from '../../../../app-test/servers/server-data.ts';
+import type { TrackedData } from '../../../../app-test/servers/server-data.ts';
+import { budgetOf } from '../../app/read-tables.ts';
 import { postgresCounters } from './counters.ts';
 import type { UseDatabase } from './databases.ts';
-import { snapshotPostgres } from './snapshot.ts';
-import { readDatabases } from './tables.ts';
+import { PostgresSnapshots, readDatabases } from './snapshot.ts';
 
-export function postgresData(use: UseDatabase): ServerData {
+export function postgresData(use: UseDatabase): TrackedData {
+  let snapshots = new PostgresSnapshots(use);
   return {
     counters: postgresCounters(use),
-    read: (maxRows, isIgnored) => readDatabases(use, maxRows, isIgnored),
-    snapshot: () => snapshotPostgres(use),
+    read: (maxRows, isIgnored) => readDatabases(use, budgetOf(maxRows, isIgnored)),
+    changes: (maxRows, isIgnored) => snapshots.changes(budgetOf(maxRows, isIgnored)),
+    snapshot: () => snapshots.take(),
+    forget() {
+      snapshots = new PostgresSnapshots(use);
+    },
   };
 }

@@ -1,141 +1,181 @@
 /** Saves the rows and sequences of a temporary PostgreSQL server. Any other change invalidates the snapshot. */
-import type { RestoreData } from '../../../../app-test/servers/server-data.ts';
+import { Inconclusive } from '../../../../app-test/servers/inconclusive.ts';
+import {
+  maxPreparedRows,
+  type DataChanges,
+  type DataTable,
+  type RestoreData,
+} from '../../../../app-test/servers/server-data.ts';
+import { budgetOf, compareTables, isSmall, type RowBudget } from '../../app/read-tables.ts';
 import { unlessRefused } from '../../app/restore.ts';
 import type { PostgresConnection } from '../client/connection.ts';
+import {
+  copyTable,
+  createSavedPages,
+  isUnchanged,
+  restoreTable,
+  rowComparer,
+  type PostgresCopy,
+  type Session,
+} from './copies.ts';
 import { readSequences, setSequence, type SequenceState } from './counters.ts';
 import {
   inEachDatabase,
-  isOwn,
   rowsOf,
   unrestricted,
   type DatabaseName,
   type UseDatabase,
 } from './databases.ts';
-
-/** A snapshot is kept in memory. */
-const maxSnapshotBytes = 128 * 1024 ** 2;
-const ownTables = `FROM pg_class c WHERE ${isOwn('c.oid')} AND relpersistence <> 't' AND relkind = 'r'`;
+import { listTables, readCatalog, type Catalog } from './tables.ts';
+import { WriteLog } from './write-log.ts';
 
 /** These triggers and rules would act on the restored rows. */
-const limits = `SELECT (SELECT sum(pg_table_size(c.oid)) ${ownTables}) AS bytes,
-  EXISTS (SELECT FROM pg_trigger WHERE tgenabled IN ('A', 'R')
-    UNION ALL SELECT FROM pg_rewrite WHERE ev_enabled IN ('A', 'R')) AS interferes`;
-
-const contents = `SELECT c.oid::regclass AS source, reltype::regtype AS type,
-    (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
-      WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '') AS columns
-  ${ownTables}`;
-
-/** Every catalog and materialized view. Statistics change by themselves, and temporary schemas outlive their tables. */
-const unsaved = String.raw`SELECT oid::regclass || CASE relname
-    WHEN 'pg_namespace' THEN $$ WHERE nspname !~ '^pg_'$$ ELSE '' END AS source FROM pg_class
-  WHERE (relkind = 'm' AND relispopulated) OR (relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace
-    AND relname !~ '^pg_(statistic|statistic_ext_data|depend|shdepend)$')`;
-
-/** Every write changes the number of rows, or the transaction ID of one. */
-const versionOf = (source: string): string =>
-  `(SELECT count(*) || ':' || coalesce(sum(xmin::text::bigint), 0) FROM ONLY ${source})`;
+const obstacles = `SELECT FROM pg_trigger WHERE tgenabled IN ('A', 'R')
+  UNION ALL SELECT FROM pg_rewrite WHERE ev_enabled IN ('A', 'R')`;
 
 /** Disables triggers and foreign keys, and prints values exactly. */
 const copying = `${unrestricted}; SET session_replication_role = replica; SET extra_float_digits = 3; SET DateStyle = ISO`;
 
-interface SavedTable {
-  readonly source: string;
-  readonly type: string;
-  readonly columns: string;
-  /** The text of an array of rows. Null if there are none. */
-  readonly rows: string | null;
-  version: string;
-}
-
 interface SavedDatabase {
   readonly name: DatabaseName;
-  readonly tables: readonly SavedTable[];
+  /** By the ID of their table. */
+  readonly copies: ReadonlyMap<string, PostgresCopy>;
   readonly sequences: readonly SequenceState[];
-  /** An expression that changes with everything that is not saved. */
-  readonly schema: string;
+  readonly isRestorable: boolean;
+  /** That of its `Catalog`. */
   version: string;
 }
 
-export async function snapshotPostgres(use: UseDatabase): Promise<RestoreData | undefined> {
-  // Only a new session gets the settings that were given to its database or role.
-  await use(undefined, (client) => client.end());
-  const obstacles = (await inEachDatabase(use, (client) => rowsOf(client, limits))).flat();
-  const bytes = obstacles.reduce((sum, row) => sum + Number(row['bytes']), 0);
-  if (bytes > maxSnapshotBytes || obstacles.some((row) => row['interferes'] === 't'))
-    return undefined;
-  const databases = await inEachDatabase(use, (client, name) =>
-    whileCopying(client, () => save(client, name)),
-  );
-  return unlessRefused(async () => {
-    for (const saved of databases) {
-      const isRestored = await use(saved.name, (client) =>
-        whileCopying(client, () => restore(client, saved)),
-      );
-      if (!isRestored) return false;
-    }
-    return true;
-  });
-}
+type Work<T> = (client: PostgresConnection, name: DatabaseName) => Promise<T>;
 
 /** After an error, the pool closes the connection. */
-async function whileCopying<T>(client: PostgresConnection, work: () => Promise<T>): Promise<T> {
-  await client.query(copying);
-  const result = await work();
-  await client.query('RESET ROLE; RESET ALL');
-  return result;
+function whileCopying<T>(work: Work<T>): Work<T> {
+  return async (client, name) => {
+    await client.query(copying);
+    const result = await work(client, name);
+    await client.query('RESET ROLE; RESET ALL');
+    return result;
+  };
 }
 
-async function valueOf(client: PostgresConnection, expression: string): Promise<string> {
-  return (await rowsOf(client, `SELECT ${expression} AS value`))[0]?.['value'] ?? '';
+export async function readDatabases(
+  use: UseDatabase,
+  budget: RowBudget,
+): Promise<readonly DataTable[]> {
+  const read: Work<readonly DataTable[]> = async (client, name) => {
+    const compare = rowComparer({ client, log: new WriteLog() });
+    return compareTables(await listTables(client, name), new Map(), compare, budget);
+  };
+  return (await inEachDatabase(use, whileCopying(read))).flat();
 }
 
-async function save(client: PostgresConnection, name: DatabaseName): Promise<SavedDatabase> {
-  const tables: SavedTable[] = [];
-  for (const relation of await rowsOf(client, contents)) {
-    const source = relation['source'] ?? '';
-    const [data] = await rowsOf(
-      client,
-      `SELECT array_agg(ROW(t.*)::text) AS rows, ${versionOf(source)} AS version FROM ONLY ${source} t`,
-    );
-    tables.push({
-      source,
-      type: relation['type'] ?? '',
-      columns: relation['columns'] ?? '',
-      rows: data?.['rows'] ?? null,
-      version: data?.['version'] ?? '',
+/** The snapshots of a server until it is erased. They share the copies of unchanged tables. */
+export class PostgresSnapshots {
+  readonly #use: UseDatabase;
+  readonly #log = new WriteLog();
+  readonly #catalogs = new Map<DatabaseName, Catalog>();
+  #first: readonly SavedDatabase[] | undefined;
+  #prepared: DataChanges['prepared'];
+
+  constructor(use: UseDatabase) {
+    this.#use = use;
+  }
+
+  async take(): Promise<RestoreData | undefined> {
+    // Only a new session gets the settings that were given to its database or role.
+    await this.#use(undefined, (client) => client.end());
+    const isFirst = this.#first === undefined;
+    await this.#inEach(async (client) => {
+      await client.query(createSavedPages);
+      // After `setval`, the next value that is drawn writes to the log.
+      if (isFirst) await client.query((await readSequences(client)).map(setSequence).join(';'));
+    });
+    if (isFirst) await this.#use(undefined, (client) => this.#log.start(client));
+    const databases = await this.#inEach((client, name) => this.#save(client, name));
+    this.#first ??= databases;
+    if (isFirst && isSmall(databases.flatMap(({ copies }) => [...copies.values()])))
+      this.#prepared = await readDatabases(
+        this.#use,
+        budgetOf(maxPreparedRows, () => false),
+      );
+    if (!databases.every(({ isRestorable }) => isRestorable)) return undefined;
+    return unlessRefused(async () => {
+      for (const saved of databases) {
+        const restore = whileCopying((client) => this.#restore(client, saved));
+        if (!(await this.#use(saved.name, (client) => restore(client, saved.name)))) return false;
+      }
+      return true;
     });
   }
-  const versions = (await rowsOf(client, unsaved)).map(({ source }) => versionOf(source ?? ''));
-  const schema = `ARRAY[${versions.join(', ')}]`;
-  const sequences = await readSequences(client);
-  return { name, tables, sequences, schema, version: await valueOf(client, schema) };
-}
 
-async function restore(client: PostgresConnection, saved: SavedDatabase): Promise<boolean> {
-  if ((await valueOf(client, saved.schema)) !== saved.version) return false;
-  for (const table of saved.tables) await restoreTable(client, table);
-  // Only ALTER SEQUENCE discards the values that other sessions have cached.
-  const restarts = saved.sequences.flatMap(({ source, isCached }) =>
-    isCached ? `ALTER SEQUENCE ${source} RESTART` : [],
-  );
-  await client.query([...restarts, ...saved.sequences.map(setSequence)].join(';'));
-  if (restarts.length > 0) saved.version = await valueOf(client, saved.schema);
-  return true;
-}
-
-async function restoreTable(client: PostgresConnection, table: SavedTable): Promise<void> {
-  const { source, type, columns, rows } = table;
-  if ((await valueOf(client, versionOf(source))) === table.version) return;
-  await client.query(`DELETE FROM ONLY ${source}`);
-  // Keeps the physical order of the rows, which a query without ORDER BY shows.
-  await client.query(`VACUUM ${source}`);
-  if (rows !== null) {
-    const target = columns === '' ? source : `${source} (${columns}) OVERRIDING SYSTEM VALUE`;
-    await client.query(
-      `INSERT INTO ${target} SELECT ${columns} FROM unnest($1::text[]::${type}[])`,
-      [rows],
+  async changes(budget: RowBudget): Promise<DataChanges | undefined> {
+    if (this.#first === undefined) return undefined;
+    const unread = new Set(this.#first.filter(({ copies }) => copies.size > 0));
+    const databases = await this.#inEach(async (client, name) => {
+      const saved = this.#firstOf(name);
+      if (saved !== undefined) unread.delete(saved);
+      const { tables } = await this.#catalog(client, name);
+      const compare = rowComparer({ client, log: this.#log });
+      return compareTables(tables, saved?.copies ?? new Map(), compare, budget);
+    });
+    const [dropped] = unread;
+    if (dropped === undefined) return { tables: databases.flat(), prepared: this.#prepared };
+    throw new Inconclusive(
+      'invariant-unchecked',
+      `cannot compare the data with a serial run: the program has dropped the database ${dropped.name ?? ''}`,
+      'Create that database in setup instead of prepare.',
     );
   }
-  table.version = await valueOf(client, versionOf(source));
+
+  #inEach<T>(work: Work<T>): Promise<readonly T[]> {
+    return inEachDatabase(this.#use, whileCopying(work));
+  }
+
+  #firstOf(name: DatabaseName): SavedDatabase | undefined {
+    return this.#first?.find((saved) => saved.name === name);
+  }
+
+  async #catalog(client: PostgresConnection, name: DatabaseName): Promise<Catalog> {
+    await this.#log.catchUp(client);
+    const catalog = await readCatalog(client, name, this.#log, this.#catalogs.get(name));
+    this.#catalogs.set(name, catalog);
+    return catalog;
+  }
+
+  async #save(client: PostgresConnection, name: DatabaseName): Promise<SavedDatabase> {
+    const session: Session = { client, log: this.#log };
+    const { tables, version } = await this.#catalog(client, name);
+    const copies = new Map<string, PostgresCopy>();
+    for (const table of tables) {
+      const old = this.#firstOf(name)?.copies.get(table.id);
+      const isShared =
+        old !== undefined &&
+        old.table.file === table.file &&
+        (await isUnchanged(session, table, old));
+      copies.set(table.id, isShared ? old : await copyTable(session, table));
+    }
+    const sequences = await readSequences(client);
+    for (const { file, logsNext, isCached, isCalled } of sequences)
+      if (!logsNext || (isCached && isCalled)) this.#log.distrust(file);
+    const isRestorable = (await rowsOf(client, obstacles)).length === 0;
+    return { name, copies, sequences, version, isRestorable };
+  }
+
+  async #restore(client: PostgresConnection, saved: SavedDatabase): Promise<boolean> {
+    const { tables, version } = await this.#catalog(client, saved.name);
+    if (version !== saved.version) return false;
+    for (const table of tables) {
+      const copy = saved.copies.get(table.id);
+      if (copy === undefined) return false;
+      await restoreTable({ client, log: this.#log }, table, copy);
+    }
+    const moved = saved.sequences.filter(({ file }) => this.#log.mayHaveChanged(file));
+    // Only ALTER SEQUENCE discards the values that other sessions have cached.
+    const restarts = moved.flatMap(({ source, isCached }) =>
+      isCached ? `ALTER SEQUENCE ${source} RESTART` : [],
+    );
+    await client.query([...restarts, ...moved.map(setSequence)].join(';'));
+    if (restarts.length > 0) saved.version = (await this.#catalog(client, saved.name)).version;
+    return true;
+  }
 }

@@ -1,17 +1,55 @@
-/** Reads the tables of every database of a temporary PostgreSQL server. */
-import type { DataTable } from '../../../../app-test/servers/server-data.ts';
-import { readTables, type CatalogQueries } from '../../app/read-tables.ts';
-import { escapeLiteral } from '../client/connection.ts';
-import { inEachDatabase, isOwn, rowsOf, type UseDatabase } from './databases.ts';
+/** Lists the tables of a database of a temporary PostgreSQL server, and notices changes to its schema. */
+import { keyOrigins, type SqlTable } from '../../app/read-tables.ts';
+import { escapeLiteral, type PostgresConnection } from '../client/connection.ts';
+import { fileOf, isOwn, rowsOf, savedPages, sourceOf, type DatabaseName } from './databases.ts';
+import type { WriteLog } from './write-log.ts';
+
+export interface PostgresTable extends SqlTable {
+  /** Its name in a statement, and that of its row type. */
+  readonly source: string;
+  readonly columns: readonly string[];
+  /** The list of the columns that are not generated. */
+  readonly stored: string;
+  /** Undefined if the log does not show its writes. */
+  readonly file: string | undefined;
+}
+
+/** A relation that a snapshot does not hold. */
+interface Unsaved {
+  readonly source: string;
+  readonly file: string | undefined;
+  readonly version: string;
+}
+
+export interface Catalog {
+  readonly tables: readonly PostgresTable[];
+  readonly unsaved: readonly Unsaved[];
+  /** Changes with everything that a snapshot does not hold. */
+  readonly version: string;
+}
+
+const loggedFile = `CASE WHEN relpersistence = 'p' AND relam = (SELECT oid FROM pg_am WHERE amname = 'heap')
+  THEN ${fileOf('c')} END AS file`;
+
+/** Every catalog and materialized view. Statistics change by themselves, and temporary schemas outlive their tables. */
+const unsavedRelations = String.raw`SELECT ${sourceOf('c')} || CASE relname
+    WHEN 'pg_namespace' THEN $$ WHERE nspname !~ '^pg_'$$ ELSE '' END AS source, ${loggedFile} FROM pg_class c
+  WHERE (relkind = 'm' AND relispopulated) OR (relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace
+    AND relname !~ '^pg_(statistic|statistic_ext_data|depend|shdepend)$') ORDER BY 1`;
 
 /** The rows of a partition belong to its root. */
-function catalogQueries(prefix: string): CatalogQueries {
+function catalogQueries(prefix: string): Record<'tables' | 'keys' | 'references', string> {
   const nameOf = (oid: string): string =>
     `${escapeLiteral(prefix)} || replace(${oid}::regclass::text, '"', '')`;
   const rootOf = (oid: string): string => nameOf(`coalesce(pg_partition_root(${oid}), ${oid})`);
   return {
-    tables: `SELECT ${rootOf('oid')} AS name, ${nameOf('oid')} AS part, 'SELECT * FROM ONLY ' || oid::regclass AS query
-      FROM pg_class WHERE ${isOwn('oid')} AND relpersistence <> 't' AND relkind = 'r' ORDER BY 1, 2`,
+    tables: `SELECT ${rootOf('c.oid')} AS name, ${nameOf('c.oid')} AS part, ${sourceOf('c')} AS source, ${loggedFile}, a.*
+      FROM pg_class c, LATERAL (SELECT json_agg(attname ORDER BY attnum) AS columns,
+          array_agg(ARRAY[attnum::oid, atttypid] ORDER BY attnum) AS types,
+          string_agg(quote_ident(attname), ', ') FILTER (WHERE attgenerated = '') AS stored
+        FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) a
+      WHERE ${isOwn('c.oid')} AND relpersistence <> 't' AND relkind = 'r' AND ${sourceOf('c')} <> '${savedPages}'
+      ORDER BY 1, 2`,
     keys: `SELECT ${nameOf('attrelid')} AS name, attname AS field, drawn::int
       FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
       JOIN pg_type t ON t.oid = atttypid,
@@ -27,17 +65,73 @@ function catalogQueries(prefix: string): CatalogQueries {
 }
 
 /** A table of another database is named DATABASE.TABLE. */
-export async function readDatabases(
-  use: UseDatabase,
-  maxRows: number,
-  isIgnored: (name: string) => boolean,
-): Promise<readonly DataTable[]> {
-  let room = maxRows;
-  const databases = await inEachDatabase(use, async (client, database) => {
-    const queries = catalogQueries(database === undefined ? '' : `${database}.`);
-    const tables = await readTables((text) => rowsOf(client, text), queries, room, isIgnored);
-    for (const { rows } of tables) room -= rows.length;
-    return tables;
-  });
-  return databases.flat();
+export async function listTables(
+  client: PostgresConnection,
+  database: DatabaseName,
+): Promise<readonly PostgresTable[]> {
+  const queries = catalogQueries(database === undefined ? '' : `${database}.`);
+  const keys = keyOrigins(
+    await rowsOf(client, queries.keys),
+    await rowsOf(client, queries.references),
+  );
+  const rows = await rowsOf(client, queries.tables);
+  return rows.map(({ name, part, source, file, columns, types, stored }) => ({
+    id: JSON.stringify([name, source, columns, types]),
+    name: name ?? '',
+    part: part ?? '',
+    keys: keys.get(name ?? '') ?? {},
+    source: source ?? '',
+    columns: JSON.parse(columns ?? '[]') as readonly string[],
+    stored: stored ?? '',
+    file: file ?? undefined,
+  }));
+}
+
+/** @returns `known` if it is still valid */
+export async function readCatalog(
+  client: PostgresConnection,
+  database: DatabaseName,
+  log: WriteLog,
+  known: Catalog | undefined,
+): Promise<Catalog> {
+  if (known !== undefined && (await isCurrent(client, log, known))) return known;
+  const relations = await rowsOf(client, unsavedRelations);
+  const sources = relations.map(({ source }) => source ?? '');
+  const versions = await versionsOf(client, sources);
+  const unsaved = relations.map(({ source, file }, index) => ({
+    source: source ?? '',
+    file: file ?? undefined,
+    version: versions[index] ?? '',
+  }));
+  return { tables: await listTables(client, database), unsaved, version: versions.join() };
+}
+
+async function isCurrent(
+  client: PostgresConnection,
+  log: WriteLog,
+  { unsaved }: Catalog,
+): Promise<boolean> {
+  const written = unsaved.filter(({ file }) => log.mayHaveChanged(file));
+  const isCatalog = ({ source }: Unsaved): boolean => source.startsWith('pg_catalog.');
+  // A materialized view can be read only if the catalogs still have it.
+  for (const group of [written.filter(isCatalog), written.filter((one) => !isCatalog(one))]) {
+    const sources = group.map(({ source }) => source);
+    const versions = await versionsOf(client, sources);
+    if (group.some(({ version }, index) => version !== versions[index])) return false;
+  }
+  return true;
+}
+
+/** Every write changes the number of rows, or the transaction ID of one. */
+async function versionsOf(
+  client: PostgresConnection,
+  sources: readonly string[],
+): Promise<readonly string[]> {
+  if (sources.length === 0) return [];
+  const versions = sources.map(
+    (source) =>
+      `(SELECT count(*) || ':' || coalesce(sum(xmin::text::bigint), 0) FROM ONLY ${source})`,
+  );
+  const rows = await rowsOf(client, `SELECT unnest(ARRAY[${versions.join(', ')}]) AS version`);
+  return rows.map(({ version }) => version ?? '');
 }

@@ -1,0 +1,157 @@
+/** Copies, compares and restores one table inside a temporary PostgreSQL server, page by page. */
+import { randomUUID } from 'node:crypto';
+import type { DataRow } from '../../../../app-test/servers/server-data.ts';
+import { changesFrom, noChanges, type CompareRows, type TableCopy } from '../../app/read-tables.ts';
+import { escapeLiteral, type PostgresConnection } from '../client/connection.ts';
+import { rowsOf, savedPages } from './databases.ts';
+import type { PostgresTable } from './tables.ts';
+import type { WriteLog } from './write-log.ts';
+
+export interface PostgresCopy extends TableCopy<PostgresTable> {
+  readonly id: string;
+}
+
+export interface Session {
+  readonly client: PostgresConnection;
+  readonly log: WriteLog;
+}
+
+export const createSavedPages = `CREATE TABLE IF NOT EXISTS ${savedPages}
+  (copy uuid, page bigint, rows text[], PRIMARY KEY (copy, page)) WITH (autovacuum_enabled = off)`;
+
+/** Up to this size, a restore also keeps the physical order, which a query without ORDER BY shows. */
+const maxOrderedRows = 5000;
+/** Beyond this, a scan is faster than a lookup of each row. */
+const maxListedPages = 2000;
+const pagesPerCopy = 2048;
+const pageBytes = "current_setting('block_size')::int";
+/** The header of a row, and its pointer. */
+const minRowBytes = 28;
+
+/** Undefined stands for all of them. */
+type Pages = ReadonlySet<number> | undefined;
+
+export async function copyTable(
+  { client, log }: Session,
+  table: PostgresTable,
+): Promise<PostgresCopy> {
+  const id = randomUUID();
+  const size = `SELECT pg_relation_size(${escapeLiteral(table.source)}) / ${pageBytes} AS pages`;
+  const pages = Number((await rowsOf(client, size))[0]?.['pages']);
+  let rowCount = 0;
+  for (let first = 0; first <= pages; first += pagesPerCopy) {
+    const next = first + pagesPerCopy;
+    const [copied] = await rowsOf(
+      client,
+      `WITH copied AS (INSERT INTO ${savedPages}
+        SELECT '${id}', (tid::text::point)[0]::bigint, array_agg(row ORDER BY tid) FROM (${liveRows(table)}
+          WHERE ctid >= '(${first},0)' ${next > pages ? '' : `AND ctid < '(${next},0)'`}) live
+        GROUP BY 2 RETURNING cardinality(rows) AS count) SELECT sum(count) AS count FROM copied`,
+    );
+    rowCount += Number(copied?.['count']);
+    // The server keeps only the end of its log.
+    if (pages > 0) await log.catchUp(client);
+  }
+  return { table, id, rowCount };
+}
+
+function liveRows({ source }: PostgresTable, pages?: Pages): string {
+  const all = `SELECT ctid AS tid, ROW(t.*)::text COLLATE "C" AS row FROM ONLY ${source} t`;
+  if (pages === undefined) return all;
+  return `${all} WHERE ctid = ANY (ARRAY(SELECT format('(%s,%s)', page, line)::tid
+    FROM unnest(${listOf(pages)}) page, generate_series(1, ${pageBytes} / ${minRowBytes}) line))`;
+}
+
+function savedRows({ id }: PostgresCopy, pages?: Pages): string {
+  return `SELECT row COLLATE "C" FROM ${savedPages}, unnest(rows) WITH ORDINALITY AS saved (row, line)
+    WHERE copy = '${id}' ${pages === undefined ? '' : `AND page = ANY (${listOf(pages)})`} ORDER BY page, line`;
+}
+
+function listOf(pages: ReadonlySet<number>): string {
+  return `'{${[...pages].join()}}'::bigint[]`;
+}
+
+/** The pages in which the table may differ from its copy. TRUNCATE gives a table a new file. */
+function writtenPages(log: WriteLog, table: PostgresTable, copy: PostgresCopy): Pages {
+  const pages = table.file === copy.table.file ? log.pagesOf(table.file) : undefined;
+  return pages !== undefined && pages.size <= maxListedPages ? pages : undefined;
+}
+
+/** Each row of which the table has more or fewer than the copy, with its positions in the table. */
+function differences(table: PostgresTable, copy: PostgresCopy, pages: Pages): string {
+  return `SELECT row, 2 * count(tid) - count(*) AS surplus, array_agg(tid) FILTER (WHERE tid IS NOT NULL) AS tids
+    FROM (${liveRows(table, pages)} UNION ALL SELECT NULL, row FROM (${savedRows(copy, pages)}) saved) sides
+    GROUP BY row HAVING 2 * count(tid) <> count(*)`;
+}
+
+export function rowComparer({ client, log }: Session): CompareRows<PostgresTable, PostgresCopy> {
+  const read = async ({ columns }: PostgresTable, query: string, limit: number) => {
+    const rows = await rowsOf(client, `${query} LIMIT ${limit}`);
+    return changesFrom(
+      rows.map(({ row, surplus }) => [parseRow(row ?? '', columns), Number(surplus)]),
+      limit,
+    );
+  };
+  return async ([table, copy], limit) => {
+    if (table === undefined)
+      return read(copy.table, `SELECT row, -1 AS surplus FROM (${savedRows(copy)}) saved`, limit);
+    if (copy === undefined)
+      return read(table, `SELECT row, 1 AS surplus FROM (${liveRows(table)}) live`, limit);
+    const pages = writtenPages(log, table, copy);
+    if (pages?.size === 0) return noChanges;
+    const query = `SELECT row, surplus FROM (${differences(table, copy, pages)}) found ORDER BY tids, row`;
+    return read(table, query, limit);
+  };
+}
+
+/** Parses `(1,,"a ""b""")`. An empty field is NULL. */
+function parseRow(text: string, columns: readonly string[]): DataRow {
+  let start = 1;
+  const nextField = (): string | null => {
+    const isQuoted = text[start] === '"';
+    let end = start;
+    while (text[end] === '"') end = text.indexOf('"', end + 1) + 1;
+    if (!isQuoted) end = text.indexOf(',', start);
+    const field = text.slice(start, end);
+    start = end + 1;
+    return isQuoted ? field.slice(1, -1).replaceAll(/(["\\])\1/g, '$1') : field || null;
+  };
+  return Object.fromEntries(columns.map((column) => [column, nextField()]));
+}
+
+export async function isUnchanged(
+  { client, log }: Session,
+  table: PostgresTable,
+  copy: PostgresCopy,
+): Promise<boolean> {
+  const pages = writtenPages(log, table, copy);
+  if (pages?.size === 0) return true;
+  const query =
+    copy.rowCount > maxOrderedRows
+      ? `SELECT FROM (${differences(table, copy, pages)}) found LIMIT 1`
+      : `SELECT WHERE ARRAY(SELECT row FROM (${liveRows(table)}) live ORDER BY tid) <> ARRAY(${savedRows(copy)})`;
+  return (await rowsOf(client, query)).length === 0;
+}
+
+export async function restoreTable(
+  session: Session,
+  table: PostgresTable,
+  copy: PostgresCopy,
+): Promise<void> {
+  if (await isUnchanged(session, table, copy)) return;
+  const { client, log } = session;
+  const { source, stored } = table;
+  const target = stored === '' ? source : `${source} (${stored}) OVERRIDING SYSTEM VALUE`;
+  const insert = (rows: string): Promise<unknown> =>
+    client.query(`INSERT INTO ${target} SELECT ${stored} FROM unnest(ARRAY(${rows})::${source}[])`);
+  if (copy.rowCount <= maxOrderedRows) {
+    await client.query(`DELETE FROM ONLY ${source}`);
+    await client.query(`VACUUM ${source}`);
+    await insert(savedRows(copy));
+    return;
+  }
+  const found = `(${differences(table, copy, writtenPages(log, table, copy))}) found`;
+  await client.query(`DELETE FROM ONLY ${source}
+    WHERE ctid = ANY (ARRAY(SELECT unnest(tids[1:surplus::int]) FROM ${found}))`);
+  await insert(`SELECT row FROM ${found}, generate_series(1, -surplus)`);
+}
