@@ -8,6 +8,7 @@ import { UsageError } from '../../src/domain/errors.ts';
 import { appJobs, appReuse, appSpring } from './app-reuse.ts';
 import { appRequests } from './app-requests.ts';
 import { appSweep } from './app-sweep.ts';
+import { appUnusedData } from './app-unused-data.ts';
 import type { Bench, BenchOptions, Row, Sizes } from './bench.ts';
 import { buildOf, workingTree } from './builds.ts';
 import { checkHistories } from './check-histories.ts';
@@ -37,6 +38,7 @@ const benches: readonly Bench[] = [
   appJobs,
   appRequests,
   appSweep,
+  appUnusedData,
 ];
 
 const full: Sizes = {

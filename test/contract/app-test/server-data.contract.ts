@@ -1,6 +1,7 @@
 /** What every SQL server must do for snapshots and for the `serial` invariant. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
+import type { DataTable } from '../../../src/app-test/servers/server-data.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
 
@@ -30,6 +31,17 @@ export interface Database {
   readonly unsaved: readonly string[];
   /** Runs in the database `reporting`, which `everything` creates. */
   readonly reporting: { readonly schema: string; readonly write: string };
+  /** A table with the column `n`, from 1 to that number. */
+  readonly series: (count: number) => string;
+  /** Creates a trigger that adds each new ID of `orders` to `audit`. */
+  readonly auditTrigger: string;
+  /** Keeps every other session from reading the table `unused`, until `unlock`. */
+  readonly lockUnused: readonly string[];
+  readonly unlock: string;
+  /** Whether a snapshot outlasts TRUNCATE. */
+  readonly restoresTruncate: boolean;
+  /** Makes the server's record of the writes before it unreadable. */
+  readonly loseEvidence: string;
   readonly connect: (url: string) => Promise<Client>;
 }
 
@@ -150,5 +162,90 @@ export function describeSqlData(database: Database) {
       await sql.execute(statement);
       expect([statement, await stale?.()]).toEqual([statement, false]);
     }
+  });
+}
+
+/** Each changed row, such as `+orders 1,a`. */
+export function changedRows(tables: readonly DataTable[] = []) {
+  const linesOf = (prefix: string, rows: DataTable['rows'] = []) =>
+    rows.map((row) => `${prefix} ${Object.values(row).map(String).join()}`);
+  return tables
+    .flatMap(({ name, rows, removed }) => [
+      ...linesOf(`+${name}`, rows),
+      ...linesOf(`-${name}`, removed),
+    ])
+    .sort();
+}
+
+async function openShop(database: Database, rowCount: number) {
+  const series = database.series(rowCount);
+  const schema = `CREATE TABLE unused (id int PRIMARY KEY); INSERT INTO unused SELECT n FROM ${series};
+    CREATE TABLE orders (id int PRIMARY KEY, note varchar(20)); INSERT INTO orders SELECT 2 * n, 'a' FROM ${series};
+    CREATE TABLE line (id int PRIMARY KEY, orders int, FOREIGN KEY (orders) REFERENCES orders (id) ON DELETE CASCADE);
+    CREATE TABLE label (line int, FOREIGN KEY (line) REFERENCES line (id) ON DELETE SET NULL);
+    CREATE TABLE log (n int); INSERT INTO log SELECT n % 2 FROM ${series};
+    CREATE TABLE audit (n int); CREATE TABLE queue (n int); CREATE TABLE late (n int);
+    INSERT INTO line VALUES (1, 4); INSERT INTO label VALUES (1); INSERT INTO queue VALUES (1), (1);
+    ${database.auditTrigger}`;
+  const opened = await open({ ...database, schema });
+  const changes = async () => changedRows((await opened.data.changes?.(20, () => false))?.tables);
+  return { ...opened, changes };
+}
+
+/** @param rowCount above 5,000, so that PostgreSQL replaces single rows */
+export function describeSqlChanges(database: Database, rowCount: number) {
+  it(`finds and undoes every change to ${rowCount} rows of ${database.system}, and reads no unused table`, async () => {
+    const { sql, data, client, changes } = await openShop(database, rowCount);
+    const last = 2 * rowCount + 1;
+    const restore = await data.snapshot();
+    const expectUndone = async (script: string, expected: readonly string[]) => {
+      await sql.execute(script);
+      expect(await changes(), script).toEqual([...expected].sort());
+      expect(await restore?.(), script).toBe(true);
+      expect(await changes(), script).toEqual([]);
+    };
+    for (const statement of database.lockUnused) await client.run(statement);
+    await expectUndone(`INSERT INTO orders VALUES (${last}, 'x, "y"')`, [
+      `+orders ${last},x, "y"`,
+      `+audit ${last}`,
+    ]);
+    await expectUndone("INSERT INTO orders VALUES (3, '')", ['+orders 3,', '+audit 3']);
+    await expectUndone("UPDATE orders SET note = 'A' WHERE id = 2", ['-orders 2,a', '+orders 2,A']);
+    await expectUndone('DELETE FROM orders WHERE id = 4', [
+      ...['-orders 4,a', '-line 1,4', '-label 1', '+label null'],
+    ]);
+    await expectUndone('INSERT INTO log VALUES (1), (1)', ['+log 1', '+log 1']);
+    await expectUndone('BEGIN; DELETE FROM queue; ROLLBACK', []);
+    await client.run(database.unlock);
+
+    await client.run('BEGIN');
+    await client.run('INSERT INTO late VALUES (1)');
+    expect(await changes()).toEqual([]);
+    await client.run('COMMIT');
+    await sql.execute("INSERT INTO orders VALUES (5, 'b')");
+    const started = ['+audit 5', '+late 1', '+orders 5,b'];
+    const restoreStarted = await data.snapshot();
+    for (const expected of [[], started, [], started]) {
+      expect(await (expected === started ? restoreStarted : restore)?.()).toBe(true);
+      expect(await changes()).toEqual(expected);
+    }
+    expect(await restore?.()).toBe(true);
+    await expectUndone(`DELETE FROM unused WHERE id = 7; ${database.loseEvidence}`, ['-unused 7']);
+    // Unlike `changes`, this does not depend on the server's record.
+    const [sums] = await sql.query(`SELECT (SELECT sum(id) FROM orders WHERE note = 'a') AS orders,
+      (SELECT count(*) FROM log) AS log, (SELECT count(*) FROM audit) AS audit, (SELECT line FROM label) AS label`);
+    expect(Object.values(sums ?? {}).map(Number)).toEqual([
+      rowCount * (rowCount + 1),
+      rowCount,
+      0,
+      1,
+    ]);
+
+    await sql.execute('TRUNCATE TABLE queue');
+    expect(await changes()).toEqual(['-queue 1', '-queue 1']);
+    expect(await restore?.()).toBe(database.restoresTruncate);
+    await sql.execute('DROP TABLE queue; CREATE TABLE other (n int); INSERT INTO other VALUES (1)');
+    expect(await changes()).toEqual(['+other 1', '-queue 1', '-queue 1']);
+    expect(await restore?.()).toBe(false);
   });
 }

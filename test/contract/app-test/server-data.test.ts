@@ -1,70 +1,14 @@
 import { Etcd3 } from 'etcd3';
 import { Redis } from 'ioredis';
-import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
 import { attach } from '../../../src/systems/zookeeper/client/attach.ts';
 import { appSystems, parseTarget } from '../../../src/systems/registry.ts';
 import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
-import { describeSqlData } from './server-data.contract.ts';
+import { postgres } from './databases.ts';
+import { changedRows, describeSqlChanges, describeSqlData } from './server-data.contract.ts';
 
-describeSqlData({
-  system: 'postgres',
-  schema: String.raw`CREATE TYPE mood AS ENUM ('calm');
-    CREATE TABLE account (id int PRIMARY KEY, gone int, balance int, "Odd name" text, mood mood, tags text[],
-      doc jsonb, raw bytea, twice int GENERATED ALWAYS AS (balance * 2) STORED);
-    ALTER TABLE account DROP COLUMN gone;
-    CREATE TABLE entry (id int GENERATED ALWAYS AS IDENTITY, account int REFERENCES account (id));
-    INSERT INTO account VALUES (1, 100, E'a,"b"\\ (c)', 'calm', '{x,"y z",NULL}', '{"a": [1]}', '\x00ff');
-    CREATE FUNCTION count_entry() RETURNS trigger LANGUAGE plpgsql
-      AS $$ BEGIN UPDATE account SET balance = balance + 1; RETURN NEW; END $$;
-    CREATE TRIGGER counted AFTER INSERT ON entry FOR EACH ROW EXECUTE FUNCTION count_entry();
-    INSERT INTO entry (account) VALUES (1);`,
-  counted: {
-    wide: 'serial PRIMARY KEY',
-    narrow: 'smallint GENERATED ALWAYS AS IDENTITY (START 30000)',
-  },
-  draw: "nextval('free')",
-  everything: [
-    `CREATE ROLE shop; CREATE USER clerk IN ROLE shop; CREATE DATABASE reporting OWNER shop;
-    GRANT CONNECT ON DATABASE postgres TO clerk; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO shop, PUBLIC;
-    CREATE SCHEMA sales AUTHORIZATION shop; ALTER DATABASE postgres SET search_path = sales, public;
-    ALTER ROLE postgres SET extra_float_digits = -3; ALTER SYSTEM SET work_mem = '5MB'`,
-    `CREATE EXTENSION citext SCHEMA pg_catalog; CREATE DOMAIN amount AS int NOT NULL CHECK (VALUE > 0);
-    CREATE TABLE box (n amount, share float8); INSERT INTO box VALUES (1, 1 / 3.0);
-    CREATE TABLE crate (label citext) INHERITS (box); INSERT INTO crate VALUES (2, 0, 'a');
-    CREATE TABLE event (n serial) PARTITION BY LIST (n); CREATE TABLE event_rest PARTITION OF event DEFAULT;
-    CREATE TABLE bare (); INSERT INTO bare SELECT; CREATE SEQUENCE cached CACHE 20;
-    CREATE MATERIALIZED VIEW total AS SELECT sum(n) AS n FROM box; CREATE UNIQUE INDEX ON total (n);
-    CREATE POLICY mixed ON box TO nobody, shop USING (true); CREATE POLICY skipped ON box TO "No body" USING (true);
-    COMMENT ON POLICY skipped ON box IS ''; CREATE PUBLICATION changes; SELECT lo_from_bytea(7, 'a');
-    CREATE FOREIGN DATA WRAPPER remote; CREATE SERVER other FOREIGN DATA WRAPPER remote;
-    CREATE CAST (point AS date) WITH INOUT; CREATE COLLATION pg_catalog.plain FROM "C";
-    CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no'; END $$;
-    CREATE EVENT TRIGGER guard ON ddl_command_start WHEN TAG IN ('DROP SCHEMA') EXECUTE FUNCTION refuse()`,
-  ],
-  writes: `UPDATE box SET n = n + 1; INSERT INTO event VALUES (DEFAULT); DELETE FROM bare; SELECT nextval('cached')`,
-  probe: `SELECT share = 1 / 3.0::float8 AS exact, (SELECT roles FROM pg_policies) FROM ONLY sales.box`,
-  written: ['bare', 'box', 'crate', 'event', 'reporting.report'],
-  unsaved: [
-    'GRANT INSERT ON box TO clerk',
-    'CREATE ROLE late',
-    "SELECT lo_put(7, 0, 'b')",
-    'DELETE FROM crate; REFRESH MATERIALIZED VIEW CONCURRENTLY total',
-    "ALTER DATABASE reporting SET work_mem = '6MB'",
-  ],
-  reporting: {
-    schema: 'CREATE TABLE report (n serial)',
-    write: 'INSERT INTO report VALUES (DEFAULT)',
-  },
-  async connect(url) {
-    const client = new pg.Client(url);
-    await client.connect();
-    return {
-      run: (text) => client.query({ name: text.slice(0, 6), text }),
-      close: () => client.end(),
-    };
-  },
-});
+describeSqlData(postgres);
+describeSqlChanges(postgres, 5001);
 
 async function open(system: string) {
   const lab = await startTestLab(parseTestSpec(system, undefined, []));
@@ -113,6 +57,23 @@ it('restores and reads every type of Redis key, in every database', async () => 
   expect(await read()).toEqual(before);
   expect(await redis.getBuffer(binary)).toEqual(binary);
   expect(await redis.pttl(binary)).toBeGreaterThan(0);
+
+  const changes = async () => changedRows((await data.changes?.(100, () => false))?.tables);
+  const script = "redis.call('RPOP', 'l') redis.call('RENAME', 's', 't')";
+  await redis.pipeline().config('RESETSTAT').eval(script, 0).xgroup('CREATE', 'x', 'g', 0).exec();
+  const started = ['+t x', '-l x', '-s x'];
+  expect(await changes()).toEqual(started);
+  expect(await redis.info('commandstats')).not.toMatch(/cmdstat_(?:scan|keys|hgetall|zrange):/);
+  const restoreStarted = await data.snapshot();
+  for (const unreported of ['SWAPDB 0 3', 'FLUSHDB', 'CLIENT KILL TYPE pubsub']) {
+    const [command = '', ...args] = unreported.split(' ');
+    await redis.pipeline().call(command, args).hset('h', 'f', 'w').exec();
+    expect(await restoreStarted?.()).toBe(true);
+    expect(await changes(), unreported).toEqual(started);
+    expect(await restore?.()).toBe(true);
+    expect(await read(), unreported).toEqual(before);
+  }
+  expect(await redis.xinfo('GROUPS', 'x')).toEqual([]);
 });
 
 it('restores etcd keys, unless one has a lease', async () => {

@@ -59,7 +59,14 @@ if ARGV[2] ~= '0' then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end`;
 function keyValuesOf(reply: RedisValue): readonly KeyValue[] {
   return items(reply).map((one) => {
     const [name, database, ttlMs, kind, members, dump] = items(one);
-    return [String(name), String(database), Number(ttlMs), String(kind), items(members), String(dump)];
+    return [
+      String(name),
+      String(database),
+      Number(ttlMs),
+      String(kind),
+      items(members),
+      String(dump),
+    ];
   });
 }
 

@@ -26,7 +26,9 @@ export function redisData(
         prepared =
           rowCount > maxPreparedRows
             ? undefined
-            : all.flatMap((keys) => [...keys.names()].flatMap((name) => keys.get(name).map(tableOf)));
+            : all.flatMap((keys) =>
+                [...keys.names()].flatMap((name) => keys.get(name).map(tableOf)),
+              );
       }
       const owners = servers;
       const restores = await Promise.all(owners.map((one) => one.take()));

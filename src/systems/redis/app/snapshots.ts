@@ -67,7 +67,8 @@ export class RedisSnapshots {
     const saved = new Map((await this.changes()).map(({ name, now }) => [name, now]));
     return async () => {
       const current = new Map((await this.changes()).map(({ name, now }) => [name, now]));
-      const wanted = (name: string): readonly KeyValue[] => saved.get(name) ?? this.#first.get(name);
+      const wanted = (name: string): readonly KeyValue[] =>
+        saved.get(name) ?? this.#first.get(name);
       const stale = inLookupOrder(new Set([...current.keys(), ...saved.keys()])).filter(
         (name) => !isSame(wanted(name), current.get(name) ?? this.#first.get(name)),
       );
@@ -144,7 +145,7 @@ export class RedisSnapshots {
     const started = await Promise.all(
       primaries.map((primary) => primary.trackKeys(onChange).catch(tolerated)),
     );
-    this.#trackings = started.flatMap((one) => (one instanceof Error ? [] : one));
+    this.#trackings = started.flatMap((one) => (one instanceof Error ? [] : (one ?? [])));
     if (this.#isClosed) this.#stopTracking();
     for (const primary of primaries) await scanValues(primary, onKey);
     if (flushes === 0 && this.#trackings.length === primaries.length) this.#tracked = description;

@@ -39,10 +39,8 @@ interface Connected {
   readonly cause: () => Error | undefined;
 }
 
-export type SessionSource = Pick<
-  RedisConnection,
-  'display' | 'endpoint' | 'session' | 'trackKeys' | 'close'
->;
+export type SessionSource = Pick<RedisConnection, 'display' | 'endpoint' | 'session' | 'close'> &
+  Partial<Pick<RedisConnection, 'trackKeys'>>;
 
 export interface KeyTracking {
   /** Waits until every earlier change was reported. @throws {TargetError} if the socket was lost */

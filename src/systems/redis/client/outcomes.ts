@@ -157,8 +157,11 @@ export class ServerConnection implements TargetConnection {
     return { send: (...command) => sendOn(session, command) };
   }
 
-  trackKeys(onChange: (keys: readonly Buffer[] | null) => void): Promise<KeyTracking> {
-    return this.#source.trackKeys(onChange);
+  /** @returns undefined for a sentinel, which has no keys */
+  async trackKeys(
+    onChange: (keys: readonly Buffer[] | null) => void,
+  ): Promise<KeyTracking | undefined> {
+    return this.#source.trackKeys?.(onChange);
   }
 
   primaries(): Promise<readonly ServerConnection[]> {

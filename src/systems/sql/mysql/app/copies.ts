@@ -71,7 +71,8 @@ export function rowComparer(session: Session): CompareRows<MysqlTable, MysqlCopy
   return async ([table, copy], limit) => {
     const read = ({ fields }: MysqlTable, from: string): Promise<readonly DataRow[]> =>
       send(`SELECT ${fields} FROM ${from} LIMIT ${limit}`);
-    if (table === undefined) return { rows: [], removed: await read(copy.table, currentRows(copy)) };
+    if (table === undefined)
+      return { rows: [], removed: await read(copy.table, currentRows(copy)) };
     if (copy === undefined) return { rows: await read(table, table.source), removed: [] };
     if (isUntouched(log, table, copy)) return noChanges;
     if (table.key.length === 0) return compareDigests(send, table, copy, limit);
@@ -85,7 +86,9 @@ export function rowComparer(session: Session): CompareRows<MysqlTable, MysqlCopy
 
 /** The copy without its history. */
 function currentRows({ source, table: { period } }: MysqlCopy): string {
-  return period[1] === undefined ? source : `(SELECT * FROM ${source} WHERE ${period[1]} > NOW(6)) c`;
+  return period[1] === undefined
+    ? source
+    : `(SELECT * FROM ${source} WHERE ${period[1]} > NOW(6)) c`;
 }
 
 /** The rows of the table or its copy that `listChangedKeys` has found, as `t`. */

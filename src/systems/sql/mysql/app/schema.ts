@@ -77,7 +77,12 @@ async function readCascades(
   // A system-versioned table deletes a row by updating it.
   const versioned = tables
     .filter(({ period }) => period.length > 0)
-    .map(({ source }): Cascade => ({ parent: source, cause: 'update', child: source, effect: 'delete' }));
+    .map(({ source }): Cascade => ({
+      parent: source,
+      cause: 'update',
+      child: source,
+      effect: 'delete',
+    }));
   const declared = (await send(foreignKeys)).flatMap((row) =>
     (['update', 'delete'] as const).flatMap((cause): readonly Cascade[] => {
       const rule = row[`on_${cause}`];

@@ -1,7 +1,16 @@
 /** Lists the tables of every database of a temporary MySQL or MariaDB server. */
 import type { DataRow } from '../../../../app-test/servers/server-data.ts';
 import { keyOrigins, type SendSql, type SqlTable } from '../../app/read-tables.ts';
-import { hasCounter, isOwn, isPeriod, ownColumns, ownTables, quoted, source, sourceOf } from './catalog.ts';
+import {
+  hasCounter,
+  isOwn,
+  isPeriod,
+  ownColumns,
+  ownTables,
+  quoted,
+  source,
+  sourceOf,
+} from './catalog.ts';
 
 export interface MysqlColumn {
   /** With its quotes. */

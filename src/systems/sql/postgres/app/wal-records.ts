@@ -36,7 +36,7 @@ export class WalParser {
   /** @returns false if these bytes do not continue the log, or if it cannot be followed further */
   push(bytes: Buffer): boolean {
     const { pageBytes } = this.#layout;
-    for (let offset = 0; offset < bytes.length; ) {
+    for (let offset = 0; offset < bytes.length;) {
       const page = bytes.subarray(offset, offset + pageBytes - (this.lsn % pageBytes));
       const content = this.lsn % pageBytes === 0 ? this.#withoutHeader(page) : page;
       if (content === undefined || !this.#readRecords(content)) return false;
