@@ -34,13 +34,12 @@ function unusedTables(system: SqlSystem, rowCount: number): readonly object[] {
 
 function unusedKeys(keyCount: number): object {
   const fill = `const { redisClient } = await import(${JSON.stringify(fixture('clients.js'))});
-    const redis = redisClient(process.env.URL);
+    const redis = redisClient(process.argv[1]);
     const script = "for n = ARGV[1] + 1, ARGV[2] do redis.call('SET', 'unused:' .. n, 'note ' .. n) end return 0";
     for (let n = 0; n < ${keyCount}; n += 1e4) await redis('EVAL', script, 0, n, Math.min(n + 1e4, ${keyCount}));
     process.exit();`;
   return {
-    command: [process.execPath, '--input-type=module', '-e', fill],
-    env: { URL: '${lock.url}' },
+    command: [process.execPath, '--input-type=module', '-e', fill, '${lock.url}'],
   };
 }
 

@@ -1,7 +1,7 @@
 /** Reads and writes whole keys of a temporary Redis server, in every database. */
 import type { DataRow } from '../../../app-test/servers/server-data.ts';
 import { TargetError } from '../../../domain/errors.ts';
-import { textToBytes } from '../../../domain/text.ts';
+import { bytesToText, stringToText, textToBytes } from '../../../domain/text.ts';
 import type { RedisCommand, RedisSender } from '../client/outcomes.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 
@@ -42,7 +42,7 @@ for database in databases() do
   redis.pcall('SELECT', database)
   for _, key in ipairs(${keys}) do ${action} end
 end
-return found`;
+return cjson.encode(found)`;
 const readAllScript = forEachKey(`redis.call('KEYS', '*')`, 'add(key, database)');
 const readScript = forEachKey('ARGV', 'add(key, database)');
 const deleteScript = forEachKey('ARGV', `redis.pcall('DEL', key)`);
@@ -50,24 +50,23 @@ const scanScript = `${prelude}
 redis.pcall('SELECT', ARGV[1])
 local page = redis.call('SCAN', ARGV[2], 'COUNT', ${keysPerRequest})
 for _, key in ipairs(page[2]) do add(key, ARGV[1]) end
-return { page[1], found }`;
+return { page[1], cjson.encode(found) }`;
 const writeScript = `redis.pcall('SELECT', ARGV[1])
 if ARGV[3] ~= 'string' then return redis.call('RESTORE', KEYS[1], ARGV[2], ARGV[4], 'REPLACE') end
 redis.call('SET', KEYS[1], ARGV[4])
 if ARGV[2] ~= '0' then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end`;
 
+/** One JSON text is decoded several times as fast as a nested reply. Its strings have any bytes. */
 function keyValuesOf(reply: RedisValue): readonly KeyValue[] {
-  return items(reply).map((one) => {
-    const [name, database, ttlMs, kind, members, dump] = items(one);
-    return [
-      String(name),
-      String(database),
-      Number(ttlMs),
-      String(kind),
-      items(members),
-      String(dump),
-    ];
-  });
+  const json = Buffer.from(textToBytes(String(reply))).toString('latin1');
+  return decoded(JSON.parse(json)) as readonly KeyValue[];
+}
+
+/** Lua encodes an empty list as an object. */
+function decoded(value: unknown): unknown {
+  if (typeof value === 'object') return Array.isArray(value) ? value.map(decoded) : [];
+  if (typeof value !== 'string') return value;
+  return /[\x80-\xff]/.test(value) ? bytesToText(Buffer.from(value, 'latin1')) : stringToText(value);
 }
 
 export async function readAllKeys(server: Server): Promise<readonly KeyValue[]> {

@@ -1,8 +1,10 @@
-/** Keeps the keys of a snapshot compactly: a million short strings take about 60 MiB. */
+/** Keeps the keys of a snapshot outside the JavaScript heap: a million short strings take about 60 MiB. */
 import { rowsOf, type KeyValue } from './key-values.ts';
 
-const bucketCount = 8192;
-const keysPerChunk = 8;
+const bucketCount = 2 ** 18;
+const slabBytes = 1024 ** 2;
+/** The address of the previous entry of its bucket, and the length of its JSON. */
+const headerBytes = 12;
 
 /** FNV-1a. */
 function bucketOf(name: string): number {
@@ -12,47 +14,50 @@ function bucketOf(name: string): number {
   return (hash >>> 0) % bucketCount;
 }
 
-/** In this order, `SavedKeys.get` parses each bucket once. */
-export function inLookupOrder(names: Iterable<string>): readonly string[] {
-  const buckets: string[][] = [];
-  for (const name of names) (buckets[bucketOf(name)] ??= []).push(name);
-  return buckets.flat();
-}
-
+/** A hash table whose entries follow each other in large buffers. */
 export class SavedKeys {
-  /** Each is the JSON of a list of keys. */
-  readonly #chunks = new Map<number, string[]>();
-  readonly #pending = new Map<number, KeyValue[]>();
-  #parsed: { readonly bucket: number; readonly keys: readonly KeyValue[] } | undefined;
+  /** The address of the last entry of each bucket, or 0. It names a slab, and an offset in it. */
+  readonly #lastAddresses = new Float64Array(bucketCount);
+  /** A large entry has its own. */
+  readonly #slabs: Buffer[] = [];
+  #usedBytes = slabBytes;
   rowCount = 0;
 
   add(key: KeyValue): void {
-    const bucket = bucketOf(key[0]);
-    const pending = [...(this.#pending.get(bucket) ?? []), key];
-    this.#pending.set(bucket, pending.length < keysPerChunk ? pending : []);
-    if (pending.length === keysPerChunk)
-      this.#chunks.set(bucket, [...(this.#chunks.get(bucket) ?? []), JSON.stringify(pending)]);
-    this.#parsed = undefined;
+    const json = JSON.stringify(key);
+    const lengthBytes = Buffer.byteLength(json);
+    let slab = this.#slabs.at(-1);
+    if (slab === undefined || this.#usedBytes + headerBytes + lengthBytes > slabBytes) {
+      slab = Buffer.allocUnsafeSlow(Math.max(slabBytes, headerBytes + lengthBytes));
+      this.#slabs.push(slab);
+      this.#usedBytes = 0;
+    }
+    const [bucket, offset] = [bucketOf(key[0]), this.#usedBytes];
+    slab.writeDoubleLE(this.#lastAddresses[bucket] ?? 0, offset);
+    slab.writeUInt32LE(lengthBytes, offset + 8);
+    slab.write(json, offset + headerBytes);
+    this.#lastAddresses[bucket] = this.#slabs.length * slabBytes + offset;
+    this.#usedBytes += headerBytes + lengthBytes;
     this.rowCount += rowsOf(key).length;
   }
 
-  /** @returns the key of that name in each database */
+  /** @returns the key of that name in each database, in the order in which they were added */
   get(name: string): readonly KeyValue[] {
-    const found = this.#keysIn(bucketOf(name)).filter(([own]) => own === name);
+    const found = this.#chain(this.#lastAddresses[bucketOf(name)] ?? 0).filter(([own]) => own === name);
     return [...new Map(found.map((key) => [key[1], key])).values()];
   }
 
   *names(): Iterable<string> {
-    for (const bucket of this.#pending.keys())
-      yield* new Set(this.#keysIn(bucket).map(([name]) => name));
+    for (const address of this.#lastAddresses)
+      if (address !== 0) yield* new Set(this.#chain(address).map(([name]) => name));
   }
 
-  #keysIn(bucket: number): readonly KeyValue[] {
-    if (this.#parsed?.bucket !== bucket) {
-      const chunks = this.#chunks.get(bucket) ?? [];
-      const keys = chunks.flatMap((chunk) => JSON.parse(chunk) as readonly KeyValue[]);
-      this.#parsed = { bucket, keys: [...keys, ...(this.#pending.get(bucket) ?? [])] };
-    }
-    return this.#parsed.keys;
+  #chain(address: number): readonly KeyValue[] {
+    const slab = this.#slabs[Math.floor(address / slabBytes) - 1];
+    if (slab === undefined) return [];
+    const offset = address % slabBytes;
+    const start = offset + headerBytes;
+    const json = slab.toString('utf8', start, start + slab.readUInt32LE(offset + 8));
+    return [...this.#chain(slab.readDoubleLE(offset)), JSON.parse(json) as KeyValue];
   }
 }

@@ -14,7 +14,7 @@ import {
   writeKey,
   type KeyValue,
 } from './key-values.ts';
-import { inLookupOrder, SavedKeys } from './saved-keys.ts';
+import { SavedKeys } from './saved-keys.ts';
 
 /** The key of that name in each database, at the first snapshot and now. */
 export interface KeyChange {
@@ -69,7 +69,7 @@ export class RedisSnapshots {
       const current = new Map((await this.changes()).map(({ name, now }) => [name, now]));
       const wanted = (name: string): readonly KeyValue[] =>
         saved.get(name) ?? this.#first.get(name);
-      const stale = inLookupOrder(new Set([...current.keys(), ...saved.keys()])).filter(
+      const stale = [...new Set([...current.keys(), ...saved.keys()])].filter(
         (name) => !isSame(wanted(name), current.get(name) ?? this.#first.get(name)),
       );
       const primaries = await this.#connection.primaries();
@@ -87,7 +87,7 @@ export class RedisSnapshots {
       await this.#scan(primaries, ([name]) => this.#suspects.add(name));
     }
     const changes: KeyChange[] = [];
-    for (const names of inBatches(inLookupOrder(this.#suspects))) {
+    for (const names of inBatches([...this.#suspects])) {
       const found = await this.#read(primaries, names);
       for (const name of names) {
         const [before, now] = [this.#first.get(name), found.get(name) ?? []];
