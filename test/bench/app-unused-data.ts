@@ -63,7 +63,7 @@ function trialIn(
     const file = join(folder, 'app.yaml');
     writeFileSync(file, JSON.stringify(spec));
     const args = ['test', file, '--lab', '--out', folder, '--fault', 'pause', '--jobs', '1'];
-    const { peakMib } = await measure(fencepost(build, [...args, '--max-pairs', '24']));
+    const { peakMib } = await measure(fencepost(build, [...args, '--max-pairs', '12']));
     const { trials } = JSON.parse(readFileSync(join(folder, 'latest/run.json'), 'utf8')) as {
       trials: { tookMs: number }[];
     };

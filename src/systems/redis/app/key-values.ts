@@ -66,7 +66,9 @@ function keyValuesOf(reply: RedisValue): readonly KeyValue[] {
 function decoded(value: unknown): unknown {
   if (typeof value === 'object') return Array.isArray(value) ? value.map(decoded) : [];
   if (typeof value !== 'string') return value;
-  return /[\x80-\xff]/.test(value) ? bytesToText(Buffer.from(value, 'latin1')) : stringToText(value);
+  return /[\x80-\xff]/.test(value)
+    ? bytesToText(Buffer.from(value, 'latin1'))
+    : stringToText(value);
 }
 
 export async function readAllKeys(server: Server): Promise<readonly KeyValue[]> {

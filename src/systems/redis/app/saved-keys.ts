@@ -43,7 +43,9 @@ export class SavedKeys {
 
   /** @returns the key of that name in each database, in the order in which they were added */
   get(name: string): readonly KeyValue[] {
-    const found = this.#chain(this.#lastAddresses[bucketOf(name)] ?? 0).filter(([own]) => own === name);
+    const found = this.#chain(this.#lastAddresses[bucketOf(name)] ?? 0).filter(
+      ([own]) => own === name,
+    );
     return [...new Map(found.map((key) => [key[1], key])).values()];
   }
 
