@@ -220,10 +220,11 @@ export function describeSqlChanges(database: Database, rowCount: number) {
 
     await client.run('BEGIN');
     await client.run('INSERT INTO late VALUES (1)');
+    await client.run('UPDATE line SET orders = 6');
     expect(await changes()).toEqual([]);
     await client.run('COMMIT');
     await sql.execute("INSERT INTO orders VALUES (5, 'b')");
-    const started = ['+audit 5', '+late 1', '+orders 5,b'];
+    const started = ['+audit 5', '+late 1', '+line 1,6', '+orders 5,b', '-line 1,4'];
     const restoreStarted = await data.snapshot();
     for (const expected of [[], started, [], started]) {
       expect(await (expected === started ? restoreStarted : restore)?.()).toBe(true);
