@@ -5,8 +5,9 @@
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { UsageError } from '../../src/domain/errors.ts';
-import { appJobs, appReuse, appSpring } from './app-reuse.ts';
+import { appJobs, appLoops, appReuse, appSpring } from './app-reuse.ts';
 import { appRequests } from './app-requests.ts';
+import { appOscar, appVendure } from './app-shops.ts';
 import { appSweep } from './app-sweep.ts';
 import { appUnusedData } from './app-unused-data.ts';
 import type { Bench, BenchOptions, Row, Sizes } from './bench.ts';
@@ -38,6 +39,9 @@ const benches: readonly Bench[] = [
   appJobs,
   appRequests,
   appSweep,
+  appLoops,
+  appOscar,
+  appVendure,
   appUnusedData,
 ];
 
