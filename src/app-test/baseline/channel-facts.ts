@@ -1,4 +1,5 @@
 /** Decides whether the requests of a program show which of its schedules are equivalent. */
+import type { AppFile } from '../file/read.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { TimingProfile } from '../instance/profile.ts';
@@ -6,24 +7,29 @@ import { mayCheckFiles } from '../instance/sharing.ts';
 import type { SchemaLinks } from '../servers/schema-links.ts';
 import type { ChannelFacts } from '../traffic/footprints.ts';
 
+/** Whether a schedule depends on nothing but the order of the requests. */
+function isOrderEnough(file: AppFile, profile: TimingProfile): boolean {
+  const { app, invariants } = file;
+  const followsTimers =
+    (app.mode === 'service' && app.trigger === undefined) || profile.consumesQueue;
+  const sharesMore = app.container !== undefined || mayCheckFiles(file);
+  const checksBetween = invariants.some(({ sql, command, http }) =>
+    (sql ?? command ?? http)?.when.includes('during'),
+  );
+  const changesSchema = profile.changesSchema || profile.b?.changesSchema;
+  return ![followsTimers, sharesMore, checksBetween, changesSchema].includes(true);
+}
+
 /** Call it while the servers hold what a run has left. @returns undefined if they do not show it */
 export async function readChannelFacts(
   { file, environment }: TestContext,
   profile: TimingProfile,
   hasDirectConnections: boolean,
 ): Promise<ChannelFacts | undefined> {
-  const { app, invariants, dependencies } = file;
-  const followsTimers =
-    (app.mode === 'service' && app.trigger === undefined) || profile.consumesQueue;
-  const sharesMore = hasDirectConnections || app.container !== undefined || mayCheckFiles(file);
-  const checksBetween = invariants.some(({ sql, command, http }) =>
-    (sql ?? command ?? http)?.when.includes('during'),
-  );
-  const changesSchema = profile.changesSchema || profile.b?.changesSchema;
-  if ([followsTimers, sharesMore, checksBetween, changesSchema].includes(true)) return undefined;
+  if (hasDirectConnections || !isOrderEnough(file, profile)) return undefined;
   const facts = new Map<string, SchemaLinks | 'stub'>();
   for (const [channel, { sql }] of environment.services) {
-    const { type, url } = dependencies[channel] ?? {};
+    const { type, url } = file.dependencies[channel] ?? {};
     const own =
       type === 'http' && url === undefined ? 'stub' : await sql?.readLinks().catch(unread);
     if (own !== undefined) facts.set(channel, own);

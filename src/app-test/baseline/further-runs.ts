@@ -23,7 +23,7 @@ import {
 import type { WarmUp } from './warm-up.ts';
 import { slowStartMs } from '../environment/timing.ts';
 
-type Model = LockModel & { readonly serialRuns: SerialRuns };
+export type SerialModel = LockModel & { readonly serialRuns: SerialRuns };
 
 interface Place {
   readonly context: TestContext;
@@ -103,7 +103,11 @@ export class FurtherRuns {
   }
 
   /** @throws {Inconclusive} */
-  async run(model: Model, sharesProcess: boolean, pool: KeptProcesses | undefined): Promise<void> {
+  async run(
+    model: SerialModel,
+    sharesProcess: boolean,
+    pool: KeptProcesses | undefined,
+  ): Promise<void> {
     const place = { context: this.#context, pool };
     for (const first of this.#paths.keys()) await this.#again(place, model, first);
     for (const first of sharesProcess ? this.#paths.keys() : []) {
@@ -116,14 +120,14 @@ export class FurtherRuns {
    * A value such as the current minute may have been equal in all the earlier serial runs.
    * @returns whether one more run showed that something else varies
    */
-  async repeat(context: TestContext, model: Model): Promise<boolean> {
+  async repeat(context: TestContext, model: SerialModel): Promise<boolean> {
     const known = model.serialRuns.basis.reference.variation.size;
     await this.#again({ context }, model, 'A');
     return model.serialRuns.basis.reference.variation.size > known;
   }
 
   /** If the program does something else with other IDs, no counter is advanced from then on. */
-  async #again(place: Place, model: Model, first: InstanceName): Promise<void> {
+  async #again(place: Place, model: SerialModel, first: InstanceName): Promise<void> {
     const runs = await this.#sequence(place, model, first, false).catch((error: unknown) => {
       if (error instanceof Inconclusive && this.#counters.size > 0) return [];
       throw error;
@@ -142,7 +146,7 @@ export class FurtherRuns {
 
   async #sequence(
     { context, pool }: Place,
-    model: Model,
+    model: SerialModel,
     first: InstanceName,
     oneProcess: boolean,
   ): Promise<readonly ObservedRun[]> {

@@ -96,23 +96,22 @@ export async function warmUp(
       throw service.explain(noLock);
     if (!finished && !loops && instance.triggered === undefined)
       throw service.explain(execution.timedOut(instance));
-    const isLocked = ({ arrivedMs }: Exchange): boolean =>
-      grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs);
     return {
-      instance,
-      scope,
       profile: profileOf(instance, grants),
-      grants,
-      startup,
+      ...{ instance, scope, grants, startup },
       result: wantsReuse(file) ? await resultOf(execution) : undefined,
       lockNames: discovery.namesOf(grants),
       otherLockNames: otherNames,
       noLock,
-      section: noLock === undefined ? work.filter(isLocked) : work,
+      section: noLock === undefined ? work.filter((one) => isLocked(one, grants)) : work,
     };
   } finally {
     await execution.close(discovery.identify(execution.tracker.grants).scope);
   }
+}
+
+function isLocked({ arrivedMs }: Exchange, grants: readonly InstanceGrant[]): boolean {
+  return grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs);
 }
 
 /** @returns the requests that a service sent before its trigger */

@@ -77,19 +77,21 @@ function transactionFootprints(
   let held: Footprint = new Map();
   let hasBegun = false;
   return transaction.map((exchange, at) => {
-    const { request, reply } = exchange;
     const uses = own[at] ?? [];
     const isLast = at === transaction.length - 1;
-    const isPrivate = request.sql?.isPrivate === true;
+    const isPrivate = exchange.request.sql?.isPrivate === true;
     held = footprintOf([...held, ...uses.filter((use) => !isRead(use))]);
-    const mayRelease =
-      isLast || reply?.status === 'rejected' || (request.sql?.control !== undefined && !isPrivate);
-    const acts = mayRelease ? [...uses, ...held] : uses;
+    const acts = isLast || mayReleaseLocks(exchange) ? [...uses, ...held] : uses;
     const maySnapshot = !isPrivate && (at <= firstRead || !hasBegun);
     hasBegun ||= uses.length > 0;
     const visible = hidesWrites && !isLast ? acts.map(uncommitted) : acts;
     return [exchange, footprintOf(maySnapshot ? [...visible, ...snapshot] : visible)];
   });
+}
+
+/** An error may abort the transaction, and a rollback to a savepoint ends the later locks. */
+function mayReleaseLocks({ request: { sql }, reply }: Exchange): boolean {
+  return reply?.status === 'rejected' || (sql?.control !== undefined && sql.isPrivate !== true);
 }
 
 function isRead([, mode]: Use): boolean {

@@ -1,0 +1,159 @@
+/** The runs without a fault in which an instance begins alone. */
+import type { KeptProcesses } from '../reuse/kept-processes.ts';
+import type { ColdRun } from '../reuse/kept-state.ts';
+import { serialRules } from '../file/schema.ts';
+import { orderFrom, SequenceRecorder } from './serial-sequences.ts';
+import { executeBaseline, FurtherRuns, type SerialModel } from './further-runs.ts';
+import type { AppProblem, InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type { Endpoint } from '../../domain/target.ts';
+import type { UsualRequests } from '../engine/at-most-once.ts';
+import { crashed, failsAlone, hasCrashed } from './checks.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { Execution } from '../engine/execution.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import {
+  requireNoBypass,
+  requireNoStrayDatabase,
+  watchDirectConnections,
+} from '../instance/bypass.ts';
+import type { Instance } from '../instance/instance.ts';
+import { profileFor } from '../instance/profile.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
+import { outsideDatabases } from '../environment/outside-databases.ts';
+import { startWatched, untilSettled } from './warm-up.ts';
+import { maxSlowdownMs } from '../environment/timing.ts';
+
+export interface Sequence {
+  /** The requests of the first instance, before the second started. */
+  readonly first: readonly Exchange[];
+  readonly second: readonly Exchange[];
+  readonly instance: Instance;
+  readonly faultFree: readonly Exchange[];
+  readonly violations: readonly Violation[];
+}
+
+export class PlainRuns {
+  /** The connections that bypass the proxies. */
+  readonly direct: Endpoint[] = [];
+  readonly coldRuns: Record<InstanceName, ColdRun[]> = { A: [], B: [] };
+  readonly further: FurtherRuns;
+  /** Set if an instance fails even alone. */
+  failure: AppProblem | undefined;
+  readonly #context: TestContext;
+  readonly #pool: KeptProcesses | undefined;
+
+  constructor(context: TestContext, pool: KeptProcesses | undefined) {
+    this.#context = context;
+    this.#pool = pool;
+    this.further = new FurtherRuns(context);
+  }
+
+  #recordAlone(instance: Instance, result: ColdRun['result']): void {
+    const { file } = this.#context;
+    const failure = (this.failure ??= failsAlone(file, instance));
+    // Trials can still violate another invariant, but `serial` would compare two failures.
+    if (failure !== undefined && serialRules(file).length > 0)
+      throw new Inconclusive(failure.code, failure.message, failure.hint);
+    if (instance.isReused) return;
+    for (const name of file.app.b === undefined ? (['A', 'B'] as const) : [instance.name])
+      this.coldRuns[name].push({ exchanges: [...instance.gate.trace.exchanges], result });
+  }
+
+  /** A trial runs two instances, so the invariants must hold when two run without a fault. */
+  inSequence(model: SerialModel, name: InstanceName, usual?: UsualRequests): Promise<Sequence> {
+    const work = async (execution: Execution): Promise<Sequence> => {
+      const recorder = new SequenceRecorder(
+        this.#context,
+        execution,
+        model,
+        model.serialRuns.encoder,
+      );
+      const noteRun = await this.further.watch();
+      if (this.#pool?.hasStarted !== true) await recorder.record('');
+      const instance = await this.#runAlone(execution, model, name, recorder);
+      const first = [...instance.gate.trace.exchanges];
+      const other = name === 'A' ? 'B' : 'A';
+      if (execution.tracker.heldBy(name).length === 0) {
+        const second = await startWatched(execution, other, this.direct);
+        await execution.finish();
+        // A job may exit with an error because it found no work.
+        const looked =
+          this.#context.file.app.mode === 'job' && second.gate.trace.exchanges.length > 0;
+        if (hasCrashed(second) && !looked && execution.tracker.grantsOf(other).length === 0)
+          throw crashed(second);
+      }
+      const faultFree = execution.exchanges;
+      const violations: Violation[] = [];
+      await recorder.record(orderFrom(name), async () => {
+        violations.push(
+          ...(await checkFinalState(
+            this.#context,
+            execution,
+            usual ?? { faultFree, periodic: [] },
+          )),
+        );
+        violations.push(...(await checkInvariants(this.#context, 'during')));
+      });
+      model.serialRuns.add(...recorder.runs);
+      await noteRun(recorder.runs);
+      const second = faultFree.filter((one) => one.instance === other);
+      return { first, second, instance, faultFree, violations };
+    };
+    const label = name === 'A' ? 'sequence' : 'sequence-b';
+    return executeBaseline(this.#context, model, label, work, this.#pool);
+  }
+
+  /** Delays the requests of the critical section, so that timers send more than in the other run. */
+  async slowRun(model: SerialModel, section: readonly Exchange[]): Promise<readonly Exchange[]> {
+    const { leaseMs = Infinity, acquires } = model.profile;
+    const signatures = new Set(section.map(({ signature }) => signature));
+    const delayMs = Math.min(maxSlowdownMs, leaseMs / 4) / Math.max(1, signatures.size);
+    const delayOf = ({ occurrence, ordinal }: Exchange): number =>
+      (acquires.length > 0 ? occurrence : ordinal) === 1 ? delayMs : 0;
+    // The other name shows whether the content of a request depends on ${instance}.
+    const name = this.#context.file.app.b === undefined ? 'B' : 'A';
+    return executeBaseline(this.#context, model, 'slow', async (execution) => {
+      const { encoder } = model.serialRuns;
+      const recorder = new SequenceRecorder(this.#context, execution, model, encoder);
+      const { gate } = await this.#runAlone(execution, model, name, recorder, delayOf);
+      model.serialRuns.add(...recorder.runs);
+      return gate.trace.exchanges;
+    });
+  }
+
+  async #runAlone(
+    execution: Execution,
+    { profile }: SerialModel,
+    name: InstanceName,
+    recorder: SequenceRecorder,
+    delayMs?: (exchange: Exchange) => number,
+  ): Promise<Instance> {
+    const instance = await startWatched(execution, name, this.direct, {
+      delayMs,
+      untriggered: true,
+    });
+    const { housekeeping, triggerWaits } = profileFor(profile, name);
+    if (housekeeping?.size && triggerWaits && !instance.isReused)
+      await untilSettled(execution, instance, [...housekeeping.keys()]);
+    instance.allowTrigger();
+    const { file, env, environment } = this.#context;
+    // The warm-up may have missed a brief connection.
+    const mayStray = outsideDatabases(file, env).length > 0;
+    await execution
+      .finish()
+      .finally(mayStray ? watchDirectConnections(instance, this.direct) : null);
+    await requireNoBypass(this.direct, environment);
+    requireNoStrayDatabase(this.direct, this.#context);
+    await recorder.record(name);
+    this.#recordAlone(instance, recorder.runs.at(-1));
+    if (execution.tracker.grantsOf(name).length > 0) return instance;
+    if (hasCrashed(instance)) throw crashed(instance);
+    if (!profileFor(profile, name).takesLock) return instance;
+    throw new Inconclusive(
+      'state-not-reset',
+      `the program took the lock in its first run, but not in a later one (${instance.summary})`,
+      'Make "setup" restore all the data that the program changes.',
+    );
+  }
+}
