@@ -173,6 +173,7 @@ class BaselineRuns {
 
   /** The requests of A in a process that has run before, if it can be reused. */
   async #warmRun(): Promise<readonly Exchange[] | undefined> {
+    this.#pool?.evidence.forgetDifferencesOfB();
     await this.#pool?.prepare();
     return this.#pool?.evidence.warmRuns.get('A');
   }

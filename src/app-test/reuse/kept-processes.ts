@@ -34,6 +34,12 @@ export class ReuseEvidence {
   /** The requests of the first probe that each instance passed. */
   readonly warmRuns = new Map<InstanceName, readonly Exchange[]>();
 
+  /** Call it when a distinct B has had further cold runs, which may show that its data varies. */
+  forgetDifferencesOfB(): void {
+    for (const [path, difference] of this.differences)
+      if (difference !== undefined && path.startsWith('B,')) this.differences.delete(path);
+  }
+
   noteRestart(reason: string): void {
     this.restarts.set(reason, (this.restarts.get(reason) ?? 0) + 1);
   }

@@ -9,10 +9,12 @@ import { anyPointOf, type Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { codeText } from '../verdict/outcomes.ts';
 import {
+  idOf,
   isResponse,
   notIgnored,
   tablesOf,
   type Covers,
+  type RunTables,
   type TableName,
 } from '../verdict/tables.ts';
 
@@ -62,27 +64,29 @@ export function requestDifference(
   cold: ColdBehavior,
   isPrefix = false,
 ): string | undefined {
-  const idOf = (one: Exchange): string =>
+  const stepOf = (one: Exchange): string =>
     `${anyPointOf(one).id} ${isPrefix ? '' : (one.reply?.text ?? '')}`;
   const isWrite = ({ request }: Exchange): boolean =>
     request.effect === 'write' && request.sql?.control === undefined;
   const readsChanged = changedDataMatcher(cold);
   const runs = cold.coldRuns[name].map((run) => stepsOf(run.exchanges, cold));
   const [first = []] = runs;
-  const ids = runs.map((run) => new Set(run.map(idOf)));
+  const ids = runs.map((run) => new Set(run.map(stepOf)));
   const sent = stepsOf(exchanges, cold);
-  const actual = new Set(sent.map(idOf));
+  const actual = new Set(sent.map(stepOf));
   const last = sent.at(-1);
-  const end = isPrefix ? first.findIndex((one) => last && idOf(one) === idOf(last)) + 1 : undefined;
+  const end = isPrefix
+    ? first.findIndex((one) => last && stepOf(one) === stepOf(last)) + 1
+    : undefined;
   const missing = first
     .slice(0, end)
     .find(
       (one) =>
         (isWrite(one) || readsChanged(one)) &&
-        !actual.has(idOf(one)) &&
-        ids.every((run) => run.has(idOf(one))),
+        !actual.has(stepOf(one)) &&
+        ids.every((run) => run.has(stepOf(one))),
     );
-  const added = sent.find((one) => isWrite(one) && !ids.some((run) => run.has(idOf(one))));
+  const added = sent.find((one) => isWrite(one) && !ids.some((run) => run.has(stepOf(one))));
   const textOf = ({ channel, request }: Exchange): string =>
     `${channel} ${shortRequest(request.text)}`;
   if (added !== undefined && added.signature === missing?.signature)
@@ -139,20 +143,32 @@ export function resultDifference(
     !isOwn(table) &&
     (serial.some(({ ignore }) => notIgnored(ignore)(table, column)) ||
       (serial.length === 0 && !isResponse(table)));
+  const tablesIn = (one: SerialRun): RunTables => tablesOf(one, Object.values(one.operations));
+  const differing = (one: SerialRun, other: SerialRun): readonly TableName[] =>
+    one.changes && other.changes
+      ? basis.reference
+          .compare(tablesIn(one), tablesIn(other), isCompared)
+          .rows.map(({ table }) => table)
+      : [];
   const actual = encode(run);
-  const [operation] = Object.values(actual.operations);
-  const differences = coldRuns[name].flatMap(({ result }) => {
-    const usual = result && encode(result);
-    const [usualOperation] = Object.values(usual?.operations ?? {});
-    if (usual === undefined || usualOperation === undefined || operation === undefined) return [];
-    if (codeText(operation.outcome) !== codeText(usualOperation.outcome))
-      return `answered with ${codeText(operation.outcome)}`;
-    const [left, right] = [tablesOf(usual, [usualOperation]), tablesOf(actual, [operation])];
-    const [row] = basis.reference.compare(left, right, isCompared).rows;
-    if (row === undefined || !usual.changes || !actual.changes) return [undefined];
-    return isResponse(row.table) ? 'gave another response' : `left other data in ${row.table.name}`;
+  const usual = coldRuns[name].flatMap(({ result }) => (result ? encode(result) : []));
+  const [first, second] = usual;
+  // A table that differs even between new processes shows nothing.
+  const varying = first && second ? differing(first, second).map(idOf) : [];
+  const differences = usual.map((one) => {
+    if (answerOf(actual) !== answerOf(one)) return `answered with ${answerOf(actual)}`;
+    const table = differing(one, actual).find((other) => !varying.includes(idOf(other)));
+    return (
+      table && (isResponse(table) ? 'gave another response' : `left other data in ${table.name}`)
+    );
   });
   return differences.includes(undefined) ? undefined : differences[0];
+}
+
+function answerOf({ operations }: SerialRun): string {
+  return Object.values(operations)
+    .map(({ outcome }) => codeText(outcome))
+    .join();
 }
 
 /** Whether A left the path of the baseline before its first hold, or a process worked before its trigger. */

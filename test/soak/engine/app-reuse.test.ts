@@ -153,3 +153,10 @@ it.each([
   expect(trials.some(({ instances }) => instances.every(({ reused }) => reused))).toBe(true);
   expect(await pids.alive()).toEqual([]);
 });
+
+it('reuses a different B that stores random values', async () => {
+  const { spec, starts } = slots('', { app: { b: { trigger: 'POST /banner' } } });
+  const { trials } = await expectExit(0, spec);
+  expect(trials.at(-1)?.instances.every(({ reused }) => reused)).toBe(true);
+  expect(starts()).toBeLessThanOrEqual(9);
+});
