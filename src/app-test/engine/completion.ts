@@ -35,6 +35,7 @@ export class Completion {
   readonly #tracker: LockTracker;
   readonly #profile: TimingProfile | undefined;
   readonly #choose: ChooseLock;
+  readonly #restedMs = new WeakMap<Instance, number>();
 
   /** @param profile undefined in the first execution */
   constructor(
@@ -204,15 +205,22 @@ export class Completion {
     return idleMs + 2 * (sectionMs + (hasStartedUp ? 0 : startingMs));
   }
 
-  /** Repeated writes extend the wait, but only up to a limit: they may be a heartbeat. */
-  #isQuiet(
-    { gate: { trace }, triggered }: Instance,
-    forMs: number,
-    sinceMs = triggered?.atMs ?? 0,
-  ): boolean {
+  /** Repeated writes and a busy process extend the wait, but only up to a limit: they may never end. */
+  #isQuiet(instance: Instance, forMs: number, sinceMs = instance.triggered?.atMs ?? 0): boolean {
+    const { trace } = instance.gate;
     const nowMs = performance.now();
-    const silentMs = nowMs - Math.max(trace.progressMs, sinceMs);
-    return silentMs >= forMs && (nowMs - trace.writeMs >= forMs || silentMs >= forMs + idleMs);
+    const fromMs = Math.max(trace.progressMs, sinceMs);
+    if (nowMs - fromMs >= forMs + idleMs) return true;
+    if (nowMs - Math.max(fromMs, trace.writeMs) < forMs) return false;
+    // After a long silence, a missing reply is what it waits for.
+    return (forMs >= idleMs || !awaitsReply(instance)) && this.#hasRested(instance, fromMs);
+  }
+
+  /** Whether it has been seen asleep since its progress at `fromMs`. */
+  #hasRested(instance: Instance, fromMs: number): boolean {
+    if (this.#restedMs.get(instance) !== fromMs && instance.program.isAsleep())
+      this.#restedMs.set(instance, fromMs);
+    return this.#restedMs.get(instance) === fromMs;
   }
 
   #grantsOf(name: InstanceName): readonly InstanceGrant[] {
@@ -236,6 +244,13 @@ function awaitsNextTask({ exchanges, housekeeping }: Trace, tasks: number): bool
     taken.length >= tasks &&
     latest?.idle === true &&
     latest.arrivedMs > (taken.at(-1)?.arrivedMs ?? 0)
+  );
+}
+
+function awaitsReply({ program, gate }: Instance): boolean {
+  return (
+    !program.closed &&
+    [...gate.trace.inFlight].some(({ request, idle }) => request.blocking !== true && !idle)
   );
 }
 

@@ -1,4 +1,5 @@
 /** Records the requests of one process on all its proxies, and holds them when a trial requires it. */
+import { drainMs } from '../environment/timing.ts';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lockChannel, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
@@ -72,6 +73,8 @@ export class InstanceGate {
   /** The connection of the held request, and what it had received when a second trigger was sent. */
   #heldConnection: Socket | undefined;
   #heldBytes = Infinity;
+  /** For each request that was parked amid other work: whether more has arrived on its connection. */
+  readonly #parkedQueues: (() => boolean)[] = [];
 
   constructor(name: InstanceName, tracker: LockTracker, rules: GateRules) {
     this.#name = name;
@@ -135,6 +138,11 @@ export class InstanceGate {
   /** Whether a second trigger has led to a request that must wait for the held one. */
   get isQueuedBehindHold(): boolean {
     return this.isHolding && (this.#heldConnection?.bytesRead ?? 0) > this.#heldBytes;
+  }
+
+  /** Whether a parked request keeps other work of the process from going on, as they share a connection. */
+  get hasParkedWork(): boolean {
+    return this.#parkedQueues.some((hasGrown) => hasGrown());
   }
 
   /** From now on, the process works for a second trigger. */
@@ -244,6 +252,7 @@ export class InstanceGate {
     exchange.actor = this.actor;
     if (this.#rules.exceedsBound(exchange, this.trace)) {
       this.parked = true;
+      this.#watchParked(connection);
       exchange.occurrence = exchange.ordinal = 0;
       await this.#closed.promise;
     }
@@ -265,6 +274,26 @@ export class InstanceGate {
         'Give the program less data in "setup".',
       ),
     );
+  }
+
+  #watchParked(connection: Socket | undefined): void {
+    const { bytesRead = Infinity } = connection ?? {};
+    const isOtherWork = ({
+      ordinal,
+      occurrence,
+      lockEffect,
+      request,
+      sentMs,
+      repliedMs,
+    }: Exchange): boolean =>
+      ordinal > 0 &&
+      occurrence === 0 &&
+      lockEffect === undefined &&
+      request.blocking !== true &&
+      sentMs !== undefined &&
+      performance.now() - (repliedMs ?? Infinity) < drainMs;
+    if (this.trace.exchanges.some(isOtherWork))
+      this.#parkedQueues.push(() => (connection?.bytesRead ?? 0) > bytesRead);
   }
 
   #watchHeld(connection: Socket | undefined): void {

@@ -1,4 +1,6 @@
 /** One of the user's commands and all its descendants: output, pause and cleanup. */
+import { isRunnable } from '../../platform/processes/connections.ts';
+import { silencePollMs } from '../environment/timing.ts';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
@@ -51,7 +53,8 @@ export class Program {
   #stdout = '';
   #truncated = false;
 
-  /** Starts the command, with `app.env` added to its environment. */
+  /** Starts the command, with `app.env` added to its environment. */ #asleepMs: number | undefined;
+
   constructor(
     context: TestContext,
     command: CommandLine,
@@ -134,6 +137,21 @@ export class Program {
   clearOutput(): void {
     this.#output = '';
     this.#truncated = false;
+  }
+
+  /**
+   * Whether it waits for input or a timer. On a busy machine, silence alone does not show that. It must
+   * be so at two polls in a row, between which the proxies read what it had sent.
+   */
+  isAsleep(): boolean {
+    const { pid } = this.#child;
+    const nowMs = performance.now();
+    if (this.closed || pid === undefined) return true;
+    if (isRunnable(pid)) this.#asleepMs = undefined;
+    else this.#asleepMs ??= nowMs;
+    const isProven = nowMs - (this.#asleepMs ?? nowMs) >= silencePollMs;
+    if (isProven) this.#asleepMs = undefined;
+    return isProven;
   }
 
   pids(): readonly number[] {

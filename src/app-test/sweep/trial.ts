@@ -106,6 +106,11 @@ async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Strate
     let step = script.next();
     while (step.done !== true) step = script.next(await world.apply(step.value));
     const { outcome, evidence = [] } = step.value;
+    const stopped = scene.execution.instances.find(({ gate }) => gate.hasParkedWork);
+    if (stopped !== undefined) {
+      const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;
+      return { outcome: 'not-reached', note, disturbed: true };
+    }
     if (outcome === 'passed') requireProof({ evidence: [...scene.evidence, ...evidence] }, plan);
     return step.value;
   } catch (error) {

@@ -107,6 +107,17 @@ export function childrenOf(pid: number): readonly number[] {
   return orNone(() => readFileSync(file, 'latin1').match(/\d+/g) ?? []).map(Number);
 }
 
+/** Whether a thread of the process or its descendants runs, or waits for a processor or a disk. */
+export function isRunnable(pid: number): boolean {
+  return withChildren(pid).some((one) =>
+    orNone(() => readdirSync(`/proc/${one}/task`)).some((thread) =>
+      orNone(() => [readFileSync(`/proc/${one}/task/${thread}/stat`, 'latin1')]).some((stat) =>
+        'RD'.includes(stat.charAt(stat.lastIndexOf(')') + 2)),
+      ),
+    ),
+  );
+}
+
 function withChildren(pid: number): readonly number[] {
   return [pid, ...childrenOf(pid).flatMap(withChildren)];
 }

@@ -1,9 +1,10 @@
+import type { Socket } from 'node:net';
 import { expect, it } from 'vitest';
-import { InstanceGate } from '../../../src/app-test/instance/gate.ts';
+import { InstanceGate, type GateRules } from '../../../src/app-test/instance/gate.ts';
 import { pointOf } from '../../../src/app-test/traffic/trace.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
 
-function openGate() {
+function openGate(exceedsBound: GateRules['exceedsBound'] = () => false) {
   const store = {
     nameOf: String,
     find: () => Promise.resolve([]),
@@ -16,7 +17,7 @@ function openGate() {
     false,
   );
   return new InstanceGate('A', tracker, {
-    exceedsBound: () => false,
+    exceedsBound,
     mayRenew: () => false,
     onError: () => expect.unreachable(),
   });
@@ -57,3 +58,18 @@ it.each([
     expect(gate.delivered).toBe(delivered);
   },
 );
+
+it.each([
+  ['GET job', true],
+  [undefined, false],
+])('knows whether a parked request holds up the work after %s', async (before, expected) => {
+  const gate = openGate(({ request }) => request.text === 'SET lock');
+  const connection = { bytesRead: 10 };
+  const admit = (text: string) =>
+    gate.forChannel('cache').admit({ text, effect: 'write' }, connection as Socket);
+  if (before) await (await admit(before))?.({ text: 'ok', status: 'accepted' });
+  void admit('SET lock');
+  expect(gate.hasParkedWork).toBe(false);
+  connection.bytesRead += 10;
+  expect(gate.hasParkedWork).toBe(expected);
+});

@@ -123,3 +123,15 @@ it.each([
   const routine = { once: [], recurring, periodMs: 1000, gapMs: 1000, boundaries: [] };
   await expectFinishedAt(atMs, { A, app: looping, profile: { releases: [], routine } });
 });
+
+it.each([
+  [500, 505],
+  [9000, 2105],
+])('waits for a service that needs a processor for %i ms after its answer', async (forMs, atMs) => {
+  const A: ProgramScript = async (program) => {
+    await work(program);
+    program.isStarved = true;
+    void sleep(forMs).then(() => (program.isStarved = false));
+  };
+  await expectFinishedAt(atMs, { A, app: triggered, profile: { triggerWaits: true } });
+});

@@ -57,6 +57,7 @@ export class FakeProgram {
   endedMs: number | undefined;
   exitCode: number | undefined;
   closed = false;
+  isStarved = false;
   onChange: (() => void) | undefined;
   resumedMs: number | undefined;
   readonly summary = 'no output';
@@ -71,6 +72,10 @@ export class FakeProgram {
     this.#token = token;
     this.#gates = gates;
     this.#server = server;
+  }
+
+  isAsleep(): boolean {
+    return !this.isStarved;
   }
 
   connect(): void {
