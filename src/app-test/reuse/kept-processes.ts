@@ -33,11 +33,20 @@ export class ReuseEvidence {
   readonly restarts = new Map<string, number>();
   /** The requests of the first probe that each instance passed. */
   readonly warmRuns = new Map<InstanceName, readonly Exchange[]>();
+  readonly #doubted = new Set<string>();
 
   /** Call it when a distinct B has had further cold runs, which may show that its data varies. */
   forgetDifferencesOfB(): void {
     for (const [path, difference] of this.differences)
       if (difference !== undefined && path.startsWith('B,')) this.differences.delete(path);
+  }
+
+  /** A path gets a second probe, because a busy machine can disturb one. */
+  noteProbe(path: string, difference: string | undefined): void {
+    if (difference === undefined || this.#doubted.has(path)) this.differences.set(path, difference);
+    if (difference === undefined) return;
+    this.#doubted.add(path);
+    this.noteRestart(difference);
   }
 
   noteRestart(reason: string): void {
@@ -177,8 +186,7 @@ export class KeptProcesses implements ProcessPool {
       this.#probed = undefined;
       await execution.close(cold.scope);
     }
-    this.evidence.differences.set(path, difference);
-    if (difference !== undefined) this.evidence.noteRestart(difference);
+    this.evidence.noteProbe(path, difference);
   }
 
   /** @returns how it differs from a new process */
