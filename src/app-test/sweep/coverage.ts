@@ -56,7 +56,10 @@ function unreachedWrites(
   const tried = new Set([...trials.map(({ point }) => point), ...covered].map(signatureOf));
   const writes = work.filter(
     ({ request, signature }) =>
-      request.effect === 'write' && !tried.has(signature) && !idle.has(signature),
+      request.effect === 'write' &&
+      request.sql?.isPrivate !== true &&
+      !tried.has(signature) &&
+      !idle.has(signature),
   );
   return [
     ...new Set(writes.map(({ channel, request }) => `${channel} ${shortRequest(request.text)}`)),

@@ -1,6 +1,6 @@
 /** Hands out the trials of one batch, most promising first, without those that equal a trial which ran. */
 import { limitByRank, priority } from '../strategies/points.ts';
-import type { PausePoint } from '../../domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import type { Holds, Interleaving } from '../traffic/interleaving.ts';
 
@@ -53,13 +53,22 @@ export class DistinctTrials {
    */
   estimatePairs(usual: readonly PausePoint[]): number | undefined {
     if (this.#model === undefined) return undefined;
-    const singles = [
-      ...this.finished.map(({ report, outcome }) => [report, outcome.pairs ?? []] as const),
-      ...this.#distinct(this.pending).map((plan) => [plan, usual] as const),
-    ].filter(([{ variant }]) => variant === undefined);
-    return this.#distinct(
-      singles.flatMap(([{ fault, point }, pairs]) => pairs.map((pair) => ({ fault, point, pair }))),
-    ).length;
+    const count = (singles: readonly (readonly [TrialSpec, readonly PausePoint[]])[]): number =>
+      this.#distinct(
+        singles
+          .filter(([{ variant }]) => variant === undefined)
+          .flatMap(([{ fault, point }, pairs]) => pairs.map((pair) => ({ fault, point, pair }))),
+      ).length;
+    const reports = this.finished.map(({ report }) => report);
+    const [ofFinished = 0, ofAll = 0] = [
+      reports,
+      [...reports, ...this.#distinct(this.pending)],
+    ].map((singles) => count(singles.map((single) => [single, usual])));
+    // B is often blocked before it reaches all its points.
+    const reached = count(
+      this.finished.map(({ report, outcome }) => [report, outcome.pairs ?? []]),
+    );
+    return Math.round((ofAll * reached) / Math.max(1, ofFinished));
   }
 
   /** One of each class. */

@@ -16,7 +16,9 @@ interface FaultCounts {
 }
 
 /** The first trials include the start of the processes, so they say little about the rest. */
-const minTrialsForEstimate = 3;
+const minTrialsForEstimate = 5;
+/** About this many trials start the program, or are repeated to confirm a violation. */
+const slowTrials = 2;
 
 export class SweepProgress {
   /** What is happening now. */
@@ -24,11 +26,12 @@ export class SweepProgress {
   readonly #counts = new Map<AppFaultName, FaultCounts>();
   readonly #violated = new Set<string>();
   readonly #maxPairsOf: (fault: AppFaultName) => number;
-  readonly #startedMs: number;
+  readonly #gapsMs: number[] = [];
+  #finishedMs: number;
 
   constructor(maxPairsOf: (fault: AppFaultName) => number, nowMs: number) {
     this.#maxPairsOf = maxPairsOf;
-    this.#startedMs = nowMs;
+    this.#finishedMs = nowMs;
   }
 
   /** @param expectsPairs the results of these trials may call for pairs */
@@ -48,7 +51,9 @@ export class SweepProgress {
    * @param left the trials of its batch that are still expected to run
    * @param pairs those that the whole batch is expected to call for, if equivalent ones are skipped
    */
-  finish({ report, outcome }: FinishedTrial, left: number, pairs?: number): void {
+  finish({ report, outcome }: FinishedTrial, nowMs: number, left: number, pairs?: number): void {
+    this.#gapsMs.push(nowMs - this.#finishedMs);
+    this.#finishedMs = nowMs;
     const counts = this.#counts.get(report.fault);
     if (counts === undefined) return;
     counts.done += 1;
@@ -60,16 +65,18 @@ export class SweepProgress {
       if (tolerated === undefined) this.#violated.add(`${report.fault} ${invariant}`);
   }
 
-  text(nowMs: number): string {
+  text(): string {
     const counts = [...this.#counts.values()];
     const sum = (valueOf: (one: FaultCounts) => number): number =>
       counts.reduce((total, one) => total + valueOf(one), 0);
     const done = sum((one) => one.done);
     const total = sum((one) => one.planned + this.#expectedPairs(one));
     const isExact = counts.every(({ pairs, allPairs }) => (pairs ?? allPairs) === undefined);
-    const leftMs = ((nowMs - this.#startedMs) / done) * (total - done);
+    const leftMs = this.#trialMs * (total - done);
     const parts = [
-      `${done}/${isExact ? '' : '~'}${total} trials`,
+      done < minTrialsForEstimate && !isExact
+        ? amount(done, 'trial')
+        : `${done}/${isExact ? '' : '~'}${total} trials`,
       amount(this.#violated.size, 'violation'),
       ...(done < minTrialsForEstimate
         ? []
@@ -78,12 +85,15 @@ export class SweepProgress {
     return [parts.join(', '), this.activity].filter(Boolean).join(' · ');
   }
 
-  /** Before any result, each point is assumed to pair with a third of the points. */
+  /** The mean time between two finished trials, without the slowest. */
+  get #trialMs(): number {
+    const sorted = this.#gapsMs.toSorted((a, b) => a - b);
+    const kept = sorted.slice(0, Math.max(1, sorted.length - slowTrials));
+    return kept.reduce((sum, ms) => sum + ms, 0) / kept.length;
+  }
+
   #expectedPairs({ planned, done, pairs, allPairs, maxPairs }: FaultCounts): number {
     if (pairs === undefined) return 0;
-    return Math.min(
-      maxPairs,
-      allPairs ?? Math.round(planned * (done === 0 ? planned / 3 : pairs / done)),
-    );
+    return Math.min(maxPairs, allPairs ?? Math.round((planned * pairs) / Math.max(1, done)));
   }
 }

@@ -124,7 +124,7 @@ export class Sweep {
 
   #show(activity = this.#progress.activity): void {
     this.#progress.activity = activity;
-    this.#context.onProgress(this.#progress.text(performance.now()));
+    this.#context.onProgress(this.#progress.text());
   }
 
   async #runFault(fault: AppFaultName): Promise<void> {
@@ -194,7 +194,7 @@ export class Sweep {
         batch.finish(plan, result);
         reports.splice(first, Infinity, ...batch.finished.map(({ report }) => report));
         const pairs = noun === 'point' ? batch.estimatePairs(this.#baseline.anyPoints) : undefined;
-        this.#progress.finish(result, batch.estimate, pairs);
+        this.#progress.finish(result, performance.now(), batch.estimate, pairs);
         if (this.#options.failFast) await this.#confirming(() => this.#confirm(fault));
       }
     };

@@ -100,11 +100,14 @@ export function faultTables(report: AppReport): readonly FaultTable[] {
         const row = { channel: spec.point.channel, request: placeText(spec) };
         if (report.outcome === 'listed') return { ...row, result: { text: id, tone: 'faint' } };
         const trials = report.trials.filter((trial) => plannedId(trial.id) === id);
-        return { ...row, result: resultOf(trials, report) };
+        const isSkipped = report.equivalent?.points.includes(id) === true;
+        return { ...row, result: isSkipped ? skippedResult : resultOf(trials, report) };
       });
     return rows.length === 0 ? [] : { fault, heading: faultHeadings[fault], rows };
   });
 }
+
+const skippedResult: TonedText = { text: 'same as another', tone: 'faint' };
 
 export function resultOf(trials: readonly TrialReport[], { findings }: AppReport): TonedText {
   const violations = trials.flatMap((trial) => trial.violations);

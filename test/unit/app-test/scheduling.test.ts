@@ -59,14 +59,16 @@ it('counts the trials of all faults, with the pairs that are likely to follow', 
       report: { fault: 'overlap', violations },
       outcome: { pairs: [{}, {}] },
     }) as unknown as FinishedTrial;
-  progress.plan('overlap', 4, true);
+  progress.plan('overlap', 6, true);
   progress.plan('crash', 3, false);
-  [[], [{ invariant: 'once' }], [{ invariant: 'once' }]].forEach((violations, done) => {
-    progress.finish(trial(violations), 3 - done);
+  expect(progress.text()).toBe('0 trials, 0 violations');
+  // The first trial starts the program.
+  [9000, 11_000, 13_000, 15_000, 17_000].forEach((atMs, done) => {
+    progress.finish(trial(done > 2 ? [{ invariant: 'once' }] : []), atMs, 5 - done);
   });
-  expect(progress.text(6000)).toBe('3/~15 trials, 1 violation, about 24s left');
+  expect(progress.text()).toBe('5/~21 trials, 1 violation, about 32s left');
   progress.plan('overlap', 6, false);
-  expect(progress.text(6000)).toBe('3/12 trials, 1 violation, about 18s left');
+  expect(progress.text()).toBe('5/14 trials, 1 violation, about 18s left');
 });
 
 const file = (parts: object) =>

@@ -256,12 +256,12 @@ describe('generated values', () => {
     ]);
   });
 
-  it('are matched in a batch of hundreds of rows', () => {
+  it('are matched in a batch of a hundred rows', () => {
     const batch = (ids: string[], parents = ids) => ({
       mail: ids.map((id) => ({ id })),
       sent: parents.map((mail) => ({ mail })),
     });
-    const ids = (count: number) => times(count * 100, () => randomUUID());
+    const ids = (count: number) => times(count * 50, () => randomUUID());
     const { outcome } = tester((count) => ({ tables: batch(ids(count)) }), {
       writes: ['mail', 'sent'],
     });

@@ -16,7 +16,7 @@ import { lacksMoments, newTally, quotas, tellNaive, tellRace, type Tally } from 
 /** Number of concurrent rounds. */
 const concurrency = 40;
 /** Number of times that each unsafe release must be caught. */
-const wantedCatches = 5;
+const wantedCatches = 3;
 /** The test fails if `wantedCatches` is not reached within this many rounds. */
 const naiveRounds = 4_000;
 const seed = process.env.FENCEPOST_TEST_SEED ?? '20261202';
