@@ -3,7 +3,15 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { expectExit, fixture, mailer, pidLog, pointId, racer } from '../../e2e/app/harness.ts';
+import {
+  expectExit,
+  fixture,
+  pointId,
+  mailer,
+  pidLog,
+  pointId,
+  racer,
+} from '../../e2e/app/harness.ts';
 import { wallet } from '../../e2e/app/wallet.ts';
 
 const invariants = [{ serial: { name: 'same-as-serial' } }];
@@ -112,7 +120,10 @@ it('does not blame a program whose client timed out on the held request', async 
   const app = { command: [process.execPath, fixture('impatient.js')], env };
   const dependencies = { jobs: { type: 'redis' }, mail: { type: 'http' } };
   const spec = { version: 1, name: 'impatient', app, dependencies, invariants };
-  const { trials, findings } = await expectExit(0, spec, '--max-pairs', '0');
+  const ids = [pointId('POST /begin', 'mail'), pointId('GET job', 'jobs')].map(
+    (id) => `overlap:${id}`,
+  );
+  const { trials, findings } = await expectExit(0, spec, '--only', ids.join());
   expect(findings).toEqual([]);
   expect(trials.find(({ point }) => point.request === 'GET job')?.outcome).toBe('not-reached');
 });
