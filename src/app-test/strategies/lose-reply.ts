@@ -42,7 +42,7 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   if (kept !== undefined) return kept;
   const state = yield* recover(program);
   // The baseline did not run B after a program that keeps its lock either.
-  const isLeader = program.profile.keepsLock && state.A.locks.length > 0;
+  const isLeader = program.profile.keepsLock && state.A.locks.length > 0 && !state.A.exited;
   if (!isLeader && (yield* succeed(state)).unexpired === 'no-expiry') return neverExpires;
   yield* conclude(program);
   return passed;

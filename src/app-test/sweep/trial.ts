@@ -1,4 +1,7 @@
 /** Runs one trial: applies the actions of a strategy to a world, and saves the record. */
+import { notReached } from '../strategies/outcomes.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { isLedAgain } from '../verdict/interruptions.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
 import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
@@ -106,17 +109,34 @@ async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Strate
     let step = script.next();
     while (step.done !== true) step = script.next(await world.apply(step.value));
     const { outcome, evidence = [] } = step.value;
-    const stopped = scene.execution.instances.find(({ gate }) => gate.hasParkedWork);
-    if (stopped !== undefined) {
-      const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;
-      return { outcome: 'not-reached', note, disturbed: true };
-    }
+    const interference = interferenceIn(scene, outcome);
+    if (interference !== undefined) return interference;
     if (outcome === 'passed') requireProof({ evidence: [...scene.evidence, ...evidence] }, plan);
     return step.value;
   } catch (error) {
     if (!(error instanceof Inconclusive)) throw error;
     return { outcome: 'inconclusive', problem: error.problem };
   }
+}
+
+/** fencepost stops the loops of a service after some rounds. What it then fails to do is no result. */
+function interferenceIn(
+  { execution, events, baseline: { leaderWork } }: Scene,
+  outcome: StrategyResult['outcome'],
+): StrategyResult | undefined {
+  const stopped = execution.instances.find(({ gate }) => gate.hasParkedWork);
+  if (stopped !== undefined) {
+    const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;
+    return { ...notReached(note), disturbed: true };
+  }
+  const requests = execution.exchanges;
+  const isParked = ({ signature, ordinal, sentMs }: Exchange): boolean =>
+    leaderWork.includes(signature) && ordinal === 0 && sentMs === undefined;
+  return outcome === 'passed' &&
+    !isLedAgain({ events, requests }, leaderWork) &&
+    requests.some(isParked)
+    ? notReached('fencepost had stopped the loop of the leader before the fault')
+    : undefined;
 }
 
 /** Adds what the strategy established. */
