@@ -134,6 +134,9 @@ function scheduleRow(step: ScheduleStep, index: number): readonly (string | Text
   return step.instance === 'A' ? [number, cell, ''] : [number, '', cell];
 }
 
+/** Each timeline of a large application adds 100 KB to the page. */
+const maxPassedTimelines = 40;
+
 function trialSection(trial: TrialReport, report: AppReport, suffix = ''): Block | undefined {
   const facts = [
     `${trial.id}, expiry: ${trial.expiry}`,
@@ -143,9 +146,14 @@ function trialSection(trial: TrialReport, report: AppReport, suffix = ''): Block
     ...(trial.record === undefined ? [] : [`all actions and requests: ${trial.record}`]),
     ...trial.instances.map(({ name, ended, log }) => `${name}: ${ended}; output in ${log}`),
   ];
+  const isDrawn = trial.outcome !== 'passed' || report.trials.indexOf(trial) < maxPassedTimelines;
   return section(
     [resultOf([trial], report), ' ', ...prose(trialTitle(trial) + suffix, trial)],
-    [timeline(trial), list(facts.map((fact) => prose(fact, trial))), ...outputs(trial)],
+    [
+      isDrawn ? timeline(trial) : undefined,
+      list(facts.map((fact) => prose(fact, trial))),
+      ...outputs(trial),
+    ],
     'folded',
   );
 }
@@ -172,6 +180,8 @@ function prose(text: string, trials: TrialReport | readonly TrialSpec[] = []): r
     .flat()
     .flatMap(({ point, pair }) => [point.request, pair?.request ?? ''])
     .concat(events.map((event) => event.text))
+    // A short form keeps the first word.
+    .filter((request) => text.includes(request.split(' ', 1)[0] ?? ''))
     .map(shortRequest)
     .filter((request) => request !== '' && text.includes(request))
     .sort((a, b) => b.length - a.length);
