@@ -1,7 +1,7 @@
 /** Describes an `overlap` trial as a schedule of four parts, if its record shows that it was one. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { footprintsOf, type ChannelFacts } from '../traffic/footprints.ts';
-import { Interleaving, type Step } from '../traffic/interleaving.ts';
+import { Interleaving, type InterleavedRequest } from '../traffic/interleaving.ts';
 import { anyPointOf, type Exchange } from '../traffic/trace.ts';
 import type { Scene } from './scene.ts';
 
@@ -33,7 +33,7 @@ function sentBy(scene: Scene, name: InstanceName): readonly Exchange[] {
     .sort((one, other) => (one.sentMs ?? 0) - (other.sentMs ?? 0));
 }
 
-function stepsOf(run: readonly Exchange[], channels: ChannelFacts): readonly Step[] {
+function stepsOf(run: readonly Exchange[], channels: ChannelFacts): readonly InterleavedRequest[] {
   const footprints = footprintsOf(run, channels);
   return run.map((exchange, at) => ({
     id: exchange.ordinal > 0 ? anyPointOf(exchange).id : undefined,

@@ -5,7 +5,7 @@
  */
 import { conflicts, type Footprint } from './footprints.ts';
 
-export interface Step {
+export interface InterleavedRequest {
   /** The ID of its point, if it is part of the work. */
   readonly id: string | undefined;
   readonly footprint: Footprint;
@@ -33,7 +33,12 @@ export class Interleaving {
   readonly #ownClass: string;
 
   /** @param sentByA before its hold @param sentByB before A resumed */
-  constructor(a: readonly Step[], b: readonly Step[], sentByA: number, sentByB: number) {
+  constructor(
+    a: readonly InterleavedRequest[],
+    b: readonly InterleavedRequest[],
+    sentByA: number,
+    sentByB: number,
+  ) {
     this.#cutsOfA = cutsOf(a);
     this.#cutsOfB = cutsOf(b);
     this.#firstRival = mapFootprints(a, (own) => {
@@ -75,7 +80,10 @@ export class Interleaving {
 }
 
 /** A long run repeats few footprints, so each is evaluated once. */
-function mapFootprints(steps: readonly Step[], valueOf: (own: Footprint) => number): number[] {
+function mapFootprints(
+  steps: readonly InterleavedRequest[],
+  valueOf: (own: Footprint) => number,
+): number[] {
   const values = new Map<string, number>();
   return steps.map(({ footprint }) => {
     const key = [...footprint].join();
@@ -86,7 +94,7 @@ function mapFootprints(steps: readonly Step[], valueOf: (own: Footprint) => numb
 }
 
 /** Requests that overlap in time come from parallel code, where holding one lets the others pass. */
-function cutsOf(steps: readonly Step[]): Cuts {
+function cutsOf(steps: readonly InterleavedRequest[]): Cuts {
   const arrivalsMs = steps.map(({ arrivedMs }) => arrivedMs);
   for (let at = steps.length - 2; at >= 0; at -= 1)
     arrivalsMs[at] = Math.min(arrivalsMs[at] ?? 0, arrivalsMs[at + 1] ?? 0);

@@ -5,14 +5,14 @@ import { isOwn, ownTables, source, sourceOf } from './catalog.ts';
 import { listTables, valuesOf, type MysqlTable } from './tables.ts';
 
 /** `any` accompanies the other kinds, and is the only one for an insert. */
-export type WriteKind = 'any' | 'update' | 'delete';
+export type RowChangeKind = 'any' | 'update' | 'delete';
 
 /** A foreign key by which a write to the parent causes one to the child. */
 export interface Cascade {
   readonly parent: string;
-  readonly cause: WriteKind;
+  readonly cause: RowChangeKind;
   readonly child: string;
-  readonly effect: WriteKind;
+  readonly effect: RowChangeKind;
 }
 
 export interface Schema {

@@ -4,7 +4,7 @@
  */
 import type { SendSql } from '../../app/read-tables.ts';
 import { copyPrefix, sourceOf } from './catalog.ts';
-import { readSchema, type Cascade, type Schema, type WriteKind } from './schema.ts';
+import { readSchema, type Cascade, type Schema, type RowChangeKind } from './schema.ts';
 import type { MysqlTable } from './tables.ts';
 
 const summary = 'performance_schema.table_io_waits_summary_by_table';
@@ -40,7 +40,7 @@ const statusNames: Readonly<Record<keyof Status, RegExp>> = {
 /** A write stays listed, because its transaction may commit at any later time. */
 export class WriteLog {
   /** By source in lower case, because the server may ignore the case. */
-  readonly #writes = new Map<string, Set<WriteKind>>();
+  readonly #writes = new Map<string, Set<RowChangeKind>>();
   readonly #ownDeletes = new Map<string, number>();
   readonly #own = { ddl: 0, alters: 0 };
   /** The statements of other sessions that `#schema` includes. */
@@ -70,7 +70,7 @@ export class WriteLog {
     this.#add(source, 'any');
   }
 
-  writesOf(source: string): ReadonlySet<WriteKind> {
+  writesOf(source: string): ReadonlySet<RowChangeKind> {
     return this.#writes.get(source.toLowerCase()) ?? new Set();
   }
 
@@ -156,7 +156,7 @@ export class WriteLog {
       this.#add(next.child, 'any', next.effect);
   }
 
-  #add(source: string, ...kinds: readonly WriteKind[]): void {
+  #add(source: string, ...kinds: readonly RowChangeKind[]): void {
     const name = source.toLowerCase();
     const known = this.#writes.get(name) ?? new Set();
     this.#writes.set(name, known);
