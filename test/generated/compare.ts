@@ -16,12 +16,8 @@ import type { Program } from './program.ts';
 /** `test` holds A once, and in a pair also B. */
 const maxSwitches = 2;
 
-/**
- * - `out of reach`: a pass, where the bug needs more switches
- * - `like a skip`: a pass with a warning, where no observer can tell the faulty job from a correct one
- */
-export type Score =
-  'right' | 'false violation' | 'false pass' | 'inconclusive' | 'out of reach' | 'like a skip';
+/** `out of reach`: a pass, where the bug needs more switches. */
+export type Score = 'right' | 'false violation' | 'false pass' | 'inconclusive' | 'out of reach';
 
 export interface Comparison {
   readonly score: Score;
@@ -70,9 +66,8 @@ export function useComparer(): Comparer {
       ...options,
     ]);
     if (code !== 0 && code !== 1 && code !== 3) throw new Error(`${file}: exit ${code}\n${stderr}`);
-    const { problems, findings, tookMs, trials } = JSON.parse(stdout) as AppReport;
-    const hasWarning = trials.some(({ warnings = [] }) => warnings.length > 0);
-    const score = scoreOf(truth, code, hasWarning);
+    const { problems, findings, tookMs } = JSON.parse(stdout) as AppReport;
+    const score = scoreOf(truth, code);
     if (score === 'right') rmSync(folder, { recursive: true });
     else writeFileSync(join(folder, 'truth.json'), JSON.stringify(truth, undefined, 2));
     const reasons = new Set([
@@ -93,10 +88,9 @@ export function useComparer(): Comparer {
   return { truthOf, compare };
 }
 
-function scoreOf({ bug, looksLikeSkip }: Truth, exitCode: 0 | 1 | 3, hasWarning: boolean): Score {
+function scoreOf({ bug }: Truth, exitCode: 0 | 1 | 3): Score {
   if (exitCode === 3) return 'inconclusive';
   if (exitCode === 1) return bug === undefined ? 'false violation' : 'right';
   if (bug === undefined) return 'right';
-  if (looksLikeSkip && hasWarning) return 'like a skip';
   return bug.switches > maxSwitches ? 'out of reach' : 'false pass';
 }

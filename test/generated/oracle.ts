@@ -1,15 +1,13 @@
 /** Finds the truth about a program by running every interleaving. It uses none of the engine's code. */
 import { Session, type Urls } from './drivers.ts';
 import { createData, generatedValue } from './oracle-data.ts';
-import type { Program, Reply } from './program.ts';
+import type { Program } from './program.ts';
 import { runSchedule, type Bench, type Name, type Result, type Run } from './schedules.ts';
 
 export interface Truth {
   readonly schedules: number;
   /** The faulty schedule with the fewest switches. */
   readonly bug: Run | undefined;
-  /** A job's only fault is an exit code 0 after a write that matched nothing, which a knowing skip shows too. */
-  readonly looksLikeSkip: boolean;
   readonly serial: readonly Result[];
 }
 
@@ -45,22 +43,18 @@ async function explore(bench: Bench): Promise<Truth> {
     runs.push(run);
     prefixes.push(...run.branches);
   }
-  const faulty = (refusals: readonly Reply['meaning'][]): Run[] =>
-    runs
-      .filter((run) => run.hasDeadlock || !serial.some((one) => explains(one, run, refusals)))
-      .sort((a, b) => a.switches - b.switches);
-  const [bug] = faulty(['refused']);
-  const looksLikeSkip =
-    program.mode === 'job' && bug !== undefined && faulty(['refused', 'unaware']).length === 0;
-  return { schedules: runs.length, bug, looksLikeSkip, serial };
+  const [bug] = runs
+    .filter((run) => run.hasDeadlock || !serial.some((one) => explains(one, run)))
+    .sort((a, b) => a.switches - b.switches);
+  return { schedules: runs.length, bug, serial };
 }
 
 /** A serial run may omit only refused operations. It must have the same data, and the same replies of the others. */
-function explains(serial: Result, run: Result, refusals: readonly Reply['meaning'][]): boolean {
+function explains(serial: Result, run: Result): boolean {
   const names = Object.keys(serial.replies);
   const omitted = Object.entries(run.replies).filter(([name]) => !names.includes(name));
   return (
-    omitted.every(([, { meaning }]) => refusals.includes(meaning)) &&
+    omitted.every(([, { meaning }]) => meaning === 'refused') &&
     canonical(linesOf(serial, names)) === canonical(linesOf(run, names))
   );
 }

@@ -5,7 +5,7 @@ import { maxBodyChars, type HttpResponse } from '../instance/actions.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { durableWrites, effectOf, isTransactionControl } from '../traffic/transactions.ts';
+import { durableWrites, effectOf, isTransactionControl, workOf } from '../traffic/transactions.ts';
 import type { CellEncoder } from '../record/cells.ts';
 import type { CallerOutcome, OperationRecord, RecordedWrite } from '../record/result.ts';
 import { encodeBody } from '../record/rows.ts';
@@ -25,6 +25,13 @@ export function recordOperation(
     outcome: outcomeOf(name, instance, encoder),
     writes: writesOf(name, instance, model),
     refusedLock: wasRefusedLock(own),
+    path: encoder.digest(
+      workOf(own)
+        .filter((one) => isData(one, model))
+        .map(({ signature }) => signature)
+        .sort()
+        .join(),
+    ),
     crashed:
       program.ended !== undefined &&
       program.exitCode !== 0 &&

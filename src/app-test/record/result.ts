@@ -71,6 +71,8 @@ export interface OperationRecord {
   readonly refusedLock: boolean;
   /** Its process died, whatever the caller was told. */
   readonly crashed: boolean;
+  /** Equal for operations that sent the same requests. Absent in older records. */
+  readonly path?: string | undefined;
 }
 
 export interface RunResult {

@@ -137,6 +137,10 @@ export function undecidedProblem({ name }: SerialRule, { doubt }: OrderCompariso
       'the work of an instance is missing, and the server does not show whether it wrote anything',
       'This is a lost update unless the instance skipped its work. Make it fail or answer differently when it does, or add an invariant of your own.',
     ],
+    unnoticed: [
+      'a write of a job had no effect, and the job went on as usual and exited 0, so its work is missing',
+      'This is a lost update unless the job noticed, and a later run does the work. Make it retry or exit with another code. To accept such skips, add: ignore: [response]',
+    ],
     'too-similar': [
       'too many rows differ only in their generated values',
       'Give the program less work in "prepare".',

@@ -36,13 +36,13 @@ export interface OrderComparison extends TableComparison {
     readonly actual: string;
   }[];
   /** Why an equal run would not settle the trial. */
-  readonly doubt?: 'failed-after-work' | 'unknown-effect' | undefined;
+  readonly doubt?: 'failed-after-work' | 'unknown-effect' | 'unnoticed' | undefined;
 }
 
 export type SerialVerdict =
   | {
       readonly result: 'held';
-      /** It holds only without a job that exited 0, and that no lock had refused. */
+      /** It holds only without a job that exited 0, and showed no sign of skipping its work. */
       readonly assumesSkip: boolean;
     }
   | {
@@ -62,8 +62,13 @@ export function judgeSerial(
   const closest = closestOf(strict);
   if (closest === undefined) throw new Error('a test with a serial invariant has serial runs');
   const equal = strict.filter(settles);
-  if (equal.length > 0)
-    return { result: 'held', assumesSkip: equal.every(({ order }) => omitsJob(order, trial)) };
+  const [first] = equal;
+  if (first !== undefined) {
+    const assumesSkip = equal.every(({ order }) => omitsUnawareJob(order, trial, reference));
+    return assumesSkip && rule.bodies && check.comparesCodes
+      ? { result: 'undecided', closest: { ...first, doubt: 'unnoticed' } }
+      : { result: 'held', assumesSkip };
+  }
   const lenient = rule.bodies ? strict : check.compareAll(false);
   const sufficient = lenient.findIndex(settles);
   if (sufficient !== -1) return { result: 'only-bodies', closest: strict[sufficient] ?? closest };
@@ -93,10 +98,17 @@ function absentFrom(order: SerialOrder): readonly InstanceName[] {
   return (['A', 'B'] as const).filter((name) => !order.includes(name));
 }
 
-function omitsJob(order: SerialOrder, { result, hasFault }: SerialTrial): boolean {
+/** A job that notices a conflict leaves out a request, or adds one. Otherwise it may not know of it. */
+function omitsUnawareJob(
+  order: SerialOrder,
+  { result, hasFault }: SerialTrial,
+  reference: Reference,
+): boolean {
   return absentFrom(order).some((name) => {
-    const { outcome, refusedLock } = result.operations[name] ?? {};
-    return outcome?.kind === 'exit' && outcome.code === 0 && refusedLock === false && !hasFault;
+    const { outcome, refusedLock, path } = result.operations[name] ?? {};
+    const isSuccess = outcome?.kind === 'exit' && outcome.code === 0;
+    const isUsual = reference.alone(name).some((alone) => alone.path === path);
+    return isSuccess && isUsual && refusedLock === false && !hasFault;
   });
 }
 
@@ -168,12 +180,12 @@ class SerialCheck {
       (name, position) =>
         this.#isExempt(name, callersOf(run)[position]) && this.#participation.isComplete(name),
     );
-    return failedLate && !this.#trial.hasFault && this.#comparesCodes
+    return failedLate && !this.#trial.hasFault && this.comparesCodes
       ? 'failed-after-work'
       : undefined;
   }
 
-  get #comparesCodes(): boolean {
+  get comparesCodes(): boolean {
     return this.#covers({ channel: '', name: responseName });
   }
 
@@ -185,7 +197,7 @@ class SerialCheck {
   }
 
   #codeDifferences(order: SerialOrder, run: SerialRun): OrderComparison['codes'] {
-    return instancesOf(this.#comparesCodes ? order : '').flatMap((name, position) => {
+    return instancesOf(this.comparesCodes ? order : '').flatMap((name, position) => {
       const [usual, own] = [callersOf(run)[position], this.#trial.result.operations[name]];
       if (usual === undefined || own === undefined || this.#isExempt(name, usual)) return [];
       const [serial, actual] = [codeText(usual.outcome), codeText(own.outcome)];

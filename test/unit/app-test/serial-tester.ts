@@ -21,6 +21,7 @@ interface Operation {
   /** `TABLE` or `TABLE.COLUMN`, followed by `?` if its effect is unknown. */
   writes?: readonly string[];
   refusedLock?: boolean;
+  path?: string;
 }
 /** What a run of `count` operations leaves. `firstId` is the next value of every counter. */
 export type Program = (
@@ -55,6 +56,7 @@ function operation({
   page,
   writes = [],
   refusedLock = false,
+  path = 'usual',
 }: Operation): OperationRecord {
   const write = (target: string): RecordedWrite => {
     const [name = '', column] = target.replace('?', '').split('.');
@@ -74,7 +76,7 @@ function operation({
       exit === undefined
         ? { kind: 'status', code: status, ...answer }
         : { kind: 'exit', code: exit },
-    ...{ writes: writes.map(write), refusedLock, crashed: false },
+    ...{ writes: writes.map(write), refusedLock, path, crashed: false },
   };
 }
 

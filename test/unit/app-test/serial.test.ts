@@ -44,6 +44,17 @@ describe('an operation is left out', () => {
     expect(judge(account(80), job, job).warnings).toEqual([]);
   });
 
+  it('with bodies: true, only if that job shows that it noticed', () => {
+    const job = { ...debit, exit: 0 };
+    const outcome = (B: object, ignore: string[] = []) =>
+      tester(debits, job, { bodies: true, ignore }).outcome(account(90), job, { exit: 0, ...B });
+    expect([outcome({}), outcome({ path: 'shorter' }), outcome({}, ['response'])]).toEqual([
+      'inconclusive',
+      'passed',
+      'passed',
+    ]);
+  });
+
   it('but not for a balance that it read back', () => {
     const { outcome } = tester(
       (count) => ({ ...debits(count, 0, 0), answers: [{ left: 90 }, { left: 80 }] }),
