@@ -65,7 +65,7 @@ interface FirstRuns {
   readonly settings: ReturnType<typeof serialSettings>;
 }
 
-type Usual = Pick<Baseline, 'idle' | 'periodic'> & {
+type Usual = Pick<Baseline, 'idle' | 'timers' | 'periodic'> & {
   readonly recurring: readonly string[] | undefined;
 };
 
@@ -101,7 +101,7 @@ class BaselineRuns {
     requireDependenciesUsed(file, a.instance, b?.instance);
     const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b);
     const { first, instance, faultFree } = sequence;
-    const { idle, recurring, periodic } = usual;
+    const { idle, timers, recurring, periodic } = usual;
     const { scope, lockNames } = model;
     const cold = pointsOf([first, slow], idle, recurring);
     this.#shareEvidence({ ...model, idle, background: cold.background });
@@ -113,7 +113,7 @@ class BaselineRuns {
     if (faults.includes('pause')) await this.#checkPause(model, points);
     const needsLock = faults.some((fault) => strategies[fault].needsLock);
     return {
-      ...{ faults, skippedFaults, faultFree, periodic, idle },
+      ...{ faults, skippedFaults, faultFree, periodic, idle, timers },
       ...model,
       ...points,
       ...replyPoints(first, instance),
@@ -188,7 +188,7 @@ class BaselineRuns {
     { profile, section, scope }: WarmUp,
     { first, second, faultFree, violations }: Sequence,
     slow: readonly Exchange[],
-    { untriggered }: Background,
+    { untriggered, recurring: timers }: Background,
   ): Usual {
     const loops = this.#facts().kind === 'looping';
     const foundNoWork = loops && profile.takesLock && !second.some((one) => one.lockEffect);
@@ -208,7 +208,7 @@ class BaselineRuns {
     const periodic = this.#context.file.invariants.flatMap(({ 'at-most-once': spec }) =>
       spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
     );
-    return { idle, recurring, periodic };
+    return { idle, timers, recurring, periodic };
   }
 
   #hasKeys(exchanges: readonly Exchange[]): boolean {

@@ -1,4 +1,5 @@
 /** Describes an `overlap` trial as a schedule of four parts, if its record shows that it was one. */
+import { withoutTimers } from '../traffic/housekeeping.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { footprintsOf, type ChannelFacts } from '../traffic/footprints.ts';
 import { Interleaving, type InterleavedRequest } from '../traffic/interleaving.ts';
@@ -24,13 +25,10 @@ export function interleavingOf(scene: Scene, channels: ChannelFacts): Interleavi
 
 /** Without its start-up, and without what its timers send. */
 function sentBy(scene: Scene, name: InstanceName): readonly Exchange[] {
-  return scene
-    .exchangesOf(name)
-    .filter(({ ordinal, request }) => ordinal > 0 || request.setup === true)
-    .filter(
-      ({ sentMs, idle, lockEffect }) => sentMs !== undefined && !idle && lockEffect !== 'renew',
-    )
-    .sort((one, other) => (one.sentMs ?? 0) - (other.sentMs ?? 0));
+  const sent = scene.exchangesOf(name).filter(({ sentMs }) => sentMs !== undefined);
+  return withoutTimers(sent, scene.baseline.timers)
+    .filter(({ lockEffect }) => lockEffect !== 'renew')
+    .toSorted((one, other) => (one.sentMs ?? 0) - (other.sentMs ?? 0));
 }
 
 function stepsOf(run: readonly Exchange[], channels: ChannelFacts): readonly InterleavedRequest[] {

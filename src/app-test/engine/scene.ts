@@ -19,6 +19,8 @@ export interface UsualBehavior extends ProgramFacts, UsualRequests {
   readonly scope: LockScope;
   /** The signatures of what a service sends even without work: its start-up, polls and heartbeats. */
   readonly idle: ReadonlySet<string>;
+  /** Those of them that recur. */
+  readonly timers: ReadonlySet<string>;
   /** Reads that follow a timer: their descriptions, by signature. */
   readonly background: ReadonlyMap<string, string>;
   readonly serialRuns: SerialRuns;

@@ -52,8 +52,9 @@ export class Program {
   #output = '';
   #stdout = '';
   #truncated = false;
+  #asleepMs: number | undefined;
 
-  /** Starts the command, with `app.env` added to its environment. */ #asleepMs: number | undefined;
+  /** Starts the command, with `app.env` added to its environment. */
 
   constructor(
     context: TestContext,

@@ -1,6 +1,7 @@
 /** What each request of a run can affect or depend on. Two requests commute unless their footprints conflict. */
+import { transactionsOf } from './transactions.ts';
 import type { SchemaLinks } from '../servers/schema-links.ts';
-import { connectionOf, type Exchange } from './trace.ts';
+import type { Exchange } from './trace.ts';
 
 /**
  * - `read`: it reads what is committed
@@ -48,21 +49,6 @@ export function footprintsOf(
     ),
   );
   return exchanges.map((exchange) => footprints.get(exchange) ?? new Map(unknown));
-}
-
-/** A request outside a transaction is one of its own. */
-function transactionsOf(exchanges: readonly Exchange[]): readonly (readonly Exchange[])[] {
-  const all: Exchange[][] = [];
-  const open = new Map<string, Exchange[]>();
-  for (const exchange of exchanges) {
-    const transaction = open.get(connectionOf(exchange)) ?? [];
-    if (transaction.push(exchange) === 1) all.push(transaction);
-    const { uncommitted, committed } = exchange.reply ?? {};
-    if (uncommitted === true && committed === undefined)
-      open.set(connectionOf(exchange), transaction);
-    else open.delete(connectionOf(exchange));
-  }
-  return all;
 }
 
 function transactionFootprints(

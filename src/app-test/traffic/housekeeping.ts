@@ -1,6 +1,6 @@
 /** Separates what a service sends on its own, such as polls and heartbeats, from the work of a trigger. */
-import { findsWork, type Exchange, type Housekeeping } from './trace.ts';
-import { effectOf, isTransactionControl } from './transactions.ts';
+import { connectionOf, findsWork, type Exchange, type Housekeeping } from './trace.ts';
+import { effectOf, isTransactionControl, transactionsOf } from './transactions.ts';
 
 /** A run in which one trigger was sent to a new process. */
 export interface TriggeredRun {
@@ -29,10 +29,10 @@ export function housekeepingMatcher(
   const isIdle = (one: Exchange | undefined): boolean =>
     one !== undefined && housekeeping.has(one.signature) && !findsWork(one, housekeeping);
   const controls = new Set<Exchange>();
-  const latest = new Map<number | undefined, Exchange>();
+  const latest = new Map<string, Exchange>();
   for (const exchange of exchanges) {
-    const previous = latest.get(exchange.request.backendId);
-    latest.set(exchange.request.backendId, exchange);
+    const previous = latest.get(connectionOf(exchange));
+    latest.set(connectionOf(exchange), exchange);
     if (previous?.reply?.uncommitted !== true) continue;
     if (isTransactionControl(previous) && isIdle(exchange)) controls.add(previous);
     if (isTransactionControl(exchange) && isIdle(previous)) controls.add(exchange);
@@ -72,4 +72,25 @@ export function withoutWork(
     ),
   );
   return new Map([...housekeeping].filter(([signature]) => !work.has(signature)));
+}
+
+/**
+ * The requests that a trigger may have caused. On the path of a race, a handler may send a read that
+ * otherwise only the start-up sends, so only whole transactions of recurring requests are left out.
+ * @param timers the signatures that recur without a trigger
+ */
+export function withoutTimers(
+  exchanges: readonly Exchange[],
+  timers: ReadonlySet<string>,
+): readonly Exchange[] {
+  const isWork = (one: Exchange): boolean =>
+    one.request.setup === true ||
+    (one.ordinal > 0 &&
+      !(one.idle === true && (timers.has(one.signature) || isTransactionControl(one))));
+  const work = new Set(
+    transactionsOf(exchanges)
+      .filter((all) => all.some(isWork))
+      .flat(),
+  );
+  return exchanges.filter((one) => work.has(one));
 }

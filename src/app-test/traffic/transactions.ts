@@ -7,23 +7,30 @@ export function isTransactionControl({ request }: Exchange): boolean {
   return request.sql?.control !== undefined;
 }
 
-/** The statements of transactions that ended without any work. An ORM sends them as it connects. */
-export function emptyTransactions(exchanges: readonly Exchange[]): ReadonlySet<Exchange> {
-  const empty = new Set<Exchange>();
+/** A request outside a transaction is one of its own. */
+export function transactionsOf(exchanges: readonly Exchange[]): readonly (readonly Exchange[])[] {
+  const all: Exchange[][] = [];
   const open = new Map<string, Exchange[]>();
   for (const exchange of exchanges) {
-    const { request, reply } = exchange;
-    if (request.backendId === undefined || reply === undefined) continue;
-    const connection = connectionOf(exchange);
-    const statements = open.get(connection) ?? [];
-    statements.push(exchange);
-    open.set(connection, statements);
-    if (reply.uncommitted === true) continue;
-    open.delete(connection);
-    if (statements.every((one) => one.request.setup === true || isTransactionControl(one)))
-      for (const one of statements) empty.add(one);
+    const transaction = open.get(connectionOf(exchange)) ?? [];
+    if (transaction.push(exchange) === 1) all.push(transaction);
+    const { uncommitted, committed } = exchange.reply ?? {};
+    if (uncommitted === true && committed === undefined)
+      open.set(connectionOf(exchange), transaction);
+    else open.delete(connectionOf(exchange));
   }
-  return empty;
+  return all;
+}
+
+/** The statements of transactions that ended without any work. An ORM sends them as it connects. */
+export function emptyTransactions(exchanges: readonly Exchange[]): ReadonlySet<Exchange> {
+  const answered = exchanges.filter(
+    ({ request, reply }) => request.backendId !== undefined && reply !== undefined,
+  );
+  const isEmpty = (statements: readonly Exchange[]): boolean =>
+    statements.at(-1)?.reply?.uncommitted !== true &&
+    statements.every((one) => one.request.setup === true || isTransactionControl(one));
+  return new Set(transactionsOf(answered).filter(isEmpty).flat());
 }
 
 /** Without start-up, session setup and empty transactions. */

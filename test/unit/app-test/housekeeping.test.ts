@@ -1,6 +1,10 @@
 /** Telling what a service sends on its own from the work of its trigger. */
 import { expect, it } from 'vitest';
-import { housekeepingIn, withoutWork } from '../../../src/app-test/traffic/housekeeping.ts';
+import {
+  housekeepingIn,
+  withoutTimers,
+  withoutWork,
+} from '../../../src/app-test/traffic/housekeeping.ts';
 import { Trace, type Housekeeping } from '../../../src/app-test/traffic/trace.ts';
 import { describeStatements } from '../../../src/systems/sql/request.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
@@ -59,4 +63,15 @@ it.each([
   const recurring = new Set(untriggered.map(({ signature }) => signature));
   const runs = [first, second].map((texts) => ({ exchanges: run(texts), answeredMs }));
   expect(textsOf(withoutWork(housekeepingIn(untriggered), recurring, runs))).toEqual(expected);
+});
+
+it.each([
+  ['a read of the start-up', [take, check, poll], [take, check]],
+  ['a transaction of a timer', [take, 'BEGIN', poll, 'COMMIT'], [take]],
+  ['a commit after a poll', ['BEGIN', take, poll, 'COMMIT'], ['BEGIN', take, poll, 'COMMIT']],
+])('keeps all that a trigger may have caused: %s', (_, statements, expected) => {
+  const exchanges = run(statements, housekeepingIn(run([poll, check])));
+  const timers = new Set(run([poll]).map(({ signature }) => signature));
+  const kept = withoutTimers(exchanges, timers).map((one) => statements[exchanges.indexOf(one)]);
+  expect(kept).toEqual(expected);
 });
