@@ -40,18 +40,23 @@ export async function findBackground(
   const untriggered =
     unexplained.length === 0
       ? []
-      : await executeBaseline(context, { scope, profile }, 'idle', async (execution) => {
-          const { gate, startedMs } = await execution.start('A', { untriggered: true });
-          await execution.waitFor(() => {
-            const known = housekeepingIn(gate.trace.exchanges);
-            const fromMs = Math.max(gate.trace.progressMs, startedMs + profile.startupMs);
-            return (
-              unexplained.every(({ signature }) => known.has(signature)) ||
-              performance.now() > Math.max(fromMs + idleMs, startedMs + lastMs + drainMs)
-            );
-          });
-          return gate.trace.exchanges;
-        });
+      : await executeBaseline(
+          context,
+          { scope, profile },
+          { name: 'idle', processes: [] },
+          async (execution) => {
+            const { gate, startedMs } = await execution.start('A', { untriggered: true });
+            await execution.waitFor(() => {
+              const known = housekeepingIn(gate.trace.exchanges);
+              const fromMs = Math.max(gate.trace.progressMs, startedMs + profile.startupMs);
+              return (
+                unexplained.every(({ signature }) => known.has(signature)) ||
+                performance.now() > Math.max(fromMs + idleMs, startedMs + lastMs + drainMs)
+              );
+            });
+            return gate.trace.exchanges;
+          },
+        );
   const repeated = [
     ...untriggered.filter(({ repetition }) => repetition > 1),
     ...late.filter(({ repetition }) => repetition > 1),

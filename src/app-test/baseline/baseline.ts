@@ -1,4 +1,6 @@
 /** Runs the program without a fault, to find its lock and its points. */
+import type { Endpoint } from '../../domain/target.ts';
+import { requireDependenciesUsed } from './dependency-use.ts';
 import { PlainRuns, type Sequence } from './plain-runs.ts';
 import { readChannelFacts } from './channel-facts.ts';
 import type { ChannelFacts } from '../traffic/footprints.ts';
@@ -10,7 +12,7 @@ import { workOf } from '../traffic/transactions.ts';
 import type { UsualBehavior } from '../engine/scene.ts';
 import { idempotencyKeyOf } from '../engine/data-state.ts';
 import { SerialRuns } from '../engine/serial-runs.ts';
-import { serialRules } from '../file/schema.ts';
+import { isOtherProgram, serialRules } from '../file/schema.ts';
 import {
   executeBaseline,
   type FurtherRuns,
@@ -20,7 +22,7 @@ import {
 import { serialGaps, serialProblem } from '../verdict/serial-coverage.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
-import { missingWork, requireDependenciesUsed, requireNone, requireRepeatable } from './checks.ts';
+import { missingWork, requireNone, requireRepeatable } from './checks.ts';
 import { limitsOf } from './limits.ts';
 import {
   idleSignatures,
@@ -35,7 +37,7 @@ import type { FaultSelection } from './fault-selection.ts';
 import { unproxiedDatabase } from '../instance/bypass.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { joinScopes } from '../lock/grant.ts';
-import { missingLock } from './missing-lock.ts';
+import { missingLock, type RunnableFaults } from './missing-lock.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { strategies } from '../strategies/registry.ts';
@@ -69,6 +71,15 @@ type Usual = Pick<Baseline, 'idle' | 'timers' | 'periodic'> & {
   readonly recurring: readonly string[] | undefined;
 };
 
+/** Two of several operations. What concerns the application as a whole has been checked. */
+export interface SurveyedPair {
+  readonly a: WarmUp;
+  readonly b: WarmUp | undefined;
+  /** Shared by all pairs. */
+  readonly backgrounds: Map<WarmUp, Background>;
+  readonly direct: readonly Endpoint[];
+}
+
 /**
  * @param pool keeps the processes of a service for the later runs, and for the trials
  * @throws {Inconclusive}
@@ -77,16 +88,19 @@ export function findBaseline(
   context: TestContext,
   selection: FaultSelection,
   pool?: KeptProcesses,
+  surveyed?: SurveyedPair,
 ): Promise<Baseline> {
-  return new BaselineRuns(context, pool).run(selection);
+  return new BaselineRuns(context, pool, surveyed).run(selection);
 }
 
 class BaselineRuns {
   readonly #context: TestContext;
   readonly #pool: KeptProcesses | undefined;
   readonly #runs: PlainRuns;
+  readonly #surveyed: SurveyedPair | undefined;
 
-  constructor(context: TestContext, pool: KeptProcesses | undefined) {
+  constructor(context: TestContext, pool: KeptProcesses | undefined, surveyed?: SurveyedPair) {
+    this.#surveyed = surveyed;
     this.#context = context;
     this.#pool = pool;
     this.#runs = new PlainRuns(context, pool);
@@ -94,11 +108,8 @@ class BaselineRuns {
 
   async run(selection: FaultSelection): Promise<Baseline> {
     const { file } = this.#context;
-    const a = await warmUp(this.#context, 'A', this.#runs.direct);
-    const b = file.app.b && (await warmUp(this.#context, 'B', this.#runs.direct));
+    const { a, b, faults, skippedFaults, problem } = await this.#firstRuns(selection);
     const both = b === undefined ? [a] : [a, b];
-    const { faults, skippedFaults, problem } = missingLock(this.#context, selection, a, b ?? a);
-    requireDependenciesUsed(file, a.instance, b?.instance);
     const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b);
     const { first, instance, faultFree } = sequence;
     const { idle, timers, recurring, periodic } = usual;
@@ -123,6 +134,7 @@ class BaselineRuns {
       work: workOf(first),
       furtherRuns: this.#runs.further,
       coldRuns: this.#runs.coldRuns,
+      coldAfter: this.#runs.coldAfter,
       channels: await readChannelFacts(this.#context, model.profile, this.#runs.direct.length > 0),
       restartsService: file.app.trigger !== undefined && warm === undefined,
       hasDirectConnections: this.#runs.direct.length > 0,
@@ -134,22 +146,43 @@ class BaselineRuns {
       problems: [
         unproxiedDatabase(this.#runs.direct, this.#context),
         this.#runs.failure,
-        problem ??
-          missingWork(file, faultFree, instance, {
-            scope,
-            needsLock,
-            hasLock: lockNames.length > 0,
-          }) ??
-          serialProblem(reference, faults),
+        this.#surveyed === undefined
+          ? (problem ??
+            missingWork(file, faultFree, instance, {
+              scope,
+              needsLock,
+              hasLock: lockNames.length > 0,
+            }) ??
+            serialProblem(reference, faults))
+          : undefined,
       ].filter((one) => one !== undefined),
     };
+  }
+
+  /** @throws {Inconclusive} */
+  async #firstRuns(
+    selection: FaultSelection,
+  ): Promise<Pick<SurveyedPair, 'a' | 'b'> & RunnableFaults> {
+    const { file } = this.#context;
+    const { direct } = this.#runs;
+    if (this.#surveyed !== undefined) {
+      direct.push(...this.#surveyed.direct);
+      return { ...this.#surveyed, ...selection };
+    }
+    const a = await warmUp(this.#context, 'A', direct);
+    const b = file.app.b && (await warmUp(this.#context, 'B', direct));
+    const runnable = missingLock(this.#context, selection, a, b ?? a);
+    requireDependenciesUsed(file, [a.instance, b?.instance ?? []].flat());
+    return { a, b, ...runnable };
   }
 
   /** The runs with which those of a reused process are compared. @throws {Inconclusive} */
   async #withNewProcesses(a: WarmUp, b: WarmUp | undefined): Promise<FirstRuns> {
     const both = b === undefined ? [a] : [a, b];
     const scope = joinScopes(both.map((one) => one.scope));
-    const background = await findBackground(this.#context, a, scope);
+    const background =
+      this.#surveyed?.backgrounds.get(a) ?? (await findBackground(this.#context, a, scope));
+    this.#surveyed?.backgrounds.set(a, background);
     const lock = {
       scope,
       lockNames: [...new Set(both.flatMap((one) => one.lockNames))],
@@ -163,7 +196,12 @@ class BaselineRuns {
     const model = { ...early, profile: { ...lock.profile, ...profile } };
     const slow = await this.#runs.slowRun(model, a.section);
     if (b?.result !== undefined) {
-      const operation = recordOperation('B', b.instance, model, model.serialRuns.encoder);
+      const operation = recordOperation(
+        b.instance.name,
+        b.instance,
+        model,
+        model.serialRuns.encoder,
+      );
       const result = { ...b.result, order: 'B', operations: { B: operation } } as const;
       this.#runs.coldRuns.B.push({ exchanges: b.instance.gate.trace.exchanges, result });
     }
@@ -178,9 +216,13 @@ class BaselineRuns {
     return this.#pool?.evidence.warmRuns.get('A');
   }
 
-  #shareEvidence(cold: Omit<ColdBehavior, 'coldRuns'>): void {
+  #shareEvidence(cold: Omit<ColdBehavior, 'coldRuns' | 'coldAfter'>): void {
     if (this.#pool !== undefined)
-      this.#pool.evidence.cold = { ...cold, coldRuns: this.#runs.coldRuns };
+      this.#pool.evidence.cold = {
+        ...cold,
+        coldRuns: this.#runs.coldRuns,
+        coldAfter: this.#runs.coldAfter,
+      };
   }
 
   /** Separates the work from what a service sends on its own. @throws {Inconclusive} */
@@ -217,12 +259,17 @@ class BaselineRuns {
     );
   }
 
-  #facts(): Pick<Baseline, 'kind' | 'canShareProcess' | 'timeoutMs'> {
-    const { mode, trigger, b, timeout } = this.#context.file.app;
-    const isSameProgram = b?.command === undefined && Object.keys(b?.env ?? {}).length === 0;
+  #facts(): Pick<
+    Baseline,
+    'kind' | 'canShareProcess' | 'mustShareProcess' | 'checksMemory' | 'operations' | 'timeoutMs'
+  > {
+    const { mode, trigger, after, replicas, timeout } = this.#context.file.app;
     return {
       kind: mode === 'job' ? 'job' : trigger === undefined ? 'looping' : 'triggered',
-      canShareProcess: trigger !== undefined && isSameProgram,
+      canShareProcess: trigger !== undefined && !isOtherProgram(this.#context.file.app),
+      mustShareProcess: replicas === 1,
+      checksMemory: replicas === 1 || after !== undefined,
+      operations: this.#context.file.pair,
       timeoutMs: timeout,
     };
   }
@@ -230,8 +277,11 @@ class BaselineRuns {
   async #checkPause(model: SerialModel, { points, stable }: Points): Promise<void> {
     const point = points.find((one) => stable.includes(one)) ?? points[0];
     if (this.#context.file.app.container === undefined || point === undefined) return;
-    await executeBaseline(this.#context, model, 'pause-check', (execution) =>
-      requireEffectivePause(execution, point, model.profile),
+    await executeBaseline(
+      this.#context,
+      model,
+      { name: 'pause-check', processes: ['A'] },
+      (execution) => requireEffectivePause(execution, point, model.profile),
     );
   }
 
@@ -253,6 +303,10 @@ class BaselineRuns {
       if (overlaps) requireNone(violations, 'after B ran before A');
     }
     if (compares)
-      await this.#runs.further.run(model, overlaps && this.#facts().canShareProcess, this.#pool);
+      await this.#runs.further.run(
+        model,
+        overlaps && this.#facts().canShareProcess && file.app.replicas > 1,
+        this.#pool,
+      );
   }
 }

@@ -22,11 +22,16 @@ function isOrderEnough(file: AppFile, profile: TimingProfile): boolean {
 
 /** Call it while the servers hold what a run has left. @returns undefined if they do not show it */
 export async function readChannelFacts(
-  { file, environment }: TestContext,
+  context: TestContext,
   profile: TimingProfile,
   hasDirectConnections: boolean,
 ): Promise<ChannelFacts | undefined> {
-  if (hasDirectConnections || !isOrderEnough(file, profile)) return undefined;
+  return hasDirectConnections || !isOrderEnough(context.file, profile)
+    ? undefined
+    : readChannels(context);
+}
+
+export async function readChannels({ file, environment }: TestContext): Promise<ChannelFacts> {
   const facts = new Map<string, SchemaLinks | 'stub'>();
   for (const [channel, { sql }] of environment.services) {
     const { type, url } = file.dependencies[channel] ?? {};

@@ -1,4 +1,6 @@
 /** Evidence that fault-free runs must provide before a trial can mean anything. */
+import { actionText } from '../file/actions.ts';
+import { resultText } from '../instance/actions.ts';
 import { isBusinessRequest } from '../engine/lock-model.ts';
 import { lockChannel, type AppProblem, type Violation } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
@@ -115,33 +117,6 @@ function hintForIdle({ gate }: Instance, { mode, trigger }: AppFile['app']): str
     : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env. With several servers, as in a failover test, both list comma-separated addresses.`;
 }
 
-/** @throws {Inconclusive} */
-export function requireDependenciesUsed(
-  { dependencies }: AppFile,
-  instance: Instance,
-  other: Instance | undefined,
-): void {
-  const exchanges = [instance, other].flatMap((one) => one?.gate.trace.exchanges ?? []);
-  for (const [name, { optional }] of Object.entries(dependencies)) {
-    if (optional === true) continue;
-    const sent = exchanges.filter(({ channel }) => channel === name);
-    if (sent.length === 0) {
-      throw new Inconclusive(
-        'dependency-unused',
-        `the program sent nothing to the dependency "${name}" (${instance.summary})`,
-        `It may bypass the proxy. Pass \${${name}.url} in app.env, and check that "setup" gives it work to do. If it needs no request, add "optional: true" to the dependency.`,
-      );
-    }
-    if (sent.every(({ reply }) => reply === undefined)) {
-      throw new Inconclusive(
-        'service-failed',
-        `the dependency "${name}" answered no request`,
-        'Check its url, and that the server is running.',
-      );
-    }
-  }
-}
-
 /**
  * Detects work that the first run completed and that `setup` did not restore.
  * @throws {Inconclusive}
@@ -186,6 +161,24 @@ export function failsAlone(
       stub === undefined
         ? 'Its output is in the run folder. Correct the program, its data or its trigger.'
         : `If the program needs another answer from the stub, write under "dependencies": ${stub}: { type: http, respond: { body: { id: 1 } } }`,
+  };
+}
+
+/** A request under `after` that is always refused shows nothing. @param instances of a serial run */
+export function failingAfter(
+  { file, redact }: TestContext,
+  instances: readonly Instance[],
+): AppProblem | undefined {
+  const sent = instances.flatMap(({ afters }) => [...afters.values()]);
+  const index = (file.app.after ?? []).findIndex((_, at) =>
+    sent.every((asides) => asides[at]?.result.ok === false && asides[at].exchanges.length === 0),
+  );
+  const [step, result] = [file.app.after?.[index], sent[0]?.[index]?.result];
+  if (step === undefined || result === undefined) return undefined;
+  return {
+    code: 'invariant-unchecked',
+    message: `after step ${index + 1} (${actionText(step)}) read no data, and failed with ${resultText(result, redact)}`,
+    hint: 'Correct its path and its credentials, or remove it.',
   };
 }
 

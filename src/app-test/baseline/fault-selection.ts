@@ -54,6 +54,8 @@ function whyNot(
   request: EnvironmentRequest,
 ): string | undefined | Promise<string | undefined> {
   const { file, lockSystem } = request;
+  if (fault !== 'overlap' && file.app.replicas === 1)
+    return 'it requires a second process, and app.replicas is 1';
   if (fault === 'stop' && file.app.container !== undefined)
     return 'fencepost cannot send SIGTERM to a program in a container';
   if (lockSystem === undefined)

@@ -31,19 +31,25 @@ interface Place {
   readonly pool?: KeptProcesses | undefined;
 }
 
+interface BaselineRun {
+  readonly name: string;
+  /** Those that are triggered, in that order. */
+  readonly processes: readonly InstanceName[];
+  readonly pool?: ProcessPool | undefined;
+}
+
 export async function executeBaseline<T>(
   context: TestContext,
   model: ProgramModel,
-  name: string,
+  { name, processes, pool }: BaselineRun,
   work: (execution: Execution) => Promise<T>,
-  pool?: ProcessPool,
 ): Promise<T> {
   const { startupMs = 0 } = model.profile ?? {};
   const cost = startupMs > slowStartMs ? ` (each start takes ${formatDuration(startupMs)})` : '';
   context.onProgress(`baseline: ${name}${cost}`);
   const execution = new Execution(context, model, `baselines/${name}`, pool);
   try {
-    await execution.setUp();
+    await execution.setUp(processes);
     return await work(execution);
   } finally {
     await execution.close(model.scope);
@@ -66,7 +72,8 @@ export function serialSettings(
   return {
     serial: serialRules(file),
     noErrors: invariants.flatMap((one) => one['no-errors']?.name ?? []),
-    symmetric: app.b === undefined && !variablesUnder(app).includes('instance'),
+    // A sends `after` before B does, whichever of them ran first.
+    symmetric: (app.b ?? app.after) === undefined && !variablesUnder(app).includes('instance'),
     lock:
       model.lockNames.length === 0
         ? 'none'
@@ -110,8 +117,11 @@ export class FurtherRuns {
   ): Promise<void> {
     const place = { context: this.#context, pool };
     for (const first of this.#paths.keys()) await this.#again(place, model, first);
+    // Only a run that ends with its first operation can send `after` then.
+    for (const first of this.#context.file.app.after ? this.#paths.keys() : [])
+      model.serialRuns.add(...(await this.#sequence(place, model, first, 'alone')));
     for (const first of sharesProcess ? this.#paths.keys() : []) {
-      const runs = await this.#sequence(place, model, first, true);
+      const runs = await this.#sequence(place, model, first, 'one-process');
       model.serialRuns.add(...runs.map((run) => ({ ...run, oneProcess: run.order.length === 2 })));
     }
   }
@@ -128,7 +138,7 @@ export class FurtherRuns {
 
   /** If the program does something else with other IDs, no counter is advanced from then on. */
   async #again(place: Place, model: SerialModel, first: InstanceName): Promise<void> {
-    const runs = await this.#sequence(place, model, first, false).catch((error: unknown) => {
+    const runs = await this.#sequence(place, model, first, 'again').catch((error: unknown) => {
       if (error instanceof Inconclusive && this.#counters.size > 0) return [];
       throw error;
     });
@@ -148,29 +158,31 @@ export class FurtherRuns {
     { context, pool }: Place,
     model: SerialModel,
     first: InstanceName,
-    oneProcess: boolean,
+    kind: 'again' | 'alone' | 'one-process',
   ): Promise<readonly ObservedRun[]> {
-    const { trigger, b } = context.file.app;
     const second = otherInstance(first);
-    const name = `${oneProcess ? 'one-process' : 'again'}${first === 'B' ? '-b' : ''}`;
     const work = async (execution: Execution): Promise<readonly ObservedRun[]> => {
       const recorder = new SequenceRecorder(context, execution, model, model.serialRuns.encoder);
       const counters = [...this.#counters.values()];
       await advanceCounters(context, counters);
-      if (!oneProcess && pool?.hasStarted !== true) await recorder.record('');
-      const instance = await execution.start(first);
+      if (kind === 'again' && pool?.hasStarted !== true) await recorder.record('');
+      await execution.start(first);
       await execution.finish();
-      if (!oneProcess) await recorder.record(first);
-      const request = (second === 'B' ? b?.trigger : undefined) ?? trigger;
-      if (execution.tracker.heldBy(first).length === 0) {
-        if (oneProcess && request !== undefined) instance.triggerAs(second, request);
+      if (kind === 'again') await recorder.record(first);
+      if (kind !== 'alone' && execution.tracker.heldBy(first).length === 0) {
+        if (kind === 'one-process') execution.triggerAgain(second);
         else await execution.start(second);
         await execution.finish();
       }
-      await recorder.record(orderFrom(first), () => execution.stop(true));
+      await execution.sendAfter();
+      await recorder.record(kind === 'alone' ? first : orderFrom(first), () =>
+        execution.stop(true),
+      );
       return recorder.runs.map((run) => ({ ...run, advanced: counters.length > 0 }));
     };
     await pool?.prepare();
-    return executeBaseline(context, model, name, work, pool);
+    const name = `${kind}${first === 'B' ? '-b' : ''}`;
+    const processes = kind === 'again' ? [first, second] : [first];
+    return executeBaseline(context, model, { name, processes, pool }, work);
   }
 }

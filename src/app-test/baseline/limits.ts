@@ -13,7 +13,7 @@ interface Observed {
 }
 
 export function* limitsOf(
-  { app, invariants }: AppFile,
+  { app, invariants, pair }: AppFile,
   a: WarmUp,
   both: readonly WarmUp[],
   observed: Observed,
@@ -26,7 +26,9 @@ export function* limitsOf(
   const direct = [...new Set(observed.direct.map(displayEndpoint))].slice(0, 5);
   if (direct.length > 0)
     yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
-  if (app.b !== undefined)
+  if (app.replicas === 1)
+    yield 'In one process, B runs while A is held once. Schedules that also hold B were not tested.';
+  if (app.b !== undefined && (pair === undefined || app.b.command !== undefined))
     yield 'Faults were injected only into instance A. To test the other version, swap app and app.b in the application file.';
   if (app.container !== undefined)
     yield 'Connections from the container that bypass the proxies cannot be detected.';

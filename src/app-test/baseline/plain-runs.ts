@@ -1,13 +1,13 @@
 /** The runs without a fault in which an instance begins alone. */
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
-import type { ColdRun } from '../reuse/kept-state.ts';
+import { afterExchanges, type ColdRun } from '../reuse/kept-state.ts';
 import { serialRules } from '../file/schema.ts';
 import { orderFrom, SequenceRecorder } from './serial-sequences.ts';
 import { executeBaseline, FurtherRuns, type SerialModel } from './further-runs.ts';
 import type { AppProblem, InstanceName, Violation } from '../../domain/run/app-report.ts';
 import type { Endpoint } from '../../domain/target.ts';
 import type { UsualRequests } from '../engine/at-most-once.ts';
-import { crashed, failsAlone, hasCrashed } from './checks.ts';
+import { crashed, failingAfter, failsAlone, hasCrashed } from './checks.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { Execution } from '../engine/execution.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
@@ -37,6 +37,7 @@ export class PlainRuns {
   /** The connections that bypass the proxies. */
   readonly direct: Endpoint[] = [];
   readonly coldRuns: Record<InstanceName, ColdRun[]> = { A: [], B: [] };
+  readonly coldAfter: Exchange[] = [];
   readonly further: FurtherRuns;
   /** Set if an instance fails even alone. */
   failure: AppProblem | undefined;
@@ -62,6 +63,7 @@ export class PlainRuns {
 
   /** A trial runs two instances, so the invariants must hold when two run without a fault. */
   inSequence(model: SerialModel, name: InstanceName, usual?: UsualRequests): Promise<Sequence> {
+    const other = name === 'A' ? 'B' : 'A';
     const work = async (execution: Execution): Promise<Sequence> => {
       const recorder = new SequenceRecorder(
         this.#context,
@@ -73,7 +75,6 @@ export class PlainRuns {
       if (this.#pool?.hasStarted !== true) await recorder.record('');
       const instance = await this.#runAlone(execution, model, name, recorder);
       const first = [...instance.gate.trace.exchanges];
-      const other = name === 'A' ? 'B' : 'A';
       if (execution.tracker.heldBy(name).length === 0) {
         const second = await startWatched(execution, other, this.direct);
         await execution.finish();
@@ -85,6 +86,7 @@ export class PlainRuns {
       }
       const faultFree = execution.exchanges;
       const violations: Violation[] = [];
+      await this.#sendAfter(execution);
       await recorder.record(orderFrom(name), async () => {
         violations.push(
           ...(await checkFinalState(
@@ -97,11 +99,23 @@ export class PlainRuns {
       });
       model.serialRuns.add(...recorder.runs);
       await noteRun(recorder.runs);
-      const second = faultFree.filter((one) => one.instance === other);
+      const second = faultFree.filter((one) => one.actor === other);
       return { first, second, instance, faultFree, violations };
     };
     const label = name === 'A' ? 'sequence' : 'sequence-b';
-    return executeBaseline(this.#context, model, label, work, this.#pool);
+    return executeBaseline(
+      this.#context,
+      model,
+      { name: label, processes: [name, other], pool: this.#pool },
+      work,
+    );
+  }
+
+  async #sendAfter(execution: Execution): Promise<void> {
+    await execution.sendAfter();
+    const cold = execution.instances.filter(({ isReused }) => !isReused);
+    this.coldAfter.push(...cold.flatMap(afterExchanges));
+    this.failure ??= failingAfter(this.#context, execution.instances);
   }
 
   /** Delays the requests of the critical section, so that timers send more than in the other run. */
@@ -113,13 +127,19 @@ export class PlainRuns {
       (acquires.length > 0 ? occurrence : ordinal) === 1 ? delayMs : 0;
     // The other name shows whether the content of a request depends on ${instance}.
     const name = this.#context.file.app.b === undefined ? 'B' : 'A';
-    return executeBaseline(this.#context, model, 'slow', async (execution) => {
-      const { encoder } = model.serialRuns;
-      const recorder = new SequenceRecorder(this.#context, execution, model, encoder);
-      const { gate } = await this.#runAlone(execution, model, name, recorder, delayOf);
-      model.serialRuns.add(...recorder.runs);
-      return gate.trace.exchanges;
-    });
+    if (this.#context.file.app.replicas === 1) await this.#pool?.clear();
+    return executeBaseline(
+      this.#context,
+      model,
+      { name: 'slow', processes: [name] },
+      async (execution) => {
+        const { encoder } = model.serialRuns;
+        const recorder = new SequenceRecorder(this.#context, execution, model, encoder);
+        const { gate } = await this.#runAlone(execution, model, name, recorder, delayOf);
+        model.serialRuns.add(...recorder.runs);
+        return gate.trace.exchanges;
+      },
+    );
   }
 
   async #runAlone(

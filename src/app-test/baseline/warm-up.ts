@@ -1,4 +1,5 @@
 /** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
+import { resultText } from '../instance/actions.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { housekeepingIn } from '../traffic/housekeeping.ts';
@@ -9,7 +10,7 @@ import { ConnectionSampler } from '../../platform/processes/connections.ts';
 import { hasCrashed, lockNotTaken, requireNone } from './checks.ts';
 import type { TestContext } from '../environment/context.ts';
 import { Execution, type InstanceOptions, type ProgramModel } from '../engine/execution.ts';
-import type { Inconclusive } from '../servers/inconclusive.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
 import {
   directConnections,
   requireNoBypass,
@@ -43,6 +44,12 @@ export interface WarmUp {
   readonly section: readonly Exchange[];
 }
 
+/** The first run of one of several operations. It may be refused, or only read. */
+interface SurveyedRun {
+  readonly label: string;
+  readonly patienceMs: number;
+}
+
 /** A service that sends this many requests without a release is taken to keep its lock. */
 const maxRequests = 5000;
 
@@ -54,15 +61,17 @@ export async function warmUp(
   context: TestContext,
   name: InstanceName,
   direct: Endpoint[],
+  operation?: SurveyedRun,
 ): Promise<WarmUp> {
   const { file, environment, onProgress } = context;
-  const label = name === 'A' ? 'warm-up' : 'warm-up-b';
+  const label = `warm-up${operation ? `-${operation.label}` : ''}${name === 'A' ? '' : '-b'}`;
   onProgress(`baseline: ${label}`);
   const discovery = new LockDiscovery(environment.store, file.lock.name);
   let choice = { revision: -1, grants: [] as readonly InstanceGrant[] };
   const model: ProgramModel = {
     scope: await discovery.initialScope(),
     profile: undefined,
+    patienceMs: operation?.patienceMs,
     choose(grants) {
       const { revision } = execution.tracker;
       if (revision !== choice.revision)
@@ -72,7 +81,7 @@ export async function warmUp(
   };
   const execution: Execution = new Execution(context, model, `baselines/${label}`);
   try {
-    await execution.setUp();
+    await execution.setUp([name]);
     requireNone(await checkInvariants(context, 'before'), 'before the program started');
     const instance = await startWatched(execution, name, direct, { untriggered: true });
     const startup = await trigger(execution, instance);
@@ -92,7 +101,9 @@ export async function warmUp(
     const { scope, grants, otherNames } = discovery.identify(execution.tracker.grants);
     const work = exchanges.filter(({ ordinal }) => ordinal > 0);
     const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, context, otherNames);
-    if (noLock !== undefined && (work.length === 0 || hasCrashed(instance)))
+    const isAnswered = operation !== undefined && instance.triggered !== undefined;
+    if (!isAnswered) requireCaptures(instance, context);
+    if (noLock !== undefined && ((work.length === 0 && !isAnswered) || hasCrashed(instance)))
       throw service.explain(noLock);
     if (!finished && !loops && instance.triggered === undefined)
       throw service.explain(execution.timedOut(instance));
@@ -108,6 +119,13 @@ export async function warmUp(
   } finally {
     await execution.close(discovery.identify(execution.tracker.grants).scope);
   }
+}
+
+/** @throws {Inconclusive} */
+function requireCaptures({ triggered }: Instance, { redact }: TestContext): void {
+  if (triggered?.uncaptured === undefined) return;
+  const message = `step ${triggered.index + 1} of the trigger failed with ${resultText(triggered, redact)}`;
+  throw new Inconclusive('no-work', message, 'Correct the capture, or the login under "before".');
 }
 
 function isLocked({ arrivedMs }: Exchange, grants: readonly InstanceGrant[]): boolean {

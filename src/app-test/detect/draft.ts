@@ -2,7 +2,7 @@
 import { Document, isMap, isScalar, isSeq, visit } from 'yaml';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import type { AtMostOnce } from '../engine/at-most-once.ts';
-import type { CommandLine } from '../file/schema.ts';
+import type { CommandLine } from '../file/shapes.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';
 import { literal } from './commands.ts';

@@ -46,7 +46,7 @@ export async function probe(context: TestContext): Promise<ProbeResult> {
   try {
     const beganMs = performance.now();
     context.onProgress('running the setup');
-    await execution.setUp();
+    await execution.setUp(['A']);
     const filled = await filledChannels(context);
     context.onProgress('running the program');
     const run = new Run(context, await execution.start('A'));

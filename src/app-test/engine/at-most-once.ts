@@ -46,6 +46,10 @@ function effects(spec: AtMostOnce, exchanges: readonly Exchange[]): readonly str
   return [...digests.values()];
 }
 
+export function isSentBy(spec: AtMostOnce, exchanges: readonly Exchange[]): boolean {
+  return effects(spec, exchanges).length > 0;
+}
+
 /**
  * A duplicate may differ from the original, for example by a timestamp. So there must also be no
  * more requests than without a fault, unless the work is periodic.

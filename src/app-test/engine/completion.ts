@@ -1,4 +1,5 @@
 /** Decides whether an instance has finished its work. */
+import { triggerOf } from '../file/actions.ts';
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
@@ -22,7 +23,16 @@ const minRepetitions = 2;
 const maxPollRequests = 50;
 
 /** Selects the grants of the lock, in the first execution. */
-export type ChooseLock = (grants: readonly InstanceGrant[]) => readonly InstanceGrant[];
+type ChooseLock = (grants: readonly InstanceGrant[]) => readonly InstanceGrant[];
+
+export interface ProgramKnowledge {
+  /** Undefined in the first execution. */
+  readonly profile: TimingProfile | undefined;
+  /** Set until the lock is identified. */
+  readonly choose?: ChooseLock;
+  /** In the first execution: the silence after an answer that ends it, even if nothing was written. */
+  readonly patienceMs?: number | undefined;
+}
 
 export class Completion {
   /** Those of all instances so far. */
@@ -35,15 +45,15 @@ export class Completion {
   readonly #tracker: LockTracker;
   readonly #profile: TimingProfile | undefined;
   readonly #choose: ChooseLock;
+  readonly #patienceMs: number | undefined;
   readonly #restedMs = new WeakMap<Instance, number>();
 
-  /** @param profile undefined in the first execution */
   constructor(
     context: TestContext,
     tracker: LockTracker,
-    profile: TimingProfile | undefined,
-    choose: ChooseLock = (grants) => grants,
+    { profile, choose = (grants) => grants, patienceMs }: ProgramKnowledge,
   ) {
+    this.#patienceMs = patienceMs;
     this.#choose = choose;
     this.#context = context;
     this.#tracker = tracker;
@@ -95,7 +105,7 @@ export class Completion {
   /** @returns for how long it has made no progress, if that shows that it is waiting */
   silenceMs(instance: Instance): number | undefined {
     const forMs = this.#idleMs(instance);
-    return this.#isQuiet(instance, forMs) ? forMs : undefined;
+    return !instance.isStarting && this.#isQuiet(instance, forMs) ? forMs : undefined;
   }
 
   /** Whether the request may be needed to keep a lease. A release is not. */
@@ -163,7 +173,7 @@ export class Completion {
     if (this.#profile !== undefined || invariants.length === 0) return false;
     const released = this.#released(name);
     const wasAwaited = ({ toMs = Infinity }: InstanceGrant): boolean =>
-      app.trigger?.http !== undefined && toMs < (triggered?.atMs ?? 0);
+      app.trigger?.at(-1)?.http !== undefined && toMs < (triggered?.atMs ?? 0);
     return (
       !released.some((grant) => grant.guardsWork || wasAwaited(grant)) &&
       gate.trace.exchanges.every(({ channel, ordinal }) => channel === lockChannel || ordinal === 0)
@@ -185,18 +195,30 @@ export class Completion {
     );
   }
 
-  #idleMs({ name, gate, triggered }: Instance): number {
+  #firstIdleMs({ name, gate, triggered }: Instance): number {
+    const { file, environment } = this.#context;
+    if (triggered !== undefined && this.#patienceMs !== undefined) return this.#patienceMs;
+    if (this.#released(name).length >= file.app.rounds) return firstWorklessMs;
+    if (triggered === undefined || (name === 'A' && environment.lock !== undefined))
+      return Infinity;
+    if (
+      gate.trace.exchanges.some(({ ordinal, request }) => ordinal > 0 && request.effect === 'write')
+    )
+      return firstIdleMs;
+    // An operation may only read, if the other one writes.
+    if (file.app.b?.trigger === undefined) return Infinity;
+    const isRead = triggerOf(file.app, name)?.every(
+      ({ http, method }) => http && /^GET$/i.test(method),
+    );
+    return isRead === true ? firstIdleMs : firstWorklessMs;
+  }
+
+  #idleMs(instance: Instance): number {
+    const { name, gate, triggered } = instance;
     const started = gate.trace.exchanges.length > 0 || triggered !== undefined;
     const profile = this.#profileOf(name);
     if (!started) return Infinity;
-    if (profile === undefined) {
-      if (this.#released(name).length >= this.#context.file.app.rounds) return firstWorklessMs;
-      const wrote = gate.trace.exchanges.some(
-        ({ ordinal, request }) => ordinal > 0 && request.effect === 'write',
-      );
-      const mayLackLock = name === 'B' || this.#context.environment.lock === undefined;
-      return triggered !== undefined && wrote && mayLackLock ? firstIdleMs : Infinity;
-    }
+    if (profile === undefined) return this.#firstIdleMs(instance);
     const { startupMs, startupGapMs, sectionMs, acquires } = profile;
     const hasStartedUp =
       this.#tracker.grantsOf(name).length > 0 ||

@@ -1,15 +1,17 @@
 /** One run of the program, as a baseline or a trial: setup, instances, waiting and cleanup. */
-import { TargetError } from '../../domain/errors.ts';
+import { triggerOf } from '../file/actions.ts';
+import { Callers } from './callers.ts';
+import { InternalError, TargetError } from '../../domain/errors.ts';
 import { watchWrite } from './write-watch.ts';
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
 import { exactDuration, formatDuration } from '../../domain/duration.ts';
 import { Wakeable } from '../../domain/waiting.ts';
 import { untilEvent, untilTrue } from '../../platform/until-true.ts';
-import type { TestContext } from '../environment/context.ts';
+import { runPath, type TestContext } from '../environment/context.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { resetServers } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
-import { Completion, type ChooseLock } from './completion.ts';
+import { Completion, type ProgramKnowledge } from './completion.ts';
 import type { Breakpoint, Suspension } from '../record/action.ts';
 import { InstanceGate, type GateRules } from '../instance/gate.ts';
 import { startProcess, type AppProcess } from '../instance/app-process.ts';
@@ -21,11 +23,8 @@ import { LockTracker } from '../lock/tracker.ts';
 import { lateTimerMs, lockPollMs, silencePollMs } from '../environment/timing.ts';
 
 /** What earlier executions found out about the program. */
-export interface ProgramModel {
+export interface ProgramModel extends ProgramKnowledge {
   readonly scope: LockScope;
-  readonly profile: TimingProfile | undefined;
-  /** Set until the lock is identified. */
-  readonly choose?: ChooseLock;
 }
 
 export interface InstanceOptions extends Pick<GateRules, 'delayMs'> {
@@ -38,7 +37,7 @@ export interface InstanceOptions extends Pick<GateRules, 'delayMs'> {
 /** The processes that outlive a run. */
 export interface ProcessPool {
   /** Resets the servers for the processes that it has. @throws {Inconclusive} */
-  reset(): Promise<void>;
+  reset(names: readonly InstanceName[]): Promise<void>;
   take(name: InstanceName): AppProcess | undefined;
   /** @returns whether it keeps the process of an instance that has finished */
   offer(instance: Instance, execution: Execution): Promise<boolean>;
@@ -47,6 +46,7 @@ export interface ProcessPool {
 export class Execution {
   readonly tracker: LockTracker;
   readonly completion: Completion;
+  readonly callers: Callers;
   readonly instances: Instance[] = [];
   /** Before the servers were reset. */
   readonly fromEpochMs = Date.now();
@@ -60,18 +60,19 @@ export class Execution {
   readonly #standbySuspends: Suspension;
   readonly #failure = new AbortController();
   readonly #stopped: Promise<InstanceReport>[] = [];
+  /** Those that have served `before`, and whose run has not begun. */
+  readonly #waiting = new Map<InstanceName, Instance>();
+  readonly #delays = new Map<InstanceName, GateRules['delayMs']>();
+  #dataBeforeAfter: DataState | undefined;
 
   /** @param folder for the output of the instances, relative to the run folder */
-  constructor(
-    context: TestContext,
-    { scope, profile, choose }: ProgramModel,
-    folder: string,
-    pool?: ProcessPool,
-  ) {
+  constructor(context: TestContext, model: ProgramModel, folder: string, pool?: ProcessPool) {
+    const { scope, profile } = model;
     const { store, live } = context.environment;
+    this.callers = new Callers(context);
     this.changed = new Wakeable(context.signal);
     this.#context = context;
-    this.#folder = folder;
+    this.#folder = runPath(context, folder);
     this.#scope = scope;
     this.#pool = pool;
     this.#profile = profile;
@@ -81,16 +82,31 @@ export class Execution {
       context.file.app.trigger === undefined ? readsCatalog : profile?.consumesQueue;
     this.#standbySuspends = startsWork === true ? 'requests' : 'work';
     this.tracker = new LockTracker(store, scope, live);
-    this.completion = new Completion(context, this.tracker, profile, choose);
+    this.completion = new Completion(context, this.tracker, model);
   }
 
   get exchanges(): readonly Exchange[] {
     return this.instances.flatMap(({ gate }) => gate.trace.exchanges);
   }
 
-  async setUp(): Promise<void> {
-    await (this.#pool?.reset() ?? resetServers(this.#context));
+  /** @param names the processes that the run will use, in the order in which they begin @throws {Inconclusive} */
+  async setUp(names: readonly InstanceName[] = ['A', 'B']): Promise<void> {
+    await (this.#pool?.reset(names) ?? resetServers(this.#context));
     await this.#context.environment.store.tables?.discover();
+    const [name, other] = names;
+    if (name === undefined || !this.callers.needLogin) return;
+    const first = await this.#launchEarly(name);
+    await first.startCompanions();
+    if (other !== undefined && this.callers.areLocal) await this.#launchEarly(other);
+    await this.callers.logIn((one) => this.#waiting.get(one) ?? first);
+    for (const { gate } of this.#waiting.values()) gate.suspend(this.#standbySuspends);
+  }
+
+  /** Sends `after`. What it changes is not part of the data of the run. @throws {Inconclusive} */
+  async sendAfter(): Promise<void> {
+    if (this.#context.file.app.after === undefined) return;
+    this.#dataBeforeAfter = await this.readData(true);
+    await this.callers.sendAfter(this.instances);
   }
 
   /**
@@ -102,7 +118,7 @@ export class Execution {
     const isLock = (record: string): boolean =>
       this.#scope.guessed !== true && this.#scope.includes(record);
     try {
-      return await readDataState(this.#context, this.exchanges, isLock);
+      return this.#dataBeforeAfter ?? (await readDataState(this.#context, this.exchanges, isLock));
     } catch (error) {
       if (isRequired || !(error instanceof Inconclusive || error instanceof TargetError))
         throw error;
@@ -110,12 +126,57 @@ export class Execution {
     }
   }
 
+  /** With `replicas: 1`, a second instance is a further trigger to the process of the first. */
   async start(name: InstanceName, options: InstanceOptions = {}): Promise<Instance> {
+    const { breakpoint, standby = false, untriggered = false, delayMs } = options;
+    const isFirst = this.instances.length === this.#stopped.length;
+    if (this.#context.file.app.replicas === 1 && !isFirst) return this.triggerAgain(name);
+    const isRerun = this.instances.some((one) => one.name === name);
+    if (isRerun && this.#context.hasLocalLogins === true)
+      await this.callers.logInAgain(name, await this.#launchEarly(name));
+    const arm = (gate: InstanceGate): void => {
+      gate.breakpoint = breakpoint;
+      gate.suspend(standby ? this.#standbySuspends : undefined);
+    };
+    this.#delays.set(name, delayMs);
+    const waiting = this.#waiting.get(name);
+    if (waiting !== undefined) arm(waiting.gate);
+    const instance = waiting ?? (await this.#launch(name, arm));
+    this.#waiting.delete(name);
+    if (!standby && !untriggered) instance.allowTrigger();
+    this.instances.push(instance);
+    return instance;
+  }
+
+  /** Sends the trigger of `name` to the process of the other instance. */
+  triggerAgain(name: InstanceName): Instance {
+    const [host, trigger] = [this.instances.at(-1), triggerOf(this.#context.file.app, name)];
+    if (host === undefined || trigger === undefined)
+      throw new InternalError('there is no process to trigger', { code: 'bug' });
+    host.triggerAs(name, trigger);
+    return host;
+  }
+
+  /** @throws {Inconclusive} */
+  async untilReady(instance: Instance): Promise<void> {
+    await this.waitFor(() => instance.isReady || instance.program.ended !== undefined);
+    if (instance.program.ended !== undefined) throw crashedAtStart(instance);
+    if (!instance.isReady) throw this.timedOut(instance);
+  }
+
+  async #launchEarly(name: InstanceName): Promise<Instance> {
+    const instance = await this.#launch(name);
+    this.#waiting.set(name, instance);
+    await this.untilReady(instance);
+    return instance;
+  }
+
+  async #launch(name: InstanceName, arm?: (gate: InstanceGate) => void): Promise<Instance> {
     const onChange = (): void => {
       this.changed.up();
     };
     const gate = new InstanceGate(name, this.tracker, {
-      delayMs: options.delayMs,
+      delayMs: (exchange) => this.#delays.get(name)?.(exchange) ?? 0,
       mayRenew: (exchange) => this.completion.mayRenew(exchange),
       exceedsBound: (exchange, trace) => this.completion.exceedsBound(exchange, trace),
       watch: (exchange) => this.#watch(exchange),
@@ -126,18 +187,17 @@ export class Execution {
       },
     });
     this.completion.traces.push(gate.trace);
-    gate.breakpoint = options.breakpoint;
+    arm?.(gate);
     const { housekeeping } = this.#profile === undefined ? {} : profileFor(this.#profile, name);
     if (housekeeping !== undefined) gate.trace.housekeeping = housekeeping;
-    if (options.standby === true) gate.suspend(this.#standbySuspends);
     const kept = this.#pool?.take(name);
     const process = kept ?? (await startProcess(this.#context, name, gate));
-    const instance = new Instance(name, gate, process, kept !== undefined);
+    const instance = new Instance(name, gate, { process, isReused: kept !== undefined }, (actor) =>
+      this.callers.of(actor),
+    );
     this.tracker.sessions.push(...process.sessions);
     process.program.onChange = onChange;
     process.gates.attach(gate);
-    if (options.standby !== true && options.untriggered !== true) instance.allowTrigger();
-    this.instances.push(instance);
     return instance;
   }
 
@@ -231,6 +291,8 @@ export class Execution {
 
   /** Kills the instances, and removes the locks that they left on a live server. */
   async close(scope: LockScope): Promise<void> {
+    this.instances.push(...this.#waiting.values());
+    this.#waiting.clear();
     await this.stop();
     if (!this.#context.environment.live) return;
     for (const { name } of this.instances) {
@@ -245,4 +307,12 @@ export class Execution {
       );
     }
   }
+}
+
+function crashedAtStart({ name, summary }: Instance): Inconclusive {
+  return new Inconclusive(
+    'program-crashed',
+    `the program crashed while it started (instance ${name}, ${summary})`,
+    'Check app.command, pass the variables that it needs in app.env, and create its tables in "prepare". Its output is in the run folder.',
+  );
 }

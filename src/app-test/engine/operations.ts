@@ -1,7 +1,10 @@
 /** Records what an operation wrote, and what its caller saw. */
+import { actionText } from '../file/actions.ts';
+import { codeText } from '../verdict/outcomes.ts';
+import { responseRows } from '../verdict/tables.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { WrittenObject } from '../../proxy/facts.ts';
-import { maxBodyChars, type HttpResponse } from '../instance/actions.ts';
+import { maxBodyChars, type ActionResult, type HttpResponse } from '../instance/actions.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -23,6 +26,7 @@ export function recordOperation(
   const isJob = process.context.file.app.mode === 'job';
   return {
     outcome: outcomeOf(name, instance, encoder),
+    after: afterRows(name, instance, encoder),
     writes: writesOf(name, instance, model),
     refusedLock: wasRefusedLock(own),
     path: encoder.digest(
@@ -52,7 +56,30 @@ function outcomeOf(
       ? { kind: 'exit', code: program.exitCode }
       : { kind: 'none' };
   }
-  const { response, exitCode } = triggers.get(name) ?? {};
+  return actionOutcome(triggers.get(name) ?? {}, encoder);
+}
+
+function afterRows(
+  name: InstanceName,
+  { afters, process }: Instance,
+  encoder: CellEncoder,
+): OperationRecord['after'] {
+  return afters.get(name)?.flatMap(({ result }, index) => {
+    const step = process.context.file.app.after?.[index];
+    const outcome = actionOutcome(result, encoder);
+    const request = { '(request)': encoder.encode(step ? actionText(step) : '') };
+    const [first, ...others] = responseRows(outcome);
+    return [{ '(result)': encoder.encode(codeText(outcome)), ...first }, ...others].map((row) => ({
+      ...request,
+      ...row,
+    }));
+  });
+}
+
+function actionOutcome(
+  { response, exitCode }: Partial<ActionResult>,
+  encoder: CellEncoder,
+): CallerOutcome {
   if (response !== undefined) return responseOutcome(response, encoder);
   return exitCode === undefined ? { kind: 'broken' } : { kind: 'exit', code: exitCode };
 }

@@ -18,6 +18,8 @@ export function noteHold(scene: Scene, name: InstanceName, hold: HeldMessage): v
     scene.addEvent(name, 'hold', pointText(hold.point));
     return;
   }
+  if (scene.fault === 'overlap')
+    scene.addEvent(name, 'hold', `the reply to ${pointText(hold.point)}`);
   scene.evidence.push({
     source: 'proxies',
     fact:

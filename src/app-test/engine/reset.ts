@@ -17,6 +17,7 @@ export async function resetServers(context: TestContext): Promise<void> {
   };
   const run = (): Promise<void> => oneAtATime(() => runSteps(context, 'prepare'));
   if (prepared.restore === undefined || !(await untilAborted(prepared.restore(), signal))) {
+    prepared.callers = prepared.restore = undefined;
     await erase();
     if (file.prepare.length > 0) {
       const { first } = prepared;

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
-import type { TestContext } from '../environment/context.ts';
+import { runPath, type TestContext } from '../environment/context.ts';
 import { CellEncoder } from '../record/cells.ts';
 import type { BaselineRecord, SerialRun, TableChange } from '../record/result.ts';
 import { Reference } from '../verdict/reference.ts';
@@ -55,7 +55,7 @@ export class SerialRuns {
       changes: state && changesOf(state, initial, this.encoder),
     }));
     const baseline = { ...this.#settings, compared: this.#compared(), runs };
-    const file = `baselines/serial-${(this.#saved += 1)}.json`;
+    const file = runPath(this.#context, `baselines/serial-${(this.#saved += 1)}.json`);
     writeRunFile(this.#context.folder, file, `${toJsonText({ schemaVersion: 1, ...baseline })}\n`);
     return {
       reference: new Reference(baseline),

@@ -22,8 +22,9 @@ export class TrialResult {
   }
 
   /** Call it before the instances are stopped. */
-  recordOperations(): void {
+  async recordOperations(): Promise<void> {
     const { actors, baseline, execution } = this.#scene;
+    if (this.#isCompared) await execution.sendAfter();
     const operations = [...actors].map(
       ([name, instance]) =>
         [name, recordOperation(name, instance, baseline, this.#encoder)] as const,
@@ -37,12 +38,9 @@ export class TrialResult {
 
   /** @param violated the user's own invariants @throws {Inconclusive} */
   async recordData(violated: readonly Violation[]): Promise<void> {
-    const { execution, fault, expiry, actors, sharesProcess } = this.#scene;
+    const { execution, actors, sharesProcess } = this.#scene;
     const { reference } = this.basis;
-    const faults = expiry === 'session' ? [fault, 'crash'] : [fault];
-    const isCompared = reference.baseline.serial.some(({ under }) =>
-      under.some((one) => faults.includes(one)),
-    );
+    const isCompared = this.#isCompared;
     const mayRerun = violated.some(({ kind }) => kind !== 'at-most-once');
     if (this.recorded === undefined || !(isCompared || mayRerun)) return;
     const state = await execution.readData(isCompared);
@@ -53,6 +51,14 @@ export class TrialResult {
     this.recorded = result;
     this.gaveUp = [...(mayRerun ? actors.keys() : [])].filter(
       (name) => mayRunAgain(reference, { result, oneProcess: sharesProcess }, name) !== 'no',
+    );
+  }
+
+  get #isCompared(): boolean {
+    const { fault, expiry } = this.#scene;
+    const faults = expiry === 'session' ? [fault, 'crash'] : [fault];
+    return this.basis.reference.baseline.serial.some(({ under }) =>
+      under.some((one) => faults.includes(one)),
     );
   }
 

@@ -1,6 +1,6 @@
 /** Applies actions to the real instances and servers of one trial, and reports their state. */
 import { formatDuration } from '../../domain/duration.ts';
-import { otherInstance, type InstanceName, type Violation } from '../../domain/run/app-report.ts';
+import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
 import { appInvariantName } from '../file/schema.ts';
 import type { Instance } from '../instance/instance.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
@@ -132,13 +132,13 @@ export class World {
   }
 
   async #start({ instance, breakpoint, standby, sameProcess }: Action<'start'>): Promise<void> {
-    const { actors, execution, context } = this.#scene;
-    const { trigger, b } = context.file.app;
-    if (sameProcess === true && trigger !== undefined) {
-      const shared = this.#scene.instance(otherInstance(instance));
-      actors.set(instance, shared);
-      shared.triggerAs(instance, b?.trigger ?? trigger);
-    } else actors.set(instance, await execution.start(instance, { breakpoint, standby }));
+    const { actors, execution } = this.#scene;
+    actors.set(
+      instance,
+      sameProcess === true
+        ? execution.triggerAgain(instance)
+        : await execution.start(instance, { breakpoint, standby }),
+    );
   }
 
   async #wait(action: Action<'wait'>): Promise<void> {
@@ -199,7 +199,7 @@ export class World {
     if (isFirst) {
       this.#disturbance = disturbanceOf(this.#scene);
       separateTriggers(this.#scene);
-      this.result.recordOperations();
+      await this.result.recordOperations();
     }
     this.#violations.after = await checkFinalState(context, execution, baseline);
     if (isFirst) await this.result.recordData(this.#violations.after);

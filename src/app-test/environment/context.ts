@@ -1,4 +1,5 @@
 /** What the baselines and trials of one test share. */
+import type { Secrets } from './secrets.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import type { AppEnvironment, EnvironmentRequest } from './environment.ts';
 import type { AppFile } from '../file/read.ts';
@@ -16,5 +17,14 @@ export interface TestContext extends Pick<EnvironmentRequest, 'chaos' | 'permiss
   readonly signal: AbortSignal;
   /** Removes credentials from the output of the user's programs and queries. */
   readonly redact: (text: string) => string;
+  /** `redact` removes them too. */
+  readonly secrets: Secrets;
+  /** A login is valid only in the process that received it. */
+  readonly hasLocalLogins?: boolean;
   readonly onProgress: (text: string) => void;
+}
+
+/** The path of a file in the run folder. Each pair of operations has a folder of its own. */
+export function runPath({ file: { pair } }: Pick<TestContext, 'file'>, path: string): string {
+  return pair === undefined ? path : `pairs/${pair.A}+${pair.B}/${path}`;
 }

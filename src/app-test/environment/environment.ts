@@ -1,4 +1,5 @@
 /** Starts or connects to the lock service and the dependencies of an application. */
+import type { LoggedInCallers } from './caller-state.ts';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import { InternalError, UsageError } from '../../domain/errors.ts';
 import type { Target } from '../../domain/target.ts';
@@ -13,7 +14,7 @@ import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { inheritedEnv, type AppFile } from '../file/read.ts';
-import type { Dependency } from '../file/schema.ts';
+import type { Dependency } from '../file/dependencies.ts';
 import {
   addressVariables,
   environmentVariables,
@@ -90,6 +91,8 @@ export interface AppEnvironment {
   readonly prepared: {
     /** What `prepare` left in them, once it has run. */
     restore?: RestoreData | undefined;
+    /** Set if `restore` also restores what these callers did in `before`. */
+    callers?: LoggedInCallers | undefined;
     /** Set until their first reset. After that, a restart could break the program's connections. */
     first?: ((steps: PrepareSteps) => Promise<void>) | undefined;
   };

@@ -1,4 +1,6 @@
 /** Removes the credentials that a program was given from the text that it produces. */
+import { actionLists } from '../file/actions.ts';
+import { minSecretChars } from './secrets.ts';
 import { unescape } from 'node:querystring';
 import { findPasswords } from '../../domain/find-passwords.ts';
 import { blot, redactSecrets } from '../../domain/redact.ts';
@@ -15,9 +17,6 @@ const quotedMember = new RegExp(
   String.raw`(${secretWord}\\?["']?\s?(?::|=>)\s?)(\\?["'])(?:(?!\2)(?:\\.|.))+\2`,
   'gi',
 );
-/** Replacing a shorter value would damage ordinary text. */
-const minSecretChars = 4;
-
 export function isSecretName(name: string): boolean {
   return secretName.test(name);
 }
@@ -27,8 +26,7 @@ export function createRedactor({ app }: AppFile, variables: Variables): (text: s
     app.env,
     app.b?.env ?? {},
     app.ready?.headers ?? {},
-    app.trigger?.headers ?? {},
-    app.b?.trigger?.headers ?? {},
+    ...actionLists(app).flatMap(([, steps]) => steps.map(({ headers }) => headers)),
   ];
   const secrets = [variables, ...settings.map((map) => expandValues(map, variables))]
     .flatMap((map) => Object.entries(map))

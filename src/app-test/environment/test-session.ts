@@ -1,4 +1,5 @@
 /** Starts the servers of a test, and removes them and the program's processes afterwards. */
+import { Secrets } from './secrets.ts';
 import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
 import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
@@ -31,6 +32,7 @@ export async function openSession(
   const killProgram = (): void => {
     signalTagged(tag, 'SIGKILL');
   };
+  const secrets = new Secrets();
   let isAnnounced = false;
   return {
     undoing,
@@ -44,8 +46,9 @@ export async function openSession(
           return Promise.resolve();
         });
       isAnnounced = true;
-      const redact = createRedactor(request.file, environment.variables);
-      return { ...request, environment, journal, signal, redact };
+      const redactGiven = createRedactor(request.file, environment.variables);
+      const redact = (text: string): string => redactGiven(secrets.hide(text));
+      return { ...request, environment, journal, signal, redact, secrets };
     },
     async close() {
       const failures = await undoing.run();

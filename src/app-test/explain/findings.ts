@@ -16,11 +16,12 @@ export function findingsOf(trials: readonly TrialReport[], command: string): rea
   );
   return bestFindings(
     evidenceFirst.flatMap((trial) => {
-      const { id, fault, expiry, unrepeated, need, steps = [] } = trial;
+      const { id, fault, expiry, unrepeated, need, operations, steps = [] } = trial;
       return trial.violations.map((violation) => ({
         ...violation,
         fault,
         need,
+        operations,
         trial: id,
         expiry,
         unrepeated,

@@ -1,12 +1,16 @@
 /** Restores the numbers and booleans that a program receives as text: `1.10` must not become `1.1`. */
 import type { Path, YamlSource } from '../../platform/files/yaml-source.ts';
 
-const textMaps = /^(?:env|headers)$/;
+const textMaps = /^(?:env|headers|form)$/;
+const bodies = /(?:^|\.)(?:trigger|ready|respond|before|after|operations\.[^.]+)(?:\.\d+)?\.body$/;
 const commandLists = /^(?:command|run|pause|resume|stop)$/;
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
 export function valuesAsTyped(source: YamlSource, value = source.value, path: Path = []): unknown {
-  if (/^(?:trigger|ready|respond)\.body$/.test(path.slice(-2).join('.')))
+  const place = path.join('.');
+  if (/^app\.(?:b\.)?vars\.[^.]+$/.test(place) && value !== null)
+    return jsonAsTyped(source, value, path);
+  if (bodies.test(place))
     return typeof value === 'string' ? value : jsonAsTyped(source, value, path);
   if (typeof value !== 'object' || value === null)
     return isText(value, path) ? (source.typedText(path) ?? value) : value;
@@ -25,6 +29,7 @@ function isText(value: unknown, path: Path): boolean {
   const isRounded = Number.isInteger(value) && !Number.isSafeInteger(value);
   return (
     (typeof key === 'number' ? commandLists : textMaps).test(parent) ||
+    /^(?:companions|form)$/.test(String(path.at(-3))) ||
     (key === 'value' && (isRounded || parent === 'command'))
   );
 }

@@ -1,4 +1,5 @@
 /** Reads an application file and the SQL files and templates that it names. */
+import type { OperationPair } from '../../domain/run/operation-pairs.ts';
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../domain/errors.ts';
@@ -30,6 +31,8 @@ export interface AppFile extends AppSpec {
   readonly envFromFiles: Variables;
   /** The absolute paths of the files that `prepareInputs` matches. */
   readonly inputFiles?: readonly string[] | undefined;
+  /** Set if this is the part of a test that races these two operations. */
+  readonly pair?: OperationPair | undefined;
 }
 
 /** What commands inherit, and what `${env.NAME}` refers to. As with dotenv, `env` takes precedence. */

@@ -5,7 +5,8 @@ import type { SourcePosition } from '../../domain/errors.ts';
 import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import type { AppSpec } from './schema.ts';
 import { templatesIn } from './templates.ts';
-import { knownVariables, variableProblem, type FileContext } from './validate.ts';
+import { variableProblem } from './template-problems.ts';
+import { knownVariables, type FileContext } from './validate.ts';
 
 type Explanation = Pick<FileProblem, 'message' | 'hint'>;
 

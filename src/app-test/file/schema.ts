@@ -1,4 +1,7 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
+import { action, actions, callerKeys, vars } from './actions.ts';
+import { dependency, dependencyTypes } from './dependencies.ts';
+import { command, identifier, name, oneOf, scalar, status, text } from './shapes.ts';
 import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
@@ -6,59 +9,7 @@ import { appFaultChoices, appFaultNames } from '../../domain/run/app-faults.ts';
 import { builtInInvariants, type InvariantVerdict } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { durationShape, waitShape } from '../../platform/files/shapes.ts';
-import { type AppSystems, systemsFor } from '../servers/services.ts';
-
-const name = z
-  .string()
-  .min(1)
-  .max(100)
-  .transform((value): string => stringToText(value));
-const text = z.string().min(1);
-const scalar = z
-  .union([z.string(), z.number(), z.boolean()], 'write a string, number or boolean')
-  .transform(String);
-const status = z.int().min(200).max(599).default(200);
-const headers = z
-  .record(
-    z.string().regex(/^[\w-]+$/),
-    scalar.refine((value) => /^[ -~]*$/.test(value), 'a header value must be one line of ASCII'),
-  )
-  .default({});
-const body = z
-  .unknown()
-  .transform((value) => (typeof value === 'string' ? value : JSON.stringify(value)))
-  .describe('A string, or a value that is sent as JSON.');
-
-const command = z
-  .union(
-    [text, z.array(scalar).min(1)],
-    'write a list, such as [python3, job.py], or a shell command',
-  )
-  .describe('A program and its arguments, or one line for /bin/sh.');
-export type CommandLine = z.infer<typeof command>;
-
-/** A map in which exactly one of `keys` is set. */
-function oneOf<Shape extends z.ZodObject>(shape: Shape, ...keys: readonly string[]): Shape {
-  return shape.refine((value) => keys.filter((key) => value[key] !== undefined).length === 1, {
-    error: `set exactly one of: ${keys.join(', ')}`,
-  });
-}
-
-const action = oneOf(
-  z.strictObject({
-    http: text.optional().describe('A URL, such as "http://127.0.0.1:${port}/health".'),
-    method: z
-      .string()
-      .regex(/^[a-z]+$/i, 'write an HTTP method, such as POST')
-      .default('GET'),
-    headers,
-    body: body.optional(),
-    command: command.optional(),
-  }),
-  'http',
-  'command',
-);
-export type AppAction = z.infer<typeof action>;
+import type { AppSystems } from '../servers/services.ts';
 
 const container = z.strictObject({
   pause: command.describe('Freezes the container, such as: docker pause ${container}'),
@@ -148,7 +99,7 @@ const invariant = z.strictObject({
         .array(text)
         .default([])
         .describe(
-          'Tables, columns (TABLE.COLUMN), Redis keys, HTTP paths, response or response.FIELD. Globs are allowed.',
+          'Tables, columns (TABLE.COLUMN), Redis keys, HTTP paths, response, response.FIELD or after.FIELD. Globs are allowed.',
         ),
       bodies: z
         .boolean()
@@ -176,6 +127,7 @@ const invariant = z.strictObject({
 export type Invariant = z.infer<typeof invariant>;
 
 const setupStep = z.strictObject({
+  timeout: waitShape.optional().describe('The longest time for this step.'),
   start: z
     .literal('app')
     .optional()
@@ -188,19 +140,6 @@ const setupStep = z.strictObject({
     )
     .optional(),
 });
-
-const dependency = z.strictObject({
-  type: z.string(),
-  url: text
-    .optional()
-    .describe('Your own server; requires --allow-writes. By default, a temporary one is started.'),
-  respond: z
-    .strictObject({ status, headers, body: body.optional() })
-    .optional()
-    .describe('The response of an HTTP stub.'),
-  optional: z.boolean().optional().describe('The program need not send it any request.'),
-});
-export type Dependency = z.infer<typeof dependency>;
 
 const baseShape = z.strictObject({
   version: z.literal([1, '1']),
@@ -228,13 +167,22 @@ const baseShape = z.strictObject({
       .strictObject({
         command: command.optional(),
         env: z.record(text, scalar).default({}),
-        trigger: action.optional(),
+        trigger: actions.optional(),
+        vars: vars.optional().describe('Makes a second caller, with these changes to app.vars.'),
       })
       .optional()
-      .describe('Another command or trigger, or additions to env, for instance B.'),
+      .describe('Another command, trigger or caller, or additions to env, for instance B.'),
     container: container.optional().describe('Commands that control a program in a container.'),
     ready: action.optional().describe('Succeeds once a service can be triggered.'),
-    trigger: action.optional().describe('Makes a service do its work once.'),
+    ...callerKeys,
+    replicas: z
+      .literal([1, 2], 'write 1 for a service that runs as one process, or remove the key')
+      .default(2)
+      .describe('With 1, both operations go to one process.'),
+    companions: z
+      .record(identifier, command)
+      .optional()
+      .describe('Further processes of each instance, such as a queue worker.'),
     reuse: z
       .boolean()
       .default(true)
@@ -321,11 +269,7 @@ const baseShape = z.strictObject({
 export type AppSpec = z.infer<typeof baseShape>;
 
 export function appShape(systems: AppSystems): z.ZodType<AppSpec> {
-  const type = z.enum([
-    ...systemsFor(systems, 'sql'),
-    'http',
-    ...systemsFor(systems, 'dependency'),
-  ]);
+  const type = z.enum(dependencyTypes(systems));
   return baseShape.extend({
     dependencies: z.record(text, dependency.extend({ type })).default({}),
   });
@@ -334,6 +278,11 @@ export function appShape(systems: AppSystems): z.ZodType<AppSpec> {
 /** The steps of `prepare`, then those of `setup`. */
 export function allSteps({ prepare, setup }: Pick<AppSpec, 'prepare' | 'setup'>): AppSpec['setup'] {
   return [...prepare, ...setup];
+}
+
+/** Whether B has its own command or environment, so that no process can serve both instances. */
+export function isOtherProgram({ b }: AppSpec['app']): boolean {
+  return b?.command !== undefined || Object.keys(b?.env ?? {}).length > 0;
 }
 
 export function appInvariantName(one: Invariant): string {
@@ -361,8 +310,24 @@ export function invariantsOf({
 }
 
 export function appJsonSchema(systems: AppSystems): object {
+  const one = { $ref: '#/definitions/action' };
+  const { $schema, ...fields } = z.toJSONSchema(action, { io: 'input', target: 'draft-7' });
+  const override = ({
+    zodSchema,
+    jsonSchema,
+  }: {
+    zodSchema: unknown;
+    jsonSchema: z.core.JSONSchema.BaseSchema;
+  }): void => {
+    if (zodSchema !== actions && zodSchema !== action) return;
+    for (const key of Object.keys(jsonSchema)) Reflect.deleteProperty(jsonSchema, key);
+    jsonSchema.anyOf =
+      zodSchema === action ? [one] : [one, { type: 'array', minItems: 1, items: one }];
+  };
   return {
     title: 'fencepost application file',
-    ...z.toJSONSchema(appShape(systems), { io: 'input', target: 'draft-7' }),
+    ...z.toJSONSchema(appShape(systems), { io: 'input', target: 'draft-7', override }),
+    $schema,
+    definitions: { action: { anyOf: [{ type: 'string' }, fields] } },
   };
 }

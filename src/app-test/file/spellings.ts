@@ -19,13 +19,19 @@ const keyAliases = new Map([
   ['app.working_dir', 'cwd'],
 ]);
 
+const actionList = String.raw`app\.(?:before|after|(?:b\.)?trigger|operations\.[^.]+)`;
+
 /** @param env provides the value of a variable that a Compose-style list only names */
 export function withUsualSpellings(file: unknown, env: Variables): unknown {
   const database = onlyDatabase(file);
   const rules: readonly (readonly [RegExp, (value: unknown) => unknown])[] = [
     [/^(?:lock\.system|dependencies\.[^.]+\.type)$/, systemOf],
     [/^app\.(?:b\.)?env$/, (value) => variablesOf(value, env)],
-    [/^app\.(?:ready|(?:b\.)?trigger)$/, (one) => (typeof one === 'string' ? actionOf(one) : one)],
+    [
+      new RegExp(`^${actionList}$`),
+      (value) => (Array.isArray(value) || value === null ? value : [value]),
+    ],
+    [new RegExp(String.raw`^(?:app\.ready|${actionList}\.\d+)$`), spelledAction],
     [/^(?:app\.env_file|prepareInputs)$/, (value) => (typeof value === 'string' ? [value] : value)],
     [/^(?:setup|prepare)$/, (value) => (typeof value === 'string' ? [value] : value)],
     [/^(?:setup|prepare)\.\d+$/, (value) => stepOf(value, database)],
@@ -64,10 +70,20 @@ function variablesOf(value: unknown, env: Variables): unknown {
   );
 }
 
+/** The short form may also be the value of `http`. An explicit `method` takes precedence. */
+function spelledAction(value: unknown): unknown {
+  if (typeof value === 'string') return actionOf(value);
+  const http = memberOf(value, 'http');
+  const request = typeof http === 'string' ? actionOf(http) : {};
+  return request.http === undefined ? value : { ...request, ...Object(value), http: request.http };
+}
+
 /** `/health`, `POST /orders`, a URL with or without a method, or else a command. */
 export function actionOf(text: string): { http?: string; method?: string; command?: string } {
   const [, method, url] =
-    /^(?:(GET|HEAD|POST|PUT|PATCH|DELETE) +)?((?:\/|https?:\/\/)\S*)$/i.exec(text.trim()) ?? [];
+    /^(?:(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)\s+)?((?:\/|https?:\/\/|(?<=\s)\$\{vars\.)\S*)$/i.exec(
+      text.trim(),
+    ) ?? [];
   if (url === undefined) return { command: text };
   const http = url.startsWith('/') ? `http://127.0.0.1:\${port}${url}` : url;
   return method === undefined ? { http } : { http, method: method.toUpperCase() };

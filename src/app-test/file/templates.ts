@@ -2,7 +2,7 @@
 import { displayEndpoint, type Target } from '../../domain/target.ts';
 import type { Endpoints } from '../../proxy/proxy-group.ts';
 import { topologyOfConnection, type Service } from '../servers/services.ts';
-import type { CommandLine } from './schema.ts';
+import type { CommandLine } from './shapes.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -30,7 +30,10 @@ export function isNamedPort(variable: string): boolean {
   return /^port\.[\w-]+$/.test(variable);
 }
 
-function replaceTemplates(text: string, valueOf: (name: string, offset: number) => string): string {
+export function replaceTemplates(
+  text: string,
+  valueOf: (name: string, offset: number) => string,
+): string {
   return text.replace(template, (whole, escape: string, name: string, offset: number) =>
     escape === '' ? valueOf(name, offset) : whole.slice(1),
   );

@@ -1,19 +1,14 @@
 /** Checks the references within an application file: dependencies, templates and URLs. */
+import { firstRequest } from './actions.ts';
+import { callerProblems, httpUrlProblems } from './caller-problems.ts';
+import { dependencyProblems, dependencyVariables } from './dependencies.ts';
+import { templateProblems } from './template-problems.ts';
 import { lockChannel, reservedInvariants } from '../../domain/run/app-report.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
 import { unknownWord } from '../../platform/files/shapes.ts';
 import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
-import { appInvariantName, invariantsOf, type AppSpec, type Dependency } from './schema.ts';
-import {
-  addressFields,
-  environmentVariables,
-  expand,
-  isNamedPort,
-  lockTemplates,
-  variablesIn,
-  variablesUnder,
-  type Variables,
-} from './templates.ts';
+import { appInvariantName, invariantsOf, serialRules, type AppSpec } from './schema.ts';
+import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../servers/services.ts';
 
 export interface FileContext {
@@ -34,11 +29,21 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
   }
   yield* conventionProblems(spec, systems);
   const { shared, perInstance } = knownVariables(spec, systems);
-  yield* templateProblems({ ...spec.app, files: undefined }, ['app'], perInstance, env);
+  const { command, env: settings, ready, container, companions, vars, b } = spec.app;
+  const ofProcess = {
+    command,
+    env: settings,
+    ready,
+    container,
+    companions,
+    vars,
+    b: { ...b, trigger: undefined },
+  };
+  yield* templateProblems(ofProcess, ['app'], perInstance, env);
+  yield* callerProblems(spec.app, perInstance, env);
   yield* (['prepare', 'setup', 'invariants'] as const)
     .flatMap((section) => [...templateProblems(spec[section], [section], shared, env)])
     .map((problem) => withAppVariable(problem, spec));
-  yield* actionProblems(spec);
   for (const [name, dependency] of Object.entries(spec.dependencies)) {
     yield* dependencyProblems(
       name,
@@ -46,6 +51,15 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
       env,
       systems.get(dependency.type)?.dependency?.urlPattern,
     );
+  }
+  if (spec.app.after !== undefined && serialRules(spec).length === 0) {
+    const message = 'nothing compares the responses to "after"';
+    yield {
+      path: ['app', 'after'],
+      atKey: true,
+      message,
+      hint: 'add the invariant: - serial: { name: same-as-serial }',
+    };
   }
   yield* stepProblems(spec, databases);
   yield* invariantProblems(spec, databases);
@@ -70,7 +84,7 @@ function* stepProblems(spec: AppSpec, databases: readonly string[]): Iterable<Fi
 }
 
 function* startProblems({ app }: AppSpec, path: Path): Iterable<FileProblem> {
-  if ((app.ready ?? app.trigger?.http) !== undefined && app.container === undefined) return;
+  if ((app.ready ?? firstRequest(app)) !== undefined && app.container === undefined) return;
   yield {
     path,
     message: '"start" requires app.ready or an HTTP trigger, and a program without a container',
@@ -87,7 +101,7 @@ export function knownVariables(
   const logins = namesWithType(spec, systemsFor(systems, 'sql')).flatMap((name) =>
     loginFields.map((field) => `${name}.${field}`),
   );
-  const addresses = [...addressesOf([lockChannel, ...Object.keys(dependencies)]), ...logins];
+  const addresses = [...dependencyVariables(dependencies), ...logins];
   const shared = [...addresses, ...Object.keys(app.files ?? {}).map((name) => `files.${name}`)];
   const ports = new Set(['port', ...variablesUnder(app).filter(isNamedPort)]);
   const others = ['dir', 'instance', 'caFile', ...(app.container ? ['container'] : [])];
@@ -121,31 +135,6 @@ function conventionProblems({ lock }: AppSpec, systems: AppSystems): readonly Fi
   return problems;
 }
 
-function addressesOf(names: readonly string[]): readonly string[] {
-  return [
-    ...names.flatMap((name) => addressFields.map((field) => `${name}.${field}`)),
-    ...lockTemplates,
-  ];
-}
-
-function* templateProblems(
-  value: unknown,
-  path: Path,
-  known: readonly string[],
-  env: Variables,
-): Iterable<FileProblem> {
-  if (typeof value === 'object' && value !== null) {
-    for (const [key, inner] of Object.entries(value)) {
-      if (key !== 'sql') yield* templateProblems(inner, [...path, key], known, env);
-    }
-  }
-  if (typeof value !== 'string') return;
-  for (const name of variablesIn(value)) {
-    const problem = variableProblem(name, known, env);
-    if (problem !== undefined) yield { path, ...problem };
-  }
-}
-
 /** `${env.NAME}` would be the caller's value, which may be the address of their own server. */
 function withAppVariable(problem: FileProblem, { app }: AppSpec): FileProblem {
   const name = Object.keys(app.env).find((one) => problem.message.endsWith(`variable "${one}"`));
@@ -153,89 +142,6 @@ function withAppVariable(problem: FileProblem, { app }: AppSpec): FileProblem {
   const template = /^\$\{[\w.-]+\}$/.exec(app.env[name] ?? '')?.[0];
   const inShell = `$${name} without braces in a shell command`;
   return { ...problem, hint: `write ${[template ?? [], inShell].flat().join(', or ')}` };
-}
-
-export function variableProblem(
-  name: string,
-  known: readonly string[],
-  env: Variables,
-): Pick<FileProblem, 'message' | 'hint'> | undefined {
-  if (known.includes(name)) return undefined;
-  if (!name.startsWith('env.')) {
-    const names = [...known, /^[A-Z_\d]+$/.test(name) ? `env.${name}` : 'env.VARIABLE'];
-    return unknownWord(name, names, 'unknown template variable');
-  }
-  if (env[name.slice(4)] !== undefined) return undefined;
-  return {
-    message: `environment variable ${name.slice(4)} is not set`,
-    hint: 'export it, or write the value here',
-  };
-}
-
-function* actionProblems({ app }: AppSpec): Iterable<FileProblem> {
-  if (app.b?.trigger !== undefined && app.trigger === undefined) {
-    yield {
-      path: ['app', 'b', 'trigger'],
-      atKey: true,
-      message: 'instance B has a trigger, but instance A has none',
-      hint: 'add app.trigger',
-    };
-  }
-  yield* httpUrlProblems(app.b?.trigger?.http, ['app', 'b', 'trigger', 'http']);
-  for (const key of ['ready', 'trigger'] as const) {
-    const action = app[key];
-    if (action !== undefined && app.mode === 'job') {
-      yield {
-        path: ['app', key],
-        atKey: true,
-        message: `"${key}" applies only to an application in service mode`,
-        hint: 'add "mode: service"',
-      };
-    }
-    yield* httpUrlProblems(action?.http, ['app', key, 'http']);
-  }
-}
-
-function* httpUrlProblems(url: string | undefined, path: Path): Iterable<FileProblem> {
-  if (url === undefined || /^(?:https?:\/\/|\$\{)/i.test(url)) return;
-  yield { path, message: `"${url}" is not an HTTP URL`, hint: 'begin it with http:// or https://' };
-}
-
-function* dependencyProblems(
-  name: string,
-  { type, url, respond }: Dependency,
-  env: Variables,
-  urlPattern = /^https?:\/\//i,
-): Iterable<FileProblem> {
-  const path = ['dependencies', name];
-  if (!/^(?!(?:lock|env)$)[a-z][\w-]{0,30}$/i.test(name)) {
-    yield {
-      path,
-      atKey: true,
-      message: `"${name}" is not a valid dependency name`,
-      hint: 'use letters, digits, "-" and "_"; "lock" and "env" are reserved',
-    };
-  }
-  if (respond !== undefined && (type !== 'http' || url !== undefined)) {
-    yield {
-      path: [...path, 'respond'],
-      atKey: true,
-      message: '"respond" configures an HTTP stub, so it requires "type: http" and no url',
-      hint: 'remove "respond"',
-    };
-  }
-  if (url === undefined) return;
-  yield* templateProblems(url, [...path, 'url'], addressesOf([lockChannel]), env);
-  const variables = environmentVariables(env);
-  if (variablesIn(url).some((variable) => variables[variable] === undefined)) return;
-  const expanded = expand(url, variables).trim();
-  if (!urlPattern.test(expanded) || !URL.canParse(expanded)) {
-    yield {
-      path: [...path, 'url'],
-      message: `the url of "${name}" is not a valid ${type} URL`,
-      hint: `write ${type}://HOST:PORT, and percent-encode special characters in a password`,
-    };
-  }
 }
 
 function* referenceProblems(

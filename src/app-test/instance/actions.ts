@@ -1,4 +1,7 @@
 /** Runs the `ready` and `trigger` actions of a service, and other short commands. */
+import { stringToText } from '../../domain/text.ts';
+import { firstRequest } from '../file/actions.ts';
+import { requestOf, type ActionRequest } from './http-request.ts';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { connect } from 'node:net';
@@ -6,8 +9,9 @@ import { systemCode } from '../../domain/errors.ts';
 import { timeoutSignal, Wakeable } from '../../domain/waiting.ts';
 import { untilEvent, untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../environment/context.ts';
-import type { AppAction, CommandLine } from '../file/schema.ts';
-import { expand, expandValues, type Variables } from '../file/templates.ts';
+import type { AppAction } from '../file/actions.ts';
+import type { CommandLine } from '../file/shapes.ts';
+import { expand, type Variables } from '../file/templates.ts';
 import { endpointOf } from '../servers/services.ts';
 import { Program } from './program.ts';
 import { instanceContext } from './settings.ts';
@@ -67,14 +71,15 @@ export async function startAndStop(shared: TestContext): Promise<string | undefi
   const own = await instanceContext(shared, 'A');
   const workspace = await openWorkspace(own, { ...own.environment.variables, instance: 'setup' });
   const { context, variables } = workspace;
-  const { command, ready, trigger, timeout } = context.file.app;
+  const { command, ready, timeout } = context.file.app;
   const program = new Program(context, command, variables);
   const signal = AbortSignal.any([context.signal, timeoutSignal(timeout)]);
   const isReady = async (): Promise<boolean> =>
-    (ready
-      ? await runAction({ ...context, signal }, ready, variables)
-      : trigger && (await canConnect(trigger, variables))
-    )?.ok === true;
+    (
+      await (ready
+        ? runAction({ ...context, signal }, ready, variables)
+        : canConnect(firstRequest(context.file.app), variables))
+    ).ok;
   try {
     const settled = await untilTrue(
       async () => program.closed || isReady(),
@@ -97,7 +102,14 @@ export interface ActionResult {
   /** Such as `status 503`, `ECONNREFUSED` or `exit code 1`. */
   readonly text: string;
   readonly exitCode?: number | undefined;
+  /** These two may contain credentials. */
   readonly response?: HttpResponse;
+  readonly stdout?: string;
+}
+
+export interface HttpClient {
+  request(): ActionRequest;
+  onResponse?(request: ActionRequest, response: HttpResponse): void;
 }
 
 /** It may contain credentials. */
@@ -115,13 +127,21 @@ export async function runAction(
   context: TestContext,
   action: AppAction,
   variables: Variables,
+  client: HttpClient = { request: () => requestOf(action, variables) },
 ): Promise<ActionResult> {
   if (action.command !== undefined) {
-    const { exitCode, summary } = await runToEnd(context, action.command, variables, Infinity);
-    return { ok: exitCode === 0, text: summary, exitCode };
+    const { exitCode, summary, stdout } = await runToEnd(
+      context,
+      action.command,
+      variables,
+      Infinity,
+    );
+    return { ok: exitCode === 0, text: summary, exitCode, stdout };
   }
   try {
-    const response = await send(action, variables, context.signal);
+    const request = client.request();
+    const response = await send(request, context.signal);
+    client.onResponse?.(request, response);
     return { ok: response.status < 400, text: `status ${response.status}`, response };
   } catch (error) {
     return { ok: false, text: systemCode(error, 'request failed') };
@@ -129,8 +149,11 @@ export async function runAction(
 }
 
 /** Whether the server of an HTTP action accepts connections. It sends no request. */
-export function canConnect({ http: url }: AppAction, variables: Variables): Promise<ActionResult> {
-  const address = expand(url ?? '', variables);
+export function canConnect(
+  action: AppAction | undefined,
+  variables: Variables,
+): Promise<ActionResult> {
+  const address = expand(action?.http ?? '', variables);
   if (!URL.canParse(address)) return Promise.resolve({ ok: true, text: 'not checked' });
   const defaultPort = /^https/i.test(address) ? 443 : 80;
   return new Promise((resolve) => {
@@ -153,21 +176,12 @@ export function canConnect({ http: url }: AppAction, variables: Variables): Prom
 }
 
 function send(
-  { http: url = '', method, headers, body = '' }: AppAction,
-  variables: Variables,
+  { url, method, headers, body }: ActionRequest,
   signal: AbortSignal,
 ): Promise<HttpResponse> {
-  const address = new URL(expand(url, variables));
-  const contentType = /^\s*[[{]/.test(body) ? { 'content-type': 'application/json' } : {};
-  const options = {
-    method,
-    headers: { ...contentType, ...expandValues(headers, variables) },
-    agent: false,
-    signal,
-  };
   return new Promise((resolve, reject) => {
-    (address.protocol === 'https:' ? https : http)
-      .request(address, options, (response) => {
+    (url.protocol === 'https:' ? https : http)
+      .request(url, { method, headers, agent: false, signal }, (response) => {
         let start = '';
         response.setEncoding('utf8').on('data', (text: string) => {
           if (start.length < maxBodyChars) start = (start + text).slice(0, maxBodyChars);
@@ -177,6 +191,20 @@ function send(
         });
       })
       .on('error', reject)
-      .end(expand(body, variables));
+      .end(body);
   });
+}
+
+/** The result of an action with the beginning of its response, for an error message. */
+export function resultText(
+  { text, response }: ActionResult,
+  redact: TestContext['redact'],
+): string {
+  const { body = '', headers: { location } = {} } = response ?? {};
+  const start = redact(/<title>([^<]*)/.exec(body)?.[1] ?? body)
+    .replaceAll(/\s+/g, ' ')
+    .trim()
+    .slice(0, 200);
+  const detail = location === undefined ? start : `to ${redact(location.replace(/[?#].*/s, ''))}`;
+  return stringToText(detail === '' ? text : `${text}: ${detail}`);
 }

@@ -1,4 +1,5 @@
 /** One start of the user's program, with its own proxy to every server. It may serve several runs. */
+import type { CallerState } from '../environment/caller-state.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { openProxyGroup } from '../../proxy/proxy-group.ts';
@@ -19,6 +20,8 @@ export interface AppProcess extends Pick<Workspace, 'context' | 'variables'> {
   readonly gates: GateSwitch;
   /** The sessions and leases that it opened in earlier runs. */
   sessions: readonly OwnedSession[];
+  /** Those that have logged in to it without writing to a server, so that a restore leaves them valid. */
+  readonly callers: Map<string, CallerState>;
   /** Kills the program, and removes its proxies and files. @throws {UndoFailed} */
   end(): Promise<void>;
 }
@@ -65,5 +68,5 @@ export async function startProcess(
       await workspace.remove();
     }
   };
-  return { context, variables, program, proxies, gates, sessions: [], end };
+  return { context, variables, program, proxies, gates, sessions: [], callers: new Map(), end };
 }

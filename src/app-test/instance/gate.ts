@@ -60,6 +60,8 @@ export class InstanceGate {
   activeMs = 0;
   /** When it last subscribed to notifications. */
   subscribedMs = 0;
+  /** While it is set, it receives the requests in place of `trace`, and they are no points. */
+  aside: Trace | undefined;
   readonly #name: InstanceName;
   readonly #tracker: LockTracker;
   readonly #rules: GateRules;
@@ -87,9 +89,11 @@ export class InstanceGate {
     return {
       admit: (request, connection) => {
         this.#noteActivity();
-        return request.effect === 'control'
-          ? this.#admitControl(channel, request)
-          : this.#admit(channel, request, connection);
+        if (request.effect === 'control') return this.#admitControl(channel, request);
+        // A blocking read may outlast the aside, and receive a task of the work.
+        return this.aside === undefined || request.blocking === true
+          ? this.#admit(channel, request, connection)
+          : Promise.resolve(this.aside.record(this.#name, channel, request));
       },
       fails: (request) => request === this.#failing,
       untilReachable: async () => {
@@ -263,7 +267,7 @@ export class InstanceGate {
     const delayMs = this.#rules.delayMs?.(exchange) ?? 0;
     if (delayMs > 0) await sleep(delayMs);
     await this.partition.holdRequest(channel);
-    return this.#open ? this.#forward(exchange) : undefined;
+    return this.#open ? this.#forward(exchange, connection) : undefined;
   }
 
   #exceed(limit: string): void {
@@ -327,7 +331,7 @@ export class InstanceGate {
     return new Promise((resolve) => (this.#endHold = resolve));
   }
 
-  async #forward(exchange: Exchange): Promise<CompleteRequest | undefined> {
+  async #forward(exchange: Exchange, connection?: Socket): Promise<CompleteRequest | undefined> {
     const admitted = deferred<boolean>();
     const replied = deferred<WireReply | undefined>();
     const send = async (): Promise<void> => {
@@ -354,7 +358,9 @@ export class InstanceGate {
     return async (reply) => {
       replied.resolve(reply);
       await finished;
-      return this.#breakAt('reply', exchange);
+      const hold = this.#breakAt('reply', exchange);
+      if (hold !== undefined) this.#heldConnection = connection;
+      return hold;
     };
   }
 }

@@ -1,4 +1,8 @@
 /** One instance of the user's program in one run: its process, its gate and its triggers. */
+import type { Aside } from './aside.ts';
+import { firstRequest, type CallerSteps } from '../file/actions.ts';
+import type { Caller, StepsResult } from './caller.ts';
+import { Companions, startsCompanionsLate } from './companions.ts';
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { untilTrue } from '../../platform/until-true.ts';
@@ -7,13 +11,12 @@ import type { TestContext } from '../environment/context.ts';
 import type { Variables } from '../file/templates.ts';
 import { deferred } from '../../domain/deferred.ts';
 import type { InstanceGate } from './gate.ts';
-import type { AppAction } from '../file/schema.ts';
 import { canConnect, runAction, type ActionResult } from './actions.ts';
 import type { AppProcess } from './app-process.ts';
 import type { Program } from './program.ts';
 import { readyPollMs } from '../environment/timing.ts';
 
-export type TriggerResult = ActionResult & { readonly atMs: number };
+export type TriggerResult = StepsResult & { readonly atMs: number };
 
 export class Instance {
   readonly name: InstanceName;
@@ -30,16 +33,27 @@ export class Instance {
   isStopping = false;
   /** The service can be triggered. */
   isReady = false;
+  /** Its trigger waits for its companions to start up. */
+  isStarting = false;
   onAnswer: (() => void) | undefined;
   /** The result of each actor's trigger, or undefined until it has returned. */
   readonly triggers = new Map<InstanceName, TriggerResult | undefined>();
+  /** The results of `after`, for each actor that has sent it. */
+  readonly afters = new Map<InstanceName, readonly Aside[]>();
+  readonly #callerOf: (actor: InstanceName) => Caller;
+  readonly #companions: Companions;
   readonly #context: TestContext;
   readonly #stop = new AbortController();
   readonly #variables: Variables;
   readonly #allowed = deferred<undefined>();
   readonly #actions: Promise<void>[] = [];
 
-  constructor(name: InstanceName, gate: InstanceGate, process: AppProcess, isReused: boolean) {
+  constructor(
+    name: InstanceName,
+    gate: InstanceGate,
+    { process, isReused }: Pick<Instance, 'process' | 'isReused'>,
+    callerOf: (actor: InstanceName) => Caller,
+  ) {
     const { context } = process;
     this.#context = { ...context, signal: this.#stop.signal };
     this.name = name;
@@ -49,6 +63,8 @@ export class Instance {
     this.proxies = process.proxies;
     this.program = process.program;
     this.#variables = process.variables;
+    this.#callerOf = callerOf;
+    this.#companions = new Companions(this.#context, process.program, gate.trace, isReused);
     this.gate.trace.startingUp = context.file.app.trigger !== undefined;
     this.triggers.set(this.name, undefined);
     this.#track(this.#runActions());
@@ -67,11 +83,16 @@ export class Instance {
   }
 
   /** Sends a second trigger to the same process. */
-  triggerAs(actor: InstanceName, trigger: AppAction): void {
+  triggerAs(actor: InstanceName, trigger: CallerSteps): void {
     this.gate.actAs(actor);
     this.gate.trace.progressMs = performance.now();
     this.triggers.set(actor, undefined);
     this.#track(this.#trigger(actor, trigger));
+  }
+
+  /** Idempotent. */
+  startCompanions(): Promise<void> {
+    return this.#companions.start();
   }
 
   /** What is known about its state, for an error message. */
@@ -123,25 +144,26 @@ export class Instance {
     const { ready, trigger } = this.#context.file.app;
     if (ready !== undefined && !this.isReused)
       await this.#until(() => runAction(this.#context, ready, this.#variables));
-    if (trigger === undefined) return;
-    await this.#until(() => canConnect(trigger, this.#variables));
+    if (trigger === undefined) return this.#companions.start();
+    await this.#until(() => canConnect(firstRequest(this.#context.file.app), this.#variables));
+    if (!startsCompanionsLate(this.#context.file)) await this.#companions.start();
     this.isReady = true;
     await this.#allowed.promise;
     this.#stop.signal.throwIfAborted();
+    this.isStarting = true;
+    await this.#companions.start().finally(() => (this.isStarting = false));
     this.gate.trace.startingUp = false;
     this.gate.trace.progressMs = performance.now();
     await this.#trigger(this.name, trigger);
   }
 
-  #trigger(actor: InstanceName, trigger: AppAction): Promise<void> {
+  #trigger(actor: InstanceName, trigger: CallerSteps): Promise<void> {
     return this.#until(async () => {
       this.readiness = undefined;
-      const result = await runAction(this.#context, trigger, {
-        ...this.#variables,
-        instance: actor,
-      });
+      const variables = { ...this.#variables, instance: actor };
+      const result = await this.#callerOf(actor).perform(this.#context, trigger, variables);
       // Only a refused connection shows that the service did not receive the request.
-      if (result.text === 'ECONNREFUSED') return result;
+      if (result.text === 'ECONNREFUSED' && result.index === 0) return result;
       this.triggers.set(actor, { ...result, atMs: performance.now() });
       this.onAnswer?.();
       return { ...result, ok: true };

@@ -1,9 +1,9 @@
 /** One of the user's commands and all its descendants: output, pause and cleanup. */
+import { causeLine, hasShellError } from './failure-output.ts';
 import { isRunnable } from '../../platform/processes/connections.ts';
 import { silencePollMs } from '../environment/timing.ts';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { stripVTControlCharacters } from 'node:util';
 import { systemReason } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -23,23 +23,17 @@ import {
 } from '../../platform/processes/tagged-processes.ts';
 import type { TestContext } from '../environment/context.ts';
 import { inheritedEnv } from '../file/read.ts';
-import type { CommandLine } from '../file/schema.ts';
+import type { CommandLine } from '../file/shapes.ts';
 import { expandCommand, expandValues, type Variables } from '../file/templates.ts';
 import type { Container } from './container.ts';
 
 const maxOutputChars = 1024 ** 2;
-/** As dash and bash report a syntax error or a missing command. */
-const shellError =
-  /^\S+: (?:-c: )?(?:line )?\d+: (?:syntax error|unexpected EOF|.+: not found$)|^\S+: .+: command not found$/i;
-
 export class Program {
   /** How the first process ended, such as `exit code 1`. Undefined while it runs. */
   ended: string | undefined;
   exitCode: number | undefined;
   /** From `performance.now()`. */
   endedMs: number | undefined;
-  /** No descendant has its output open any more. */
-  closed = false;
   /** Called when `ended` or `closed` has changed. */
   onChange: (() => void) | undefined;
   /** Set if the command only launches the program. */
@@ -47,7 +41,11 @@ export class Program {
   readonly #context: TestContext;
   readonly #tag: string;
   readonly #child: ChildProcess;
-  readonly #journalEntry: Promise<number | undefined>;
+  readonly #variables: Variables;
+  /** The first process and its companions, until their output is closed. Each leads a process group. */
+  readonly #open = new Set<ChildProcess>();
+  readonly #journalEntries: Promise<number | undefined>[] = [];
+  #isTerminated = false;
   #killed: Promise<void> | undefined;
   #output = '';
   #stdout = '';
@@ -62,16 +60,38 @@ export class Program {
     variables: Variables,
     container?: Container,
   ) {
-    const { file, env, runId } = context;
     this.#context = context;
     this.container = container;
-    this.#tag = `${runId}/${randomUUID()}`;
+    this.#tag = `${context.runId}/${randomUUID()}`;
+    this.#variables = variables;
+    this.#child = this.#spawn(command, (ended, exitCode) => {
+      this.exitCode ??= exitCode;
+      this.endedMs = performance.now();
+      this.ended ??= ended;
+    });
+    this.#child.stdout?.on('data', (text: string) => {
+      if (this.#stdout.length < maxOutputChars) this.#stdout += text;
+    });
+  }
+
+  /** Starts a further process with the same environment. If it ends on its own, so does the program. */
+  addCompanion(name: string, command: CommandLine): void {
+    if (this.ended !== undefined) return;
+    this.#spawn(command, (ended, exitCode) => {
+      if (this.ended !== undefined || this.#isTerminated) return;
+      [this.ended, this.exitCode] = [`companion ${name}: ${ended}`, exitCode === 0 ? 1 : exitCode];
+      this.#signal('SIGKILL');
+    });
+  }
+
+  #spawn(command: CommandLine, onEnd: (ended: string, exitCode?: number) => void): ChildProcess {
+    const [{ file, env }, variables] = [this.#context, this.#variables];
     const [executable, ...args] = expandCommand(command, variables);
     // A setup step has no port, and an empty one would fail where a program parses its settings.
     const settings = Object.entries(file.app.env).filter(
       ([, value]) => value !== '${port}' || variables['port'] !== undefined,
     );
-    this.#child = spawn(executable, args, {
+    const child = spawn(executable, args, {
       cwd: file.folder,
       // Python would lose buffered output when a service is killed.
       env: {
@@ -83,24 +103,28 @@ export class Program {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
+    for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
         this.#append(text);
       });
     }
-    this.#child.stdout?.on('data', (text: string) => {
-      if (this.#stdout.length < maxOutputChars) this.#stdout += text;
-    });
-    this.#child
-      .on('error', (error) => (this.ended = `cannot start "${executable}": ${systemReason(error)}`))
-      .on('exit', (code, signal) => {
-        this.exitCode = code ?? undefined;
-        this.endedMs = performance.now();
-        this.ended ??= code === null ? `signal ${signal ?? ''}` : `exit code ${code}`;
+    this.#open.add(child);
+    child
+      .on('error', (error) => {
+        onEnd(`cannot start "${executable}": ${systemReason(error)}`);
       })
-      .on('close', () => (this.closed = true));
-    for (const event of ['error', 'exit', 'close']) this.#child.on(event, () => this.onChange?.());
-    this.#journalEntry = this.#journal();
+      .on('exit', (code, signal) => {
+        onEnd(code === null ? `signal ${signal ?? ''}` : `exit code ${code}`, code ?? undefined);
+      })
+      .on('close', () => this.#open.delete(child));
+    for (const event of ['error', 'exit', 'close']) child.on(event, () => this.onChange?.());
+    this.#journalEntries.push(this.#journal(child));
+    return child;
+  }
+
+  /** No descendant has its output open any more. */
+  get closed(): boolean {
+    return this.#open.size === 0;
   }
 
   /** The end of its standard output and error, without credentials. */
@@ -115,18 +139,12 @@ export class Program {
 
   /** It did not start, or it ended after an error of its shell. A script may exit 0 even then. */
   get couldNotRun(): boolean {
-    if (this.ended === undefined) return false;
-    return this.pid === undefined || this.#lastLines().some((line) => shellError.test(line));
+    return this.ended !== undefined && (this.pid === undefined || hasShellError(this.output));
   }
 
   /** How it ended, with the line of output that most likely gives the cause. */
   get summary(): string {
-    const lines = this.#lastLines();
-    const line =
-      lines.findLast((one) => /^\S*(?:error|exception|fatal|panic)\b/i.test(one)) ??
-      lines.find((one) => shellError.test(one)) ??
-      lines.at(-1) ??
-      '';
+    const line = causeLine(this.output);
     const state = this.ended ?? 'still running';
     return line === '' ? state : `${state}, output: ${stringToText(line.trim().slice(0, 300))}`;
   }
@@ -145,10 +163,10 @@ export class Program {
    * be so at two polls in a row, between which the proxies read what it had sent.
    */
   isAsleep(): boolean {
-    const { pid } = this.#child;
+    const groups = this.#groups();
     const nowMs = performance.now();
-    if (this.closed || pid === undefined) return true;
-    if (isRunnable(pid)) this.#asleepMs = undefined;
+    if (groups.length === 0) return true;
+    if (groups.some((pid) => isRunnable(pid))) this.#asleepMs = undefined;
     else this.#asleepMs ??= nowMs;
     const isProven = nowMs - (this.#asleepMs ?? nowMs) >= silencePollMs;
     if (isProven) this.#asleepMs = undefined;
@@ -163,7 +181,8 @@ export class Program {
   async pause(): Promise<() => Promise<readonly Evidence[]>> {
     if (this.container !== undefined) return this.container.pause();
     const tagged = this.#signal('SIGSTOP');
-    const group = await openProcessReader().readGroup(this.#child.pid ?? -1);
+    const reader = openProcessReader();
+    const group = (await Promise.all(this.#groups().map((pid) => reader.readGroup(pid)))).flat();
     const pids = new Set([...tagged, ...group.map(({ pid }) => pid)]);
     const before = await waitUntilStopped([...pids].map((pid) => ({ pid })));
     return async () => {
@@ -183,12 +202,12 @@ export class Program {
     else await this.container.resume();
   }
 
-  /** Sends SIGTERM once, to the process group. @returns whether the program was running */
+  /** Sends SIGTERM once, to each process group. @returns whether the program was running */
   terminate(): boolean {
-    const { pid } = this.#child;
-    if (pid === undefined || this.closed) return false;
-    sendSignal(-pid, 'SIGTERM');
-    return true;
+    const groups = this.#groups();
+    this.#isTerminated = true;
+    for (const pid of groups) sendSignal(-pid, 'SIGTERM');
+    return groups.length > 0;
   }
 
   /** Idempotent. @throws {UndoFailed} the container is still running */
@@ -210,30 +229,29 @@ export class Program {
   }
 
   async #killProcesses(): Promise<void> {
+    this.#isTerminated = true;
     this.#signal('SIGKILL');
-    this.#child.stdout?.destroy();
-    this.#child.stderr?.destroy();
-    const entry = await this.#journalEntry;
-    if (entry !== undefined) this.#context.journal.done(entry);
+    for (const stream of [...this.#open].flatMap(({ stdout, stderr }) => [stdout, stderr]))
+      stream?.destroy();
+    for (const entry of await Promise.all(this.#journalEntries))
+      if (entry !== undefined) this.#context.journal.done(entry);
+  }
+
+  /** The ID of a finished group may be reused. */
+  #groups(): readonly number[] {
+    return [...this.#open].flatMap(({ pid }) => pid ?? []);
   }
 
   #signal(signal: NodeJS.Signals): readonly number[] {
-    const { pid } = this.#child;
-    // The ID of a finished group may be reused.
-    if (pid !== undefined && !this.closed) sendSignal(-pid, signal);
+    for (const pid of this.#groups()) sendSignal(-pid, signal);
     return signalTagged(this.#tag, signal);
   }
 
   /** The run's `kill-tagged` entry covers Linux. This entry covers systems without /proc. */
-  async #journal(): Promise<number | undefined> {
-    const { pid } = this.#child;
+  async #journal({ pid }: ChildProcess): Promise<number | undefined> {
     const group = pid === undefined ? undefined : await identify(pid);
     if (group === undefined) return undefined;
     return this.#context.journal.will(`process group ${group.pid}`, { type: 'kill-group', group });
-  }
-
-  #lastLines(): readonly string[] {
-    return stripVTControlCharacters(this.output).trim().split('\n').slice(-60);
   }
 
   #append(text: string): void {

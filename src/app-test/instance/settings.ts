@@ -1,4 +1,5 @@
 /** The command, environment and templates that apply to one instance. */
+import { triggerOf } from '../file/actions.ts';
 import { resolve } from 'node:path';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { proxyCertificate } from '../../proxy/certificate.ts';
@@ -18,7 +19,7 @@ export async function instanceContext(
     ...file.app,
     command: own?.command ?? file.app.command,
     env: { ...file.app.env, ...own?.env },
-    trigger: own?.trigger ?? file.app.trigger,
+    trigger: triggerOf(file.app, name),
   };
   const context = { ...shared, file: { ...file, app } };
   if (!/caFile|sslmode/i.test(JSON.stringify(app)) && env['PGSSLMODE'] === undefined)

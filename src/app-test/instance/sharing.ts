@@ -1,6 +1,7 @@
 /** What the trials of a test may share: a process, or the time in which they run. */
+import { startsCompanionsLate } from './companions.ts';
 import type { AppFile } from '../file/read.ts';
-import type { CommandLine } from '../file/schema.ts';
+import type { CommandLine } from '../file/shapes.ts';
 import { variablesUnder } from '../file/templates.ts';
 import type { TimingProfile } from './profile.ts';
 
@@ -20,7 +21,14 @@ export function writesAtStartup(profile: TimingProfile): boolean {
 
 /** Why a service with a trigger must be started for every trial. */
 export function reuseObstacle(file: AppFile, profile: TimingProfile): string | undefined {
+  const [restarted] =
+    Object.entries(file.dependencies).find(
+      ([, one]) => one.type === 'process' && !('reset' in one),
+    ) ?? [];
   if (profile.keepsLock) return 'it keeps its lock.';
+  if (restarted !== undefined) return `"${restarted}" is restarted too. Give it a "reset" command.`;
+  if (startsCompanionsLate(file))
+    return 'a companion that kept running could take the task of the other instance.';
   if (writesAtStartup(profile) && file.setup.length > 0)
     return `it writes at start-up, and a step would undo that. ${moveToPrepare}`;
   // A process could go on writing to a file that has been deleted.

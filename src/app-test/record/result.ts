@@ -66,6 +66,8 @@ export interface CallerOutcome {
 
 export interface OperationRecord {
   readonly outcome: CallerOutcome;
+  /** The responses to `after`, if its caller has sent that. */
+  readonly after?: readonly EncodedRow[] | undefined;
   readonly writes: readonly RecordedWrite[];
   /** It asked for a lock that was busy, and did not get it later. */
   readonly refusedLock: boolean;

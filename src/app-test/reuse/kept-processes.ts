@@ -16,6 +16,7 @@ import { Inconclusive } from '../servers/inconclusive.ts';
 import type { RestoreData } from '../servers/server-data.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import {
+  afterDifference,
   codePathOf,
   resultDifference,
   requestDifference,
@@ -60,9 +61,9 @@ interface Spare {
   readonly path: string | undefined;
 }
 
-const names = ['A', 'B'] as const;
 /** The first probe checks the path of a trial, and the second that of the probe. */
 const maxProbes = 2;
+const cannotGoOn = 'could not go on after the servers were reset';
 
 export class KeptProcesses implements ProcessPool {
   readonly evidence: ReuseEvidence;
@@ -83,6 +84,11 @@ export class KeptProcesses implements ProcessPool {
     return cold && wantsReuse(file) && !reuseObstacle(file, cold.profile) ? cold : undefined;
   }
 
+  /** The instances whose processes it keeps. */
+  get #names(): readonly InstanceName[] {
+    return this.#context.file.app.replicas === 1 ? ['A'] : ['A', 'B'];
+  }
+
   /** Both processes must start together, because the servers hold what they wrote then. */
   get #startsAsPair(): boolean {
     return this.#cold !== undefined && writesAtStartup(this.#cold.profile);
@@ -97,22 +103,23 @@ export class KeptProcesses implements ProcessPool {
   async prepare(): Promise<void> {
     const cold = this.#cold;
     if (cold === undefined) return;
-    for (const name of names) {
+    for (const name of this.#names) {
       for (let probes = 0; probes < maxProbes && this.#isUnproven(name); probes += 1)
         await this.#probe(name, cold);
       const difference = this.evidence.differences.get(this.#spares.get(name)?.path ?? '');
       if (difference !== undefined) this.evidence.noteRestart(difference);
       if (!this.#isUsable(name)) await this.#discard(name);
     }
-    if (this.#startsAsPair && this.#spares.size < names.length) await this.#startPair(cold);
+    if (this.#startsAsPair && this.#spares.size < this.#names.length) await this.#startPair(cold);
   }
 
   async clear(): Promise<void> {
     this.#restoreStarted = undefined;
-    await Promise.all(names.map((name) => this.#discard(name)));
+    await Promise.all(this.#names.map((name) => this.#discard(name)));
   }
 
-  async reset(): Promise<void> {
+  async reset([first]: readonly InstanceName[]): Promise<void> {
+    if (this.#context.file.app.replicas === 1 && first !== 'A') await this.clear();
     if (this.#restoreStarted !== undefined && (await this.#restoreStarted())) return;
     if (this.#startsAsPair) await this.clear();
     await resetServers(this.#context);
@@ -143,7 +150,7 @@ export class KeptProcesses implements ProcessPool {
   }
 
   #keep({ name, process }: Instance, { tracker }: Execution, path: string | undefined): boolean {
-    if (this.#spares.has(name)) return false;
+    if (this.#spares.has(name) || !this.#names.includes(name)) return false;
     // A database connection is seen again with its next statement.
     process.sessions = tracker.sessions.filter(
       ({ owner, timeoutMs }) => owner === name && timeoutMs !== undefined,
@@ -173,12 +180,11 @@ export class KeptProcesses implements ProcessPool {
   async #probe(name: InstanceName, cold: ColdBehavior): Promise<void> {
     const { path = '' } = this.#spares.get(name) ?? {};
     const execution = new Execution(this.#context, cold, 'baselines/reuse', this);
-    let difference: string | undefined = 'could not go on after the servers were reset';
+    let difference: string | undefined = cannotGoOn;
     try {
-      await execution.setUp();
       this.#probed = name;
-      // The reset may have ended it.
-      if (this.#spares.has(name)) difference = await this.#runAlone(execution, name, cold);
+      await execution.setUp([name]);
+      difference = await this.#runAlone(execution, name, cold);
       await execution.stop(difference === undefined);
     } catch (error) {
       if (!(error instanceof Inconclusive)) throw error;
@@ -196,13 +202,17 @@ export class KeptProcesses implements ProcessPool {
     cold: ColdBehavior,
   ): Promise<string | undefined> {
     const instance = await execution.start(name);
+    // The reset may have ended it.
+    if (!instance.isReused) return cannotGoOn;
     const { exchanges } = instance.gate.trace;
     const withinMs = 2 * profileFor(cold.profile, name).workMs + probeMarginMs;
     if (!(await execution.waitFor(() => execution.completion.isFinished(instance), withinMs)))
       return 'did not finish its work';
     const operation = recordOperation(name, instance, cold, cold.serialRuns.newEncoder());
+    await execution.sendAfter();
     const difference =
       requestDifference(name, exchanges, cold) ??
+      afterDifference(instance, cold) ??
       resultDifference(
         name,
         {
@@ -230,15 +240,15 @@ export class KeptProcesses implements ProcessPool {
     const pool = { reset: () => resetServers(this.#context), take: () => undefined, offer };
     const execution = new Execution(this.#context, cold, 'baselines/reuse', pool);
     try {
-      await execution.setUp();
-      for (const name of names) {
+      await execution.setUp([]);
+      for (const name of this.#names) {
         const instance = await execution.start(name, { untriggered: true });
         const isStarted = (): boolean =>
           instance.isReady && isIntact(instance, execution) && onlyBlocks(instance);
         await execution.waitFor(() => isStarted() || instance.program.closed);
       }
       await execution.stop(true);
-      if (this.#spares.size === names.length)
+      if (this.#spares.size === this.#names.length)
         this.#restoreStarted = await takeSnapshot(this.#context);
     } finally {
       await execution.close(cold.scope);

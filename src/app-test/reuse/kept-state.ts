@@ -1,4 +1,5 @@
 /** Recognizes a process that has kept state from an earlier run: it does not act as a new one does. */
+import type { Instance } from '../instance/instance.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { LockModel } from '../engine/lock-model.ts';
@@ -9,6 +10,7 @@ import { anyPointOf, type Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { codeText } from '../verdict/outcomes.ts';
 import {
+  afterName,
   idOf,
   isResponse,
   notIgnored,
@@ -28,6 +30,8 @@ export interface ColdRun {
 export interface ColdBehavior
   extends LockModel, Pick<UsualBehavior, 'idle' | 'background' | 'serialRuns'> {
   readonly coldRuns: Readonly<Record<InstanceName, readonly ColdRun[]>>;
+  /** What new processes sent for `after`. */
+  readonly coldAfter: readonly Exchange[];
 }
 
 /** Without the requests of timers. */
@@ -94,6 +98,21 @@ export function requestDifference(
   return missing ? `did not send ${textOf(missing)}` : added && `also sent ${textOf(added)}`;
 }
 
+export function afterExchanges({ afters }: Instance): readonly Exchange[] {
+  return [...afters.values()].flat().flatMap(({ exchanges }) => exchanges);
+}
+
+/** A cache that only `after` reads could answer with the result of an earlier run. */
+export function afterDifference(instance: Instance, cold: ColdBehavior): string | undefined {
+  const sent = new Set(afterExchanges(instance).map(({ signature }) => signature));
+  const missing = stepsOf(cold.coldAfter, cold)
+    .filter(changedDataMatcher(cold))
+    .find(({ signature }) => !sent.has(signature));
+  return (
+    missing && `did not send ${missing.channel} ${shortRequest(missing.request.text)} for "after"`
+  );
+}
+
 function namesWrittenBy(exchanges: readonly Exchange[]): ReadonlySet<string> {
   return new Set(
     exchanges.flatMap(({ request }) => request.access?.writes.map(({ name }) => name) ?? []),
@@ -141,6 +160,7 @@ export function resultDifference(
   });
   const isCompared: Covers = (table, column) =>
     !isOwn(table) &&
+    !(isResponse(table) && table.name === afterName) &&
     (serial.some(({ ignore }) => notIgnored(ignore)(table, column)) ||
       (serial.length === 0 && !isResponse(table)));
   const tablesIn = (one: SerialRun): RunTables => tablesOf(one, Object.values(one.operations));

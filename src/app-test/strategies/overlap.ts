@@ -19,14 +19,18 @@ import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 
 export const overlap: Strategy = {
   needsLock: false,
-  plan({ anyPoints, canShareProcess }) {
+  plan({ anyPoints, canShareProcess, mustShareProcess = false, checksMemory = false }) {
     // Holding a renewal would be a pause.
     const points = anyPoints.filter(({ lockEffect }) => lockEffect !== 'renew');
     // Before its first request, A has done nothing that a second request could share.
-    const shared = canShareProcess ? points.slice(1) : [];
+    const shared = canShareProcess ? points.slice(mustShareProcess ? 0 : 1) : [];
+    // A stale reply reaches a cache between two requests.
+    const replies =
+      canShareProcess && checksMemory ? points.filter(({ begins }) => begins !== true) : [];
     return [
-      ...points.map((point) => ({ point })),
+      ...(mustShareProcess ? [] : points).map((point) => ({ point })),
       ...shared.map((point) => ({ point, variant: 'same-process' }) as const),
+      ...replies.map((point) => ({ point, timing: 'after', variant: 'same-process' }) as const),
     ];
   },
   followUps(finished, program) {
@@ -85,7 +89,10 @@ function hasPairs({ point }: TrialPlan, program: ProgramFacts): boolean {
 }
 
 function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield* runTo({ point: plan.point, at: 'request' }, plan);
+  const held = yield* runTo(
+    { point: plan.point, at: plan.timing === 'after' ? 'reply' : 'request' },
+    plan,
+  );
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'start', instance: 'B', sameProcess: true };
   yield wait('B', 'turn');

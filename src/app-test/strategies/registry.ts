@@ -30,6 +30,8 @@ export function planTrials(
   program: ProgramFacts,
 ): readonly TrialSpec[] {
   return faults.flatMap((fault) =>
-    strategies[fault].plan(program).map((place) => ({ fault, ...place })),
+    strategies[fault]
+      .plan(program)
+      .map((place) => ({ fault, ...place, operations: program.operations })),
   );
 }

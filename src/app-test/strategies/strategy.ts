@@ -1,4 +1,5 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
+import type { OperationPair } from '../../domain/run/operation-pairs.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 import type { ScheduleEnding } from '../record/trial.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -27,6 +28,11 @@ export interface ProgramFacts {
   readonly kind: 'job' | 'triggered' | 'looping';
   /** One process can do the work of both instances. */
   readonly canShareProcess: boolean;
+  /** It must, because the service has one replica. */
+  readonly mustShareProcess?: boolean;
+  /** The test can show what a process keeps in its memory, so the moment of each reply matters. */
+  readonly checksMemory?: boolean;
+  readonly operations?: OperationPair | undefined;
   /** The signatures of what only a leader does, again and again. */
   readonly leaderWork: readonly string[];
   /** The longest wait for an instance to do that after a fault. */

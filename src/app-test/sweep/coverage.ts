@@ -46,12 +46,12 @@ function queuedRequests(trials: readonly TrialReport[]): readonly string[] {
 
 /** Those that have a trial of their own are reported with it. */
 function unreachedWrites(
-  { work, anyPoints, idle }: Baseline,
+  { work, anyPoints, idle, operations }: Baseline,
   trials: readonly TrialReport[],
   skipped: readonly string[],
 ): readonly string[] {
   const covered = anyPoints.filter((point) =>
-    skipped.includes(trialId({ fault: 'overlap', point })),
+    skipped.includes(trialId({ fault: 'overlap', point, operations })),
   );
   const tried = new Set([...trials.map(({ point }) => point), ...covered].map(signatureOf));
   const writes = work.filter(

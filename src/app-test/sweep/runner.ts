@@ -1,66 +1,21 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
-import type { KeptProcesses } from '../reuse/kept-processes.ts';
-import {
-  unrepeatedTexts,
-  type AppProblem,
-  type AppReport,
-  type Finding,
-  type TestOrigin,
-} from '../../domain/run/app-report.ts';
-import { exitCodes, PermissionError, TargetError } from '../../domain/errors.ts';
 import { EarlyEnd } from '../../chaos/early-end.ts';
-import { findBaseline, type Baseline } from '../baseline/baseline.ts';
+import { exitCodes, PermissionError, TargetError } from '../../domain/errors.ts';
+import type { AppProblem, AppReport } from '../../domain/run/app-report.ts';
+import { pairName } from '../../domain/run/operation-pairs.ts';
+import { prepareLogins } from '../baseline/logins.ts';
 import type { TestContext } from '../environment/context.ts';
-import type { EnvironmentRequest } from '../environment/environment.ts';
-import type { FaultSelection } from '../baseline/fault-selection.ts';
-import { invariantsOf } from '../file/schema.ts';
-import { findingsOf } from '../explain/findings.ts';
-import { Inconclusive } from '../servers/inconclusive.ts';
-import { openPool, openSandboxes, restartHints, sharingOf } from './sandbox.ts';
-import { serialProblem } from '../verdict/serial-coverage.ts';
-import { planTrials } from '../strategies/registry.ts';
-import { Sweep, type SweepOptions } from './sweep.ts';
 import { openSession } from '../environment/test-session.ts';
-import type { Shard } from '../../domain/run/shard.ts';
-import {
-  invariantVerdicts,
-  isAcceptable,
-  isFailure,
-  untestedFaults,
-} from '../../domain/run/app-verdicts.ts';
-import { coverageGaps } from './coverage.ts';
-
-export interface TestRequest
-  extends
-    Omit<EnvironmentRequest, 'minServers'>,
-    SweepOptions,
-    FaultSelection,
-    Pick<TestContext, 'runId' | 'folder' | 'signal'> {
-  /** Find the points and run no trial. */
-  readonly listOnly: boolean;
-  /** How many trials may run side by side. */
-  readonly jobs?: number;
-  readonly deadlineMs: number | undefined;
-  /** The command line that repeats this test. */
-  readonly command: string;
-  readonly tool: string;
-  readonly origin: TestOrigin;
-  readonly shard: (Shard & { readonly fingerprint: string }) | undefined;
-}
-
-/** How far the test got. */
-interface TestState {
-  readonly startedAt: Date;
-  readonly problems: AppProblem[];
-  baseline?: Baseline;
-  pool?: KeptProcesses;
-  sweep?: Sweep;
-  speedHints?: readonly string[];
-}
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { failures } from './confirmations.ts';
+import { PartRun, type TestServers } from './part-run.ts';
+import { planTest } from './test-plan.ts';
+import { reportOf } from './test-report.ts';
+import type { TestRequest, TestState } from './test-state.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {
-  const state: TestState = { startedAt: new Date(), problems: [] };
+  const state: TestState = { startedAt: new Date(), problems: [], runs: [], speedHints: [] };
   // A timer can fire a moment early.
   const endsAtMs = performance.now() + (request.deadlineMs ?? Infinity) - 5;
   const end = new EarlyEnd(request.signal, request.deadlineMs);
@@ -70,22 +25,16 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   });
   let undoFailures: readonly AppProblem[];
   try {
-    const context = await session.openContext();
-    const pool = (state.pool = openPool(context, session.undoing));
-    const baseline = (state.baseline = await findBaseline(context, request, pool));
-    if (!request.listOnly) {
-      const { jobs, hints } = sharingOf(context, baseline, request.jobs ?? 1);
-      const contexts = [
-        Promise.resolve(context),
-        ...Array.from({ length: jobs - 1 }, session.openContext),
-      ];
-      state.speedHints = hints;
-      state.sweep = new Sweep(context, baseline, { ...request, endsAtMs });
-      await state.sweep.run(openSandboxes(pool, contexts, baseline, session.undoing));
-      // A later serial run may have shown that all the compared data varies.
-      const blind = serialProblem(baseline.serialRuns.basis.reference, baseline.faults);
-      if (blind !== undefined && baseline.problems.length === 0) state.problems.push(blind);
-    }
+    const first = await session.openContext();
+    const { hasLocalLogins, repeatReason } = await prepareLogins(first, loginObstacle(request));
+    if (repeatReason !== undefined)
+      state.speedHints.push(`"before" was not shared by all trials, because ${repeatReason}`);
+    const contexts = [Promise.resolve(first)];
+    const contextAt = async (index: number): Promise<TestContext> => ({
+      ...(await (contexts[index] ??= session.openContext())),
+      hasLocalLogins,
+    });
+    await runParts(request, { contextAt, undoing: session.undoing, endsAtMs }, state);
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
   } finally {
@@ -93,15 +42,52 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     undoFailures = await session.close();
   }
   state.problems.push(...undoFailures);
-  const report = withShard(reportOf(request, state), request, state);
+  const report = reportOf(request, state);
   return undoFailures.length > 0 ? { ...report, exitCode: exitCodes.undo } : report;
+}
+
+/** Other servers would have other sessions than the serial runs had. */
+function loginObstacle({ jobs = 1, faults }: TestRequest): string | undefined {
+  if (jobs > 1) return '--jobs runs them on several sets of servers.';
+  return faults.includes('lose-primary') ? 'lose-primary starts new servers.' : undefined;
+}
+
+async function runParts(
+  request: TestRequest,
+  servers: TestServers,
+  state: TestState,
+): Promise<void> {
+  const { faults, namedFaults, skippedFaults, minServers, only, failFast } = request;
+  state.plan = await planTest(
+    await servers.contextAt(0),
+    { faults, namedFaults, skippedFaults, minServers },
+    only,
+  );
+  const parts = state.plan.parts.filter(
+    ({ selection }) => selection.faults.length > 0 || state.plan?.pairs === undefined,
+  );
+  state.runs.push(...parts.map((part) => new PartRun(part, request)));
+  for (const [index, run] of state.runs.entries()) {
+    const { pair } = run.part.file;
+    await run.run(
+      servers,
+      parts.length === 1
+        ? ''
+        : `${pair ? pairName(pair) : 'one caller'} (${index + 1} of ${parts.length}): `,
+    );
+    if (failFast && failures([...run.trials, ...(run.sweep?.confirmations ?? [])]).length > 0)
+      return;
+    // Every further run could change the data of a server that the user did not choose.
+    if (run.baseline === undefined && run.problems.some(({ code }) => code === 'proxy-bypassed'))
+      return;
+  }
 }
 
 /** Rethrows an error that is not a result of the test. */
 function problemOf(
   error: unknown,
   { result: earlyEnd }: EarlyEnd,
-  { baseline }: TestState,
+  { runs }: TestState,
 ): AppProblem {
   if (earlyEnd !== undefined) {
     const cause = earlyEnd.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
@@ -113,7 +99,7 @@ function problemOf(
   }
   if (error instanceof Inconclusive) return error.problem;
   if (
-    baseline !== undefined &&
+    runs.some(({ baseline }) => baseline) &&
     (error instanceof TargetError || error instanceof PermissionError)
   ) {
     return {
@@ -123,133 +109,4 @@ function problemOf(
     };
   }
   throw error;
-}
-
-function reportOf(request: TestRequest, state: TestState): AppReport {
-  const { file, runId, tool } = request;
-  const { startedAt, baseline, sweep } = state;
-  const { trials = [], confirmations = [], equivalent } = sweep ?? {};
-  const findings = findingsOf([...trials, ...confirmations], request.command);
-  const problems = problemsOf(request, state, findings);
-  const invariants = invariantsOf(file);
-  const outcome = outcomeOf(request, findings, problems);
-  return {
-    schemaVersion: 1,
-    kind: 'application',
-    runId,
-    tool,
-    name: file.name,
-    origin: request.origin,
-    startedAt: startedAt.toISOString(),
-    tookMs: Date.now() - startedAt.getTime(),
-    outcome,
-    exitCode: { ...exitCodes, passed: exitCodes.ok, listed: exitCodes.ok }[outcome],
-    invariants: invariants.map(({ invariant }) => invariant),
-    verdicts: invariantVerdicts(invariants, { trials, findings }),
-    ...scopeOf(request, baseline),
-    findings,
-    problems,
-    notCovered: gapsOf(request, state),
-    speedHints: speedHintsOf(request, state),
-    trials,
-    equivalent,
-    confirmations,
-  };
-}
-
-function gapsOf(request: TestRequest, { baseline, sweep }: TestState): readonly string[] {
-  const { trials = [], notCovered = [], equivalent } = sweep ?? {};
-  return [
-    ...(baseline ? coverageGaps(baseline, trials, request, equivalent?.points ?? []) : []),
-    ...notCovered,
-    ...(request.savedData?.reuseNotes ?? []),
-  ];
-}
-
-function speedHintsOf(
-  { savedData }: TestRequest,
-  { speedHints = [], pool }: TestState,
-): readonly string[] {
-  return [
-    ...speedHints,
-    ...(pool ? restartHints(pool.evidence) : []),
-    ...(savedData?.speedHints ?? []),
-  ];
-}
-
-function withShard(report: AppReport, { shard }: TestRequest, { sweep }: TestState): AppReport {
-  if (shard === undefined) return report;
-  const isEmpty = report.outcome === 'passed' && !report.trials.some(isAcceptable);
-  return {
-    ...report,
-    outcome: isEmpty ? 'empty' : report.outcome,
-    shard: { ...shard, planned: sweep?.expected ?? [] },
-  };
-}
-
-function scopeOf(
-  request: TestRequest,
-  baseline: Baseline | undefined,
-): Pick<AppReport, 'lock' | 'faults' | 'skippedFaults' | 'points' | 'planned' | 'background'> {
-  const { faults, skippedFaults } = baseline ?? request;
-  const system = request.lockSystem ?? 'none';
-  if (baseline === undefined)
-    return {
-      lock: { system, names: [] },
-      faults,
-      skippedFaults,
-      points: [],
-      planned: [],
-      background: [],
-    };
-  const { leaseMs, ends } = baseline.profile;
-  return {
-    lock: { system, names: baseline.lockNames, leaseMs, ends },
-    faults,
-    skippedFaults,
-    points: baseline.points,
-    planned: planTrials(faults, baseline),
-    background: [...baseline.background.values()],
-  };
-}
-
-function outcomeOf(
-  { signal, listOnly }: TestRequest,
-  findings: readonly Finding[],
-  problems: readonly AppProblem[],
-): Exclude<AppReport['outcome'], 'empty'> {
-  if (signal.aborted) return 'interrupted';
-  if (findings.some(isFailure)) return 'violated';
-  if (problems.length > 0) return 'inconclusive';
-  return listOnly ? 'listed' : 'passed';
-}
-
-function problemsOf(
-  { shard }: TestRequest,
-  { problems: earlier, baseline, sweep }: TestState,
-  findings: readonly Finding[],
-): readonly AppProblem[] {
-  const trials = sweep?.trials ?? [];
-  const unconfirmed = findings
-    .filter(({ confirmed, tolerated }) => !confirmed && tolerated === undefined)
-    .map(({ invariant, unrepeated }): AppProblem => ({
-      code: 'shortened-lease-only',
-      message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed${unrepeated === undefined ? ' with natural expiry' : `: ${unrepeatedTexts[unrepeated]}`}`,
-      hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'run the test with --natural-expiry'}.`,
-    }));
-  const problems = [
-    ...earlier,
-    ...(baseline?.problems ?? []),
-    ...trials.map(({ problem }) => problem),
-    ...unconfirmed,
-  ].filter((problem) => problem !== undefined);
-  // For shards, the merge checks this.
-  if (
-    sweep !== undefined &&
-    shard === undefined &&
-    problems.length === 0 &&
-    !findings.some(isFailure)
-  )
-    problems.push(...untestedFaults(baseline?.faults ?? [], trials));
-  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 }

@@ -45,20 +45,6 @@ export function restartHints({ restarts }: ReuseEvidence): readonly string[] {
     );
 }
 
-/** @param first has the processes of the baseline */
-export function openSandboxes(
-  first: KeptProcesses,
-  contexts: readonly Promise<TestContext>[],
-  baseline: Baseline,
-  undoing: Undoing,
-): readonly Promise<Sandbox>[] {
-  return contexts.map(async (opening, index) => {
-    const context = await opening;
-    const pool = index === 0 ? first : openPool(context, undoing, first.evidence);
-    return new Sandbox(context, baseline, pool);
-  });
-}
-
 export function openPool(
   context: TestContext,
   undoing: Undoing,

@@ -1,4 +1,5 @@
 /** Merges the shards of `test`. */
+import { mergedPairs } from '../../domain/run/operation-pairs.ts';
 import { exitCodes } from '../../domain/errors.ts';
 import {
   trialId,
@@ -49,6 +50,9 @@ export function mergeTrialShards(shards: NonEmpty<TrialShard>): AppReport {
       count: shards.reduce((sum, { equivalent }) => sum + (equivalent?.count ?? 0), 0),
       points: shards.flatMap(({ equivalent }) => equivalent?.points ?? []),
     },
+    operations: shards.some(({ operations }) => operations)
+      ? mergedPairs(shards.flatMap(({ operations = [] }) => operations))
+      : undefined,
     confirmations: shards.flatMap((shard) => shard.confirmations),
   };
 }

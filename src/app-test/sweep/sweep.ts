@@ -93,8 +93,6 @@ export class Sweep {
   /** @param sandboxes each runs trials as soon as it is ready */
   async run(sandboxes: readonly Promise<Sandbox>[]): Promise<void> {
     const { faults } = this.#baseline;
-    const { only } = this.#options;
-    if (only !== undefined) this.notCovered.push(`--only restricted the test to ${only}.`);
     this.#sandboxes = sandboxes.length;
     const ticker = setInterval(() => {
       this.#show();

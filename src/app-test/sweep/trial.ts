@@ -10,7 +10,7 @@ import { faultNeeds } from '../../domain/run/app-faults.ts';
 import { trialId, type TrialReport, type Violation } from '../../domain/run/app-report.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
 import type { Baseline } from '../baseline/baseline.ts';
-import type { TestContext } from '../environment/context.ts';
+import { runPath, type TestContext } from '../environment/context.ts';
 import { Execution, type ProcessPool } from '../engine/execution.ts';
 import type { TrialFacts, TrialRecord } from '../record/trial.ts';
 import { Scene } from '../engine/scene.ts';
@@ -35,13 +35,14 @@ export interface TrialOptions extends WorldOptions {
 export async function runTrial(
   context: TestContext,
   baseline: Baseline,
-  plan: TrialPlan,
+  planned: TrialPlan,
   options: TrialOptions,
 ): Promise<FinishedTrial> {
+  const plan = { ...planned, operations: baseline.operations };
   const { naturalExpiry, maxLeaseMs, pool } = options;
   const startedMs = performance.now();
   // CI artifact stores reject a colon in a file name.
-  const folder = `trials/${trialId(plan).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}`;
+  const folder = `trials/${trialId({ ...plan, operations: undefined }).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}`;
   const scene = new Scene(
     context,
     baseline,
@@ -50,7 +51,7 @@ export async function runTrial(
   );
   const world = new World(scene, options);
   try {
-    await scene.execution.setUp();
+    await scene.execution.setUp(plan.variant === 'same-process' ? ['A'] : ['A', 'B']);
     const outcome = await play(world, scene, plan);
     const facts = { ...completed(world.record(), outcome), maxLeaseMs };
     const verdict = judgeTrial(facts, world.result.basis.reference, (cell) =>
@@ -58,10 +59,10 @@ export async function runTrial(
     );
     const record = { ...facts, violations: verdict.violations };
     const originMs = scene.execution.instances[0]?.startedMs ?? startedMs;
-    const { fault, point, timing, variant, pair } = plan;
+    const { fault, point, timing, variant, pair, operations } = plan;
     const report: TrialReport = {
       id: trialId(plan),
-      ...{ fault, point, timing, variant, pair },
+      ...{ fault, point, timing, variant, pair, operations },
       ...resultOf(record, verdict, context),
       expiry: scene.expiry,
       takeover: world.takeoverMs !== undefined,
@@ -69,7 +70,7 @@ export async function runTrial(
       blocked: world.blocked,
       exercised: verdict.exercised,
       warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,
-      record: `${folder}/record.json`,
+      record: runPath(context, `${folder}/record.json`),
       evidence: record.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
       ...trialTimeline(record, originMs),
       instances: await scene.execution.stop(),

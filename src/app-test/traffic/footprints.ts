@@ -38,6 +38,53 @@ export function conflicts(a: Footprint, b: Footprint): boolean {
   return false;
 }
 
+/**
+ * What two operations have in common, by the requests that each sends alone. If that is nothing, each
+ * gets the same replies beside the other, and so sends the same requests.
+ * @returns the names of the objects. An empty one stands for a request whose reach is unknown.
+ */
+export function contestedObjects(
+  a: readonly Exchange[],
+  b: readonly Exchange[],
+  channels: ChannelFacts,
+): readonly string[] {
+  // The order of the calls to a stub changes no reply.
+  const [ofA = [], ofB = []] = [a, b].map((run) =>
+    run
+      .filter(({ channel }) => channels.get(channel) !== 'stub')
+      .map((one) => ({
+        request: one.request,
+        footprint: footprintOf(usesOf(one, channels.get(one.channel))),
+      })),
+  );
+  const [allOfA = new Map(), allOfB = new Map()] = [ofA, ofB].map((steps) =>
+    footprintOf(steps.flatMap(({ footprint }) => [...footprint])),
+  );
+  const rivals = [
+    ofA.filter(({ footprint }) => conflicts(footprint, allOfB)),
+    ofB.filter(({ footprint }) => conflicts(footprint, allOfA)),
+  ];
+  // Whichever of two inserts comes first, as into a log, the result is that of a serial order.
+  const isOneInsert = ([first, second]: typeof ofA): boolean =>
+    second === undefined &&
+    first?.request.sql?.verbs.join().toUpperCase() === 'INSERT' &&
+    !first.footprint.has(everything);
+  if (rivals.every(isOneInsert)) return [];
+  const names = (own: Footprint, other: Footprint): readonly string[] =>
+    [...own].flatMap(([name, mode]) =>
+      name === everything
+        ? other.size > 0
+          ? ''
+          : []
+        : modesConflict(mode, other.get(name))
+          ? name
+          : [],
+    );
+  return conflicts(allOfA, allOfB)
+    ? [...new Set([...names(allOfA, allOfB), ...names(allOfB, allOfA)])]
+    : [];
+}
+
 /** @param exchanges the requests of one instance, in the order in which they were sent */
 export function footprintsOf(
   exchanges: readonly Exchange[],

@@ -78,15 +78,19 @@ export function withoutWork(
  * The requests that a trigger may have caused. On the path of a race, a handler may send a read that
  * otherwise only the start-up sends, so only whole transactions of recurring requests are left out.
  * @param timers the signatures that recur without a trigger
+ * @param housekeeping for a run that did not know it yet
  */
 export function withoutTimers(
   exchanges: readonly Exchange[],
   timers: ReadonlySet<string>,
+  housekeeping?: Housekeeping,
 ): readonly Exchange[] {
+  const isIdle = housekeeping
+    ? housekeepingMatcher(exchanges, housekeeping)
+    : ({ idle }: Exchange) => idle === true;
   const isWork = (one: Exchange): boolean =>
     one.request.setup === true ||
-    (one.ordinal > 0 &&
-      !(one.idle === true && (timers.has(one.signature) || isTransactionControl(one))));
+    (one.ordinal > 0 && !(isIdle(one) && (timers.has(one.signature) || isTransactionControl(one))));
   const work = new Set(
     transactionsOf(exchanges)
       .filter((all) => all.some(isWork))

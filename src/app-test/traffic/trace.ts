@@ -139,6 +139,21 @@ export class Trace {
     return exchange;
   }
 
+  /** Adds a request that is forwarded at once. @returns the function that takes its reply */
+  record(
+    instance: InstanceName,
+    channel: string,
+    request: WireRequest,
+  ): (reply: WireReply | undefined) => Promise<undefined> {
+    const exchange = this.add(instance, channel, request, false);
+    exchange.sentMs = exchange.arrivedMs;
+    this.inFlight.add(exchange);
+    return (reply) => {
+      this.complete(Object.assign(exchange, { reply, repliedMs: performance.now() }));
+      return Promise.resolve(undefined);
+    };
+  }
+
   complete(exchange: Exchange): void {
     this.inFlight.delete(exchange);
     if (exchange.idle === true && findsWork(exchange, this.housekeeping)) {

@@ -4,7 +4,7 @@ import { isNumberCell } from '../record/cells.ts';
 import type { CallerOutcome, OperationRecord, RunResult } from '../record/result.ts';
 import { isEqual } from './comparison.ts';
 import type { Reference } from './reference.ts';
-import { isResponse, tablesOf, type Covers } from './tables.ts';
+import { isResponse, responseName, tablesOf, type Covers } from './tables.ts';
 
 /** `maybe`: the record does not show it. */
 export type Proof = 'yes' | 'maybe' | 'no';
@@ -77,5 +77,6 @@ function meaningfulFields(
       cells.every(isNumberCell) && (usual.size > 1 || cells.every((cell) => stored.has(cell ?? '')))
     );
   };
-  return (table, column) => isResponse(table) && (column === undefined || !isData(column));
+  return (table, column) =>
+    isResponse(table) && table.name === responseName && (column === undefined || !isData(column));
 }

@@ -14,6 +14,7 @@ import {
   isResponse,
   notIgnored,
   tablesOf,
+  withCommonAfter,
   type Covers,
   type RunTables,
   type TableName,
@@ -38,9 +39,9 @@ export class Reference {
     const pairs = baseline.runs.flatMap((run) => {
       const [first] = this.#alike(run.order, run.oneProcess);
       const isPair = first !== run && first?.changes !== undefined && run.changes !== undefined;
-      return isPair
-        ? [[tablesOf(run, callersOf(run)), tablesOf(first, callersOf(first))] as const]
-        : [];
+      const beside = (own: SerialRun, other: SerialRun): RunTables =>
+        tablesOf(own, withCommonAfter(callersOf(own), callersOf(other)));
+      return isPair ? [[beside(run, first), beside(first, run)] as const] : [];
     });
     for (const [run, first] of pairs) this.variation.learn(run, first);
     for (const [run, first] of pairs) this.#maskWhatDiffers(run, first);
@@ -50,8 +51,12 @@ export class Reference {
   runsOf(order: SerialOrder, oneProcess = false): readonly SerialRun[] {
     const shared = oneProcess ? this.#alike(order, true) : [];
     const own = shared.length > 0 ? shared : this.#alike(order);
-    const advanced = own.filter((run) => run.advanced);
-    return advanced.length > 0 ? advanced : own;
+    const prefer = (
+      runs: readonly SerialRun[],
+      test: (run: SerialRun) => unknown,
+    ): readonly SerialRun[] => (runs.some(test) ? runs.filter(test) : runs);
+    const ended = prefer(own, (run) => callersOf(run).some((one) => one?.after));
+    return prefer(ended, (run) => run.advanced);
   }
 
   /** The operation as it was in each serial run, with the number of those that ran before it. */

@@ -9,7 +9,7 @@ import type { DifferentRow } from './comparison.ts';
 import { participationIn } from './participation.ts';
 import type { Reference } from './reference.ts';
 import { compareWithout, judgeSerial, type OrderComparison, type SerialTrial } from './serial.ts';
-import { callerColumn, columnsOf, isResponse, responseName, without } from './tables.ts';
+import { afterName, callerColumn, columnsOf, isResponse, responseName, without } from './tables.ts';
 import { writtenBy } from './writes.ts';
 
 /** Returns the text of a cell, without credentials. A saved record has only its digest. */
@@ -67,7 +67,15 @@ export function serialViolation(
 
 /** The fields of the responses that differ, as `ignore` names them. */
 export function responseFields({ rows }: OrderComparison): readonly string[] {
-  const own = rows.filter(({ table }) => isResponse(table));
+  return [responseName, afterName].flatMap((name) =>
+    fieldsOf(
+      name,
+      rows.filter(({ table }) => isResponse(table) && table.name === name),
+    ),
+  );
+}
+
+function fieldsOf(name: string, own: readonly DifferentRow[]): readonly string[] {
   const cells = (run: DifferentRow['run'], column: string): readonly unknown[] =>
     own.filter((one) => one.run === run).map(({ row }) => [row[callerColumn], row[column]]);
   const differs = (column: string): boolean =>
@@ -80,9 +88,7 @@ export function responseFields({ rows }: OrderComparison): readonly string[] {
   const names = (constant.length > 0 ? constant : columns).map((one) =>
     one.replace(/\.\d+(?=\.|$).*/, ''),
   );
-  return [...new Set(names)].map((one) =>
-    /^(?:\d+|\(.*\))$/.test(one) ? responseName : `${responseName}.${one}`,
-  );
+  return [...new Set(names)].map((one) => (/^(?:\d+|\(.*\))$/.test(one) ? name : `${name}.${one}`));
 }
 
 /** What an operation wrote before it stopped, if nothing else differs from a run without it. */
@@ -156,7 +162,8 @@ export function undecidedProblem({ name }: SerialRule, { doubt }: OrderCompariso
 /** One phrase for each table, such as `1 more row in ledger`. */
 function changesIn(rows: readonly DifferentRow[]): readonly string[] {
   return [...new Set(rows.map(({ table }) => table))].map((table) => {
-    if (isResponse(table)) return 'a different response';
+    if (isResponse(table))
+      return `a different response${table.name === afterName ? ' to a request under "after"' : ''}`;
     const own = rows.filter((one) => one.table === table);
     const found = own.filter(({ run }) => run === 'concurrent').length;
     const excess = 2 * found - own.length;

@@ -17,6 +17,7 @@ import {
   notIgnored,
   responseName,
   tablesOf,
+  withCommonAfter,
   type Covers,
 } from './tables.ts';
 import { writtenBy } from './writes.ts';
@@ -220,11 +221,12 @@ class SerialCheck {
         const hasBody = bodies || !this.#participation.writes(name);
         return hasBody ? operation : { ...operation, outcome: { ...operation.outcome, body: [] } };
       });
-    const serial = tablesOf(run, shown(callersOf(run)));
-    const actual = tablesOf(
-      result,
+    const [usual, own] = [
+      shown(callersOf(run)),
       shown(instancesOf(order).map((name) => result.operations[name])),
-    );
+    ];
+    const serial = tablesOf(run, withCommonAfter(usual, own));
+    const actual = tablesOf(result, withCommonAfter(own, usual));
     const whole = this.#reference.compare(serial, actual, this.#covers);
     const side = absent.flatMap((name) => this.#participation.sideWrites(name));
     if (isEqual(whole) || side.length === 0 || !this.#participation.tookEffect(side)) return whole;

@@ -4,6 +4,7 @@ import { parseText } from '../../domain/text.ts';
 import {
   instancesOf,
   tableId,
+  type CallerOutcome,
   type EncodedRow,
   type OperationRecord,
   type RunResult,
@@ -21,6 +22,7 @@ export interface RunTables extends Pick<RunResult, 'fromEpochMs' | 'toEpochMs'> 
 }
 
 export const responseName = 'response';
+export const afterName = 'after';
 const locationColumn = 'Location';
 /** Tells the responses apart. It is the position of an operation in the serial order. */
 export const callerColumn = '(caller)';
@@ -33,18 +35,44 @@ export function isResponse({ channel }: TableName): boolean {
   return channel === '';
 }
 
+export function responseRows({
+  location,
+  body: [first, ...others] = [],
+}: CallerOutcome): readonly EncodedRow[] {
+  return [{ ...first, ...(location !== undefined && { [locationColumn]: location }) }, ...others];
+}
+
+type RunCallers = readonly (OperationRecord | undefined)[];
+
+/** Leaves out the responses to `after` that the other run lacks, because it went on or its process died. */
+export function withCommonAfter(callers: RunCallers, others: RunCallers): RunCallers {
+  return callers.map((one, position) =>
+    one && others[position]?.after === undefined ? { ...one, after: undefined } : one,
+  );
+}
+
 /** @param callers in the serial order. The response of a missing one is left out. */
 export function tablesOf(
   { fromEpochMs, toEpochMs, changes = [] }: RunResult,
   callers: readonly (OperationRecord | undefined)[] = [],
 ): RunTables {
-  const added = callers.flatMap((operation, position): readonly EncodedRow[] => {
-    if (operation === undefined) return [];
-    const { location, body: [first, ...others] = [] } = operation.outcome;
-    const head = { ...first, ...(location !== undefined && { [locationColumn]: location }) };
-    return [head, ...others].map((row) => ({ [callerColumn]: String(position), ...row }));
-  });
-  const all = [...changes, { channel: '', name: responseName, added, removed: [] }];
+  const tableOf = (
+    name: string,
+    rowsOf: (operation: OperationRecord) => readonly EncodedRow[],
+  ): TableChange => {
+    const added = callers.flatMap((operation, position) =>
+      (operation ? rowsOf(operation) : []).map((row) => ({
+        [callerColumn]: String(position),
+        ...row,
+      })),
+    );
+    return { channel: '', name, added, removed: [] };
+  };
+  const all = [
+    ...changes,
+    tableOf(responseName, ({ outcome }) => responseRows(outcome)),
+    tableOf(afterName, ({ after = [] }) => after),
+  ];
   return { fromEpochMs, toEpochMs, tables: new Map(all.map((table) => [idOf(table), table])) };
 }
 

@@ -1,4 +1,5 @@
 /** The result of `fencepost test`, as stored in `run.json`. It holds no request values. */
+import { pairName, type OperationPair, type PairReport } from './operation-pairs.ts';
 import type { AppFaultName, FaultNeed, SkippedFault } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
 import { shortRequest } from './short-request.ts';
@@ -196,6 +197,8 @@ export type TrialVariant = (typeof trialVariants)[number];
 
 /** A fault, and where it is injected. */
 export interface TrialSpec {
+  /** Set if the file has `operations` or a second caller. */
+  readonly operations?: OperationPair | undefined;
   readonly fault: AppFaultName;
   readonly point: PausePoint;
   /** Set by a fault that can be injected on either side of a request. */
@@ -249,7 +252,7 @@ export interface TrialReport extends TrialSpec {
 }
 
 /** The best evidence for one invariant that one fault violated. */
-export interface Finding extends Violation {
+export interface Finding extends Violation, Pick<TrialSpec, 'operations'> {
   readonly fault: AppFaultName;
   readonly trial: string;
   readonly expiry: Expiry;
@@ -337,6 +340,8 @@ export interface AppReport extends Sharded<string> {
   readonly trials: readonly TrialReport[];
   /** The `overlap` schedules that did not run, because they equal one that did. Absent in older reports. */
   readonly equivalent?: EquivalentTrials | undefined;
+  /** Set if the file has `operations` or a second caller. */
+  readonly operations?: readonly PairReport[] | undefined;
   /** Violating trials, repeated with natural expiry. */
   readonly confirmations: readonly TrialReport[];
   readonly findings: readonly Finding[];
@@ -346,14 +351,15 @@ export interface AppReport extends Sharded<string> {
   readonly speedHints?: readonly string[] | undefined;
 }
 
-export function trialId({ fault, point, timing, variant, pair }: TrialSpec): string {
+export function trialId({ fault, point, timing, variant, pair, operations }: TrialSpec): string {
   const place = [fault, point.id, timing === 'after' ? timing : [], variant ?? []].flat().join(':');
-  return pair === undefined ? place : `${place}+${pair.id}`;
+  const id = pair === undefined ? place : `${place}+${pair.id}`;
+  return operations === undefined ? id : `${id}@${pairName(operations)}`;
 }
 
 /** The ID of the planned trial whose result led to this one, or else its own. */
 export function plannedId(id: string): string {
-  return id.replace(/:gives-up$|\+.*/, '');
+  return id.replace(/:gives-up(?=@|$)|\+[^@]*/, '');
 }
 
 export const unrepeatedTexts: Readonly<Record<Unrepeated, string>> = {

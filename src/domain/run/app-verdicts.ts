@@ -1,4 +1,5 @@
 /** What the trials of a test, or of all its shards, show together. */
+import { raceOf } from './operation-pairs.ts';
 import { amount } from '../amount.ts';
 import { faultNeeds, needs, type FaultNeed } from './app-faults.ts';
 import type {
@@ -18,9 +19,10 @@ export function needOf({ need, fault }: Pick<Finding, 'need' | 'fault'>): FaultN
   return need ?? faultNeeds[fault];
 }
 
-/** The best finding for each need, fault and invariant, in the order in which to fix them. */
+/** The best finding for each need, fault, invariant and race, in the order in which to fix them. */
 export function bestFindings(findings: readonly Finding[]): readonly Finding[] {
-  const keyOf = (one: Finding): string => `${needOf(one)} ${one.fault} ${one.invariant}`;
+  const keyOf = (one: Finding): string =>
+    `${needOf(one)} ${one.fault} ${one.invariant} ${one.operations ? raceOf(one.operations) : ''}`;
   const ranked = findings.toSorted(
     (a, b) => Number(b.confirmed) - Number(a.confirmed) || complexity(a) - complexity(b),
   );

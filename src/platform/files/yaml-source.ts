@@ -70,7 +70,8 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
     return { file, line: Math.max(line, 1), column: Math.max(col, 1) };
   };
   const source = {
-    positionOf: (path: Path, atKey = false) => at(offsetOf(document, path, atKey)),
+    positionOf: (path: Path, atKey = false) =>
+      at(offsetOf(document, writtenPath(document, path), atKey)),
     typedText(path: Path) {
       const node = nodeAt(document, document.contents, path);
       const isTyped = isScalar(node) && ['number', 'boolean'].includes(typeof node.value);
@@ -106,6 +107,13 @@ function nodeAt(document: Document, from: unknown, path: Path): unknown {
     .flatMap(({ value }) => (isSeq(value) ? value.items : value))
     .map((map) => nodeAt(document, map, path))
     .find((one) => one !== undefined);
+}
+
+/** A single value may stand for a list of one. */
+function writtenPath(document: Document, path: Path): Path {
+  const written: PropertyKey[] = [];
+  for (const key of path) if (key !== 0 || isSeq(document.getIn(written, true))) written.push(key);
+  return written;
 }
 
 function offsetOf(document: Document, path: Path, atKey: boolean): number {

@@ -1,4 +1,6 @@
 /** The content of an application report: the violations first, then every trial. */
+import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
+import { pairName } from '../../domain/run/operation-pairs.ts';
 import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type {
   AppReport,
@@ -66,6 +68,9 @@ export function appDocument(report: AppReport): ReportDocument {
     blocks: blocksOf([
       paragraph({ text: about, tone: 'faint' }),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
+      ...operationMatrices(report).map((matrix) =>
+        section(matrix.title, [matrix.table, paragraph({ text: matrixLegend, tone: 'faint' })]),
+      ),
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
         resultSection(
           { text: `${title}: ${text}`, tone },
@@ -92,13 +97,19 @@ function confirmationsSection(report: AppReport): Block | undefined {
   return section('Confirmations', [paragraph({ text, tone: 'faint' }), ...trials], 'appendix');
 }
 
-function faultSection({ fault, heading, rows }: FaultTable): Block | undefined {
+function faultSection({ fault, heading, operations, rows }: FaultTable): Block | undefined {
   const cells = rows.map(({ channel, request, result }): TextSpan[] => [
     { text: channel },
     { text: request, style: 'code' },
     result,
   ]);
-  return section(`Fault: ${fault}`, [table(['service', heading, 'result'], cells)]);
+  return operations
+    ? section(
+        `Fault: ${fault}, ${pairName(operations)}`,
+        [table(['service', heading, 'result'], cells)],
+        'folded',
+      )
+    : section(`Fault: ${fault}`, [table(['service', heading, 'result'], cells)]);
 }
 
 function exhibitBlocks({ findings, steps, lines, replay }: Exhibit, report: AppReport): Content {
@@ -108,6 +119,7 @@ function exhibitBlocks({ findings, steps, lines, replay }: Exhibit, report: AppR
   );
   const legend = conflictLegend(steps);
   return [
+    paragraph(first?.operations && pairSentence(first.operations)),
     ...findings.map((one) =>
       resultSection(prose(violationTitle(one), trial), [
         codeBlock(one.query),

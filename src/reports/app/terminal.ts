@@ -1,4 +1,5 @@
 /** An application report for a terminal. */
+import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
 import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type { AppReport, ScheduleStep } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
@@ -38,6 +39,9 @@ export function renderAppTerminal(
   const wrap = (line: string, indent = 2): string =>
     hang(printable(line), indent, columns).join('\n');
   const exhibitLines = ({ findings, steps, lines, replay }: Exhibit): readonly string[] => [
+    ...findings
+      .slice(0, 1)
+      .flatMap(({ operations }) => (operations ? wrap(`  ${pairSentence(operations)}`, 4) : [])),
     ...findings.flatMap((finding) => [
       paint.heading(wrap(`  ${violationTitle(finding)}`, 4)),
       ...rowLines(finding).map((row) => wrap(`    ${row}`, 6)),
@@ -57,9 +61,12 @@ export function renderAppTerminal(
   const [, ...verdicts] = tableLines(verdictTable(report), paint);
   const blocks = [
     [paint.heading(wrap(headline(report)))],
-    ...faultTables(report).map((table) =>
-      pointTable(table, report, paint, columns ?? defaultColumns),
-    ),
+    ...matrixBlocks(report, paint, wrap),
+    // The points of every pair would fill many screens.
+    ...(report.operations === undefined || report.outcome === 'listed'
+      ? faultTables(report)
+      : []
+    ).map((table) => pointTable(table, report, paint, columns ?? defaultColumns)),
     ...groups,
     verdicts.length === 0 ? [] : ['Invariants:', ...verdicts],
     report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
@@ -72,6 +79,19 @@ export function renderAppTerminal(
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n')}\n`;
+}
+
+function matrixBlocks(
+  report: AppReport,
+  paint: Paint,
+  wrap: (line: string) => string,
+): readonly (readonly string[])[] {
+  const blocks = operationMatrices(report).map(({ title, table }) => [
+    `${title}:`,
+    ...tableLines(table, paint),
+  ]);
+  blocks.at(-1)?.push(paint.faint(wrap(`  ${matrixLegend}`)));
+  return blocks;
 }
 
 /** One step per line. Each instance has a column, and a step may run into the empty one beside it. */
@@ -101,7 +121,7 @@ function scheduleLines(
 }
 
 function pointTable(
-  { fault, heading, rows }: FaultTable,
+  { fault, heading, operations, rows }: FaultTable,
   report: AppReport,
   paint: Paint,
   columns: number,
@@ -113,6 +133,7 @@ function pointTable(
   const cells = Math.max(minRequestCells, Math.min(requestCells, freeCells));
   const left = (text: string): string => `  ${padCells(fitCells(printable(text), cells), cells)}  `;
   return [
+    ...(operations ? [`  ${pairSentence(operations)}`] : []),
     paint.faint(
       left(heading.includes(fault) ? heading : `${fault}: ${heading}`) +
         (report.outcome === 'listed' ? 'trial' : 'result'),

@@ -1,4 +1,5 @@
 /** The wording that all formats of an application report share. */
+import { pairName, type OperationPair } from '../../domain/run/operation-pairs.ts';
 import { amount } from '../../domain/amount.ts';
 import {
   placeText,
@@ -8,6 +9,7 @@ import {
   variantTexts,
   type AppReport,
   type TrialReport,
+  type TrialSpec,
   type Violation,
 } from '../../domain/run/app-report.ts';
 import { faultHeadings, type AppFaultName } from '../../domain/run/app-faults.ts';
@@ -28,13 +30,13 @@ export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'
   'not-delivered': 'faint',
 };
 
-export function headline({ name, lock, planned }: AppReport): string {
+export function headline({ name, lock, planned, operations }: AppReport): string {
   const points = amount(
     new Set(planned.map(({ point }) => point.id.split('.')[0])).size,
     'distinct request',
   );
   if (lock.names.length === 0) {
-    return planned.length === 0
+    return planned.length === 0 && operations === undefined
       ? `${name}: the initial run without faults did not complete`
       : `${name}: no recognized lock, ${points}`;
   }
@@ -60,6 +62,7 @@ export function summary(report: AppReport): string {
     (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
   );
   const pairs = tested.filter(({ pair }) => pair !== undefined).length;
+  const raced = report.operations?.filter((one) => !/^no/.test(one.outcome)).length ?? 0;
   const skipped = report.equivalent?.count ?? 0;
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
@@ -67,6 +70,7 @@ export function summary(report: AppReport): string {
     ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),
     ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
+    ...(raced > 0 ? [`${amount(raced, 'pair')} of operations`] : []),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
     ...(expiries.has('shortened') ? ['shortened leases'] : []),
@@ -87,13 +91,23 @@ export interface FaultTable {
   readonly fault: AppFaultName;
   /** The heading of the request column. */
   readonly heading: string;
+  readonly operations: OperationPair | undefined;
   readonly rows: readonly PointRow[];
 }
 
-/** One table per fault and one row per point, with the worst result of its trials. */
+/** One table per pair of operations and fault, and one row per point, with the worst result of its trials. */
 export function faultTables(report: AppReport): readonly FaultTable[] {
+  const keyOf = ({ operations }: TrialSpec): string => (operations ? pairName(operations) : '');
+  const pairs = [...new Set(report.planned.map(keyOf))].map((key) =>
+    report.planned.filter((spec) => keyOf(spec) === key),
+  );
+  return pairs.flatMap((planned) => tablesOfPair(report, planned));
+}
+
+function tablesOfPair(report: AppReport, planned: readonly TrialSpec[]): readonly FaultTable[] {
+  const { operations } = planned[0] ?? {};
   return report.faults.flatMap((fault) => {
-    const rows = report.planned
+    const rows = planned
       .filter((spec) => spec.fault === fault)
       .map((spec): PointRow => {
         const id = trialId(spec);
@@ -103,7 +117,7 @@ export function faultTables(report: AppReport): readonly FaultTable[] {
         const isSkipped = report.equivalent?.points.includes(id) === true;
         return { ...row, result: isSkipped ? skippedResult : resultOf(trials, report) };
       });
-    return rows.length === 0 ? [] : { fault, heading: faultHeadings[fault], rows };
+    return rows.length === 0 ? [] : { fault, heading: faultHeadings[fault], operations, rows };
   });
 }
 

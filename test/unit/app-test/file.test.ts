@@ -101,7 +101,7 @@ setup:
   expect(app).toMatchObject({
     command: ['job', ...words],
     rounds: 2,
-    trigger: { headers: { v: '1.10' }, body: '{"ids":[12345678901234567890],"on1":true}' },
+    trigger: [{ headers: { v: '1.10' }, body: '{"ids":[12345678901234567890],"on1":true}' }],
   });
   expect(Object.values(app.env)).toEqual(words);
   expect(setup[0]?.command).toEqual(['seed', '1.10']);
@@ -163,7 +163,7 @@ setup: [npm run seed, [./reset.sh, now]]
     env: { VERSION: '1.10', N: '3' },
     b: { env: { URL: '${db.url}?a=b' } },
     ready: { http: 'http://127.0.0.1:${port}/health', method: 'GET' },
-    trigger: { http: 'http://127.0.0.1:${port}/pay', method: 'POST' },
+    trigger: [{ http: 'http://127.0.0.1:${port}/pay', method: 'POST' }],
   });
   expect([lock.system, dependencies.db?.type]).toEqual(['redis', 'postgres']);
   expect(setup).toEqual([{ command: 'npm run seed' }, { command: ['./reset.sh', 'now'] }]);

@@ -1,7 +1,7 @@
 /** Records what a test ran, for the checklist and for merging shards. */
 import { sep } from 'node:path';
 import { allSteps } from '../../../app-test/file/schema.ts';
-import type { TestRequest } from '../../../app-test/sweep/runner.ts';
+import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
 import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/store/fingerprint.ts';
 import { testedSource } from '../../../chaos/store/tested-source.ts';
 import { version } from '../../version.ts';
@@ -24,9 +24,13 @@ export function identityOf(
     file: path === defaultAppFile ? undefined : path,
     example: folder.startsWith(shippedScenarios + sep),
     only,
-    distinctB: spec.app.b !== undefined,
+    distinctB: spec.app.b !== undefined || Object.keys(spec.app.operations ?? {}).length > 1,
     source: testedSource(path, [
-      ...[spec.app.command, spec.app.b?.command ?? []].flatMap(relativeWords),
+      ...[
+        spec.app.command,
+        spec.app.b?.command ?? [],
+        ...Object.values(spec.app.companions ?? {}),
+      ].flatMap(relativeWords),
       ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
       ...Object.values(spec.app.files ?? {}).flatMap(({ template }) => template ?? []),
     ]),

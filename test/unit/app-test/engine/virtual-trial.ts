@@ -33,7 +33,7 @@ export interface TrialSetup {
 
 export const write = 'UPDATE stock';
 export const looping = { mode: 'service' } as const;
-export const triggered = { ...looping, trigger: { http: '/', method: 'POST', headers: {} } };
+export const triggered = { ...looping, trigger: [{ http: '/', method: 'POST', headers: {} }] };
 
 /** Takes the lock, writes, and releases it. Without a hold, that takes 3 ms. */
 export async function work(program: FakeProgram): Promise<void> {
@@ -129,8 +129,17 @@ export class VirtualTrial {
     const { app, blockers = () => [] } = this.#setup;
     const sql = { blockers: (ids: readonly number[]) => Promise.resolve(ids.flatMap(blockers)) };
     return {
-      file: { app: { mode: 'job', rounds: 1, timeout: 12_000, ...app }, invariants: [] },
-      environment: { store: this.server, live: false, services: new Map([['db', { sql }]]) },
+      file: {
+        app: { mode: 'job', rounds: 1, vars: {}, timeout: 12_000, ...app },
+        invariants: [],
+        dependencies: {},
+      },
+      environment: {
+        store: this.server,
+        live: false,
+        prepared: {},
+        services: new Map([['db', { sql }]]),
+      },
       signal: new AbortController().signal,
       onProgress: () => undefined,
     } as unknown as TestContext;

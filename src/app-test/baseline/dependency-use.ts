@@ -1,0 +1,30 @@
+/** A dependency that receives no request is probably reached without its proxy. */
+import type { AppFile } from '../file/read.ts';
+import type { Instance } from '../instance/instance.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+
+/** @throws {Inconclusive} */
+export function requireDependenciesUsed(
+  { dependencies }: AppFile,
+  instances: readonly Instance[],
+): void {
+  const exchanges = instances.flatMap((one) => one.gate.trace.exchanges);
+  for (const [name, { optional }] of Object.entries(dependencies)) {
+    if (optional === true) continue;
+    const sent = exchanges.filter(({ channel }) => channel === name);
+    if (sent.length === 0) {
+      throw new Inconclusive(
+        'dependency-unused',
+        `the program sent nothing to the dependency "${name}" (${instances[0]?.summary ?? ''})`,
+        `It may bypass the proxy. Pass \${${name}.url} in app.env, and check that "setup" gives it work to do. If it needs no request, add "optional: true" to the dependency.`,
+      );
+    }
+    if (sent.every(({ reply }) => reply === undefined)) {
+      throw new Inconclusive(
+        'service-failed',
+        `the dependency "${name}" answered no request`,
+        'Check its url, and that the server is running.',
+      );
+    }
+  }
+}

@@ -1,0 +1,140 @@
+/** Finds out where a login is kept, and lets all runs share one `before` if a snapshot holds it. */
+import type { Execution } from '../engine/execution.ts';
+import { takeSnapshot } from '../engine/reset.ts';
+import type { TestContext } from '../environment/context.ts';
+import { drainMs, firstDrainMs, firstIdleMs } from '../environment/timing.ts';
+import { actionLists } from '../file/actions.ts';
+import { performAside, type Aside } from '../instance/aside.ts';
+import { directConnections, requireNoBypass, requireNoStrayDatabase } from '../instance/bypass.ts';
+import type { Instance } from '../instance/instance.ts';
+import { LockDiscovery } from '../lock/discovery.ts';
+import { workOf } from '../traffic/transactions.ts';
+import { executeBaseline } from './further-runs.ts';
+
+export interface LoginFacts {
+  readonly hasLocalLogins: boolean;
+  /** Why `before` is not performed only once, completing "because". */
+  readonly repeatReason?: string | undefined;
+}
+
+/**
+ * The operations run in the process that served `before`, and then in one that did not.
+ * @param obstacle why the runs cannot share a snapshot, if the file does not show that
+ * @throws {Inconclusive}
+ */
+export async function prepareLogins(
+  context: TestContext,
+  obstacle: string | undefined,
+): Promise<LoginFacts> {
+  const { file, environment } = context;
+  if (file.app.before === undefined) return { hasLocalLogins: false };
+  const reason = obstacle ?? snapshotObstacle(context);
+  const scope = await new LockDiscovery(environment.store, file.lock.name).initialScope();
+  // A service without a trigger would count as a worker.
+  const app = { ...file.app, trigger: file.app.before };
+  const run = <T>(
+    name: string,
+    work: (execution: Execution, host: Instance) => Promise<T>,
+  ): Promise<T> =>
+    executeBaseline(
+      { ...context, file: { ...file, app } },
+      { scope, profile: undefined },
+      { name, processes: [] },
+      async (execution) => {
+        const host = await startReady(context, execution);
+        await execution.callers.logIn(() => host, file.app.companions ? firstIdleMs : firstDrainMs);
+        await requireProxies(context, host);
+        return work(execution, host);
+      },
+    );
+  const usual = await run('login', (execution, host) => performAll(context, execution, host));
+  return run('login-elsewhere', async (execution) => {
+    await execution.stop();
+    const restore = reason === undefined ? await takeSnapshot(context) : undefined;
+    const elsewhere = await performAll(context, execution, await startReady(context, execution));
+    if (!usual.every((one, index) => isRepeatedBy(one, elsewhere[index])))
+      return {
+        hasLocalLogins: true,
+        repeatReason: 'its effect does not reach another process, as with sessions in memory.',
+      };
+    if (restore !== undefined)
+      Object.assign(environment.prepared, { restore, callers: execution.callers.loggedIn });
+    return { hasLocalLogins: false, repeatReason: reason };
+  });
+}
+
+function snapshotObstacle({
+  file: { app, setup, dependencies },
+  environment,
+}: TestContext): string | undefined {
+  const [outside] =
+    Object.entries(dependencies).find(
+      ([, { type, url }]) => type === 'process' || url !== undefined,
+    ) ?? [];
+  if (!app.reuse) return 'app.reuse is false.';
+  if (environment.live) return 'no snapshot of your lock service is taken.';
+  if (outside !== undefined) return `no snapshot of "${outside}" is taken.`;
+  return setup.length > 0
+    ? 'it must follow "setup". Move those steps to "prepare" if you can.'
+    : undefined;
+}
+
+async function startReady(context: TestContext, execution: Execution): Promise<Instance> {
+  const instance = await execution.start('A', { untriggered: true });
+  await execution.untilReady(instance);
+  await instance.startCompanions();
+  await requireProxies(context, instance);
+  return instance;
+}
+
+async function requireProxies(context: TestContext, instance: Instance): Promise<void> {
+  const direct = directConnections(instance);
+  await requireNoBypass(direct, context.environment);
+  requireNoStrayDatabase(direct, context);
+}
+
+/** Without the requests that the process also sent on its own. */
+async function performAll(
+  context: TestContext,
+  execution: Execution,
+  host: Instance,
+): Promise<readonly Aside[]> {
+  const own = host.gate.trace.exchanges
+    .filter(({ repetition }) => repetition > 1)
+    .map(({ signature }) => signature);
+  const asides: Aside[] = [];
+  for (const [[key], steps] of actionLists(context.file.app)) {
+    if (key === 'before' || key === 'after') continue;
+    const caller = execution.callers.copyOf(key === 'b' ? 'B' : 'A');
+    const { result, exchanges } = await performAside(
+      host,
+      caller,
+      steps,
+      context.file.app.companions ? firstDrainMs : drainMs,
+    );
+    await requireProxies(context, host);
+    asides.push({
+      result,
+      exchanges: workOf(exchanges).filter(({ signature }) => !own.includes(signature)),
+    });
+  }
+  return asides;
+}
+
+/** A refusal may have the usual status, but it leaves out requests. A new process may add some. */
+function isRepeatedBy(usual: Aside, other: Aside | undefined): boolean {
+  const answerOf = ({ result: { index, ok, exitCode, response } }: Aside): string =>
+    [
+      index,
+      ok,
+      exitCode,
+      response?.status,
+      response?.headers.location?.replace(/\w*\d\w*|\?.*/g, ''),
+    ].join();
+  const sent = new Set(other?.exchanges.map(({ signature }) => signature));
+  return (
+    other !== undefined &&
+    answerOf(usual) === answerOf(other) &&
+    usual.exchanges.every(({ signature }) => sent.has(signature))
+  );
+}

@@ -1,0 +1,87 @@
+/** What the first runs of all `operations` show about the application as a whole. */
+import type { AppProblem } from '../../domain/run/app-report.ts';
+import { isSentBy, requireDetectable } from '../engine/at-most-once.ts';
+import type { TestContext } from '../environment/context.ts';
+import { actionText } from '../file/actions.ts';
+import { resultText } from '../instance/actions.ts';
+import { joinScopes } from '../lock/grant.ts';
+import { durableWrites } from '../traffic/transactions.ts';
+import { missingWork } from './checks.ts';
+import { requireDependenciesUsed } from './dependency-use.ts';
+import type { FaultSelection } from './fault-selection.ts';
+import { missingLock } from './missing-lock.ts';
+import type { SurveyedOperation } from './survey.ts';
+
+export interface SurveyResult {
+  readonly selection: FaultSelection;
+  readonly problems: readonly AppProblem[];
+  readonly notCovered: readonly string[];
+  /** By the name of an operation that failed for every caller. It applies unless a pair shows it working. */
+  readonly refusals: ReadonlyMap<string, AppProblem>;
+}
+
+export function changesData({ work }: SurveyedOperation): boolean {
+  return durableWrites(work).size > 0;
+}
+
+/** @throws {Inconclusive} */
+export function checkSurvey(
+  context: TestContext,
+  selection: FaultSelection,
+  all: readonly SurveyedOperation[],
+): SurveyResult {
+  const { file, redact } = context;
+  const runs = all.map(({ run }) => run);
+  const work = all.flatMap((one) => one.work);
+  const first = runs.find(({ lockNames }) => lockNames.length > 0) ?? runs[0];
+  const answerOf = ({
+    run: {
+      instance: { triggered },
+    },
+  }: SurveyedOperation): string => (triggered ? resultText(triggered, redact) : 'no answer');
+  const failed = all.filter(({ run }) => run.instance.triggered?.ok !== true);
+  const refusals = new Map(
+    failed
+      .filter(
+        ({ name, isSecondCaller }) =>
+          !isSecondCaller && all.every((one) => one.name !== name || failed.includes(one)),
+      )
+      .map((one) => [one.name, refusal(one, answerOf(one))]),
+  );
+  const notCovered = all.flatMap((one) => {
+    if (failed.includes(one))
+      return `${one.label} fails when it runs alone (${answerOf(one)}), so its work was tested only after another operation. Create what it needs in "prepare" or "before".`;
+    const isRead = one.steps.every(
+      ({ http, method }) => http !== undefined && /^(?:GET|HEAD)$/i.test(method),
+    );
+    return isRead || changesData(one)
+      ? []
+      : `${one.label} changes no data when it runs alone (${answerOf(one)}).`;
+  });
+  // Every other check would blame the setup for what is one refused request.
+  if (first === undefined || failed.length === all.length)
+    return { selection, problems: [], notCovered: [], refusals };
+  requireDependenciesUsed(
+    file,
+    runs.map(({ instance }) => instance),
+  );
+  for (const { 'at-most-once': spec } of file.invariants)
+    if (spec !== undefined && !isSentBy(spec, work)) requireDetectable(spec, work, work, undefined);
+  const { problem, ...runnable } = missingLock(context, selection, first, first);
+  const lock = {
+    scope: joinScopes(runs.map(({ scope }) => scope)),
+    needsLock: false,
+    hasLock: first.lockNames.length > 0,
+  };
+  const problems = [problem ?? missingWork(file, work, first.instance, lock) ?? []].flat();
+  return { selection: { ...selection, ...runnable }, problems, notCovered, refusals };
+}
+
+function refusal({ name, steps, run }: SurveyedOperation, answer: string): AppProblem {
+  const step = steps[run.instance.triggered?.index ?? 0];
+  return {
+    code: 'no-work',
+    message: `operation ${name} never succeeded: ${step ? actionText(step) : 'it'} got ${answer}`,
+    hint: 'Correct its request, log in under "before", and create the data that it needs in "prepare".',
+  };
+}

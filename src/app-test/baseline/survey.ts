@@ -1,0 +1,117 @@
+/** Runs each of the `operations` alone, in a new process, to see what it reads and writes. */
+import { isOtherProgram } from '../file/schema.ts';
+import { operationLabel } from '../../domain/run/operation-pairs.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Endpoint } from '../../domain/target.ts';
+import type { TestContext } from '../environment/context.ts';
+import { firstDrainMs, firstIdleMs } from '../environment/timing.ts';
+import { varsOf, type CallerSteps } from '../file/actions.ts';
+import type { AppFile } from '../file/read.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { workOf } from '../traffic/transactions.ts';
+import { findBackground, profileWith, type Background } from './background.ts';
+import { withoutTimers } from '../traffic/housekeeping.ts';
+import { warmUp, type WarmUp } from './warm-up.ts';
+
+/** An operation, performed by one of the callers. */
+export interface CalledOperation {
+  readonly label: string;
+  readonly name: string;
+  readonly steps: CallerSteps;
+  readonly vars: AppFile['app']['vars'];
+  readonly isSecondCaller: boolean;
+}
+
+export interface SurveyedOperation extends CalledOperation {
+  readonly run: WarmUp;
+  /** Without what the service sends on its own. */
+  readonly work: readonly Exchange[];
+}
+
+export function calledOperations({ app }: AppFile): readonly CalledOperation[] {
+  return (app.b?.vars === undefined ? [false] : [false, true]).flatMap((isSecondCaller) =>
+    Object.entries(app.operations ?? {}).map(([name, steps]) => ({
+      ...{ name, steps, isSecondCaller },
+      label: operationLabel(name, isSecondCaller),
+      vars: varsOf(app, isSecondCaller ? 'B' : 'A'),
+    })),
+  );
+}
+
+/** The file that has these two as its triggers. */
+export function withTriggers(file: AppFile, a: CalledOperation, b: CalledOperation): AppFile {
+  const { app } = file;
+  const trigger = a.name === b.name ? undefined : b.steps;
+  const vars = a.isSecondCaller === b.isSecondCaller ? undefined : b.vars;
+  const own = { env: {}, ...app.b, trigger, vars };
+  const isDistinct = (trigger ?? vars) !== undefined || isOtherProgram(app);
+  return {
+    ...file,
+    app: {
+      ...app,
+      operations: undefined,
+      trigger: a.steps,
+      vars: a.vars,
+      b: isDistinct ? own : undefined,
+    },
+  };
+}
+
+export class Survey {
+  /** The connections that bypass the proxies. */
+  readonly direct: Endpoint[] = [];
+  readonly backgrounds = new Map<WarmUp, Background>();
+  readonly #context: TestContext;
+  readonly #done = new Map<string, SurveyedOperation>();
+  /** The service has sent nothing on its own, so no poll can pick up work long after an answer. */
+  #isPassive = false;
+
+  constructor(context: TestContext) {
+    this.#context = context;
+  }
+
+  get all(): readonly SurveyedOperation[] {
+    return [...this.#done.values()];
+  }
+
+  /** @throws {Inconclusive} */
+  async of(operation: CalledOperation, role: InstanceName): Promise<SurveyedOperation> {
+    const name = isOtherProgram(this.#context.file.app) ? role : 'A';
+    const key = `${name} ${operation.label}`;
+    const done =
+      this.#done.get(key) ??
+      (await this.#run(operation, name).catch((error: unknown) => {
+        if (!(error instanceof Inconclusive)) throw error;
+        const { code, message, hint } = error.problem;
+        throw new Inconclusive(code, `operation ${operation.label}: ${message}`, hint);
+      }));
+    this.#done.set(key, done);
+    return done;
+  }
+
+  async #run(operation: CalledOperation, name: InstanceName): Promise<SurveyedOperation> {
+    const context = {
+      ...this.#context,
+      file: withTriggers(this.#context.file, operation, operation),
+    };
+    const patienceMs = this.#isPassive ? firstDrainMs : firstIdleMs;
+    const run = await warmUp(context, name, this.direct, { label: operation.label, patienceMs });
+    const { gate, triggered } = run.instance;
+    const { exchanges } = gate.trace;
+    const isUnprompted = ({ arrivedMs, request }: Exchange): boolean =>
+      arrivedMs > (triggered?.atMs ?? 0) || request.blocking === true;
+    this.#isPassive =
+      (this.#isPassive || this.#done.size === 0) &&
+      context.file.app.companions === undefined &&
+      !exchanges.some(isUnprompted);
+    const background = await findBackground(context, run, run.scope);
+    this.backgrounds.set(run, background);
+    const { housekeeping = new Map() } = profileWith(background, run, []);
+    return {
+      ...operation,
+      run,
+      work: withoutTimers(workOf(exchanges), background.recurring, housekeeping),
+    };
+  }
+}

@@ -1,0 +1,123 @@
+/** The callers of A and B in one run, and what they do before and after the race. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { CallerState, LoggedInCallers } from '../environment/caller-state.ts';
+import type { TestContext } from '../environment/context.ts';
+import { drainMs, idleMs } from '../environment/timing.ts';
+import { actionText, varsOf } from '../file/actions.ts';
+import { resultText } from '../instance/actions.ts';
+import { performAside, type Aside } from '../instance/aside.ts';
+import { Caller, initialState, type StepsResult } from '../instance/caller.ts';
+import type { Instance } from '../instance/instance.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { durableWrites } from '../traffic/transactions.ts';
+
+export class Callers {
+  readonly #context: TestContext;
+  /** How each begins the race. */
+  readonly #states = new Map<InstanceName, CallerState>();
+  readonly #active = new Map<InstanceName, Caller>();
+
+  constructor(context: TestContext) {
+    this.#context = context;
+  }
+
+  /** Whether `before` is still to be performed after a reset of the servers. */
+  get needLogin(): boolean {
+    const { file, environment } = this.#context;
+    return file.app.before !== undefined && environment.prepared.callers === undefined;
+  }
+
+  /** Whether a caller must log in to each process that it uses. */
+  get areLocal(): boolean {
+    return this.#context.hasLocalLogins === true && this.#context.file.app.replicas > 1;
+  }
+
+  get loggedIn(): LoggedInCallers {
+    return new Map([...this.#states].map(([name, state]) => [this.#keyOf(name), state]));
+  }
+
+  /** Two requests of one caller do not see each other's cookies and captures, as in a double click. */
+  of(name: InstanceName): Caller {
+    const caller = this.#active.get(name) ?? this.copyOf(name);
+    this.#active.set(name, caller);
+    return caller;
+  }
+
+  /** The caller as it begins the race. */
+  copyOf(name: InstanceName): Caller {
+    const { environment, secrets } = this.#context;
+    const state = this.#states.get(name) ?? environment.prepared.callers?.get(this.#keyOf(name));
+    return new Caller(state ?? this.#initialState(name), secrets);
+  }
+
+  /**
+   * Every run performs `before` equally often, whichever processes it has, so that all begin with the same data.
+   * @throws {Inconclusive}
+   */
+  async logIn(hostOf: (name: InstanceName) => Instance, quietMs?: number): Promise<void> {
+    const isOne = this.#keyOf('A') === this.#keyOf('B');
+    await this.logInAgain('A', hostOf('A'), quietMs);
+    if (!isOne || this.areLocal) await this.logInAgain('B', hostOf('B'), quietMs);
+    if (!isOne || (this.areLocal && hostOf('A') !== hostOf('B'))) return;
+    const latest = this.#states.get('B') ?? this.#states.get('A');
+    if (latest !== undefined) this.#states.set('A', latest).set('B', latest);
+  }
+
+  /** @throws {Inconclusive} */
+  async logInAgain(name: InstanceName, host: Instance, quietMs?: number): Promise<void> {
+    const { file, secrets } = this.#context;
+    const { before = [], companions } = file.app;
+    const kept = host.process.callers.get(this.#keyOf(name));
+    this.#active.delete(name);
+    if (kept !== undefined) {
+      this.#states.set(name, kept);
+      return;
+    }
+    const caller = new Caller(this.#initialState(name), secrets);
+    const { result, exchanges } = await performAside(
+      host,
+      caller,
+      before,
+      quietMs ?? (companions ? idleMs : drainMs),
+    );
+    if (!result.ok) throw this.#loginFailure(name, result, host);
+    this.#states.set(name, caller.state);
+    const hasUnobserved = Object.values(file.dependencies).some(({ type }) => type === 'process');
+    if (durableWrites(exchanges).size === 0 && !hasUnobserved)
+      host.process.callers.set(this.#keyOf(name), caller.state);
+  }
+
+  /** Each caller sends `after` to the process that served it. @throws {Inconclusive} */
+  async sendAfter(instances: readonly Instance[]): Promise<void> {
+    for (const name of ['A', 'B'] as const) {
+      const host = instances.find(({ triggers }) => triggers.has(name));
+      if (host === undefined || host.program.ended !== undefined) continue;
+      const asides: Aside[] = [];
+      for (const step of this.#context.file.app.after ?? [])
+        asides.push(await performAside(host, this.of(name), [step], 0));
+      host.afters.set(name, asides);
+    }
+  }
+
+  #keyOf(name: InstanceName): string {
+    return JSON.stringify(varsOf(this.#context.file.app, name));
+  }
+
+  #initialState(name: InstanceName): CallerState {
+    const { file, environment } = this.#context;
+    return initialState(varsOf(file.app, name), { ...environment.variables, instance: name });
+  }
+
+  #loginFailure(name: InstanceName, result: StepsResult, { program }: Instance): Inconclusive {
+    const { file, redact } = this.#context;
+    const step = file.app.before?.[result.index];
+    const whose = name === 'B' && file.app.b?.vars !== undefined ? ' for the second caller' : '';
+    return new Inconclusive(
+      'setup-failed',
+      `before step ${result.index + 1} (${step ? actionText(step) : ''}) failed${whose} with ${resultText(result, redact)} (${program.summary})`,
+      result.uncaptured === undefined
+        ? 'Correct that step, and create the account of each caller in "prepare".'
+        : 'Correct the capture. If the response is not the expected one, an earlier step, such as the login, was refused.',
+    );
+  }
+}

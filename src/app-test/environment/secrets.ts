@@ -1,0 +1,25 @@
+/** The credentials that a test learns while it runs: captured values, cookies and fields of requests. */
+import { blot } from '../../domain/redact.ts';
+
+/** Replacing a shorter value would damage ordinary text. */
+export const minSecretChars = 4;
+
+export class Secrets {
+  /** The longest first, because one may contain another. */
+  #values: string[] = [];
+
+  add(value: string): void {
+    if (value.length < minSecretChars || /^(?:true|false|null)$/.test(value)) return;
+    const forms = [
+      value,
+      JSON.stringify(value).slice(1, -1),
+      new URLSearchParams({ '': value }).toString().slice(1),
+      encodeURIComponent(Buffer.from(value).toString()),
+    ];
+    this.#values = [...new Set([...this.#values, ...forms])].sort((a, b) => b.length - a.length);
+  }
+
+  hide(text: string): string {
+    return this.#values.reduce((rest, value) => rest.replaceAll(value, blot), text);
+  }
+}

@@ -1,0 +1,157 @@
+/** Checks the actions of the callers, and the keys that apply only to a service. */
+import { query } from 'jsonpath-rfc9535';
+import type { FileProblem, Path } from '../../platform/files/yaml-source.ts';
+import { actionLists, type AppAction, type CaptureRule } from './actions.ts';
+import { isOtherProgram, type AppSpec } from './schema.ts';
+import { templateProblems } from './template-problems.ts';
+import type { Variables } from './templates.ts';
+
+type App = AppSpec['app'];
+
+/** @param known the variables of an instance */
+export function* callerProblems(
+  app: App,
+  known: readonly string[],
+  env: Variables,
+): Iterable<FileProblem> {
+  yield* keyProblems(app);
+  if (app.ready !== undefined) yield* actionProblems(app.ready, ['app', 'ready']);
+  const captured = (steps: readonly AppAction[]): string[] =>
+    steps.flatMap(({ capture = {} }) => Object.keys(capture));
+  for (const [place, steps] of actionLists(app)) {
+    const earlier = place[0] === 'before' ? [] : (app.before ?? []);
+    // The operations have no captures in common, except those of a single trigger.
+    const own = place[0] === 'after' && app.b?.trigger === undefined ? (app.trigger ?? []) : [];
+    for (const [index, step] of steps.entries()) {
+      const names = [
+        ...Object.keys(app.vars),
+        ...captured([...earlier, ...own, ...steps.slice(0, index)]),
+      ];
+      const path = ['app', ...place, index];
+      const variables = [...known, ...names.map((name) => `vars.${name}`)];
+      yield* templateProblems({ ...step, capture: undefined }, path, variables, env);
+      yield* actionProblems(step, path);
+    }
+  }
+}
+
+function* keyProblems(app: App): Iterable<FileProblem> {
+  const { mode, trigger, operations, b, replicas } = app;
+  const at = (key: string, message: string, hint: string): FileProblem => ({
+    path: ['app', ...key.split('.')],
+    atKey: true,
+    message,
+    hint,
+  });
+  const given = { ...app, replicas: replicas === 1 || undefined, 'b.vars': b?.vars };
+  for (const key of ['ready', 'trigger', 'operations', 'companions'] as const)
+    if (given[key] !== undefined && mode === 'job')
+      yield at(
+        key,
+        `"${key}" applies only to an application in service mode`,
+        'add "mode: service"',
+      );
+  for (const key of ['before', 'after', 'replicas', 'b.vars'] as const)
+    if (given[key] !== undefined && (trigger ?? operations) === undefined)
+      yield at(
+        key,
+        `"${key}" requires app.trigger or app.operations`,
+        'add one, such as "trigger: POST /orders"',
+      );
+  for (const name of Object.keys(b?.vars ?? {}).filter((one) => !Object.hasOwn(app.vars, one)))
+    yield at(
+      `b.vars.${name}`,
+      `the first caller has no variable "${name}"`,
+      'add it to app.vars, or correct the name',
+    );
+  for (const [isWrong, ...problem] of combinations(app)) if (isWrong) yield at(...problem);
+}
+
+/** The keys that exclude each other. */
+function combinations(
+  app: App,
+): readonly (readonly [boolean, key: string, message: string, hint: string])[] {
+  const { trigger, operations, b, replicas, companions, container } = app;
+  return [
+    [
+      b?.trigger !== undefined && trigger === undefined,
+      'b.trigger',
+      'instance B has a trigger, but instance A has none',
+      operations ? 'make it one of the operations' : 'add app.trigger',
+    ],
+    [
+      trigger !== undefined && operations !== undefined,
+      'trigger',
+      '"trigger" and "operations" exclude each other',
+      'make it one of the operations',
+    ],
+    [
+      operations !== undefined && Object.keys(operations).length === 0,
+      'operations',
+      '"operations" is empty',
+      'add one, such as "buy: POST /orders"',
+    ],
+    [
+      replicas === 1 && isOtherProgram(app),
+      'replicas',
+      'with one replica, B cannot have its own command or env',
+      'remove "replicas", or those keys of "b"',
+    ],
+    [
+      companions !== undefined && container !== undefined,
+      'companions',
+      'a program in a container cannot have companions',
+      'start them in the same container',
+    ],
+  ];
+}
+
+function* actionProblems(
+  { http, body, form, command, capture = {} }: AppAction,
+  path: Path,
+): Iterable<FileProblem> {
+  yield* httpUrlProblems(http, [...path, 'http']);
+  if (form !== undefined && (body ?? command) !== undefined) {
+    const message = `"form" cannot be combined with "${body === undefined ? 'command' : 'body'}"`;
+    yield { path: [...path, 'form'], atKey: true, message, hint: 'remove one of them' };
+  }
+  for (const [name, rule] of Object.entries(capture)) {
+    const problem = captureProblem(rule, command !== undefined);
+    if (problem !== undefined) yield { path: [...path, 'capture', name], ...problem };
+  }
+}
+
+function captureProblem(
+  { json, regex }: CaptureRule,
+  isCommand: boolean,
+): Pick<FileProblem, 'message' | 'hint'> | undefined {
+  if (isCommand && (json ?? regex) === undefined)
+    return {
+      message: 'a command has no headers or cookies',
+      hint: 'capture its output with "json" or "regex"',
+    };
+  try {
+    if (json !== undefined) query(null, json);
+    if (regex !== undefined) RegExp(regex);
+    return undefined;
+  } catch {
+    return json === undefined
+      ? {
+          message: `"${regex ?? ''}" is not a valid regular expression`,
+          hint: 'use the syntax of JavaScript, in single quotes',
+        }
+      : {
+          message: `"${json}" is not a valid JSONPath`,
+          hint: 'write it as in $.items[0].id or $["access-token"]',
+        };
+  }
+}
+
+export function* httpUrlProblems(url: string | undefined, path: Path): Iterable<FileProblem> {
+  if (url === undefined || /^(?:https?:\/\/|\$\{)/i.test(url)) return;
+  const hint =
+    path[0] === 'app'
+      ? 'write it as "POST /orders", or begin it with http://'
+      : 'begin it with http:// or https://';
+  yield { path, message: `"${url.replace(/\?.*/s, '')}" is not an HTTP URL`, hint };
+}

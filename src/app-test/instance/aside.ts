@@ -1,0 +1,54 @@
+/** Lets a caller act outside the race, as in `before` and `after`. Those requests are no points. */
+import { formatDuration } from '../../domain/duration.ts';
+import { timeoutSignal } from '../../domain/waiting.ts';
+import { untilTrue } from '../../platform/until-true.ts';
+import { silencePollMs } from '../environment/timing.ts';
+import { actionText, type CallerSteps } from '../file/actions.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { Trace, type Exchange } from '../traffic/trace.ts';
+import type { AppProcess } from './app-process.ts';
+import type { Caller, StepsResult } from './caller.ts';
+import type { InstanceGate } from './gate.ts';
+
+export interface Aside {
+  readonly result: StepsResult;
+  /** What the service sent to its servers meanwhile. */
+  readonly exchanges: readonly Exchange[];
+}
+
+/**
+ * @param quietMs it then waits until the service has sent nothing new for this long
+ * @throws {Inconclusive} the service did not answer
+ */
+export async function performAside(
+  {
+    gate,
+    process: { context, variables, program },
+  }: { readonly gate: InstanceGate; readonly process: AppProcess },
+  caller: Caller,
+  steps: CallerSteps,
+  quietMs: number,
+): Promise<Aside> {
+  const { timeout } = context.file.app;
+  const signal = AbortSignal.any([context.signal, timeoutSignal(timeout * steps.length)]);
+  const trace = Object.assign(new Trace(), { housekeeping: gate.trace.housekeeping });
+  gate.aside = trace;
+  try {
+    const result = await caller.perform({ ...context, signal }, steps, variables);
+    signal.throwIfAborted();
+    trace.progressMs = performance.now();
+    const isQuiet = (): boolean =>
+      trace.inFlight.size === 0 && performance.now() - trace.progressMs >= quietMs;
+    await untilTrue(isQuiet, timeout, context.signal, silencePollMs);
+    return { result, exchanges: trace.exchanges };
+  } catch (error) {
+    if (context.signal.aborted || !signal.aborted) throw error;
+    throw new Inconclusive(
+      'timeout',
+      `${steps.map(actionText).join(', ')} got no answer within ${formatDuration(timeout * steps.length)} (${program.summary})`,
+      'Raise app.timeout.',
+    );
+  } finally {
+    gate.aside = undefined;
+  }
+}

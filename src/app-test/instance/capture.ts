@@ -1,0 +1,45 @@
+/** Takes the value of a `capture` from a response. */
+import { decodeHTMLAttribute } from 'entities/decode';
+import { query } from 'jsonpath-rfc9535';
+import { parseJson } from '../../domain/json.ts';
+import type { CallerVariable } from '../environment/caller-state.ts';
+import type { CaptureRule } from '../file/actions.ts';
+import type { HttpResponse } from './actions.ts';
+
+/** JSON.parse would round a long number, so it passes as a string with this prefix. */
+const exactNumber = '\\u0000n';
+
+/** @returns undefined if the response has no such value */
+export function captured(
+  { json, regex, header, cookie }: CaptureRule,
+  { headers, body }: Omit<HttpResponse, 'status'>,
+  cookies: ReadonlyMap<string, string>,
+): CallerVariable | undefined {
+  if (json !== undefined) return fromJson(body, json);
+  const text =
+    regex === undefined
+      ? cookie === undefined
+        ? headers[header?.toLowerCase() ?? '']?.toString()
+        : cookies.get(cookie)
+      : matched(regex, body, headers['content-type']?.includes('html') === true);
+  return text === undefined ? undefined : { text, isJson: false };
+}
+
+/** A browser would decode the character references in a page. */
+function matched(regex: string, body: string, isHtml: boolean): string | undefined {
+  const [whole, text = whole] = new RegExp(regex).exec(body) ?? [];
+  return isHtml && text !== undefined ? decodeHTMLAttribute(text) : text;
+}
+
+export function fromJson(text: string, path = '$'): CallerVariable | undefined {
+  const exact = text.replace(/"(?:\\.|[^"\\])*"|-?\d[\d.eE+-]*/gs, (token) =>
+    token.startsWith('"') || String(Number(token)) === token ? token : `"${exactNumber}${token}"`,
+  );
+  const root = parseJson(exact.replace(/^\uFEFF/, '')) as Parameters<typeof query>[0] | undefined;
+  const [value] = root === undefined ? [] : query(root, path);
+  if (value === undefined) return undefined;
+  const json = JSON.stringify(value).replace(/"\\u0000n([^"]+)"/g, '$1');
+  return json.startsWith('"')
+    ? { text: value as string, isJson: false }
+    : { text: json, isJson: true };
+}

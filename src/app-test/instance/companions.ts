@@ -1,0 +1,54 @@
+/** Starts the further processes of an instance. They have no `ready`, so silence shows that they are. */
+import { untilTrue } from '../../platform/until-true.ts';
+import type { TestContext } from '../environment/context.ts';
+import { companionStartMs, readyPollMs } from '../environment/timing.ts';
+import type { AppFile } from '../file/read.ts';
+import type { Trace } from '../traffic/trace.ts';
+import type { Program } from './program.ts';
+
+/** No proxy can keep a broker that is not observed from giving the task of A to a companion of B. */
+export function startsCompanionsLate({ app, dependencies }: AppFile): boolean {
+  return (
+    app.companions !== undefined &&
+    Object.values(dependencies).some(({ type }) => type === 'process')
+  );
+}
+
+export class Companions {
+  readonly #context: TestContext;
+  readonly #program: Program;
+  readonly #trace: Trace;
+  readonly #pending: [string, NonNullable<AppFile['app']['companions']>[string]][];
+  /** When a new companion was last seen to run. */
+  #busyMs: number | undefined;
+
+  constructor(context: TestContext, program: Program, trace: Trace, areRunning: boolean) {
+    this.#context = context;
+    this.#program = program;
+    this.#trace = trace;
+    this.#pending = areRunning ? [] : Object.entries(context.file.app.companions ?? {});
+  }
+
+  /** Waits until they have started up. A later call waits again if their requests had been suspended. */
+  async start(): Promise<void> {
+    for (const [name, command] of this.#pending.splice(0)) {
+      this.#program.addCompanion(name, command);
+      this.#busyMs = performance.now();
+    }
+    if (this.#busyMs === undefined) return;
+    let busyPolls = 0;
+    const hasStarted = (): boolean => {
+      // A timer makes a process runnable for a moment, but a start keeps it so.
+      busyPolls = this.#program.isAsleep() ? 0 : busyPolls + 1;
+      if (busyPolls > 8) this.#busyMs = performance.now();
+      const sinceMs = Math.max(this.#busyMs ?? 0, this.#trace.progressMs);
+      return this.#program.closed || performance.now() - sinceMs > companionStartMs;
+    };
+    await untilTrue(
+      hasStarted,
+      this.#context.file.app.timeout / 3,
+      this.#context.signal,
+      readyPollMs,
+    );
+  }
+}

@@ -1,0 +1,125 @@
+/** What the parts of a test show together about its pairs of operations. */
+import { amount } from '../../domain/amount.ts';
+import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
+import { isAcceptable, untestedFaults } from '../../domain/run/app-verdicts.ts';
+import { operationName, pairName, type PairReport } from '../../domain/run/operation-pairs.ts';
+import { codeText, isError } from '../verdict/outcomes.ts';
+import { listOf } from '../verdict/serial-findings.ts';
+import { failures } from './confirmations.ts';
+import type { PartRun } from './part-run.ts';
+import type { TestRequest, TestState } from './test-state.ts';
+
+/** Each distinct item once. One that only some of several pairs have is preceded by their names. */
+export function acrossPairs<T>(
+  { plan, runs }: TestState,
+  itemsOf: (run: PartRun) => readonly T[],
+  textOf: (item: T) => string,
+): readonly (readonly [text: string, item: T])[] {
+  const begun = runs.filter((run) => run.isFinished || run.baseline);
+  const groups = new Map<string, { readonly item: T; readonly names: Set<string> }>();
+  for (const run of begun) {
+    const pair = plan?.pairs?.find(({ part }) => part === run.part);
+    for (const item of itemsOf(run)) {
+      const group = groups.get(textOf(item)) ?? { item, names: new Set<string>() };
+      groups.set(textOf(item), group);
+      group.names.add(pair ? pairName(pair) : '');
+    }
+  }
+  return [...groups].map(([text, { item, names }]) => [
+    names.size === runs.length ? text : `${listOf([...names])}: ${text}`,
+    item,
+  ]);
+}
+
+/** A pair passes only if a trial of it has run to its end. For shards, the merge checks that. */
+export function problemsOfPart(run: PartRun, { shard }: TestRequest): readonly AppProblem[] {
+  const { baseline, sweep, trials, problems, isFinished, part } = run;
+  const blind = part.surveyed === undefined ? (run.blindness ?? []) : [];
+  const all = [...problems, blind].flat();
+  const isOpen =
+    isFinished &&
+    sweep !== undefined &&
+    shard === undefined &&
+    all.length === 0 &&
+    !trials.some(isOpenViolation);
+  return isOpen ? untestedFaults(baseline?.faults ?? [], trials) : all;
+}
+
+function isOpenViolation({ violations }: TrialReport): boolean {
+  return violations.some(({ tolerated }) => tolerated === undefined);
+}
+
+function hasFailed({ trials, sweep }: PartRun): boolean {
+  return failures([...trials, ...(sweep?.confirmations ?? [])]).length > 0;
+}
+
+export function pairReports(
+  request: TestRequest,
+  { plan, runs }: TestState,
+): readonly PairReport[] | undefined {
+  const outcomeOf = (run: PartRun | undefined): PairReport['outcome'] => {
+    if (run === undefined) return 'not-run';
+    if (hasFailed(run)) return 'violated';
+    if (
+      run.trials.some(isOpenViolation) ||
+      problemsOfPart(run, request).length > 0 ||
+      (run.sweep && !run.isFinished)
+    )
+      return 'inconclusive';
+    return run.trials.some(isAcceptable) ? 'passed' : 'not-run';
+  };
+  return plan?.pairs?.map(({ A, B, conflicts, part }) => ({
+    ...{ A, B, conflicts },
+    outcome: part === undefined ? 'no-conflict' : outcomeOf(runs.find((run) => run.part === part)),
+  }));
+}
+
+/** What prevents a pass of the `operations` as a whole. */
+export function problemsOfOperations(
+  { file, shard, listOnly }: TestRequest,
+  { plan, runs }: TestState,
+): readonly AppProblem[] {
+  if (
+    plan === undefined ||
+    file.app.operations === undefined ||
+    !runs.every(({ isFinished }) => isFinished)
+  )
+    return [];
+  const refusals = [...plan.refusals].flatMap(([name, problem]) =>
+    runs.some((run) => hasWorked(name, run)) ? [] : problem,
+  );
+  if (refusals.length > 0) return refusals;
+  if (plan.parts.length === 0) return [nothingToRace(Object.keys(file.app.operations).length)];
+  const blind = runs.every(({ blindness }) => blindness) ? runs[0]?.blindness : undefined;
+  const untried = plan.selection.faults.filter(
+    (fault) => !runs.some(({ part }) => part.selection.faults.includes(fault)),
+  );
+  return [blind ?? [], shard === undefined && !listOnly ? untestedFaults(untried, []) : []].flat();
+}
+
+function nothingToRace(operations: number): AppProblem {
+  return {
+    code: 'no-work',
+    message: `nothing was tested, because none of ${amount(operations, 'operation')} changed any data`,
+    hint: 'Add an operation that writes. If a request was refused or redirected, log in under "before".',
+  };
+}
+
+/** Whether an operation that fails alone has succeeded after the other one. */
+function hasWorked(operation: string, { part: { file }, baseline }: PartRun): boolean {
+  const { reference } = baseline?.serialRuns.basis ?? {};
+  return (['A', 'B'] as const).some((name) => {
+    if (reference === undefined || operationName(file.pair?.[name] ?? '') !== operation)
+      return false;
+    const alone = reference.alone(name).map(({ outcome }) => codeText(outcome));
+    return reference
+      .usual(name)
+      .some(
+        ({ outcome, writes, position }) =>
+          position > 0 &&
+          !isError(outcome) &&
+          (outcome.code ?? 0) < 400 &&
+          (writes.length > 0 || !alone.includes(codeText(outcome))),
+      );
+  });
+}

@@ -1,0 +1,119 @@
+/** Runs one part of a test: its baselines, and then its trials. */
+import type { Undoing } from '../../chaos/recovery/undoing.ts';
+import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
+import { findBaseline, type Baseline } from '../baseline/baseline.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { KeptProcesses } from '../reuse/kept-processes.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { serialProblem } from '../verdict/serial-coverage.ts';
+import { coverageGaps } from './coverage.ts';
+import { openPool, restartHints, Sandbox, sharingOf } from './sandbox.ts';
+import { Sweep, type SweepOptions } from './sweep.ts';
+import { idsOf, type TestPart } from './test-plan.ts';
+
+export interface PartOptions extends SweepOptions {
+  /** Find the points and run no trial. */
+  readonly listOnly: boolean;
+  /** How many trials may run side by side. */
+  readonly jobs?: number;
+}
+
+/** What the parts of a test share. */
+export interface TestServers {
+  /** Each index has its own temporary servers. */
+  readonly contextAt: (index: number) => Promise<TestContext>;
+  readonly undoing: Undoing;
+  /** The deadline, from `performance.now()`. */
+  readonly endsAtMs: number;
+}
+
+/** Its results stay available if `run` is interrupted. */
+export class PartRun {
+  readonly part: TestPart;
+  baseline: Baseline | undefined;
+  sweep: Sweep | undefined;
+  isFinished = false;
+  /** Set if `serial` compares nothing that these operations change. */
+  blindness: AppProblem | undefined;
+  readonly #options: PartOptions;
+  readonly #pools: KeptProcesses[] = [];
+  #failure: AppProblem | undefined;
+  #hints: readonly string[] = [];
+
+  constructor(part: TestPart, options: PartOptions) {
+    this.part = part;
+    this.#options = {
+      ...options,
+      only: options.only && idsOf(options.only, part.file.pair).join(),
+    };
+  }
+
+  get trials(): readonly TrialReport[] {
+    return this.sweep?.trials ?? [];
+  }
+
+  get problems(): readonly AppProblem[] {
+    const ofTrials = this.trials.map(({ problem }) => problem);
+    return [this.#failure, ...(this.baseline?.problems ?? []), ...ofTrials].filter(
+      (one) => one !== undefined,
+    );
+  }
+
+  get notCovered(): readonly string[] {
+    const { baseline, sweep, trials } = this;
+    const gaps = baseline
+      ? coverageGaps(baseline, trials, this.#options, sweep?.equivalent.points ?? [])
+      : [];
+    return [...gaps, ...(sweep?.notCovered ?? [])];
+  }
+
+  get speedHints(): readonly string[] {
+    return [
+      ...this.#hints,
+      ...this.#pools.slice(0, 1).flatMap(({ evidence }) => restartHints(evidence)),
+    ];
+  }
+
+  /** A problem ends only this part. @param label begins its progress lines */
+  async run(servers: TestServers, label: string): Promise<void> {
+    const contextAt = async (index: number): Promise<TestContext> => {
+      const shared = await servers.contextAt(index);
+      const onProgress = (text: string): void => {
+        shared.onProgress(label + text);
+      };
+      return { ...shared, file: this.part.file, onProgress };
+    };
+    try {
+      await this.#run({ ...servers, contextAt });
+    } catch (error) {
+      if (!(error instanceof Inconclusive) || (await servers.contextAt(0)).signal.aborted)
+        throw error;
+      this.#failure = error.problem;
+    }
+    this.isFinished = true;
+    await Promise.all(this.#pools.map((pool) => pool.clear()));
+  }
+
+  async #run({ contextAt, undoing, endsAtMs }: TestServers): Promise<void> {
+    const context = await contextAt(0);
+    const first = openPool(context, undoing);
+    this.#pools.push(first);
+    const baseline = await findBaseline(context, this.part.selection, first, this.part.surveyed);
+    this.baseline = baseline;
+    if (!this.#options.listOnly) {
+      const { jobs, hints } = sharingOf(context, baseline, this.#options.jobs ?? 1);
+      const sandboxes = Array.from({ length: jobs }, async (_, index) => {
+        const own = index === 0 ? context : await contextAt(index);
+        const pool = index === 0 ? first : openPool(own, undoing, first.evidence);
+        if (pool !== first) this.#pools.push(pool);
+        return new Sandbox(own, baseline, pool);
+      });
+      this.#hints = hints;
+      this.sweep = new Sweep(context, baseline, { ...this.#options, endsAtMs });
+      await this.sweep.run(sandboxes);
+    }
+    // A later serial run may have shown that all the compared data varies.
+    if (baseline.problems.length === 0)
+      this.blindness = serialProblem(baseline.serialRuns.basis.reference, baseline.faults);
+  }
+}

@@ -1,0 +1,188 @@
+/** Divides a test into parts, each of which races one operation against another. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import { operationLabel, pairName, type OperationPair } from '../../domain/run/operation-pairs.ts';
+import type { SurveyedPair } from '../baseline/baseline.ts';
+import { readChannels } from '../baseline/channel-facts.ts';
+import type { FaultSelection } from '../baseline/fault-selection.ts';
+import { changesData, checkSurvey, type SurveyResult } from '../baseline/survey-checks.ts';
+import {
+  calledOperations,
+  Survey,
+  withTriggers,
+  type SurveyedOperation,
+} from '../baseline/survey.ts';
+import { isSentBy } from '../engine/at-most-once.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { AppFile } from '../file/read.ts';
+import { isOtherProgram, serialRules } from '../file/schema.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { strategies } from '../strategies/registry.ts';
+import { contestedObjects, type ChannelFacts } from '../traffic/footprints.ts';
+
+export interface TestPart {
+  readonly file: AppFile;
+  readonly selection: FaultSelection;
+  readonly surveyed?: SurveyedPair;
+}
+
+export interface PlannedPair extends OperationPair {
+  readonly conflicts: readonly string[];
+  /** Undefined if the two need no test. */
+  readonly part: TestPart | undefined;
+}
+
+export interface TestPlan extends SurveyResult {
+  readonly parts: readonly TestPart[];
+  /** Undefined if there is only one. */
+  readonly pairs?: readonly PlannedPair[];
+}
+
+/** The IDs in `--only` that belong to a pair, or to a test without pairs. */
+export function idsOf(only: string, pair: OperationPair | undefined): readonly string[] {
+  return only.split(',').filter((id) => id.split('@')[1] === (pair && pairName(pair)));
+}
+
+/** @throws {Inconclusive} */
+export async function planTest(
+  context: TestContext,
+  selection: FaultSelection,
+  only: string | undefined,
+): Promise<TestPlan> {
+  const { file } = context;
+  const whole =
+    file.app.operations === undefined
+      ? planTrigger(file, selection)
+      : await planOperations(context, selection, only);
+  if (only === undefined) return whole;
+  const parts = whole.parts.filter((part) => idsOf(only, part.file.pair).length > 0);
+  const known = parts.flatMap((part) => idsOf(only, part.file.pair));
+  const unknown = only.split(',').find((id) => !known.includes(id));
+  if (unknown === undefined) return { ...whole, parts };
+  throw new Inconclusive(
+    'unknown-trial',
+    `no pair of operations has a trial with the ID ${unknown}`,
+    'List the current IDs with --list.',
+  );
+}
+
+/** With a second caller, the one trigger also races against that of the other caller. */
+function planTrigger(file: AppFile, selection: FaultSelection): TestPlan {
+  const { app } = file;
+  const plain = { selection, problems: [], notCovered: [], refusals: new Map() };
+  if (app.b?.vars === undefined || app.b.trigger !== undefined)
+    return { ...plain, parts: [{ file, selection }] };
+  const once = {
+    ...file,
+    app: { ...app, b: isOtherProgram(app) ? { ...app.b, vars: undefined } : undefined },
+  };
+  const [same, other] = [false, true].map((isSecond) => operationLabel('trigger', isSecond)) as [
+    string,
+    string,
+  ];
+  const pair = { A: same, B: other };
+  const first = { file: once, selection };
+  const second = { file: { ...file, pair, invariants: invariantsFor(file, false) }, selection };
+  const pairs = [
+    { A: same, B: same, conflicts: [], part: first },
+    { ...pair, conflicts: [], part: second },
+  ];
+  return { ...plain, parts: [first, second], pairs };
+}
+
+async function planOperations(
+  context: TestContext,
+  given: FaultSelection,
+  only: string | undefined,
+): Promise<TestPlan> {
+  const survey = new Survey(context);
+  const named = only?.split(',').flatMap((id) => id.split('@')[1]?.split('/') ?? []);
+  const called = calledOperations(context.file).filter(
+    ({ label }) => named?.includes(label) ?? true,
+  );
+  const [asA, asB] = [[] as SurveyedOperation[], [] as SurveyedOperation[]];
+  for (const operation of called) {
+    asA.push(await survey.of(operation, 'A'));
+    asB.push(await survey.of(operation, 'B'));
+  }
+  const result =
+    only === undefined
+      ? checkSurvey(context, given, asA)
+      : { selection: given, problems: [], notCovered: [], refusals: new Map() };
+  const channels = await readChannels(context);
+  const pairs = asA
+    .flatMap((a) => asB.map((b) => [a, b] as const))
+    .filter(
+      ([a, b]) =>
+        only !== undefined || !a.isSecondCaller || [a, b].some((one) => dependsOnCaller(one, asA)),
+    )
+    .map(([a, b]) =>
+      planPair({ file: context.file, selection: result.selection, channels, survey }, a, b),
+    );
+  // A double submission is the most common race.
+  const rank = ({ A, B }: PlannedPair): number => Number(A !== B);
+  const parts = pairs
+    .toSorted((one, other) => rank(one) - rank(other))
+    .flatMap(({ part }) => part ?? []);
+  return { ...result, parts, pairs };
+}
+
+/** If the callers take the same path, it does not matter which of them is A. */
+function dependsOnCaller({ name }: SurveyedOperation, all: readonly SurveyedOperation[]): boolean {
+  const pathOf = ({ work, run }: SurveyedOperation): string =>
+    [
+      run.instance.triggered?.response?.status,
+      ...new Set(work.map(({ signature }) => signature).sort()),
+    ].join();
+  return new Set(all.filter((one) => one.name === name).map(pathOf)).size > 1;
+}
+
+interface Planning extends Pick<TestPart, 'file' | 'selection'> {
+  readonly channels: ChannelFacts;
+  readonly survey: Survey;
+}
+
+function planPair(
+  { file, selection, channels, survey }: Planning,
+  a: SurveyedOperation,
+  b: SurveyedOperation,
+): PlannedPair {
+  const pair = { A: a.label, B: b.label };
+  const contested = contestedObjects(a.work, b.work, channels);
+  const conflicts = contested.filter((name) => name !== '');
+  const isDouble = a.label === b.label;
+  // A process may keep in its memory that it has done the work, so a double submission always runs.
+  const mayRace = isDouble
+    ? changesData(a)
+    : contested.length > 0 && (changesData(a) || changesData(b));
+  if (!mayRace) return { ...pair, conflicts: [], part: undefined };
+  const own = withTriggers(file, a, b);
+  const invariants = invariantsFor(file, isDouble).filter(
+    ({ 'at-most-once': spec }) => spec === undefined || isSentBy(spec, a.work),
+  );
+  const { backgrounds, direct } = survey;
+  return {
+    ...pair,
+    conflicts,
+    part: {
+      file: { ...own, pair, invariants },
+      selection: {
+        ...selection,
+        faults: selection.faults.filter((fault) => appliesTo(fault, a, b)),
+      },
+      surveyed: { a: a.run, b: own.app.b && b.run, backgrounds, direct },
+    },
+  };
+}
+
+/** After the failure of a request or a process, the same caller tries again. */
+function appliesTo(fault: AppFaultName, a: SurveyedOperation, b: SurveyedOperation): boolean {
+  if (strategies[fault].needsLock)
+    return a.run.lockNames.some((name) => b.run.lockNames.includes(name));
+  return fault === 'overlap' || (a.label === b.label && !a.isSecondCaller);
+}
+
+/** Two different requests may each make the call that `at-most-once` limits. `serial` counts those calls. */
+function invariantsFor(file: AppFile, isDouble: boolean): AppFile['invariants'] {
+  if (isDouble || serialRules(file).length === 0) return file.invariants;
+  return file.invariants.filter((one) => one['at-most-once'] === undefined);
+}

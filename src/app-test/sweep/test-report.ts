@@ -1,0 +1,154 @@
+/** Makes the report of a test from the results of its parts. */
+import { exitCodes } from '../../domain/errors.ts';
+import {
+  unrepeatedTexts,
+  type AppProblem,
+  type AppReport,
+  type Finding,
+} from '../../domain/run/app-report.ts';
+import { invariantVerdicts, isAcceptable, isFailure } from '../../domain/run/app-verdicts.ts';
+import { amount } from '../../domain/amount.ts';
+import { findingsOf } from '../explain/findings.ts';
+import { invariantsOf } from '../file/schema.ts';
+import { planTrials } from '../strategies/registry.ts';
+import { acrossPairs, pairReports, problemsOfOperations, problemsOfPart } from './pair-results.ts';
+import type { PartRun } from './part-run.ts';
+import type { TestRequest, TestState } from './test-state.ts';
+
+export function reportOf(request: TestRequest, state: TestState): AppReport {
+  const { file, runId, tool } = request;
+  const { startedAt, runs } = state;
+  const sweeps = runs.flatMap(({ sweep }) => sweep ?? []);
+  const trials = runs.flatMap((run) => run.trials);
+  const confirmations = sweeps.flatMap((sweep) => sweep.confirmations);
+  const findings = findingsOf([...trials, ...confirmations], request.command);
+  const problems = problemsOf(request, state, findings);
+  const invariants = invariantsOf(file);
+  const outcome = outcomeOf(request, findings, problems);
+  const equivalent = {
+    count: sweeps.reduce((sum, sweep) => sum + sweep.equivalent.count, 0),
+    points: sweeps.flatMap((sweep) => sweep.equivalent.points),
+  };
+  const report: AppReport = {
+    schemaVersion: 1,
+    kind: 'application',
+    runId,
+    tool,
+    name: file.name,
+    origin: request.origin,
+    startedAt: startedAt.toISOString(),
+    tookMs: Date.now() - startedAt.getTime(),
+    outcome,
+    exitCode: { ...exitCodes, passed: exitCodes.ok, listed: exitCodes.ok }[outcome],
+    invariants: invariants.map(({ invariant }) => invariant),
+    verdicts: invariantVerdicts(invariants, { trials, findings }),
+    ...scopeOf(request, state),
+    findings,
+    problems,
+    notCovered: gapsOf(request, state),
+    speedHints: [
+      ...state.speedHints,
+      ...textsOf(state, (run) => run.speedHints),
+      ...(request.savedData?.speedHints ?? []),
+    ],
+    trials,
+    equivalent: sweeps.length > 0 ? equivalent : undefined,
+    operations: pairReports(request, state),
+    confirmations,
+  };
+  return withShard(report, request, state);
+}
+
+function textsOf(
+  state: TestState,
+  itemsOf: (run: PartRun) => readonly string[],
+): readonly string[] {
+  return acrossPairs(state, itemsOf, String).map(([text]) => text);
+}
+
+function gapsOf({ only, savedData }: TestRequest, state: TestState): readonly string[] {
+  const { plan, runs } = state;
+  const left = runs.filter(({ isFinished, baseline }) => !isFinished && baseline === undefined);
+  const blind = ({ part, blindness }: PartRun): readonly string[] =>
+    part.surveyed && blindness ? [`${blindness.message}.`] : [];
+  return [
+    ...(plan?.notCovered ?? []),
+    ...textsOf(state, (run) => [...run.notCovered, ...blind(run)]),
+    ...(only !== undefined && runs.some(({ sweep }) => sweep)
+      ? [`--only restricted the test to ${only}.`]
+      : []),
+    ...(runs.length > 1 && left.length > 0
+      ? [`${amount(left.length, 'pair')} of operations not run (the test ended early).`]
+      : []),
+    ...(savedData?.reuseNotes ?? []),
+  ];
+}
+
+function withShard(report: AppReport, { shard }: TestRequest, { runs }: TestState): AppReport {
+  if (shard === undefined) return report;
+  const isEmpty = report.outcome === 'passed' && !report.trials.some(isAcceptable);
+  return {
+    ...report,
+    outcome: isEmpty ? 'empty' : report.outcome,
+    shard: { ...shard, planned: runs.flatMap(({ sweep }) => sweep?.expected ?? []) },
+  };
+}
+
+function scopeOf(
+  request: TestRequest,
+  { plan, runs }: TestState,
+): Pick<AppReport, 'lock' | 'faults' | 'skippedFaults' | 'points' | 'planned' | 'background'> {
+  const baselines = runs.flatMap(({ baseline }) => baseline ?? []);
+  const [first] = runs.flatMap(({ baseline, part }) => (part.surveyed ? [] : (baseline ?? [])));
+  const { faults, skippedFaults } = first ?? plan?.selection ?? request;
+  const { leaseMs, ends } = baselines.find(({ lockNames }) => lockNames.length > 0)?.profile ?? {};
+  const names = [...new Set(baselines.flatMap(({ lockNames }) => lockNames))];
+  return {
+    lock: { system: request.lockSystem ?? 'none', names, leaseMs, ends },
+    faults,
+    skippedFaults,
+    points: [
+      ...new Map(baselines.flatMap(({ points }) => points).map((one) => [one.id, one])).values(),
+    ],
+    planned: baselines.flatMap((baseline) => planTrials(baseline.faults, baseline)),
+    background: [...new Set(baselines.flatMap(({ background }) => [...background.values()]))],
+  };
+}
+
+function outcomeOf(
+  { signal, listOnly }: TestRequest,
+  findings: readonly Finding[],
+  problems: readonly AppProblem[],
+): Exclude<AppReport['outcome'], 'empty'> {
+  if (signal.aborted) return 'interrupted';
+  if (findings.some(isFailure)) return 'violated';
+  if (problems.length > 0) return 'inconclusive';
+  return listOnly ? 'listed' : 'passed';
+}
+
+function problemsOf(
+  request: TestRequest,
+  state: TestState,
+  findings: readonly Finding[],
+): readonly AppProblem[] {
+  const unconfirmed = findings
+    .filter(({ confirmed, tolerated }) => !confirmed && tolerated === undefined)
+    .map(({ invariant, unrepeated }): AppProblem => ({
+      code: 'shortened-lease-only',
+      message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed${unrepeated === undefined ? ' with natural expiry' : `: ${unrepeatedTexts[unrepeated]}`}`,
+      hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'run the test with --natural-expiry'}.`,
+    }));
+  const ofParts = acrossPairs(
+    state,
+    (run) => problemsOfPart(run, request),
+    ({ message }) => message,
+  );
+  const problems = [
+    ...state.problems,
+    ...problemsOfOperations(request, state),
+    ...(state.plan?.problems ?? []),
+    ...ofParts.map(([message, problem]) => ({ ...problem, message })),
+    ...unconfirmed,
+  ];
+  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}

@@ -1,0 +1,31 @@
+/** What a test was asked to do, and how far it got. */
+import type { AppProblem, TestOrigin } from '../../domain/run/app-report.ts';
+import type { Shard } from '../../domain/run/shard.ts';
+import type { FaultSelection } from '../baseline/fault-selection.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { EnvironmentRequest } from '../environment/environment.ts';
+import type { PartOptions, PartRun } from './part-run.ts';
+import type { TestPlan } from './test-plan.ts';
+
+export interface TestRequest
+  extends
+    Omit<EnvironmentRequest, 'minServers'>,
+    PartOptions,
+    FaultSelection,
+    Pick<TestContext, 'runId' | 'folder' | 'signal'> {
+  readonly deadlineMs: number | undefined;
+  /** The command line that repeats this test. */
+  readonly command: string;
+  readonly tool: string;
+  readonly origin: TestOrigin;
+  readonly shard: (Shard & { readonly fingerprint: string }) | undefined;
+}
+
+export interface TestState {
+  readonly startedAt: Date;
+  /** Those of the test as a whole. */
+  readonly problems: AppProblem[];
+  readonly speedHints: string[];
+  plan?: TestPlan;
+  readonly runs: PartRun[];
+}

@@ -1,0 +1,178 @@
+/** `before`, `after`, `operations`, `replicas` and `companions`, each with a faulty and a correct shop. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { allSavedText, expectExit, scratchFolder } from '../../e2e/app/harness.ts';
+import {
+  counters,
+  edit,
+  login,
+  passwords,
+  secondCustomer,
+  shop,
+  shopCommand,
+} from '../../e2e/app/shop.ts';
+
+const buying = { ...login, trigger: 'POST /buy' };
+const tested = ({ operations = [] }: AppReport) =>
+  Object.fromEntries(
+    operations.flatMap(({ A, B, outcome }) =>
+      outcome === 'no-conflict' ? [] : [[`${A}/${B}`, outcome]],
+    ),
+  );
+
+describe('before', () => {
+  it('finds a double submission under a released trial ID', async () => {
+    const { findings, operations } = await expectExit(
+      1,
+      shop('racy-cart', buying, 5),
+      '--fail-fast',
+    );
+    expect([findings[0]?.trial, operations]).toEqual([
+      expect.stringMatching(/^overlap:db:[\w.]+$/),
+      undefined,
+    ]);
+  });
+
+  it('finds an oversale only with a second caller, and replays it', async () => {
+    const spec = shop('racy-stock', { ...buying, ...secondCustomer });
+    const report = await expectExit(1, spec, '--max-pairs', '0');
+    expect(tested(report)).toEqual({
+      'trigger/trigger': 'passed',
+      'trigger/b.trigger': 'violated',
+    });
+    const { trial = '' } = report.findings[0] ?? {};
+    expect((await expectExit(1, spec, '--only', trial)).trials).toMatchObject([{ id: trial }]);
+  });
+
+  it.each([
+    ['memory racy-cart', 1],
+    ['memory', 0],
+  ])('logs in to each process once if the sessions are in %s', async (variants, exitCode) => {
+    const logins = join(scratchFolder(), 'logins');
+    const spec = shop(variants, { ...buying, env: { LOGIN_FILE: logins } }, 5);
+    const { trials } = await expectExit(exitCode, spec, '--fail-fast');
+    expect(trials.some(({ instances }) => instances.some(({ reused }) => reused))).toBe(true);
+    expect(readFileSync(logins, 'utf8').split('\n').length).toBeLessThan(16);
+  });
+
+  it.each([
+    ['racy-stock', 1],
+    ['', 0],
+  ])('logs in for every run after "setup" (%s)', async (variants, exitCode) => {
+    const { prepare, ...spec } = shop(variants, {
+      ...buying,
+      b: { ...secondCustomer.b, trigger: 'POST /buy' },
+    });
+    const setup = [{ sql: { on: 'db', query: 'UPDATE cart SET open = true' } }];
+    const { speedHints } = await expectExit(exitCode, { ...spec, prepare, setup }, '--fail-fast');
+    expect(speedHints).toHaveLength(1);
+  });
+
+  it('names the step that was refused, without the password', async () => {
+    const vars = { user: 'anna', pw: passwords.bert };
+    const { problems, out, stdout } = await expectExit(3, shop('logs', { ...buying, vars }));
+    expect(problems).toMatchObject([
+      {
+        code: 'setup-failed',
+        message: expect.stringMatching(/step 2 \(POST \/login\).*status 401/),
+      },
+    ]);
+    expect(allSavedText(out) + stdout).not.toContain(passwords.bert);
+  });
+});
+
+describe.each([
+  ['last-save-wins', 1],
+  ['', 0],
+])('an operation of two requests (%s)', (variants, exitCode) => {
+  it('sends what it has read', async () => {
+    await expectExit(
+      exitCode,
+      shop(variants, { trigger: edit('title'), b: { trigger: edit('lead') } }),
+      '--fail-fast',
+    );
+  });
+});
+
+describe.each([
+  ['cache stale-cache', 1],
+  ['cache', 0],
+])('after, with one replica (%s)', (variants, exitCode) => {
+  it('compares what the process then answers', async () => {
+    const operations = { look: 'GET /stock', sell: 'POST /sell' };
+    const report = await expectExit(
+      exitCode,
+      shop(variants, { replicas: 1, operations, after: 'GET /stock' }, 5),
+    );
+    expect(tested(report)).toEqual({
+      'look/sell': exitCode === 0 ? 'passed' : 'violated',
+      'sell/look': 'passed',
+      'sell/sell': 'passed',
+    });
+    expect(report.trials.every(({ instances }) => instances.length === 1)).toBe(true);
+  });
+});
+
+describe('operations', () => {
+  const counting = Object.fromEntries(
+    counters.slice(0, 3).map((name) => [name, `POST /count/${name}`]),
+  );
+
+  it('tests only the pairs that conflict, in both roles', async () => {
+    const operations = { ...counting, title: edit('title'), lead: edit('lead') };
+    const report = await expectExit(1, shop('last-save-wins', { operations }), '--max-pairs', '0');
+    expect(tested(report)).toEqual({
+      ...{ 'a/a': 'passed', 'b/b': 'passed', 'c/c': 'passed' },
+      ...{
+        'title/title': 'violated',
+        'lead/lead': 'violated',
+        'title/lead': 'violated',
+        'lead/title': 'violated',
+      },
+    });
+    expect(report.findings).toHaveLength(3);
+  });
+
+  it('accepts an operation that works only after another', async () => {
+    const operations = { buy: 'POST /buy', reopen: 'POST /reopen' };
+    const report = await expectExit(0, shop('', { ...login, operations }, 5), '--max-pairs', '0');
+    expect(Object.keys(tested(report))).toEqual(['buy/buy', 'buy/reopen', 'reopen/buy']);
+  });
+
+  it.each([
+    ['is refused', { a: 'POST /count/a', typo: 'POST /cuont/b' }],
+    ['is redirected to the login', { buy: 'POST /buy' }],
+  ])('does not pass if one %s', async (_, operations) => {
+    expect((await expectExit(3, shop('', { operations }))).codes).toEqual(['no-work']);
+  });
+});
+
+describe.each([
+  ['racy-points', 1],
+  ['', 0],
+])('a companion (%s)', (variants, exitCode) => {
+  it('has its requests as points', async () => {
+    const companions = { worker: shopCommand(`worker ${variants}`) };
+    const spec = shop('', {
+      trigger: 'POST /points',
+      companions,
+      env: { QUEUE_URL: '${queue.url}' },
+    });
+    spec.dependencies['queue'] = { type: 'redis' };
+    const { planned } = await expectExit(exitCode, spec, '--fail-fast', '--max-pairs', '3');
+    expect(planned.some(({ point }) => point.request.startsWith('UPDATE counter_a'))).toBe(true);
+  });
+});
+
+it('reports a companion that crashes', async () => {
+  const spec = shop('', {
+    trigger: 'POST /sell',
+    companions: { worker: 'echo no broker; exit 2' },
+  });
+  const { problems } = await expectExit(3, spec);
+  expect(problems).toMatchObject([
+    { code: 'program-crashed', message: expect.stringContaining('companion worker: exit code 2') },
+  ]);
+});
