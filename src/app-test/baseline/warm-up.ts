@@ -64,7 +64,7 @@ export async function warmUp(
   operation?: SurveyedRun,
 ): Promise<WarmUp> {
   const { file, environment, onProgress } = context;
-  const label = `warm-up${operation ? `-${operation.label}` : ''}${name === 'A' ? '' : '-b'}`;
+  const label = ['warm-up', operation?.label, name === 'B' && 'b'].filter(Boolean).join('-');
   onProgress(`baseline: ${label}`);
   const discovery = new LockDiscovery(environment.store, file.lock.name);
   let choice = { revision: -1, grants: [] as readonly InstanceGrant[] };
@@ -86,27 +86,15 @@ export async function warmUp(
     const instance = await startWatched(execution, name, direct, { untriggered: true });
     const startup = await trigger(execution, instance);
     const { exchanges } = instance.gate.trace;
-    const loops = file.app.mode === 'service' && file.app.trigger === undefined;
-    const service = watchForService(context, instance);
-    const finished = await execution
-      .waitFor(async () => {
-        await service.poll();
-        return (
-          execution.completion.isFinished(instance) || (loops && exchanges.length > maxRequests)
-        );
-      })
-      .finally(watchDirectConnections(instance, direct));
+    const ending = await untilFinished(context, execution, instance, direct);
     await requireNoBypass([...direct, ...directConnections(instance)], environment);
     requireNoStrayDatabase(direct, context);
     const { scope, grants, otherNames } = discovery.identify(execution.tracker.grants);
     const work = exchanges.filter(({ ordinal }) => ordinal > 0);
     const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, context, otherNames);
-    const isAnswered = operation !== undefined && instance.triggered !== undefined;
-    if (!isAnswered) requireCaptures(instance, context);
-    if (noLock !== undefined && ((work.length === 0 && !isAnswered) || hasCrashed(instance)))
-      throw service.explain(noLock);
-    if (!finished && !loops && instance.triggered === undefined)
-      throw service.explain(execution.timedOut(instance));
+    const mayBeIdle = operation !== undefined && instance.triggered !== undefined;
+    if (!mayBeIdle) requireCaptures(instance, context);
+    ending.require((work.length === 0 && !mayBeIdle) || hasCrashed(instance) ? noLock : undefined);
     return {
       profile: profileOf(instance, grants),
       ...{ instance, scope, grants, startup },
@@ -119,6 +107,34 @@ export async function warmUp(
   } finally {
     await execution.close(discovery.identify(execution.tracker.grants).scope);
   }
+}
+
+/** @returns a function that throws the problem that it is given, or else a timeout, if there was one */
+async function untilFinished(
+  context: TestContext,
+  execution: Execution,
+  instance: Instance,
+  direct: Endpoint[],
+): Promise<{ require(problem: Inconclusive | undefined): void }> {
+  const { mode, trigger } = context.file.app;
+  const loops = mode === 'service' && trigger === undefined;
+  const service = watchForService(context, instance);
+  const finished = await execution
+    .waitFor(async () => {
+      await service.poll();
+      return (
+        execution.completion.isFinished(instance) ||
+        (loops && instance.gate.trace.exchanges.length > maxRequests)
+      );
+    })
+    .finally(watchDirectConnections(instance, direct));
+  return {
+    require(problem) {
+      if (problem !== undefined) throw service.explain(problem);
+      if (!finished && !loops && instance.triggered === undefined)
+        throw service.explain(execution.timedOut(instance));
+    },
+  };
 }
 
 /** @throws {Inconclusive} */

@@ -4,6 +4,9 @@ import { blot } from '../../domain/redact.ts';
 /** Replacing a shorter value would damage ordinary text. */
 export const minSecretChars = 4;
 
+/** A longer secret may have been cut short, so its beginning is enough. */
+const prefixChars = 60;
+
 export class Secrets {
   /** The longest first, because one may contain another. */
   #values: string[] = [];
@@ -20,6 +23,11 @@ export class Secrets {
   }
 
   hide(text: string): string {
-    return this.#values.reduce((rest, value) => rest.replaceAll(value, blot), text);
+    return this.#values.reduce((rest, value) => {
+      const hidden = rest.replaceAll(value, blot);
+      if (value.length <= prefixChars) return hidden;
+      const [first = '', ...others] = hidden.split(value.slice(0, prefixChars));
+      return [first, ...others.map((part) => part.replace(/^\S*/, ''))].join(blot);
+    }, text);
   }
 }

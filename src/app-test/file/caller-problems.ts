@@ -35,42 +35,43 @@ export function* callerProblems(
   }
 }
 
-function* keyProblems(app: App): Iterable<FileProblem> {
-  const { mode, trigger, operations, b, replicas } = app;
-  const at = (key: string, message: string, hint: string): FileProblem => ({
-    path: ['app', ...key.split('.')],
-    atKey: true,
-    message,
-    hint,
-  });
+/** Whether it applies, the key under `app`, the message and the hint. */
+type KeyRule = readonly [boolean, string, string, string];
+
+function keyProblems(app: App): readonly FileProblem[] {
+  return [...requirements(app), ...combinations(app)].flatMap(([applies, key, message, hint]) =>
+    applies ? { path: ['app', ...key.split('.')], atKey: true, message, hint } : [],
+  );
+}
+
+/** The keys that need another. */
+function requirements(app: App): readonly KeyRule[] {
+  const { mode, trigger, operations, b, replicas, vars } = app;
   const given = { ...app, replicas: replicas === 1 || undefined, 'b.vars': b?.vars };
-  for (const key of ['ready', 'trigger', 'operations', 'companions'] as const)
-    if (given[key] !== undefined && mode === 'job')
-      yield at(
-        key,
-        `"${key}" applies only to an application in service mode`,
-        'add "mode: service"',
-      );
-  for (const key of ['before', 'after', 'replicas', 'b.vars'] as const)
-    if (given[key] !== undefined && (trigger ?? operations) === undefined)
-      yield at(
-        key,
-        `"${key}" requires app.trigger or app.operations`,
-        'add one, such as "trigger: POST /orders"',
-      );
-  for (const name of Object.keys(b?.vars ?? {}).filter((one) => !Object.hasOwn(app.vars, one)))
-    yield at(
+  return [
+    ...(['ready', 'trigger', 'operations', 'companions'] as const).map((key): KeyRule => [
+      given[key] !== undefined && mode === 'job',
+      key,
+      `"${key}" applies only to an application in service mode`,
+      'add "mode: service"',
+    ]),
+    ...(['before', 'after', 'replicas', 'b.vars'] as const).map((key): KeyRule => [
+      given[key] !== undefined && (trigger ?? operations) === undefined,
+      key,
+      `"${key}" requires app.trigger or app.operations`,
+      'add one, such as "trigger: POST /orders"',
+    ]),
+    ...Object.keys(b?.vars ?? {}).map((name): KeyRule => [
+      !Object.hasOwn(vars, name),
       `b.vars.${name}`,
       `the first caller has no variable "${name}"`,
       'add it to app.vars, or correct the name',
-    );
-  for (const [isWrong, ...problem] of combinations(app)) if (isWrong) yield at(...problem);
+    ]),
+  ];
 }
 
 /** The keys that exclude each other. */
-function combinations(
-  app: App,
-): readonly (readonly [boolean, key: string, message: string, hint: string])[] {
+function combinations(app: App): readonly KeyRule[] {
   const { trigger, operations, b, replicas, companions, container } = app;
   return [
     [

@@ -64,12 +64,7 @@ export function contestedObjects(
     ofA.filter(({ footprint }) => conflicts(footprint, allOfB)),
     ofB.filter(({ footprint }) => conflicts(footprint, allOfA)),
   ];
-  // Whichever of two inserts comes first, as into a log, the result is that of a serial order.
-  const isOneInsert = ([first, second]: typeof ofA): boolean =>
-    second === undefined &&
-    first?.request.sql?.verbs.join().toUpperCase() === 'INSERT' &&
-    !first.footprint.has(everything);
-  if (rivals.every(isOneInsert)) return [];
+  if (rivals.every(([first, second]) => first && !second && isBlindInsert(first))) return [];
   const names = (own: Footprint, other: Footprint): readonly string[] =>
     [...own].flatMap(([name, mode]) =>
       name === everything
@@ -83,6 +78,21 @@ export function contestedObjects(
   return conflicts(allOfA, allOfB)
     ? [...new Set([...names(allOfA, allOfB), ...names(allOfB, allOfA)])]
     : [];
+}
+
+/** Whichever of two such inserts comes first, as into a log, the result is that of a serial order. */
+function isBlindInsert({
+  request: { sql, access },
+  footprint,
+}: {
+  readonly request: Exchange['request'];
+  readonly footprint: Footprint;
+}): boolean {
+  return (
+    sql?.verbs.join().toUpperCase() === 'INSERT' &&
+    access?.reads.length === 0 &&
+    !footprint.has(everything)
+  );
 }
 
 /** @param exchanges the requests of one instance, in the order in which they were sent */

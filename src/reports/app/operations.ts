@@ -1,4 +1,5 @@
 /** The matrix of the operations of a test. */
+import { amount } from '../../domain/amount.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import {
   isOfSecondCaller,
@@ -62,4 +63,11 @@ export function pairSentence({ A, B }: OperationPair): string {
   const textOf = (label: string): string =>
     `${operationName(label)}${isOfSecondCaller(label) ? ' as the second caller' : ''}`;
   return `A performs ${textOf(A)}, and B performs ${textOf(B)}.`;
+}
+
+export function operationsSummary({ operations = [] }: AppReport): readonly string[] {
+  const raced = operations.filter(
+    ({ outcome }) => outcome !== 'no-conflict' && outcome !== 'not-run',
+  );
+  return raced.length === 0 ? [] : [`${amount(raced.length, 'pair')} of operations`];
 }

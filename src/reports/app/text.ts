@@ -1,4 +1,5 @@
 /** The wording that all formats of an application report share. */
+import { operationsSummary } from './operations.ts';
 import { pairName, type OperationPair } from '../../domain/run/operation-pairs.ts';
 import { amount } from '../../domain/amount.ts';
 import {
@@ -62,7 +63,6 @@ export function summary(report: AppReport): string {
     (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
   );
   const pairs = tested.filter(({ pair }) => pair !== undefined).length;
-  const raced = report.operations?.filter((one) => !/^no/.test(one.outcome)).length ?? 0;
   const skipped = report.equivalent?.count ?? 0;
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
@@ -70,7 +70,7 @@ export function summary(report: AppReport): string {
     ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),
     ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
-    ...(raced > 0 ? [`${amount(raced, 'pair')} of operations`] : []),
+    ...operationsSummary(report),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
     ...(expiries.has('shortened') ? ['shortened leases'] : []),

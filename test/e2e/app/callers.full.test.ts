@@ -15,7 +15,7 @@ it('logs in once, finds the pair that races, and shows no secret', async () => {
     { A: 'buy', B: 'buy', outcome: 'passed', conflicts: ['cart', 'stock'] },
     { A: 'buy', B: 'b.buy', outcome: 'violated', conflicts: ['cart', 'stock'] },
   ]);
-  expect(report.findings).toMatchObject([{ trial: expect.stringMatching(/@buy\/b\.buy$/) }]);
+  expect(report.findings.map(({ trial }) => trial.split('@')[1])).toEqual(['buy/b.buy']);
   expect(readFileSync(logins, 'utf8')).toBe('anna\nbert\nanna\nbert\n');
   const output = allSavedText(report.out) + report.stdout + report.stderr;
   expect(output).toContain('POST /buy csrf=***; session=***');

@@ -1,7 +1,7 @@
 /** Application files for shop.js. */
 import { fileURLToPath } from 'node:url';
 
-export const counters = [...'abcdefgh'];
+export const counters = 'a b c d e f g h'.split(' ');
 export const passwords = { anna: 'tulip&rain 41', bert: 'otter-moon-97' };
 
 const schema = (units: number) => `

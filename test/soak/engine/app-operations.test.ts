@@ -73,12 +73,8 @@ describe('before', () => {
   it('names the step that was refused, without the password', async () => {
     const vars = { user: 'anna', pw: passwords.bert };
     const { problems, out, stdout } = await expectExit(3, shop('logs', { ...buying, vars }));
-    expect(problems).toMatchObject([
-      {
-        code: 'setup-failed',
-        message: expect.stringMatching(/step 2 \(POST \/login\).*status 401/),
-      },
-    ]);
+    expect(problems.map(({ code }) => code)).toEqual(['setup-failed']);
+    expect(problems[0]?.message).toMatch(/step 2 \(POST \/login\).*status 401/);
     expect(allSavedText(out) + stdout).not.toContain(passwords.bert);
   });
 });
@@ -172,7 +168,6 @@ it('reports a companion that crashes', async () => {
     companions: { worker: 'echo no broker; exit 2' },
   });
   const { problems } = await expectExit(3, spec);
-  expect(problems).toMatchObject([
-    { code: 'program-crashed', message: expect.stringContaining('companion worker: exit code 2') },
-  ]);
+  expect(problems.map(({ code }) => code)).toEqual(['program-crashed']);
+  expect(problems[0]?.message).toMatch('companion worker: exit code 2');
 });
