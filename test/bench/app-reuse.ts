@@ -12,7 +12,7 @@ export const fromRoot = (path: string): string =>
   fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 const startMs = 5000;
 
-async function inFolder(
+export async function inFolder(
   work: (folder: string) => Promise<readonly Row[]>,
 ): Promise<readonly Row[]> {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));

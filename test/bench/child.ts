@@ -10,6 +10,8 @@ export interface ProgramRun {
   readonly env?: Readonly<Record<string, string>>;
   /** A run that prints fewer lines fails. */
   readonly minLines?: number;
+  /** Default: 0. */
+  readonly exitCode?: number;
 }
 
 /** Resource usage after the last poll is missed. */
@@ -60,7 +62,7 @@ export async function measure(run: ProgramRun): Promise<Sample> {
     clearInterval(timer);
   });
   const ms = performance.now() - startedMs;
-  if (code !== 0 || lines < (run.minLines ?? 0)) {
+  if (code !== (run.exitCode ?? 0) || lines < (run.minLines ?? 0)) {
     throw new Error(
       `${run.file} ${run.args.join(' ')} ended with ${String(code)} after ${lines} lines: ${complaint}`,
     );

@@ -2,6 +2,7 @@
  * `npm run bench`: measures fencepost against a peer, a lower bound or an earlier build in the
  * same run. Results do not pass or fail.
  */
+import { appOperations } from './app-operations.ts';
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { UsageError } from '../../src/domain/errors.ts';
@@ -40,6 +41,7 @@ const benches: readonly Bench[] = [
   appRequests,
   appSweep,
   appLoops,
+  appOperations,
   appOscar,
   appVendure,
   appUnusedData,

@@ -1,6 +1,7 @@
 /**
  * Static checks of the README and docs/: code blocks, example files, links and option names.
  */
+import { withUsualSpellings } from '../../src/app-test/file/spellings.ts';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -48,7 +49,7 @@ describe('YAML example', () => {
   const base = z.record(z.string(), z.unknown()).parse(parse(read('scenarios/request-lost.yaml')));
   /** Parsers by a key unique to each file type. A scenario fragment has none of these keys. */
   const readers: Readonly<Record<string, (text: string) => unknown>> = {
-    app: (text) => appFile.parse(parse(text)),
+    app: (text) => appFile.parse(withUsualSpellings(parse(text), {})),
     contexts: (text) => parseContexts(text, 'page'),
     conventions: (text) => parseConventions(text, 'page', catalogs),
     waivers: (text) => parseWaivers(text, 'page', allChecks, Date.parse('2026-12-01')),

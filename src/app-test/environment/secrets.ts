@@ -25,9 +25,9 @@ export class Secrets {
   hide(text: string): string {
     return this.#values.reduce((rest, value) => {
       const hidden = rest.replaceAll(value, blot);
-      if (value.length <= prefixChars) return hidden;
-      const [first = '', ...others] = hidden.split(value.slice(0, prefixChars));
-      return [first, ...others.map((part) => part.replace(/^\S*/, ''))].join(blot);
+      const prefix = value.slice(0, prefixChars);
+      if (!hidden.includes(prefix) || prefix === value) return hidden;
+      return hidden.replace(new RegExp(`${prefix.replace(/\W/g, '\\$&')}\\S*`, 'g'), blot);
     }, text);
   }
 }
