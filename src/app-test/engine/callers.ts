@@ -115,9 +115,11 @@ export class Callers {
     return new Inconclusive(
       'setup-failed',
       `before step ${result.index + 1} (${step ? actionText(step) : ''}) failed${whose} with ${resultText(result, redact)} (${program.summary})`,
-      result.uncaptured === undefined
-        ? 'Correct that step, and create the account of each caller in "prepare".'
-        : 'Correct the capture. If the response is not the expected one, an earlier step, such as the login, was refused.',
+      name === 'B' && this.areLocal && whose === ''
+        ? 'The sessions seem to be in memory, so "before" ran in each process. If it cannot run twice, set "replicas: 1".'
+        : result.uncaptured === undefined
+          ? 'Correct that step, and create the account of each caller in "prepare".'
+          : 'Correct the capture. If the response is not the expected one, an earlier step, such as the login, was refused.',
     );
   }
 }

@@ -240,7 +240,7 @@ export class Completion {
 
   /** Whether it has been seen asleep since its progress at `fromMs`. */
   #hasRested(instance: Instance, fromMs: number): boolean {
-    if (this.#restedMs.get(instance) !== fromMs && instance.program.isAsleep())
+    if (this.#restedMs.get(instance) !== fromMs && instance.program.isAsleep(fromMs))
       this.#restedMs.set(instance, fromMs);
     return this.#restedMs.get(instance) === fromMs;
   }

@@ -161,8 +161,10 @@ export class Program {
   /**
    * Whether it waits for input or a timer. On a busy machine, silence alone does not show that. It must
    * be so at two polls in a row, between which the proxies read what it had sent.
+   * @param sinceMs an earlier poll does not count
    */
-  isAsleep(): boolean {
+  isAsleep(sinceMs = 0): boolean {
+    if ((this.#asleepMs ?? 0) < sinceMs) this.#asleepMs = undefined;
     const groups = this.#groups();
     const nowMs = performance.now();
     if (groups.length === 0) return true;

@@ -5,7 +5,17 @@ import type { RecordedRequest } from '../record/trial.ts';
 import type { HeldLock, InstanceState, WorldState } from './state.ts';
 import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
-import { before, beginB, conclude, recover, requireProof, runTo, succeed, wait } from './steps.ts';
+import {
+  before,
+  beginB,
+  conclude,
+  recover,
+  requireProof,
+  runTo,
+  succeed,
+  wait,
+  stillLeads,
+} from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 
@@ -31,9 +41,8 @@ function* thenB(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> 
   const exercised = mustRelease && !isUnknown ? ['lock-released'] : [];
   const found = { exercised, pairs: anyPointsOf(laterWrites(state.A)) };
   if (leaked !== undefined) return { ...found, ...leak(leaked, plan, state) };
-  const isLeader =
-    program.profile.keepsLock && state.A.locks.length > 0 && !hasQuit(state, program);
-  if (!isLeader && (yield* succeed(state)).unexpired === 'no-expiry') return neverExpires;
+  if (!stillLeads(state, program) && (yield* succeed(state)).unexpired === 'no-expiry')
+    return neverExpires;
   yield* conclude(program);
   return { ...found, ...passed };
 }
@@ -96,10 +105,6 @@ function leak({ name, leftMs }: HeldLock, { point }: TrialPlan, state: WorldStat
       cause: { code: 'release-skipped', text },
     },
   };
-}
-
-function hasQuit({ A }: WorldState, { kind }: ProgramFacts): boolean {
-  return A.exited && (A.failed || kind !== 'job');
 }
 
 function isFailure({ reply }: RecordedRequest): boolean {

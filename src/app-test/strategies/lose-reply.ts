@@ -12,6 +12,7 @@ import {
   succeed,
   takeOver,
   wait,
+  stillLeads,
 } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 
@@ -41,9 +42,8 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const kept = point.lockEffect === 'acquire' ? yield* endOrphan(stuck, program) : undefined;
   if (kept !== undefined) return kept;
   const state = yield* recover(program);
-  // The baseline did not run B after a program that keeps its lock either.
-  const isLeader = program.profile.keepsLock && state.A.locks.length > 0 && !state.A.exited;
-  if (!isLeader && (yield* succeed(state)).unexpired === 'no-expiry') return neverExpires;
+  if (!stillLeads(state, program) && (yield* succeed(state)).unexpired === 'no-expiry')
+    return neverExpires;
   yield* conclude(program);
   return passed;
 }

@@ -79,6 +79,12 @@ export function* recover({ kind, timeoutMs }: ProgramFacts): Script {
   return yield wait('A', 'finished', kind === 'job' ? undefined : timeoutMs);
 }
 
+/** The baseline did not run B after a program that keeps its lock either. */
+export function stillLeads({ A }: WorldState, { kind, profile }: ProgramFacts): boolean {
+  const hasQuit = A.exited && (A.failed || kind !== 'job');
+  return profile.keepsLock && A.locks.length > 0 && !hasQuit;
+}
+
 /** Ends the lease of a lock that A left behind, and runs B. */
 export function* succeed(state: WorldState): Script {
   if (state.A.locks.length > 0) {

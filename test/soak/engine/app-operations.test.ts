@@ -46,15 +46,17 @@ describe('before', () => {
     expect((await expectExit(1, spec, '--only', trial)).trials).toMatchObject([{ id: trial }]);
   });
 
-  it.each([
-    ['memory racy-cart', 1],
-    ['memory', 0],
-  ])('logs in to each process once if the sessions are in %s', async (variants, exitCode) => {
+  it('finds a double submission if the sessions are in memory', async () => {
+    await expectExit(1, shop('memory racy-cart', buying, 5), '--fail-fast');
+  });
+
+  it('then logs in once for each process', async () => {
     const logins = join(scratchFolder(), 'logins');
-    const spec = shop(variants, { ...buying, env: { LOGIN_FILE: logins } }, 5);
-    const { trials } = await expectExit(exitCode, spec, '--fail-fast');
-    expect(trials.some(({ instances }) => instances.some(({ reused }) => reused))).toBe(true);
-    expect(readFileSync(logins, 'utf8').split('\n').length).toBeLessThan(16);
+    const spec = shop('memory', { ...buying, env: { LOGIN_FILE: logins } }, 5);
+    const { trials } = await expectExit(0, spec);
+    const pids = readFileSync(logins, 'utf8').match(/\d+/g) ?? [];
+    expect(new Set(pids).size).toBe(pids.length);
+    expect(pids.length).toBeLessThan(trials.length);
   });
 
   it.each([
@@ -98,15 +100,18 @@ describe.each([
 ])('after, with one replica (%s)', (variants, exitCode) => {
   it('compares what the process then answers', async () => {
     const operations = { look: 'GET /stock', sell: 'POST /sell' };
-    const report = await expectExit(
-      exitCode,
-      shop(variants, { replicas: 1, operations, after: 'GET /stock' }, 5),
-    );
+    const spec = shop(variants, { replicas: 1, operations, after: 'GET /stock' }, 5);
+    const report = await expectExit(exitCode, spec);
     expect(tested(report)).toEqual({
       'look/sell': exitCode === 0 ? 'passed' : 'violated',
       'sell/look': 'passed',
       'sell/sell': 'passed',
     });
+    const { id = '' } =
+      report.trials.find(({ timing, outcome }) => timing === 'after' && outcome === 'violated') ??
+      {};
+    if (exitCode === 1)
+      expect((await expectExit(1, spec, '--only', id)).trials).toMatchObject([{ id }]);
     expect(report.trials.every(({ instances }) => instances.length === 1)).toBe(true);
   });
 });

@@ -36,9 +36,10 @@ given. Without it, nothing is run, and you complete the file yourself.`;
 
 function trialValue(text: string): string {
   const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?`;
-  const variant = ['after', ...trialVariants].join('|');
+  const variant = trialVariants.join('|');
+  const operations = String.raw`@[\w.-]+/[\w.-]+`;
   const id = new RegExp(
-    `^(?:${appFaultNames.join('|')}):${point}(?::(?:${variant}))?(?:\\+${point})?$`,
+    `^(?:${appFaultNames.join('|')}):${point}(?::after)?(?::(?:${variant}))?(?:\\+${point})?(?:${operations})?$`,
   );
   if (text.split(',').every((one) => id.test(one))) return text;
   throw new InvalidArgumentError(

@@ -112,7 +112,12 @@ export class PostgresCodec implements WireCodec {
   }
 
   #parse(sql: string): Query {
-    return { text: normalizeStatement(sql), statements: parseStatements(sql, this.#mayWrite) };
+    const { text, statements } = parsedQuery(sql);
+    const withCalls = statements.map((one) => ({
+      ...one,
+      callsWriter: one.calls.some(this.#mayWrite),
+    }));
+    return { text, statements: withCalls };
   }
 
   #frame(batch: readonly Message[], syncs: boolean): ClientFrame {
@@ -172,4 +177,18 @@ export class PostgresCodec implements WireCodec {
     pending.rollback = 'sent';
     return Buffer.concat([bytes, serialize.query('ROLLBACK')]);
   }
+}
+
+/** Every trial sends the same statements again. */
+const parsedQueries = new Map<string, Query>();
+const [maxParsedQueries, maxCachedChars] = [1000, 16_384];
+
+function parsedQuery(sql: string): Query {
+  const query = parsedQueries.get(sql) ?? {
+    text: normalizeStatement(sql),
+    statements: parseStatements(sql, () => false),
+  };
+  if (parsedQueries.size >= maxParsedQueries) parsedQueries.clear();
+  if (sql.length <= maxCachedChars) parsedQueries.set(sql, query);
+  return query;
 }
