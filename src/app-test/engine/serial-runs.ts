@@ -56,7 +56,11 @@ export class SerialRuns {
     }));
     const baseline = { ...this.#settings, compared: this.#compared(), runs };
     const file = runPath(this.#context, `baselines/serial-${(this.#saved += 1)}.json`);
-    writeRunFile(this.#context.folder, file, `${toJsonText({ schemaVersion: 1, ...baseline })}\n`);
+    writeRunFile(
+      this.#context.folder,
+      file,
+      `${toJsonText({ schemaVersion: 1, ...this.#context.secrets.hideInNames(baseline) })}\n`,
+    );
     return {
       reference: new Reference(baseline),
       file,

@@ -13,6 +13,7 @@ export type SessionRequest = EnvironmentRequest & Pick<TestContext, 'runId' | 'f
 
 interface TestSession {
   readonly undoing: Undoing;
+  readonly secrets: Secrets;
   /** Each context has its own temporary servers. */
   readonly openContext: () => Promise<TestContext>;
   readonly killProgram: () => void;
@@ -36,6 +37,7 @@ export async function openSession(
   let isAnnounced = false;
   return {
     undoing,
+    secrets,
     killProgram,
     async openContext() {
       const environment = await openEnvironment(request, undoing, signal);
@@ -48,7 +50,10 @@ export async function openSession(
       isAnnounced = true;
       const redactGiven = createRedactor(request.file, environment.variables);
       const redact = (text: string): string => redactGiven(secrets.hide(text));
-      return { ...request, environment, journal, signal, redact, secrets };
+      const onProgress = (text: string): void => {
+        request.onProgress(secrets.hideInNames(text));
+      };
+      return { ...request, environment, journal, signal, redact, secrets, onProgress };
     },
     async close() {
       const failures = await undoing.run();

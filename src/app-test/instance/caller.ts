@@ -77,12 +77,14 @@ export class Caller {
     };
     const result = await runAction(context, step, variables, client);
     const uncaptured = result.ok ? this.#capture(step, result) : undefined;
-    if (uncaptured === undefined) return result;
+    // The text of a command quotes its output.
+    const text = this.#secrets.hide(result.text);
+    if (uncaptured === undefined) return step.command === undefined ? result : { ...result, text };
     return {
       ...result,
       ok: false,
       uncaptured,
-      text: `${result.text}, in which the capture "${uncaptured}" found nothing`,
+      text: `${text}, in which the capture "${uncaptured}" found nothing`,
     };
   }
 
@@ -105,10 +107,12 @@ export class Caller {
     const { url, headers } = request;
     for (const [name, value] of namedValues(request))
       if (isSecretName(name)) this.#secrets.add(value.replace(/^(?:Bearer|Basic|Token) /i, ''));
-    const cookie = [headers['cookie'], this.#jar.getCookieStringSync(secureUrl(url))]
-      .filter(Boolean)
-      .join('; ');
-    return cookie === '' ? request : { ...request, headers: { ...headers, cookie } };
+    const kept = this.#jar.getCookieStringSync(secureUrl(url));
+    const [name = 'cookie', given] =
+      Object.entries(headers).find(([one]) => /^cookie$/i.test(one)) ?? [];
+    return kept === ''
+      ? request
+      : { ...request, headers: { ...headers, [name]: given ? `${given}; ${kept}` : kept } };
   }
 
   #storeCookies({ url }: ActionRequest, { headers }: HttpResponse): void {

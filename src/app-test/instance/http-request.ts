@@ -6,7 +6,7 @@ import { expand, expandValues, replaceTemplates, type Variables } from '../file/
 export interface ActionRequest {
   readonly url: URL;
   readonly method: string;
-  /** Their names are in lower case. */
+  /** Of two names that differ only in case, the later one counts. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
 }
@@ -21,15 +21,12 @@ export function requestOf(
 ): ActionRequest {
   const { http = '', method } = action;
   const { type, body } = contentOf(action, variables, own);
-  const headers = Object.entries(expandValues(action.headers, variables)).map(
-    ([name, value]) => [name.toLowerCase(), value] as const,
-  );
   return {
     url: urlOf(http, variables, own),
     method,
     headers: {
       ...(type !== undefined && { 'content-type': type }),
-      ...Object.fromEntries(headers),
+      ...expandValues(action.headers, variables),
     },
     body,
   };

@@ -141,11 +141,12 @@ export class Instance {
   }
 
   async #runActions(): Promise<void> {
-    const { ready, trigger } = this.#context.file.app;
+    const { app } = this.#context.file;
+    const { ready, trigger } = app;
     if (ready !== undefined && !this.isReused)
       await this.#until(() => runAction(this.#context, ready, this.#variables));
     if (trigger === undefined) return this.#companions.start();
-    await this.#until(() => canConnect(firstRequest(this.#context.file.app), this.#variables));
+    await this.#until(() => canConnect(firstRequest({ ...app, b: undefined }), this.#variables));
     if (!startsCompanionsLate(this.#context.file)) await this.#companions.start();
     this.isReady = true;
     await this.#allowed.promise;

@@ -91,7 +91,7 @@ export class Program {
     const settings = Object.entries(file.app.env).filter(
       ([, value]) => value !== '${port}' || variables['port'] !== undefined,
     );
-    const child = spawn(executable, args, {
+    const child: ChildProcess = spawn(executable, args, {
       cwd: file.folder,
       // Python would lose buffered output when a service is killed.
       env: {
@@ -104,7 +104,7 @@ export class Program {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => {
+      stream?.setEncoding('utf8').on('data', (text: string) => {
         this.#append(text);
       });
     }

@@ -42,7 +42,10 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     undoFailures = await session.close();
   }
   state.problems.push(...undoFailures);
-  const report = reportOf(request, state);
+  const report = {
+    ...session.secrets.hideInNames(reportOf(request, state)),
+    name: request.file.name,
+  };
   return undoFailures.length > 0 ? { ...report, exitCode: exitCodes.undo } : report;
 }
 

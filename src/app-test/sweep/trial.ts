@@ -192,7 +192,7 @@ function resultOf(
 }
 
 function saveRecord(
-  { folder, file }: TestContext,
+  { folder, file, secrets }: TestContext,
   { id, outcome, violations, exercised = [], record: name = '' }: TrialReport,
   record: TrialRecord,
   originMs: number,
@@ -207,5 +207,5 @@ function saveRecord(
   const relative: unknown = JSON.parse(toJsonText(whole), (key, value: unknown) =>
     typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value,
   );
-  writeRunFile(folder, name, `${toJsonText(relative)}\n`);
+  writeRunFile(folder, name, `${toJsonText(secrets.hideInNames(relative))}\n`);
 }

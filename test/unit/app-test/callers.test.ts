@@ -85,6 +85,15 @@ it('hides a secret that is encoded or cut short', () => {
   );
 });
 
+it('hides a token that does not look random in the keys of a report', () => {
+  const secrets = new Secrets();
+  for (const value of ['open-sesame-42', 'violated']) secrets.add(value);
+  const trial = { outcome: 'violated', point: { request: 'GET session:open-sesame-*' } };
+  expect(secrets.hideInNames([trial])).toEqual([
+    { outcome: 'violated', point: { request: 'GET session:***' } },
+  ]);
+});
+
 it.each([
   [['trigger: POST /${vars.missing}'], 6, 3],
   [['trigger: { http: /, heders: {} }'], 6, 23],
