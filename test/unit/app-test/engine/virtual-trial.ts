@@ -1,4 +1,5 @@
 /** The real engine, gates and lock tracker on a virtual clock. Only processes and servers are fakes. */
+import { Secrets } from '../../../../src/app-test/environment/secrets.ts';
 import { expect, onTestFinished, vi } from 'vitest';
 import { Execution } from '../../../../src/app-test/engine/execution.ts';
 import { Scene, type UsualBehavior } from '../../../../src/app-test/engine/scene.ts';
@@ -140,6 +141,7 @@ export class VirtualTrial {
         prepared: {},
         services: new Map([['db', { sql }]]),
       },
+      secrets: new Secrets(),
       signal: new AbortController().signal,
       onProgress: () => undefined,
     } as unknown as TestContext;
