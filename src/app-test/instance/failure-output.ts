@@ -5,6 +5,9 @@ import { stripVTControlCharacters } from 'node:util';
 const shellError =
   /^\S+: (?:-c: )?(?:line )?\d+: (?:syntax error|unexpected EOF|.+: not found$)|^\S+: .+: command not found$/i;
 
+const exceptionLine = /^(?:Caused by: +\S|Exception in thread|[\w.$]*(?:Exception|Error)\b)/;
+const maxTraceLines = 1000;
+
 export function hasShellError(output: string): boolean {
   return lastLines(output).some((line) => shellError.test(line));
 }
@@ -12,6 +15,7 @@ export function hasShellError(output: string): boolean {
 export function causeLine(output: string): string {
   const lines = lastLines(output);
   return (
+    rootCause(output) ??
     lines.findLast((one) => /^\S*(?:error|exception|fatal|panic)\b/i.test(one)) ??
     lines.find((one) => shellError.test(one)) ??
     lines.at(-1) ??
@@ -19,6 +23,12 @@ export function causeLine(output: string): string {
   );
 }
 
-function lastLines(output: string): readonly string[] {
-  return stripVTControlCharacters(output).trim().split('\n').slice(-60);
+/** The last `Caused by:` of a Java stack trace, unless another exception follows it. */
+function rootCause(output: string): string | undefined {
+  const last = lastLines(output, maxTraceLines).findLast((one) => exceptionLine.test(one));
+  return last?.startsWith('Caused by:') === true ? last : undefined;
+}
+
+function lastLines(output: string, count = 60): readonly string[] {
+  return stripVTControlCharacters(output).trim().split('\n').slice(-count);
 }

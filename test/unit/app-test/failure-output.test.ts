@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import { causeLine } from '../../../src/app-test/instance/failure-output.ts';
+
+const root = 'Caused by: org.redisson.client.RedisException: refused';
+const trace = `org.example.BeanCreationException: cannot create "redisson"
+Caused by: org.example.BeanInstantiationException: the factory failed
+${root}
+${'\tat org.example.Main.run(Main.java:1)\n'.repeat(80)}\t... 4 common frames omitted
+`;
+
+it.each([
+  ['a long Java trace', trace, root],
+  ['a trace that Maven follows', `${trace}[ERROR] Failed to execute goal`, root],
+  ['a later exception', `${trace}java.io.IOException: full\n\tat A.b`, 'java.io.IOException: full'],
+])('quotes the cause of %s', (_, output, line) => {
+  expect(causeLine(output)).toBe(line);
+});
