@@ -1,7 +1,9 @@
 /** Reads the settings that a project declares or uses. Nothing is run. */
 import { basename, join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { interpolate, readEnvFiles, textOf } from '../../platform/files/env-files.ts';
+import { readEnvFiles, textOf } from '../../platform/files/env-files.ts';
+import { parseEnvFile } from '../../platform/files/env-syntax.ts';
+import { interpolate } from '../../platform/files/interpolation.ts';
 import { listProjectFiles } from '../../platform/files/project-files.ts';
 import { entriesOf, memberOf } from '../../platform/files/shapes.ts';
 import type { Variables } from '../file/templates.ts';
@@ -50,7 +52,7 @@ export function readProject(folder: string, env: Variables): Project {
       ),
   );
   const named = [...paths.filter((path) => /^\.env\.|^[\w-]+\.env$/.test(path)), ...exampleFiles];
-  const files = readEnvFiles(folder, named, env);
+  const files = readEnvFiles(folder, named, env, parseEnvFile);
   const dotEnv = files.find(({ path }) => path === '.env')?.variables;
   const settings = [
     ...files.flatMap(({ path, variables }) => settingsOf(Object.entries(variables), path, 'file')),
@@ -104,7 +106,7 @@ function composeVariables(text: string, variables: Variables): readonly Pair[] {
     .flatMap((list): readonly (readonly string[])[] =>
       Array.isArray(list) ? list.map((item) => String(item).split(/=(.*)/s)) : leavesOf(list),
     )
-    .map(([name = '', value = '']) => [name, interpolate(value, variables)]);
+    .map(([name = '', value = '']) => [name, interpolate(value, (other) => variables[other])]);
 }
 
 const name = String.raw`([A-Z][A-Z\d_]+)`;
@@ -145,6 +147,6 @@ function springProperties(path: string, text: string): readonly Pair[] {
     .filter(([, value = '']) => !/^\$\{[^}]*\}$/.test(value))
     .map(([key = '', value = '']) => [
       key.replaceAll('-', '').replaceAll('.', '_').toUpperCase(),
-      value.replaceAll('\\:', ':').replaceAll(/\$\{[\w.-]+:?([^}]*)\}/g, '$1'),
+      value.replaceAll(/\\([:=])/g, '$1').replaceAll(/\$\{[\w.-]+:?([^}]*)\}/g, '$1'),
     ]);
 }

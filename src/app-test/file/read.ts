@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../domain/errors.ts';
 import { kindOfTestFile } from '../../domain/run/file-kinds.ts';
 import { readTextSync, writtenByHand } from '../../platform/files/bounded-text.ts';
-import { parseEnvFile } from '../../platform/files/env-files.ts';
+import { parseEnvFile } from '../../platform/files/env-syntax.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
 import {
   joinErrors,
@@ -102,9 +102,16 @@ function loadEnvFiles(
 ): Variables {
   const variables = {};
   for (const [index, path] of (app.env_file ?? []).entries()) {
+    const report = (line: number, message: string): void => {
+      problems.push({
+        path: ['app', 'env_file', index],
+        message: `line ${line} of "${path}" cannot set ${message}`,
+        hint: 'set the variables that it refers to, or put the value in single quotes',
+      });
+    };
     try {
       const text = readTextSync(resolve(folder, path), writtenByHand);
-      Object.assign(variables, parseEnvFile(text, { ...variables, ...env }));
+      Object.assign(variables, parseEnvFile(text, env, { earlier: variables, report }));
     } catch (error) {
       problems.push(unreadable(['app', 'env_file', index], path, error));
     }

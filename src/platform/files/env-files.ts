@@ -4,6 +4,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { parse } from 'dotenv';
 import { systemCode } from '../../domain/errors.ts';
 import { readTextSync, writtenByHand } from './bounded-text.ts';
+import { interpolate } from './interpolation.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -27,27 +28,21 @@ export function readEnvFiles(
   folder: string,
   named: readonly string[],
   env: Variables,
+  parseFile: (text: string, env: Variables) => Variables = parseAsDotenv,
 ): readonly EnvFile[] {
   const usual = projectFolders(folder).flatMap((one) => usualNames.map((name) => join(one, name)));
   return [...new Set([...usual, ...named.map((path) => resolve(folder, path))])].flatMap((file) => {
-    const variables = parseEnvFile(textOf(file), env);
+    const variables = parseFile(textOf(file), env);
     return Object.keys(variables).length === 0 ? [] : [{ path: relative(folder, file), variables }];
   });
 }
 
-/** @param env resolves `${NAME}` in values, before the variables of the text do */
-export function parseEnvFile(text: string, env: Variables): Variables {
-  const own = parse(text);
+/** What a program may read itself: dotenv libraries also expand single quotes and later variables. */
+function parseAsDotenv(text: string, env: Variables): Variables {
+  const own = Object.entries(parse(text));
+  const known = new Map([...own, ...Object.entries(env)]);
   return Object.fromEntries(
-    Object.entries(own).map(([name, value]) => [name, interpolate(value, { ...own, ...env })]),
-  );
-}
-
-/** Replaces `${NAME}` and `${NAME:-default}`, as dotenv libraries and Compose do. */
-export function interpolate(text: string, variables: Variables): string {
-  return text.replaceAll(
-    /\$\{(\w+)(?::?-([^}]*)|:?\?[^}]*)?\}/g,
-    (_, name: string, fallback?: string) => variables[name] ?? fallback ?? '',
+    own.map(([name, value]) => [name, interpolate(value, (other) => known.get(other))]),
   );
 }
 

@@ -1,0 +1,70 @@
+/** Parses an env file as Docker Compose does. The dotenv libraries lose the quotes before they expand a value. */
+import { interpolate } from './interpolation.ts';
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+export interface EnvFileContext {
+  /** The variables of earlier files. Those of the text take precedence. */
+  readonly earlier?: Variables;
+  readonly report?: (line: number, message: string) => void;
+}
+
+const quoted = (quote: string): string =>
+  String.raw`${quote}([^${quote}\\]*(?:\\[^][^${quote}\\]*)*)${quote}`;
+/** As in dotenv, back quotes are quotes, and a line that is no assignment is skipped. */
+const assignment = new RegExp(
+  String.raw`^[ \t]*(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*[=:]` +
+    String.raw`(?:[ \t]*(?:${quoted("'")}|${quoted('"')}|\x60([^\x60\n]*)\x60)|([^\n]*))`,
+  'gmu',
+);
+const escapes: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  $: '$$',
+  '"': '"',
+  '\\': '\\',
+};
+
+/** @param env resolves references, before the variables of the text do */
+export function parseEnvFile(
+  source: string,
+  env: Variables,
+  { earlier = {}, report }: EnvFileContext = {},
+): Variables {
+  const text = source.replaceAll(/\r\n?/g, '\n');
+  const own = new Map<string, string>();
+  const lookUp = (name: string): string | undefined =>
+    valueIn(env, name) ?? own.get(name) ?? valueIn(earlier, name);
+  let [line, counted] = [1, 0];
+  for (const match of text.matchAll(assignment)) {
+    const [, name = '', single, double, backQuoted, bare = ''] = match;
+    line += text.slice(counted, match.index).split('\n').length - 1;
+    counted = match.index;
+    const template =
+      double === undefined
+        ? (backQuoted ?? bare.replace(/[ \t]#.*/s, '').trim())
+        : unescaped(double);
+    const value =
+      single?.replaceAll(/\\[^]/g, (pair) => (pair === "\\'" ? "'" : pair)) ??
+      interpolate(template, lookUp, (message) => report?.(line, `${name}: ${message}`));
+    own.set(name, value);
+  }
+  return Object.fromEntries(own);
+}
+
+function valueIn(variables: Variables, name: string): string | undefined {
+  return Object.hasOwn(variables, name) ? variables[name] : undefined;
+}
+
+function unescaped(text: string): string {
+  return text.replaceAll(/\\(?:0([0-3][0-7]{2})|([^]))/g, (whole, octal?: string, char = '') =>
+    octal === undefined
+      ? (escapes[String(char)] ?? whole)
+      : String.fromCharCode(parseInt(octal, 8)),
+  );
+}
