@@ -1,6 +1,7 @@
 /** Decides which variables are addresses, and of which servers. */
 import { databaseAddresses, productName } from '../../domain/database-addresses.ts';
 import type { Variables } from '../file/templates.ts';
+import { readsOf } from './variable-reads.ts';
 import type { Project } from './project.ts';
 
 type Field = 'url' | 'host' | 'port' | 'user' | 'password' | 'database' | 'ssl';
@@ -85,10 +86,12 @@ export function findAddresses(project: Project, env: Variables, commands: string
   const isSpring =
     /\b(?:java|mvnw?|gradlew?)\b/.test(commands) ||
     project.paths.some((path) => /^(?:pom\.xml|build\.gradle)/.test(path));
-  const found = classify(values, sql, project).map((one) => ({
-    ...one,
-    source: sources.get(one.variable),
-  }));
+  const found = classify(values, sql, project)
+    .filter((one) => !staysUnset(one, project))
+    .map((one) => ({ ...one, source: sources.get(one.variable) }));
+  const jdbcUrl = found.find(
+    (one) => one.server === sql && one.example.startsWith('jdbc:'),
+  )?.example;
   const usual = ['redis', 'sql', sql].flatMap((type) =>
     Object.entries(customary[type] ?? {})
       .filter(
@@ -97,7 +100,8 @@ export function findAddresses(project: Project, env: Variables, commands: string
       )
       .map(([variable, example = '']) => ({
         variable,
-        example,
+        // It overrides the property that reads the project's own variable, and so needs its options.
+        example: example === 'jdbc:' ? (jdbcUrl ?? example) : example,
         field: splitName(variable).field ?? 'url',
         server: type === 'sql' ? sql : type,
         mentioned: mentions(type === 'sql' ? sql : type) > 0,
@@ -119,6 +123,19 @@ export function findAddresses(project: Project, env: Variables, commands: string
     ],
     candidates: [...new Set([...servers, ...(mentioned.length === 0 ? ['redis', sql] : [])])],
   };
+}
+
+/** A value for an address that is unset and has no default would turn an optional feature on. */
+function staysUnset(
+  { variable, example, field, server, lacksPort }: Address,
+  project: Project,
+): boolean {
+  if (example !== '' || (field !== 'host' && field !== 'url')) return false;
+  if ([...databases, ...lockServers].includes(server) && lacksPort !== true) return false;
+  const { needsValue, isSwitch } = readsOf(variable, project);
+  // Without an address, a database client connects to the local server, and an HTTP client fails.
+  const isAuxiliary = otherServer.test(variable) && !/MAIL.*(?:URL|API)$/.test(variable);
+  return !needsValue && (isSwitch || isAuxiliary);
 }
 
 /** For each variable of the project or database in the environment, the value that says most. */

@@ -2,6 +2,7 @@
 import { productName } from '../../domain/database-addresses.ts';
 import { isSecretName } from '../environment/redactor.ts';
 import { databases, otherServer, type Address } from './addresses.ts';
+import { withOptionsOf } from './url-options.ts';
 
 /** The templates of one server. */
 type Parts = (field: string) => string;
@@ -26,7 +27,10 @@ export function templateFor(address: Address, channel: string | undefined): stri
   if (variable.endsWith('SENTRY_DSN')) return '';
   if (lacksPort === true) return 'unused.invalid';
   if (field === 'host' || field === 'port') return of(field);
-  if (field === 'url') return (databases.includes(server) ? databaseUrl : url)(address, of, exists);
+  if (field === 'url') {
+    const plain = (databases.includes(server) ? databaseUrl : url)(address, of, exists);
+    return exists ? withOptionsOf(address, plain) : plain;
+  }
   return exists ? loginValue(address, of) : undefined;
 }
 
@@ -59,8 +63,7 @@ function databaseUrl({ server, example, variable }: Address, of: Parts, exists: 
     return exists && own !== 'mariadb'
       ? of('jdbcUrl')
       : `jdbc:${own}://${hosts}/${of('database')}?user=${of('user')}`;
-  if (example.includes('tcp('))
-    return `${of('user')}@tcp(${hosts})/${of('database')}${example.includes('parseTime=true') ? '?parseTime=true' : ''}`;
+  if (example.includes('tcp(')) return `${of('user')}@tcp(${hosts})/${of('database')}`;
   if (/^[\w.-]+:\d+$/.test(example)) return hosts;
   return own === server && exists ? of('url') : `${own}://${of('user')}@${hosts}/${of('database')}`;
 }

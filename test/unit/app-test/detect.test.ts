@@ -64,6 +64,58 @@ it.each([
   expect(redirect({ '.env': line })[/(\w+)=/.exec(line)?.[1] ?? '']).toBe(value);
 });
 
+const behavior =
+  'allowMultiQueries=true&useAffectedRows=true&serverTimezone=Asia/Shanghai&socketTimeout=5&useReadAheadInput=false';
+const access =
+  'user=me&password=p&useSSL=true&enabledTLSProtocols=a&trustCertificateKeyStoreUrl=b&verifyServerCertificate=true&allowPublicKeyRetrieval=true&socketFactory=c';
+
+it.each([
+  [`jdbc:mysql://db/shop?${access}&${behavior}`, `\${mysql.jdbcUrl}&${behavior}`],
+  [
+    'jdbc:postgresql://db/shop?currentSchema=a&sslmode=require',
+    '${postgres.jdbcUrl}&currentSchema=a',
+  ],
+  [
+    'postgres://u:p?a=b@db/shop?host=/run&hostaddr=a&port=1&dbname=b&passfile=c&options=-c%20a%3Db',
+    '${postgres.url}?options=-c%20a%3Db',
+  ],
+  ['mysql://db/shop?unix_socket=/a&ssl-ca=b&charset=utf8&loc={zone}', '${mysql.url}?charset=utf8'],
+  [
+    'u:p@tcp(db:3306)/shop?tls=true&parseTime=True&clientFoundRows=true',
+    '${mysql.user}@tcp(${mysql.host}:${mysql.port})/${mysql.database}?parseTime=True&clientFoundRows=true',
+  ],
+  ['rediss://cache/2?ssl_cert_reqs=none&protocol=3', '${redis.url}/2?protocol=3'],
+  ['sqlite:///dev.db?mode=ro', `postgresql://${postgresUrl}`],
+  ['https://pay.example.com/v1?code=abc', '${db.url}/v1'],
+])('keeps only the options of %s that change behavior', (url, value) => {
+  expect(redirect({ '.env': `DB_URL=${url}` })['DB_URL']).toBe(value);
+});
+
+it("keeps the options of a variable that Spring's own one overrides", () => {
+  const yaml = 'spring.datasource.url: ${DB_URL:jdbc:mysql://db/shop?useAffectedRows=true}';
+  expect(redirect({ 'pom.xml': '', 'application.yml': yaml })).toMatchObject({
+    SPRING_DATASOURCE_URL: '${mysql.jdbcUrl}&useAffectedRows=true',
+  });
+});
+
+it.each([
+  ['if os.getenv("STATSD_HOST"): send(os.environ["STATSD_HOST"])', undefined],
+  ['start(os.environ.get("STATSD_HOST", None), os.getenv("STATSD_PORT", 8125))', undefined],
+  ['const url = process.env.AMQP_URL ?? null', undefined],
+  ['if host := os.Getenv("REDIS_HOST"); host != "" {', undefined],
+  ['hook = os.getenv("HOOK_URL")\nif hook: post(hook)', undefined],
+  ['os.getenv("STATSD_HOST", "localhost")', 'unused.invalid'],
+  ['os.getenv("STATSD_HOST", DEFAULT_HOST)', 'unused.invalid'],
+  ['process.env.STATSD_HOST || defaults.host', 'unused.invalid'],
+  ['os.environ["SMTP_HOST"]', 'unused.invalid'],
+  ['Redis(host=os.getenv("REDIS_HOST"))', 'unused.invalid'],
+  ['if (!process.env.PAY_URL) throw new Error()', '${pay.url}'],
+  ['if (process.env.PAY_URL === undefined) throw new Error()', '${pay.url}'],
+  ['if (process.env.PAY_URL) use(); else call("https://pay.example.com")', '${pay.url}'],
+])('sets the unset variable in %j to %s', (code, value) => {
+  expect(redirect({ 'job.py': code })[/[A-Z]+_(?:HOST|URL)/.exec(code)?.[0] ?? '']).toBe(value);
+});
+
 it('finds the variables that only the code names', () => {
   const files = {
     'shop/settings.py': `ENGINE = "django.db.backends.mysql"
