@@ -5,7 +5,7 @@ import type { Feature } from '../../domain/feature.ts';
 import type { Endpoint, Target, TargetKind } from '../../domain/target.ts';
 import type { FileEntry } from '../../locks/conventions/custom/entry.ts';
 import type { Listener } from '../../proxy/listen.ts';
-import type { Topology } from '../../proxy/proxy-group.ts';
+import type { Endpoints, Topology } from '../../proxy/proxy-group.ts';
 import type {
   LockSession,
   ProxyRoutes,
@@ -38,6 +38,8 @@ export interface DirectConnection {
   /** Absent for an HTTP dependency. */
   readonly data?: ServerData;
   readonly watchWrites?: WatchWrites;
+  /** Addresses for the commands that have no proxy, if the temporary servers would refuse their login. */
+  readonly relays?: Endpoints | undefined;
   close(): Promise<void>;
   readonly sql?: SqlAccess;
 }
@@ -57,8 +59,8 @@ export type SqlLogin = Readonly<Record<(typeof loginFields)[number], string>>;
 /** Every request rejects with a `FencepostError`. */
 export interface SqlAccess {
   login(proxy?: Endpoint): SqlLogin;
-  /** The message of a failed statement begins with `line N: `. */
-  execute(script: string): Promise<void>;
+  /** The message of a failed statement begins with `line N: `. `signal` closes the connection. */
+  execute(script: string, signal?: AbortSignal): Promise<void>;
   /** Runs one statement in a read-only transaction. */
   query(statement: string): Promise<readonly SqlRow[]>;
   /** The connections that hold a database lock for which one of `backendIds` is waiting. */
@@ -145,9 +147,16 @@ export type PrimaryLoss = Readonly<
 
 export type LockService = LockConnection & Service;
 
+/** `temporary`: the lab has started the server for this test. */
+export type ServerOrigin = 'temporary' | 'user';
+
 /** Each function connects, and rejects with a `FencepostError` if the server does not answer. */
 export interface AppSupport {
-  readonly openLock: (target: Target, convention?: object) => Promise<LockConnection>;
+  readonly openLock: (
+    target: Target,
+    convention?: object,
+    origin?: ServerOrigin,
+  ) => Promise<LockConnection>;
   /** Present if the system takes `lock.convention`. Reports its problems to `entry`. */
   readonly checkConvention?: (convention: object, entry: FileEntry) => void;
   /** The topologies in which a primary replicates asynchronously. */
@@ -157,7 +166,11 @@ export interface AppSupport {
     readonly urlPattern: RegExp;
     /** Its connections have `sql`. */
     readonly sql?: true;
-    open(url: string): Promise<DirectConnection>;
+    /** Its scripts may contain the result of `escapeBytes`. */
+    readonly binaryScripts?: boolean;
+    open(url: string, origin?: ServerOrigin): Promise<DirectConnection>;
+    /** Creates the database that these scripts select on a temporary server, and returns its URL. */
+    urlForScripts?(url: string, scripts: readonly string[]): Promise<string>;
   };
 }
 
