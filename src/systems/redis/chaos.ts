@@ -58,11 +58,12 @@ export const chaos: ScenarioSupport = {
 };
 
 export const app: AppSupport = {
-  openLock: async (target) => (await import('./app/app-service.ts')).openRedis(target),
+  openLock: async (target, _convention, origin) =>
+    (await import('./app/app-service.ts')).openRedis(target, origin),
   replicatedKinds: kinds,
   dependency: {
     urlPattern: /^rediss?:\/\//i,
-    open: async (url) =>
-      (await import('./app/app-service.ts')).openRedis(parseTargetUrl(url, redisSchemes)),
+    open: async (url, origin) =>
+      (await import('./app/app-service.ts')).openRedis(parseTargetUrl(url, redisSchemes), origin),
   },
 };

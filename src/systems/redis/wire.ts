@@ -6,12 +6,14 @@ import { injectedMessage } from '../../proxy/injected-error.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {
   ClientFrame,
+  OpenWireProxy,
   ProxyRoutes,
   ServerFrame,
   WireCodec,
   WireReply,
   WireRequest,
 } from '../../proxy/wire.ts';
+import { asDefaultAccount, type AnyLogin } from './app/any-login.ts';
 import { isHelperKey, isHousekeeping } from './app/housekeeping.ts';
 import { redirection, rewriteAddresses } from './app/rewrite-addresses.ts';
 import { Subscriptions, subscriptionOf, type Subscription } from './app/subscriptions.ts';
@@ -54,8 +56,11 @@ export class RedisCodec implements WireCodec {
   /** The commands since MULTI. */
   #queued: WireRequest[] | undefined;
   readonly #routes: ProxyRoutes | undefined;
+  readonly #accounts: readonly string[] | undefined;
 
-  constructor(routes?: ProxyRoutes) {
+  /** @param accounts those of a temporary server, which accepts every other login */
+  constructor(routes?: ProxyRoutes, accounts?: readonly string[]) {
+    this.#accounts = accounts;
     this.#routes = routes;
   }
 
@@ -86,7 +91,12 @@ export class RedisCodec implements WireCodec {
         const harmless = command === 'exec' ? 'DISCARD' : 'PING';
         return Buffer.from(`*1\r\n$${harmless.length}\r\n${harmless}\r\n`);
       };
-      return { bytes, request: pending.request, fail };
+      const isLogin = this.#accounts !== undefined && pending.request.effect === 'control';
+      return {
+        bytes: isLogin ? asDefaultAccount(bytes, this.#accounts) : bytes,
+        request: pending.request,
+        fail,
+      };
     });
   }
 
@@ -278,4 +288,11 @@ function wasSet(options: readonly string[], isNil: boolean): boolean {
   return isNil || !options.includes('nx');
 }
 
-export const openProxy = tcpWireProxy((routes) => new RedisCodec(routes));
+export const openProxy: OpenWireProxy = async (
+  server: Parameters<OpenWireProxy>[0] & AnyLogin,
+  gate,
+  routes,
+) => {
+  const accounts = await server.readAccounts?.();
+  return tcpWireProxy(() => new RedisCodec(routes, accounts))(server, gate, routes);
+};

@@ -1,5 +1,9 @@
 /** Redis in an application test: any topology as the lock service, or one server as a dependency. */
-import { serviceTimeoutMs, type LockConnection } from '../../../app-test/servers/services.ts';
+import {
+  serviceTimeoutMs,
+  type LockConnection,
+  type ServerOrigin,
+} from '../../../app-test/servers/services.ts';
 import {
   displayEndpoint,
   reachableAt,
@@ -11,6 +15,7 @@ import { tlsOptions } from '../../../platform/tls-options.ts';
 import { serverConnection, type ClientOptions } from '../client/outcomes.ts';
 import { fieldsOf, items } from '../client/replies.ts';
 import { connectToTarget, sentinelConnection } from '../client/routing.ts';
+import { openLoginRelay, type AnyLogin } from './any-login.ts';
 import { RedisLockStore } from './lock-store.ts';
 import { majorityStore } from './majority-store.ts';
 import { redisData, redisWatch } from './server-data.ts';
@@ -20,11 +25,18 @@ type Servers = Pick<
   'topology' | 'store' | 'erase' | 'data' | 'watchWrites' | 'close' | 'primaryLoss'
 >;
 
-export async function openRedis(target: Target): Promise<LockConnection> {
+export async function openRedis(
+  target: Target,
+  origin: ServerOrigin = 'user',
+): Promise<LockConnection & AnyLogin> {
   const options = { target, requestTimeoutMs: serviceTimeoutMs, clientName: 'fencepost-test' };
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
+  const servers = await (target.kind === 'redlock'
+    ? openIndependent(options)
+    : openRouted(options));
   return {
-    ...(await (target.kind === 'redlock' ? openIndependent(options) : openRouted(options))),
+    ...servers,
+    ...(origin === 'temporary' && (await acceptAnyLogin(options, servers))),
     endpoint: target.endpoints[0],
     tls,
     url: (...proxies) =>
@@ -32,6 +44,41 @@ export async function openRedis(target: Target): Promise<LockConnection> {
         ? clientUrl(target, 'redis', proxies)
         : clientUrl(target, tls === undefined ? 'redis' : 'rediss', target.endpoints),
   };
+}
+
+async function acceptAnyLogin(
+  options: ClientOptions,
+  servers: Servers,
+): Promise<AnyLogin & Pick<LockConnection, 'relays' | 'close'>> {
+  const { kind, endpoints } = options.target;
+  // Sentinel and Cluster clients would leave a relay for the addresses that the servers announce.
+  const relays = await Promise.all(
+    (kind === 'redis' || kind === 'redlock' ? endpoints : []).map((server) =>
+      openLoginRelay(server, () => readAccounts(options, server)),
+    ),
+  );
+  const [first, ...rest] = relays.map(({ endpoint }) => endpoint);
+  let accounts: Promise<readonly string[]> | undefined;
+  return {
+    relays: first && [first, ...rest],
+    // The first proxy opens after the setup, and a later one perhaps while a server is stopped.
+    readAccounts: () =>
+      (accounts ??= readAccounts(
+        options,
+        servers.topology?.discovered?.[0]?.reachable ?? endpoints[0],
+      )),
+    async close() {
+      await Promise.all([servers.close(), ...relays.map((relay) => relay.close())]);
+    },
+  };
+}
+
+/** A server that is down has none. The program's own connection shows that failure. */
+async function readAccounts(options: ClientOptions, server: Endpoint): Promise<readonly string[]> {
+  const connection = serverConnection(options, server);
+  const reply = await connection.send('ACL', 'USERS');
+  connection.close();
+  return reply.outcome === 'ok' ? items(reply.value).map(String) : [];
 }
 
 /** Only Sentinel clients accept a URL with several hosts. */
