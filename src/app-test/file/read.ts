@@ -5,6 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../domain/errors.ts';
 import { kindOfTestFile } from '../../domain/run/file-kinds.ts';
 import { readTextSync, writtenByHand } from '../../platform/files/bounded-text.ts';
+import { escapeBytes } from '../../platform/files/byte-text.ts';
 import { parseEnvFile } from '../../platform/files/env-syntax.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
 import {
@@ -73,7 +74,11 @@ export function parseAppFile(text: string, file: string, given: FileContext): Ap
   const envFromFiles = loadEnvFiles(spec, folder, given.env, problems);
   const context = { ...given, env: inheritedEnv({ envFromFiles }, given.env) };
   const cwd = resolve(folder, spec.app.cwd ?? '');
-  problems.push(...loadSql(spec, folder), ...loadTemplates(spec, folder), ...cwdProblems(cwd));
+  problems.push(
+    ...loadSql(spec, folder, given),
+    ...loadTemplates(spec, folder),
+    ...cwdProblems(cwd),
+  );
   problems.push(...validate(spec, context), ...fileProblems(spec, context));
   const inputFiles = findInputs(spec, folder, problems);
   throwProblems(problems, source, kind);
@@ -127,12 +132,20 @@ function* cwdProblems(cwd: string): Iterable<FileProblem> {
   }
 }
 
-function* loadSql(spec: AppSpec, folder: string): Iterable<FileProblem> {
+function* loadSql(spec: AppSpec, folder: string, { systems }: FileContext): Iterable<FileProblem> {
   for (const section of ['prepare', 'setup', 'invariants'] as const) {
     for (const [index, { sql }] of spec[section].entries()) {
       if (sql?.file === undefined) continue;
+      const system = systems.get(spec.dependencies[sql.on]?.type ?? spec.lock.system ?? '');
+      const takesBytes = section !== 'invariants' && system?.dependency?.binaryScripts === true;
       try {
-        sql.query = readTextSync(resolve(folder, sql.file), maxSqlBytes).replace(/^\uFEFF/, '');
+        const text = readTextSync(
+          resolve(folder, sql.file),
+          maxSqlBytes,
+          takesBytes ? escapeBytes : undefined,
+        );
+        // The second form is the byte order mark of a file that has other bytes too.
+        sql.query = text.replace(/^(?:\uFEFF|\uDCEF\uDCBB\uDCBF)/, '');
       } catch (error) {
         yield unreadable([section, index, 'sql', 'file'], sql.file, error);
       }

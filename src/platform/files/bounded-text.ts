@@ -11,6 +11,8 @@ export const writtenByPrograms = 256 * mebibyte;
 
 const pieceBytes = 64 * 1024;
 
+type Decode = (bytes: Buffer) => string;
+
 /**
  * Reads UTF-8, or UTF-16 with a byte order mark as written on Windows.
  * @throws {Error} a system error, or one whose `code` says that the file is too large or not text
@@ -28,14 +30,14 @@ export async function readText(file: string, maxBytes: number): Promise<string> 
   }
 }
 
-/** As `readText`. */
-export function readTextSync(file: string, maxBytes: number): string {
+/** As `readText`. @param decodeOther takes a file that is not UTF-8 or UTF-16, instead of an error */
+export function readTextSync(file: string, maxBytes: number, decodeOther?: Decode): string {
   const handle = openSync(file, 'r');
   try {
     const pieces = new Pieces(maxBytes);
     for (;;) {
       const buffer = Buffer.alloc(pieceBytes);
-      if (!pieces.add(buffer, readSync(handle, buffer))) return pieces.text();
+      if (!pieces.add(buffer, readSync(handle, buffer))) return pieces.text(decodeOther);
     }
   } finally {
     closeSync(handle);
@@ -61,19 +63,22 @@ class Pieces {
     return length > 0;
   }
 
-  text(): string {
-    return decoded(Buffer.concat(this.#pieces));
+  text(decodeOther: Decode = refuseEncoding): string {
+    return decoded(Buffer.concat(this.#pieces), decodeOther);
   }
 }
 
 const newline = 10;
 
-function decoded(bytes: Buffer): string {
+function decoded(bytes: Buffer, decodeOther: Decode): string {
   const mark = bytes.length < 2 ? 0 : bytes.readUInt16BE(0);
   if (mark === 0xfffe) return new TextDecoder('utf-16le').decode(bytes);
   if (mark === 0xfeff) return new TextDecoder('utf-16be').decode(bytes);
-  if (isUtf8(bytes)) return new TextDecoder().decode(bytes);
-  // Guessing the encoding could silently change lock or user names.
+  return isUtf8(bytes) ? new TextDecoder().decode(bytes) : decodeOther(bytes);
+}
+
+/** Guessing the encoding could silently change lock or user names. */
+function refuseEncoding(bytes: Buffer): never {
   for (let line = 1, from = 0; ; line += 1) {
     const end = bytes.indexOf(newline, from);
     const wrong = !isUtf8(bytes.subarray(from, end < 0 ? bytes.length : end));

@@ -6,6 +6,13 @@ export interface Statement {
   readonly text: string;
   /** Counted from 1. */
   readonly line: number;
+  /** Set if it acts on a whole database. */
+  readonly database?: DatabaseAction | undefined;
+}
+
+export interface DatabaseAction {
+  readonly action: 'create' | 'drop' | 'select';
+  readonly name: string;
 }
 
 export interface ScriptSyntax {

@@ -1,5 +1,9 @@
 /** A database in application tests: as a dependency, and as the lock service. */
-import type { AppSupport, DirectConnection } from '../../../app-test/servers/services.ts';
+import type {
+  AppSupport,
+  DirectConnection,
+  ServerOrigin,
+} from '../../../app-test/servers/services.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { FileEntry } from '../../../locks/conventions/custom/entry.ts';
 import type { Dialect } from '../backend/dialect.ts';
@@ -12,24 +16,26 @@ import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 interface Database {
   readonly system: string;
   readonly urlPattern: RegExp;
-  readonly open: (url: string) => Promise<DirectConnection>;
+  readonly binaryScripts: boolean;
+  readonly open: (url: string, origin?: ServerOrigin) => Promise<DirectConnection>;
+  readonly urlForScripts: (url: string, scripts: readonly string[]) => Promise<string>;
   readonly loadDialect: () => Promise<Dialect>;
 }
 
-export function databaseSupport({ system, urlPattern, open, loadDialect }: Database): AppSupport {
+export function databaseSupport({ system, loadDialect, ...dependency }: Database): AppSupport {
   const parse = (value: object, entry: FileEntry): SqlConvention | undefined =>
     sqlCatalog(system).parseCustom({ name: 'lock', system, ...value }, entry);
   return {
-    dependency: { urlPattern, sql: true, open },
+    dependency: { ...dependency, sql: true },
     checkConvention: parse,
-    async openLock(target, convention) {
+    async openLock(target, convention, origin) {
       const { LeaseStore } = await import('./lease-store.ts');
       const custom = convention && parse(convention, new FileEntry([], []));
       const conventions = custom
         ? new ConventionSet([custom], [])
         : new ConventionSet([], builtInConventions(system));
       const store = new LeaseStore(await loadDialect(), target, conventions);
-      const server = await open(clientUrl(target));
+      const server = await dependency.open(clientUrl(target), origin);
       return {
         ...server,
         store,

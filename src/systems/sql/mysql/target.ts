@@ -32,3 +32,6 @@ export const mysqlScheme: UrlScheme = sqlScheme({
     ),
   ],
 });
+
+/** Every temporary server has this database. */
+export const labDatabase = 'app';

@@ -5,6 +5,10 @@ import { databaseSupport } from '../app/support.ts';
 export const app: AppSupport = databaseSupport({
   system: 'postgres',
   urlPattern: /^postgres(?:ql)?:\/\/[^/]/i,
-  open: async (url) => (await import('./app/app-service.ts')).openPostgresService(url),
+  binaryScripts: false,
+  urlForScripts: async (url, scripts) =>
+    (await import('./app/script-database.ts')).urlForScripts(url, scripts),
+  open: async (url, origin) =>
+    (await import('./app/app-service.ts')).openPostgresService(url, origin),
   loadDialect: async () => (await import('./backend/dialect.ts')).dialect,
 });

@@ -2,6 +2,7 @@
 import { readMysqlLinks } from './links.ts';
 import {
   type DirectConnection,
+  type ServerOrigin,
   type SqlAccess,
   type SqlLogin,
   type SqlRow,
@@ -9,6 +10,7 @@ import {
 import { TargetError } from '../../../../domain/errors.ts';
 import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';
+import { neverAborted } from '../../../../domain/waiting.ts';
 import { mysqlScheme } from '../target.ts';
 import { eraseMysql } from './erase.ts';
 import type { FunctionCatalog } from '../../app/proxy.ts';
@@ -35,9 +37,10 @@ const tlsOption = /ssl|tls|^(?:ca|cert|key|verifyServerCertificate)$/i;
 
 export async function openMysqlService(
   address: string,
+  origin: ServerOrigin = 'user',
 ): Promise<DirectConnection & ProxyPreparation & FunctionCatalog> {
   const target = parseTargetUrl(address, [mysqlScheme]);
-  const { withSession, proxyTls } = await openSessions(target);
+  const { withSession, withScriptSession, proxyTls } = await openSessions(target);
   const [endpoint] = target.endpoints;
   const query = (statement: string): Promise<readonly SqlRow[]> =>
     withSession(false, async (send) => {
@@ -74,8 +77,13 @@ export async function openMysqlService(
     close: () => Promise.resolve(),
     sql: {
       login: (proxy = endpoint) => loginOf(target, proxy),
-      execute: (script) =>
-        withSession(true, (send) => runScript(send, script, waits === mariaDbWaits)),
+      execute: (script, signal = neverAborted()) =>
+        withScriptSession(signal, (send) =>
+          runScript(send, script, {
+            isMariaDb: waits === mariaDbWaits,
+            givenDatabase: origin === 'temporary' ? target.path : undefined,
+          }),
+        ),
       query,
       readLinks: () => readMysqlLinks(query),
       blockers: blockersFrom(() => query(waits)),

@@ -2,6 +2,7 @@
 import type { Target } from '../../../../domain/target.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 import { syntax } from '../backend/syntax.ts';
+import { labDatabase } from '../target.ts';
 import { copyPrefix, isOwn, quoted, source } from './catalog.ts';
 
 /** The accounts that the server's installation creates. */
@@ -26,5 +27,6 @@ export async function eraseMysql(send: SendSql, target: Target): Promise<void> {
   await send("SET foreign_key_checks = 0, sql_mode = ''");
   for (const step of steps)
     for (const row of await send(step)) await send(Object.values(row).join(''));
-  await send(`CREATE DATABASE ${syntax.quote(target.path)}`);
+  for (const name of new Set([labDatabase, target.path]))
+    await send(`CREATE DATABASE ${syntax.quote(name)}`);
 }

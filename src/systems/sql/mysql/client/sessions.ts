@@ -4,9 +4,11 @@ import type { RowDataPacket } from 'mysql2';
 import { serviceTimeoutMs, type SqlRow } from '../../../../app-test/servers/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import type { Target } from '../../../../domain/target.ts';
+import { bytesOf } from '../../../../platform/files/byte-text.ts';
+import { untilAborted } from '../../../../domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { tlsPolicy } from '../../client/tls.ts';
-import { loginHint, openConnection } from './connection.ts';
+import { loginHint, openConnection, type MysqlConnection } from './connection.ts';
 
 type Tls = ConnectionOptions | undefined;
 type Work<T> = (send: (sql: string) => Promise<SqlRow[]>) => Promise<T>;
@@ -14,20 +16,32 @@ type Work<T> = (send: (sql: string) => Promise<SqlRow[]>) => Promise<T>;
 export interface Sessions {
   /** Each use has a new connection, so that a script leaves no settings or table locks behind. */
   readonly withSession: <T>(multipleStatements: boolean, work: Work<T>) => Promise<T>;
+  /** Sends statements byte for byte, as the mysql client does. Only `signal` limits their time. */
+  readonly withScriptSession: <T>(signal: AbortSignal, work: Work<T>) => Promise<T>;
   /** Set if the URL or the server requires TLS, so that the proxy must use it too. */
   readonly proxyTls: Tls;
 }
 
+const statementTimeoutMs = 3 * serviceTimeoutMs;
+const binaryCharset = 63;
 const tlsFailures = ['HANDSHAKE_NO_SSL_SUPPORT', 'HANDSHAKE_SSL_ERROR'];
 
 /** @throws {TargetError} */
 export async function openSessions(target: Target): Promise<Sessions> {
   const using = (tls: Tls, proxyTls: Tls): Sessions => ({
     proxyTls,
-    withSession: (multipleStatements, work) => withSession(target, tls, multipleStatements, work),
+    withSession: (multipleStatements, work) =>
+      withConnection(target, tls, multipleStatements, ({ client }) =>
+        work(
+          async (sql) =>
+            (await client.query<RowDataPacket[]>({ sql, timeout: statementTimeoutMs }))[0],
+        ),
+      ),
+    withScriptSession: (signal, work) =>
+      withConnection(target, tls, true, (connection) => sendBytes(connection, signal, work)),
   });
   const logIn = (tls: Tls): Promise<void> =>
-    withSession(target, tls, false, () => Promise.resolve());
+    withConnection(target, tls, false, () => Promise.resolve());
   const { tls, required } = tlsPolicy(target);
   if (required) return using(tls, tls);
   try {
@@ -43,11 +57,27 @@ export async function openSessions(target: Target): Promise<Sessions> {
   );
 }
 
-async function withSession<T>(
+async function sendBytes<T>(
+  { client }: MysqlConnection,
+  signal: AbortSignal,
+  work: Work<T>,
+): Promise<T> {
+  // mysql2 takes no bytes, and would encode each statement in the character set of the last SET NAMES.
+  Object.defineProperty(client.config, 'charsetNumber', {
+    get: () => binaryCharset,
+    set: () => undefined,
+  });
+  return untilAborted(
+    work(async (sql) => (await client.query<RowDataPacket[]>(bytesOf(sql).toString('latin1')))[0]),
+    signal,
+  );
+}
+
+async function withConnection<T>(
   target: Target,
   tls: Tls,
   multipleStatements: boolean,
-  work: Work<T>,
+  work: (connection: MysqlConnection) => Promise<T>,
 ): Promise<T> {
   const settings = { multipleStatements, connectTimeout: serviceTimeoutMs };
   const { client, close } = openConnection(target, tls, settings);
@@ -56,10 +86,7 @@ async function withSession<T>(
     throw cannotConnect('MySQL', target.endpoints[0], cause, loginHint(cause));
   });
   try {
-    const timeout = 3 * serviceTimeoutMs;
-    const result = await work(
-      async (sql) => (await client.query<RowDataPacket[]>({ sql, timeout }))[0],
-    );
+    const result = await work({ client, close });
     await client.end();
     return result;
   } catch (cause) {

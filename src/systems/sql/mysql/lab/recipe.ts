@@ -6,6 +6,7 @@ import { programVariable, requireProgram } from '../../../../lab/programs.ts';
 import type { LabRecipe } from '../../../../lab/recipe.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';
 import { querySocket } from '../../../../lab/wire.ts';
+import { labDatabase } from '../target.ts';
 import { findMariaDb, mariaDbProgram } from './program.ts';
 
 export const recipe: LabRecipe = {
@@ -66,7 +67,7 @@ async function plan({ env, folder, spec, port: reservePort }: LabDeployment): Pr
     'pid-file': join(dataDir, 'pid'),
     'init-file': initFile,
   }).map(([setting, value]) => `--${setting}=${value}`);
-  const target = `mysql://root@127.0.0.1:${port}/app`;
+  const target = `mysql://root@127.0.0.1:${port}/${labDatabase}`;
   return {
     target,
     servers: [
@@ -79,7 +80,7 @@ async function plan({ env, folder, spec, port: reservePort }: LabDeployment): Pr
         file: '/bin/sh',
         args: ['-c', startScript, program.file, ...settings],
         env: { ...program.env, TZ: 'UTC', BASE: base, DATA: dataDir, TMPDIR: dataDir },
-        files: { [initFile]: 'CREATE DATABASE IF NOT EXISTS app;\n' },
+        files: { [initFile]: `CREATE DATABASE IF NOT EXISTS ${labDatabase};\n` },
         account,
         stopSignal: 'SIGTERM',
         uncopiedState: async () => (await import('./memory-state.ts')).readMemoryState(target),

@@ -6,11 +6,13 @@ import type { ConnectionOptions } from 'node:tls';
 import {
   endpointOf,
   serviceTimeoutMs,
+  type ServerOrigin,
   type SqlRow,
   type DirectConnection,
 } from '../../../../app-test/servers/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
 import type { Endpoint } from '../../../../domain/target.ts';
+import { neverAborted, untilAborted } from '../../../../domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { PostgresPool, type PostgresWork } from '../client/connection.ts';
 import { withDatabase, type UseDatabase } from './databases.ts';
@@ -26,6 +28,7 @@ const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($
 
 export async function openPostgresService(
   address: string,
+  origin: ServerOrigin = 'user',
 ): Promise<DirectConnection & FunctionCatalog> {
   const url = new URL(address);
   const endpoint = endpointOf(url, 5432);
@@ -56,7 +59,21 @@ export async function openPostgresService(
     close: () => pool.end(),
     sql: {
       login: (proxy) => loginOf(urlOf(proxy)),
-      execute: (script) => use((client) => runScript(client, script)),
+      async execute(script, signal = neverAborted()) {
+        const useOnce: UseDatabase = (database, work) => {
+          const own = openPool(database === undefined ? url : withDatabase(url, database), tls, 0);
+          return withTargetErrors(own, endpoint, (client) =>
+            untilAborted(work(client), signal),
+          ).finally(() => own.end());
+        };
+        await runScript(
+          useOnce,
+          script,
+          origin === 'temporary' ? loginOf(url).database : undefined,
+        );
+        // A script may change the settings of every new session.
+        await use((client) => client.end());
+      },
       query: (text) =>
         use(async (client) => {
           await client.query('BEGIN READ ONLY');
@@ -98,7 +115,12 @@ async function connect(
   }
 }
 
-function openPool(url: URL, tls: ConnectionOptions | undefined): PostgresPool {
+/** @param queryTimeoutMs 0 for no limit */
+function openPool(
+  url: URL,
+  tls: ConnectionOptions | undefined,
+  queryTimeoutMs = 3 * serviceTimeoutMs,
+): PostgresPool {
   return new PostgresPool({
     connectionString: withoutTls(url).href,
     // A copy, because pg makes the key non-enumerable.
@@ -107,7 +129,7 @@ function openPool(url: URL, tls: ConnectionOptions | undefined): PostgresPool {
     max: 1,
     application_name: 'fencepost test',
     connectionTimeoutMillis: serviceTimeoutMs,
-    query_timeout: 3 * serviceTimeoutMs,
+    query_timeout: queryTimeoutMs,
   });
 }
 

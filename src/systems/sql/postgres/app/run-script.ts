@@ -4,10 +4,12 @@ import {
   errorAt,
   lineBreaksIn,
   SqlScript,
+  type DatabaseAction,
   type Statement,
   type ScriptSyntax,
 } from '../../app/script.ts';
 import { DatabaseError, type PostgresConnection } from '../client/connection.ts';
+import type { UseDatabase } from './databases.ts';
 
 interface CopyStatement extends Statement {
   /** The rows after `COPY … FROM stdin`. */
@@ -23,9 +25,9 @@ const syntax: ScriptSyntax = {
   ].join('|'),
 };
 
-/** These change only what psql prints, or whether it continues after an error. */
+/** These change only what psql prints, or whether it continues after an error. pg_dump sets the encoding to connect. */
 const harmlessCommand =
-  /^(?:restrict|unrestrict|q?echo|timing|pset|set (?:ON_ERROR_STOP|QUIET|ECHO))\b/;
+  /^(?:restrict|unrestrict|q?echo|timing|pset|encoding (?:SQL_ASCII|UTF8)|set (?:ON_ERROR_STOP|QUIET|ECHO))\b/;
 const outsideTransaction =
   /^(?:vacuum|reindex|(?:create|drop) +(?:unique +)?index +concurrently|(?:create|drop) +(?:database|tablespace|subscription)|alter +system|alter +type\b[^]*\badd +value)\b/i;
 /** A dump names the roles of its own server, and the settings of its own version. */
@@ -37,18 +39,24 @@ const policyRoles = new RegExp(
   'i',
 );
 const unknownObject = ['42704', '22023'];
+const databaseStatement =
+  /^(create|drop)\s+database\s+(?:if\s+exists\s+)?(?:"((?:[^"]|"")+)"|([^\s(]+))/i;
+/** pg_dump writes the first form for a name with special characters. */
+const connectCommand =
+  /^c(?:onnect)?\s+(?:-reuse-previous=on\s+"dbname='(.+)'"|"((?:[^"=]|"")+)"|'([^'=]+)'|(\w[^\s;=:]*))[\s;]*$/;
+const emptyDatabase = `DO $$ DECLARE name text; BEGIN
+  FOR name IN SELECT nspname FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)' LOOP
+    EXECUTE format('DROP SCHEMA IF EXISTS %I CASCADE', name);
+  END LOOP; END $$; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC`;
 
 export function* statementsOf(text: string): Iterable<CopyStatement> {
   const script = new SqlScript(text, syntax);
   for (let line = script.next(); line !== undefined; line = script.next()) {
     const command = script.take(/\\(.*)/y)?.[1];
     if (command !== undefined) {
-      if (harmlessCommand.test(command)) continue;
-      const name = command.split(/\s/, 1).join('');
-      throw errorAt(
-        line,
-        `the psql command "${name}" is not supported. Dump without --create, or run psql as a command`,
-      );
+      if (!harmlessCommand.test(command))
+        yield { text: '', line, data: undefined, database: connectionOf(command, line) };
+      continue;
     }
     const statement = script.takeStatement(
       ';',
@@ -57,13 +65,72 @@ export function* statementsOf(text: string): Iterable<CopyStatement> {
     );
     const isCopy = /^copy\b[^]*\bfrom\s+stdin\b/i.test(statement);
     if (isCopy) script.takeUntil(/\n/g);
-    yield { text: statement, line, data: isCopy ? script.takeUntil(/^\\\.\r?$/gm) : undefined };
+    const data = isCopy ? script.takeUntil(/^\\\.\r?$/gm) : undefined;
+    yield { text: statement, line, data, database: databaseActionOf(statement) };
+  }
+}
+
+function connectionOf(command: string, line: number): DatabaseAction {
+  const [whole, inOptions, double, single, bare = ''] = connectCommand.exec(command) ?? [];
+  if (whole === undefined) {
+    const name = command.split(/\s/, 1).join('');
+    const limit = /^c(?:onnect)?$/.test(name)
+      ? 'takes only the name of a database'
+      : 'is not supported';
+    throw errorAt(line, `the psql command "${name}" ${limit}. Change it, or run psql as a command`);
+  }
+  const quoted = inOptions?.replaceAll(/\\(.)/g, '$1') ?? double;
+  return { action: 'select', name: quoted?.replaceAll('""', '"') ?? single ?? bare };
+}
+
+function databaseActionOf(text: string): DatabaseAction | undefined {
+  const [, verb, quoted, bare = ''] = databaseStatement.exec(text) ?? [];
+  if (verb === undefined) return undefined;
+  const name = quoted?.replaceAll('""', '"') ?? bare.toLowerCase();
+  return { action: /drop/i.test(verb) ? 'drop' : 'create', name };
+}
+
+/** @param givenDatabase on a temporary server: the database of the URL, which exists before a script creates it */
+export async function runScript(
+  use: UseDatabase,
+  script: string,
+  givenDatabase: string | undefined,
+): Promise<void> {
+  const sessions: { start?: Statement; statements: CopyStatement[] }[] = [{ statements: [] }];
+  for (const statement of statementsOf(script)) {
+    const { database, line } = statement;
+    if (database?.action === 'select') {
+      if (givenDatabase === undefined)
+        throw errorAt(
+          line,
+          'the psql command "connect" works only on a temporary server. Dump without --create',
+        );
+      sessions.push({ start: statement, statements: [] });
+    } else if (database === undefined || database.name !== givenDatabase)
+      sessions.at(-1)?.statements.push(statement);
+    // fencepost stays connected to that database, so it is emptied instead.
+    else if (database.action === 'drop')
+      sessions.push(
+        { statements: [{ text: emptyDatabase, line, data: undefined }] },
+        { ...sessions.at(-1), statements: [] },
+      );
+  }
+  for (const { start, statements } of sessions) {
+    await use(start?.database?.name, (client) => runStatements(client, statements)).catch(
+      (error: unknown) => {
+        throw start !== undefined && systemCode(error, '') === 'target-unreachable'
+          ? errorAt(start.line, error)
+          : error;
+      },
+    );
   }
 }
 
 /** One transaction, unless the script has its own or a statement that forbids one. */
-export async function runScript(client: PostgresConnection, script: string): Promise<void> {
-  const statements = [...statementsOf(script)];
+async function runStatements(
+  client: PostgresConnection,
+  statements: readonly CopyStatement[],
+): Promise<void> {
   if (!statements.some((one) => outsideTransaction.test(one.text))) await client.query('BEGIN');
   for (const { text, data, line } of statements) {
     try {
@@ -77,8 +144,6 @@ export async function runScript(client: PostgresConnection, script: string): Pro
     }
   }
   await client.query('COMMIT');
-  // A script may change the settings of its session, as pg_dump does, or those of every new one.
-  await client.end();
 }
 
 /** Omits the roles that do not exist here, and the policy if it has no other. */
