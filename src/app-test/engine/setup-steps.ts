@@ -1,10 +1,16 @@
 /** Runs the steps of `prepare` or `setup`. */
 import { lacksTable } from '../../domain/missing-table.ts';
 import { FencepostError } from '../../domain/errors.ts';
+import { exactDuration } from '../../domain/duration.ts';
+import { timeoutSignal } from '../../domain/waiting.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { AppSpec } from '../file/schema.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { runCommand, startAndStop } from '../instance/actions.ts';
+
+type Step = AppSpec['setup'][number];
+
+const prepareTimeoutMs = 10 * 60_000;
 
 const hints = {
   prepare: 'Correct that step. It runs once, on empty temporary servers.',
@@ -14,16 +20,21 @@ const hints = {
 /** @throws {Inconclusive} */
 export async function runSteps(context: TestContext, section: keyof typeof hints): Promise<void> {
   for (const [index, step] of context.file[section].entries()) {
-    const failure = await runStep(context, step);
+    const defaultMs = Math.max(
+      context.file.app.timeout,
+      section === 'prepare' ? prepareTimeoutMs : 0,
+    );
+    const timeoutMs = step.timeout ?? defaultMs;
+    const failure = await runStep(context, step, timeoutMs);
     if (failure === undefined) continue;
     const message = `${section} step ${index + 1} failed: ${failure}`;
-    throw new Inconclusive('setup-failed', message, hintFor(failure) ?? hints[section]);
+    throw new Inconclusive('setup-failed', message, hintFor(failure, timeoutMs) ?? hints[section]);
   }
 }
 
-function hintFor(failure: string): string | undefined {
+function hintFor(failure: string, timeoutMs: number): string | undefined {
   if (failure.startsWith('still running'))
-    return 'If it needs more time, add "timeout: 2m" under "app".';
+    return `Its limit was ${exactDuration(timeoutMs)}. If it needs more time, set "timeout: ${exactDuration(4 * timeoutMs)}" in that step.`;
   if (!lacksTable(failure)) return undefined;
   return 'Create the tables in an earlier step. If the service creates them when it starts, add the step "- start: app".';
 }
@@ -31,22 +42,41 @@ function hintFor(failure: string): string | undefined {
 /** @returns the cause of a failure */
 async function runStep(
   context: TestContext,
-  { sql, command, start }: AppSpec['setup'][number],
+  { sql, command }: Step,
+  timeoutMs: number,
 ): Promise<string | undefined> {
-  const { environment, file, redact } = context;
-  if (start !== undefined) return startAndStop(context);
-  if (command !== undefined) {
-    const { variables } = environment;
-    const { exitCode, summary } = await runCommand(context, command, variables, file.app.timeout);
-    return exitCode === 0 ? undefined : summary;
-  }
+  if (sql !== undefined) return runSql(context, sql, timeoutMs);
+  const { file, environment } = context;
+  if (command === undefined)
+    return startAndStop({
+      ...context,
+      file: { ...file, app: { ...file.app, timeout: timeoutMs } },
+    });
+  const { exitCode, summary } = await runCommand(
+    context,
+    command,
+    environment.variables,
+    timeoutMs,
+  );
+  return exitCode === 0 ? undefined : summary;
+}
+
+async function runSql(
+  { environment, redact, signal }: TestContext,
+  sql: NonNullable<Step['sql']>,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  const limit = timeoutSignal(timeoutMs);
   try {
-    if (sql?.query !== undefined) await environment.services.get(sql.on)?.sql?.execute(sql.query);
+    const database = environment.services.get(sql.on)?.sql;
+    await database?.execute(sql.query ?? '', AbortSignal.any([signal, limit]));
     return undefined;
   } catch (error) {
+    signal.throwIfAborted();
+    if (limit.aborted) return 'still running';
     if (error instanceof FencepostError)
       return redact(error.message).replace(/^line (\d+)/, (words, line: string) =>
-        sql?.file === undefined ? words : `${sql.file}:${line}`,
+        sql.file === undefined ? words : `${sql.file}:${line}`,
       );
     throw error;
   }
