@@ -139,9 +139,9 @@ async function connect(
   const add = (name: string, service: Service): void => {
     undoing.push(`connection to ${name}`, () => service.close());
     services.set(name, service);
-    Object.assign(variables, addressVariables(name, service));
+    Object.assign(variables, addressVariables(name, service, service.relays));
   };
-  const lock = await openLockService(request, lockLab);
+  const lock = await openLockService(request, await labUrl(request, labs, lockChannel));
   if (lock !== undefined) {
     Object.assign(variables, lockVariables(lock.target));
     add(lockChannel, lock);
@@ -149,7 +149,7 @@ async function connect(
   for (const [name, dependency] of Object.entries(file.dependencies)) {
     const url =
       dependency.url === undefined
-        ? labs.get(name)?.target
+        ? await labUrl(request, labs, name)
         : expand(dependency.url, variables).trim();
     add(name, await openDependency(dependency, url, systems));
   }
@@ -175,15 +175,31 @@ async function connect(
   };
 }
 
+/** The URL of a temporary server, with the database that its SQL steps select. */
+async function labUrl(
+  request: EnvironmentRequest,
+  labs: ReadonlyMap<string, Lab>,
+  channel: string,
+): Promise<string | undefined> {
+  const url = labs.get(channel)?.target;
+  if (url === undefined) return undefined;
+  const { file, systems } = request;
+  const scripts = [...file.prepare, ...file.setup].flatMap(({ sql }) =>
+    sql?.on === channel ? (sql.query ?? []) : [],
+  );
+  const system = systems.get(labServersFor(request).get(channel) ?? '');
+  return system?.dependency?.urlForScripts?.(url, scripts) ?? url;
+}
+
 async function openLockService(
   { file, lockSystem, target: ownTarget, systems, parseTarget }: EnvironmentRequest,
-  lab: Lab | undefined,
+  url: string | undefined,
 ): Promise<AppEnvironment['lock']> {
   if (lockSystem === undefined) return undefined;
-  const target = ownTarget ?? parseTarget(lab?.target ?? '');
+  const target = ownTarget ?? parseTarget(url ?? '');
   const service = await openService(
     [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
-    ({ openLock }) => openLock(target, file.lock.convention),
+    ({ openLock }) => openLock(target, file.lock.convention, ownTarget ? 'user' : 'temporary'),
   );
   return { ...service, target };
 }
@@ -262,7 +278,7 @@ async function startLabs(
 }
 
 async function openDependency(
-  { type, respond }: Dependency,
+  { type, respond, url: ownUrl }: Dependency,
   url: string | undefined,
   systems: AppSystems,
 ): Promise<Service> {
@@ -272,7 +288,9 @@ async function openDependency(
   }
   return type === 'http'
     ? httpServer(url)
-    : openService(systems.get(type), ({ dependency }) => dependency?.open(url));
+    : openService(systems.get(type), ({ dependency }) =>
+        dependency?.open(url, ownUrl === undefined ? 'temporary' : 'user'),
+      );
 }
 
 async function openService<T extends DirectConnection>(

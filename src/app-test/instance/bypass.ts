@@ -50,7 +50,10 @@ export async function requireNoBypass(
   { services }: AppEnvironment,
 ): Promise<void> {
   const servers = [...services].flatMap(([name, service]) =>
-    serversOf(topologyOfConnection(service)).map((endpoint) => ({ name, endpoint })),
+    [...serversOf(topologyOfConnection(service)), ...(service.relays ?? [])].map((endpoint) => ({
+      name,
+      endpoint,
+    })),
   );
   for (const { name, endpoint } of servers) {
     const samePort = connections.filter(({ port }) => port === endpoint.port);
