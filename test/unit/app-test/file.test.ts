@@ -169,6 +169,22 @@ setup: [npm run seed, [./reset.sh, now]]
   expect(setup).toEqual([{ command: 'npm run seed' }, { command: ['./reset.sh', 'now'] }]);
 });
 
+it.each([
+  [
+    'an env file that lacks a required variable',
+    'A=1\nB=${UNSET:?}',
+    valid.replace('  env:', '  env_file: a.sql\n  env:'),
+  ],
+  ['a PostgreSQL script that is not UTF-8', "\nSELECT '\xe9'", `${valid}setup: [a.sql]`],
+])('names the line in %s', (_, content, text) => {
+  const folder = scratchFolder();
+  writeFileSync(join(folder, 'a.sql'), content, 'latin1');
+  writeFileSync(join(folder, 'app.yaml'), text);
+  expect(() => readAppFile(join(folder, 'app.yaml'), { env: {}, systems })).toThrow(
+    /line 2 (?:of|is not)/,
+  );
+});
+
 it('reads env_file, cwd and a bare SQL file relative to the file', () => {
   const folder = scratchFolder();
   const text = valid.replace('  env:', '  env_file: vars\n  cwd: ..\n  env:');
