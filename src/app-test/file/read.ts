@@ -132,12 +132,11 @@ function* cwdProblems(cwd: string): Iterable<FileProblem> {
   }
 }
 
-function* loadSql(spec: AppSpec, folder: string, { systems }: FileContext): Iterable<FileProblem> {
+function* loadSql(spec: AppSpec, folder: string, context: FileContext): Iterable<FileProblem> {
   for (const section of ['prepare', 'setup', 'invariants'] as const) {
     for (const [index, { sql }] of spec[section].entries()) {
       if (sql?.file === undefined) continue;
-      const system = systems.get(spec.dependencies[sql.on]?.type ?? spec.lock.system ?? '');
-      const takesBytes = section !== 'invariants' && system?.dependency?.binaryScripts === true;
+      const takesBytes = section !== 'invariants' && takesBinaryScripts(spec, sql.on, context);
       try {
         const text = readTextSync(
           resolve(folder, sql.file),
@@ -151,6 +150,15 @@ function* loadSql(spec: AppSpec, folder: string, { systems }: FileContext): Iter
       }
     }
   }
+}
+
+function takesBinaryScripts(
+  { dependencies, lock }: AppSpec,
+  channel: string,
+  { systems }: FileContext,
+): boolean {
+  const system = systems.get(dependencies[channel]?.type ?? lock.system ?? '');
+  return system?.dependency?.binaryScripts === true;
 }
 
 function* loadTemplates({ app }: AppSpec, folder: string): Iterable<FileProblem> {

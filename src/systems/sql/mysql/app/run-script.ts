@@ -73,9 +73,7 @@ export async function runScript(
 ): Promise<void> {
   for (const { text, line, database } of statementsOf(script)) {
     if (text.trim() === '' || replication.test(text)) continue;
-    const isData = /^(?:insert|replace|update)\b/i.test(text);
-    const portable = isData ? text : text.replace(definer, '');
-    const statement = isMariaDb && !isData ? withMariaDbCollations(portable) : portable;
+    const statement = portable(text, isMariaDb);
     try {
       if (database?.action === 'create' && database.name === givenDatabase)
         await createGiven(send, statement, database.name);
@@ -87,6 +85,12 @@ export async function runScript(
     }
   }
   await send('COMMIT');
+}
+
+function portable(text: string, isMariaDb: boolean): string {
+  if (/^(?:insert|replace|update)\b/i.test(text)) return text;
+  const withoutDefiner = text.replace(definer, '');
+  return isMariaDb ? withMariaDbCollations(withoutDefiner) : withoutDefiner;
 }
 
 /** An empty database is replaced, so that it gets the character set of the statement. */

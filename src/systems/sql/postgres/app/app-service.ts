@@ -60,17 +60,8 @@ export async function openPostgresService(
     sql: {
       login: (proxy) => loginOf(urlOf(proxy)),
       async execute(script, signal = neverAborted()) {
-        const useOnce: UseDatabase = (database, work) => {
-          const own = openPool(database === undefined ? url : withDatabase(url, database), tls, 0);
-          return withTargetErrors(own, endpoint, (client) =>
-            untilAborted(work(client), signal),
-          ).finally(() => own.end());
-        };
-        await runScript(
-          useOnce,
-          script,
-          origin === 'temporary' ? loginOf(url).database : undefined,
-        );
+        const given = origin === 'temporary' ? loginOf(url).database : undefined;
+        await runScript(scriptSessions(url, tls, signal), script, given);
         // A script may change the settings of every new session.
         await use((client) => client.end());
       },
@@ -88,6 +79,20 @@ export async function openPostgresService(
         return rows.map((row) => Number(row['pid']));
       },
     },
+  };
+}
+
+/** Each use has a new connection, and only `signal` limits its time. */
+function scriptSessions(
+  url: URL,
+  tls: ConnectionOptions | undefined,
+  signal: AbortSignal,
+): UseDatabase {
+  return (database, work) => {
+    const pool = openPool(database === undefined ? url : withDatabase(url, database), tls, 0);
+    return withTargetErrors(pool, endpointOf(url, 5432), (client) =>
+      untilAborted(work(client), signal),
+    ).finally(() => pool.end());
   };
 }
 
