@@ -45,7 +45,7 @@ export async function runCommand(
 }
 
 /** Kills whatever the command left running. */
-async function runToEnd(
+export async function runToEnd(
   context: TestContext,
   command: CommandLine,
   variables: Variables,

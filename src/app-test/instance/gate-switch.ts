@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { CompleteRequest, RequestGate } from '../../proxy/wire.ts';
 import { deferred } from '../../domain/deferred.ts';
+import type { Inconclusive } from '../servers/inconclusive.ts';
 import type { InstanceGate } from './gate.ts';
 
 const ignoreReply: CompleteRequest = () => Promise.resolve(undefined);
@@ -44,6 +45,10 @@ export class GateSwitch {
         current().undecodable(reason);
       },
     };
+  }
+
+  abort(error: Inconclusive): void {
+    this.#gate.abort(error);
   }
 
   /** Holds requests until `attach`. */

@@ -211,6 +211,11 @@ export class InstanceGate {
     return [...this.#connections].filter(({ destroyed }) => !destroyed).length;
   }
 
+  /** Ends the run with a problem that no proxy has seen. */
+  abort(error: Inconclusive): void {
+    if (this.#open) this.#rules.onError(error);
+  }
+
   noteDisconnect(): void {
     this.#rules.onChange?.();
   }

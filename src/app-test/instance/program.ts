@@ -1,6 +1,6 @@
 /** One of the user's commands and all its descendants: output, pause and cleanup. */
 import { causeLine, hasShellError } from './failure-output.ts';
-import { isRunnable } from '../../platform/processes/connections.ts';
+import { isRunnable, withChildren } from '../../platform/processes/connections.ts';
 import { silencePollMs } from '../environment/timing.ts';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -177,6 +177,11 @@ export class Program {
 
   pids(): readonly number[] {
     return taggedProcesses(this.#tag);
+  }
+
+  /** Unlike `pids`, it includes the processes that overwrite their environment to set their title. */
+  family(): readonly number[] {
+    return [...new Set([...this.#groups(), ...this.pids()].flatMap(withChildren))];
   }
 
   /** Pauses it at once. @returns a function that reads the evidence at the end of the pause */

@@ -27,16 +27,35 @@ function socketLinks(pids: readonly (number | string)[]): readonly string[] {
 
 function socketsOf(pids: readonly (number | string)[]): readonly Socket[] {
   const links = new Set(socketLinks(pids));
+  return socketsWhere((fields) => links.has(`socket:[${fields[9] ?? ''}]`));
+}
+
+function socketsWhere(matches: (fields: readonly string[]) => boolean): readonly Socket[] {
   return ['tcp', 'tcp6']
     .flatMap((table) => orNone(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n')))
     .map((line) => line.trim().split(/\s+/))
-    .filter((fields) => links.has(`socket:[${fields[9] ?? ''}]`))
+    .filter(matches)
     .map(([, local = '', remote = '', state, ...rest]) => ({
       link: `socket:[${rest[5] ?? ''}]`,
       localPort: parseAddress(local).port,
       remote,
       state,
     }));
+}
+
+/**
+ * @param accepted a connection on the loopback address
+ * @returns a test of whether one of some processes has its other end open. Without /proc, none has.
+ */
+export function connectionOwnerTest(
+  accepted: Readonly<Partial<Record<'localPort' | 'remotePort', number | undefined>>>,
+): (pids: readonly number[]) => boolean {
+  const portOf = (address: string): number => Number.parseInt(address.slice(-4), 16);
+  const ends = socketsWhere(
+    ([, local = '', remote = '']) =>
+      portOf(local) === accepted.remotePort && portOf(remote) === accepted.localPort,
+  ).map(({ link }) => link);
+  return (pids) => socketLinks(pids).some((link) => ends.includes(link));
 }
 
 export function listeningPorts(pids: readonly number[]): readonly number[] {
@@ -118,7 +137,7 @@ export function isRunnable(pid: number): boolean {
   );
 }
 
-function withChildren(pid: number): readonly number[] {
+export function withChildren(pid: number): readonly number[] {
   return [pid, ...childrenOf(pid).flatMap(withChildren)];
 }
 
