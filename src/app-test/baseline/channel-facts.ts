@@ -1,4 +1,5 @@
 /** Decides whether the requests of a program show which of its schedules are equivalent. */
+import { isStub, unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { TestContext } from '../environment/context.ts';
@@ -9,10 +10,11 @@ import type { ChannelFacts } from '../traffic/footprints.ts';
 
 /** Whether a schedule depends on nothing but the order of the requests. */
 function isOrderEnough(file: AppFile, profile: TimingProfile): boolean {
-  const { app, invariants } = file;
+  const { app, invariants, dependencies } = file;
   const followsTimers =
     (app.mode === 'service' && app.trigger === undefined) || profile.consumesQueue;
-  const sharesMore = app.container !== undefined || mayCheckFiles(file);
+  const sharesMore =
+    app.container !== undefined || mayCheckFiles(file) || unobservedNames(dependencies).length > 0;
   const checksBetween = invariants.some(({ sql, command, http }) =>
     (sql ?? command ?? http)?.when.includes('during'),
   );
@@ -34,9 +36,8 @@ export async function readChannelFacts(
 export async function readChannels({ file, environment }: TestContext): Promise<ChannelFacts> {
   const facts = new Map<string, SchemaLinks | 'stub'>();
   for (const [channel, { sql }] of environment.services) {
-    const { type, url } = file.dependencies[channel] ?? {};
-    const own =
-      type === 'http' && url === undefined ? 'stub' : await sql?.readLinks().catch(unread);
+    const dependency = file.dependencies[channel];
+    const own = dependency && isStub(dependency) ? 'stub' : await sql?.readLinks().catch(unread);
     if (own !== undefined) facts.set(channel, own);
   }
   return facts;

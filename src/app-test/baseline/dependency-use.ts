@@ -9,14 +9,14 @@ export function requireDependenciesUsed(
   instances: readonly Instance[],
 ): void {
   const exchanges = instances.flatMap((one) => one.gate.trace.exchanges);
-  for (const [name, { optional }] of Object.entries(dependencies)) {
-    if (optional === true) continue;
+  for (const [name, { optional, type }] of Object.entries(dependencies)) {
+    if (optional === true || type === 'process') continue;
     const sent = exchanges.filter(({ channel }) => channel === name);
     if (sent.length === 0) {
       throw new Inconclusive(
         'dependency-unused',
         `the program sent nothing to the dependency "${name}" (${instances[0]?.summary ?? ''})`,
-        `It may bypass the proxy. Pass \${${name}.url} in app.env, and check that "setup" gives it work to do. If it needs no request, add "optional: true" to the dependency.`,
+        `It may bypass the proxy. Pass \${${name}.url} in app.env, ${type === 'smtp' ? 'turn off TLS and STARTTLS in the program, ' : ''}and check that "setup" gives it work to do. If it needs no request, add "optional: true" to the dependency.`,
       );
     }
     if (sent.every(({ reply }) => reply === undefined)) {

@@ -1,6 +1,7 @@
 /** What the runs without a fault show that a test cannot cover. */
 import { amount } from '../../domain/amount.ts';
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
+import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { WarmUp } from './warm-up.ts';
@@ -13,7 +14,7 @@ interface Observed {
 }
 
 export function* limitsOf(
-  { app, invariants, pair }: AppFile,
+  { app, invariants, pair, dependencies }: AppFile,
   a: WarmUp,
   both: readonly WarmUp[],
   observed: Observed,
@@ -26,6 +27,8 @@ export function* limitsOf(
   const direct = [...new Set(observed.direct.map(displayEndpoint))].slice(0, 5);
   if (direct.length > 0)
     yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
+  for (const name of unobservedNames(dependencies))
+    yield `The dependency "${name}" was not observed. Its data is not compared, and its requests are not points, so a race on its data is not found.`;
   if (app.replicas === 1)
     yield 'In one process, B runs while A is held once. Schedules that also hold B were not tested.';
   if (app.b !== undefined && (pair === undefined || app.b.command !== undefined))

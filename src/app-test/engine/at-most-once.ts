@@ -1,4 +1,4 @@
-/** The `at-most-once` invariant: a fault must not repeat an HTTP request. */
+/** The `at-most-once` invariant: a fault must not repeat an HTTP request or an e-mail. */
 import { amount } from '../../domain/amount.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -21,6 +21,7 @@ function matching(
   { on, request }: AtMostOnce,
   exchanges: readonly Exchange[],
 ): readonly Exchange[] {
+  if (request === undefined) return exchanges.filter(({ channel }) => channel === on);
   const [method = '', path = ''] = request.split(/ +/);
   const matchesPath = globMatcher([path], 'exact');
   /** An instance and the path that it was sent to. */
@@ -67,13 +68,17 @@ export function checkAtMostOnce(
     duplicates > 0
       ? `including ${amount(duplicates, 'duplicate')}`
       : `but only ${allowed} without a fault`;
+  const received =
+    spec.request === undefined
+      ? amount(digests.length, 'message')
+      : `${spec.request} ${amount(digests.length, 'time')}`;
   return {
     invariant: spec.name,
     kind: 'at-most-once',
     requestsMs: matching(spec, exchanges)
       .filter(({ reply }) => reply?.status === 'accepted')
       .map(({ repliedMs }) => repliedMs),
-    detail: `"${spec.on}" received ${spec.request} ${amount(digests.length, 'time')}, ${excess}`,
+    detail: `"${spec.on}" received ${received}, ${excess}`,
   };
 }
 
@@ -90,6 +95,13 @@ export function requireDetectable(
   recurring: readonly string[] | undefined,
 ): boolean {
   const both = effects(spec, faultFree);
+  if (both.length === 0 && spec.request === undefined) {
+    throw new Inconclusive(
+      'invariant-unchecked',
+      `cannot check invariant ${spec.name}: the dependency "${spec.on}" received no message`,
+      `Pass \${${spec.on}.host} and \${${spec.on}.port} in app.env, turn off TLS in the program, and give it work to do in "setup".`,
+    );
+  }
   if (both.length === 0) {
     const seen = faultFree
       .filter(({ channel }) => channel === spec.on)
@@ -111,7 +123,7 @@ export function requireDetectable(
   if (differs) {
     throw new Inconclusive(
       'baseline-violation',
-      `cannot check invariant ${spec.name}: even without a fault, both program instances send ${spec.request}, with different content each time`,
+      `cannot check invariant ${spec.name}: even without a fault, both program instances send ${spec.request ?? 'a message'}, with different content each time`,
       'Give the program one item of work in "setup", so that a second request is a duplicate.',
     );
   }

@@ -1,5 +1,6 @@
-/** The data that a run left in the temporary servers, and its HTTP writes, as tables. */
+/** The data that a run left in the temporary servers, and its HTTP writes and e-mails, as tables. */
 import { lockChannel } from '../../domain/run/app-report.ts';
+import { mailText } from '../../proxy/mail-facts.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { HttpRequestFacts } from '../../proxy/wire.ts';
 import type { TestContext } from '../environment/context.ts';
@@ -137,7 +138,7 @@ function httpWrites(context: TestContext, exchanges: readonly Exchange[]): ReadT
     if (http === undefined || effect !== 'write' || reply?.status !== 'accepted') continue;
     if (ordinal === 0 || reply.injected === true) continue;
     const key = idempotencyKeyOf(context, http);
-    const rows = [{ path: http.path, ...contentOf(http) }];
+    const rows = [text === mailText ? contentOf(http) : { path: http.path, ...contentOf(http) }];
     const id = key === undefined ? exchange : JSON.stringify([channel, http.path, key]);
     if (!writes.has(id)) writes.set(id, { channel, name: text, rows, isLock: false });
   }

@@ -2,6 +2,7 @@
 import pLimit from 'p-limit';
 import { untilAborted } from '../../domain/waiting.ts';
 import type { TestContext } from '../environment/context.ts';
+import { processServers } from '../instance/process-server.ts';
 import type { RestoreData } from '../servers/server-data.ts';
 import { runSteps } from './setup-steps.ts';
 
@@ -15,7 +16,7 @@ export async function resetServers(context: TestContext): Promise<void> {
   const erase = async (): Promise<void> => {
     await untilAborted(Promise.all(temporary.map((service) => service.erase())), signal);
   };
-  const run = (): Promise<void> => oneAtATime(() => runSteps(context, 'prepare'));
+  const run = (): Promise<void> => oneAtATime(() => runPrepare(context));
   if (prepared.restore === undefined || !(await untilAborted(prepared.restore(), signal))) {
     prepared.callers = prepared.restore = undefined;
     await erase();
@@ -26,7 +27,28 @@ export async function resetServers(context: TestContext): Promise<void> {
       prepared.restore = await takeSnapshot(context);
     }
   }
-  await runSteps(context, 'setup');
+  await renewProcessServers(context);
+  await runWithServers(context, 'setup');
+}
+
+/** Restarts or resets the server of each `process` dependency. @throws {Inconclusive} */
+export async function renewProcessServers(context: TestContext): Promise<void> {
+  for (const server of processServers(context)) await server.renew();
+}
+
+/** No snapshot holds the data of a `process`, so no run may begin with what these steps leave there. */
+async function runPrepare(context: TestContext): Promise<void> {
+  const mayReachThem = context.file.prepare.some(({ sql }) => sql === undefined);
+  if (mayReachThem) await renewProcessServers(context);
+  await runWithServers(context, 'prepare');
+  if (mayReachThem) for (const server of processServers(context)) await server.stop();
+}
+
+/** The crash of a server is the more likely cause of a failed step. */
+async function runWithServers(context: TestContext, section: 'prepare' | 'setup'): Promise<void> {
+  await runSteps(context, section).finally(() => {
+    for (const server of processServers(context)) server.requireIntact();
+  });
 }
 
 /** @returns undefined if a temporary server has data that a snapshot cannot hold */

@@ -73,7 +73,7 @@ export class SerialRuns {
     const tables = this.#runs.flatMap(({ state }) => [...(state?.values() ?? [])]);
     const entries = [...environment.services].flatMap(([channel, service]) => {
       const isRead = environment.temporary.includes(service) && service.data?.read !== undefined;
-      if (!isRead && file.dependencies[channel]?.type !== 'http') return [];
+      if (!isRead && !['http', 'smtp'].includes(file.dependencies[channel]?.type ?? '')) return [];
       const names = new Set(
         tables.flatMap((table) => (table.channel === channel ? table.name : [])),
       );

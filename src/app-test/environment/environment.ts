@@ -14,7 +14,7 @@ import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { inheritedEnv, type AppFile } from '../file/read.ts';
-import type { Dependency } from '../file/dependencies.ts';
+import { isStub, type Dependency } from '../file/dependencies.ts';
 import {
   addressVariables,
   environmentVariables,
@@ -22,7 +22,9 @@ import {
   lockVariables,
   type Variables,
 } from '../file/templates.ts';
-import { httpServer, httpStub } from './http-service.ts';
+import { httpServer } from './http-service.ts';
+import { reservePlaces, type ProcessPlace } from './process-places.ts';
+import { openStub } from './stubs.ts';
 import type { RestoreData } from '../servers/server-data.ts';
 import type {
   LockService,
@@ -86,6 +88,8 @@ export interface AppEnvironment {
   readonly live: boolean;
   /** By channel, including the lock service. */
   readonly services: ReadonlyMap<string, Service>;
+  /** The `process` dependencies. They have no proxies, so they are no `services`. */
+  readonly processes: readonly ProcessPlace[];
   /** The services that this test started. They are erased before every trial. */
   readonly temporary: readonly Service[];
   readonly prepared: {
@@ -112,13 +116,16 @@ export const emptyStore: LockStore = {
 
 type LabEntry = readonly [channel: string, system: string];
 
+type RunRequest = EnvironmentRequest & { readonly runId: string };
+
 export async function openEnvironment(
-  request: EnvironmentRequest,
+  request: RunRequest,
   undoing: Undoing,
   signal: AbortSignal,
 ): Promise<AppEnvironment> {
   const labs = await startLabs(request, undoing, signal);
-  const environment = await connect(request, labs, undoing, signal);
+  const processes = await reservePlaces(request.file.dependencies, request.runId, undoing);
+  const environment = await connect({ ...request, processes }, labs, undoing, signal);
   const { prepared, services } = environment;
   prepared.first = (steps) =>
     request.savedData?.prepare({ ...steps, request, labs: [...labs.values()], services }) ??
@@ -127,12 +134,12 @@ export async function openEnvironment(
 }
 
 async function connect(
-  request: EnvironmentRequest,
+  request: RunRequest & Pick<AppEnvironment, 'processes'>,
   labs: ReadonlyMap<string, Lab>,
   undoing: Undoing,
   signal: AbortSignal,
 ): Promise<AppEnvironment> {
-  const { file, lockSystem = '', target, systems, env } = request;
+  const { file, lockSystem = '', target, systems, env, runId, processes } = request;
   const lockLab = labs.get(lockChannel);
   const services = new Map<string, Service>();
   const variables = { ...environmentVariables(inheritedEnv(file, env)) };
@@ -146,12 +153,19 @@ async function connect(
     Object.assign(variables, lockVariables(lock.target));
     add(lockChannel, lock);
   }
+  for (const place of processes) Object.assign(variables, place.variables);
   for (const [name, dependency] of Object.entries(file.dependencies)) {
+    if (dependency.type === 'process') continue;
     const url =
       dependency.url === undefined
         ? await labUrl(request, labs, name)
         : expand(dependency.url, variables).trim();
-    add(name, await openDependency(dependency, url, systems));
+    add(
+      name,
+      await (url === undefined
+        ? openStub(name, dependency, runId)
+        : openServer(dependency, url, systems)),
+    );
   }
   const temporary = [...labs.keys()].flatMap((name) => services.get(name) ?? []);
   const moved: Listener[] = [];
@@ -164,6 +178,7 @@ async function connect(
     labServers: lockLab && controlServers(lockLab, moved),
     live: target !== undefined,
     services,
+    processes,
     temporary,
     prepared: {},
     variables,
@@ -246,8 +261,9 @@ export function labServersFor({
 }: EnvironmentRequest): ReadonlyMap<string, string> {
   const systems = new Map<string, string>();
   if (target === undefined && lockSystem !== undefined) systems.set(lockChannel, lockSystem);
-  for (const [name, { type, url }] of Object.entries(file.dependencies)) {
-    if (url === undefined && type !== 'http') systems.set(name, type);
+  for (const [name, dependency] of Object.entries(file.dependencies)) {
+    const { type, url } = dependency;
+    if (url === undefined && type !== 'process' && !isStub(dependency)) systems.set(name, type);
   }
   return systems;
 }
@@ -277,15 +293,11 @@ async function startLabs(
   return new Map(await Promise.all(starts));
 }
 
-async function openDependency(
-  { type, respond, url: ownUrl }: Dependency,
-  url: string | undefined,
+async function openServer(
+  { type, url: ownUrl }: Dependency,
+  url: string,
   systems: AppSystems,
 ): Promise<Service> {
-  if (url === undefined) {
-    const headers = { 'content-type': 'application/json', ...respond?.headers };
-    return httpStub({ status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' });
-  }
   return type === 'http'
     ? httpServer(url)
     : openService(systems.get(type), ({ dependency }) =>

@@ -1,6 +1,6 @@
-/** An HTTP dependency: the user's server, or a stub. */
+/** An HTTP dependency that is the user's own server. */
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
-import { startHttpProxy, type StubResponse } from '../../proxy/http-proxy.ts';
+import { startHttpProxy } from '../../proxy/http-proxy.ts';
 import { endpointOf, type Service } from '../servers/services.ts';
 
 const nothing = (): Promise<undefined> => Promise.resolve(undefined);
@@ -17,20 +17,5 @@ export function httpServer(url: string): Service {
     openProxy: (gate) => startHttpProxy({ upstream, gate }),
     erase: nothing,
     close: nothing,
-  };
-}
-
-/** Each proxy answers by itself. Setup steps and invariants get an address that records nothing. */
-export async function httpStub(upstream: StubResponse): Promise<Service> {
-  const direct = await startHttpProxy({
-    upstream,
-    gate: { admit: () => Promise.resolve(nothing), undecodable: () => undefined },
-  });
-  return {
-    endpoint: direct.endpoint,
-    url: (proxy?: Endpoint) => `http://${displayEndpoint(proxy ?? direct.endpoint)}`,
-    openProxy: (gate) => startHttpProxy({ upstream, gate }),
-    erase: nothing,
-    close: () => direct.close(),
   };
 }

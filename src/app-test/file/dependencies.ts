@@ -3,9 +3,15 @@ import { z } from 'zod';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import { type AppSystems, systemsFor } from '../servers/services.ts';
-import { body, headers, status, text } from './shapes.ts';
+import { body, command, headers, scalar, status, text } from './shapes.ts';
 import { addressesOf, templateProblems } from './template-problems.ts';
-import { environmentVariables, expand, variablesIn, type Variables } from './templates.ts';
+import {
+  environmentVariables,
+  expand,
+  variablesIn,
+  variablesUnder,
+  type Variables,
+} from './templates.ts';
 
 export const dependency = z.strictObject({
   type: z.string(),
@@ -17,18 +23,92 @@ export const dependency = z.strictObject({
     .optional()
     .describe('The response of an HTTP stub.'),
   optional: z.boolean().optional().describe('The program need not send it any request.'),
+  command: command.optional().describe('Runs the server of a "process" in the foreground.'),
+  ready: command
+    .optional()
+    .describe('Succeeds once that server is ready. Default: its port accepts connections.'),
+  reset: command
+    .optional()
+    .describe('Empties that server before every trial. Default: it is restarted.'),
+  env: z
+    .record(text, scalar)
+    .optional()
+    .describe('Added to the environment of these three commands.'),
 });
 export type Dependency = z.infer<typeof dependency>;
 
 export function dependencyTypes(systems: AppSystems): string[] {
-  return [...systemsFor(systems, 'sql'), 'http', ...systemsFor(systems, 'dependency')];
+  return [
+    ...systemsFor(systems, 'sql'),
+    'http',
+    ...systemsFor(systems, 'dependency'),
+    'smtp',
+    'process',
+  ];
+}
+
+const processKeys = ['command', 'ready', 'reset', 'env'] as const;
+
+/** Whether fencepost answers its requests itself. */
+export function isStub({ type, url }: Dependency): boolean {
+  return url === undefined && (type === 'http' || type === 'smtp');
+}
+
+/** The names of the dependencies whose requests and data fencepost cannot see. */
+export function unobservedNames(
+  dependencies: Readonly<Record<string, Dependency>>,
+): readonly string[] {
+  return Object.keys(dependencies).filter((name) => dependencies[name]?.type === 'process');
+}
+
+/** The main port of a `process`, then the further ones that its own keys mention. */
+export function portVariablesOf(name: string, own: Dependency): readonly string[] {
+  const prefix = `${name}.port.`;
+  const further = variablesUnder(own).filter(
+    (one) => one.startsWith(prefix) && /^[\w-]+$/.test(one.slice(prefix.length)),
+  );
+  return [`${name}.port`, ...new Set(further)];
 }
 
 /** The template variables that these dependencies provide, apart from the login of a database. */
 export function dependencyVariables(
   dependencies: Readonly<Record<string, Dependency>>,
 ): readonly string[] {
-  return addressesOf([lockChannel, ...Object.keys(dependencies)]);
+  const unobserved = unobservedNames(dependencies);
+  const proxied = Object.keys(dependencies).filter((name) => !unobserved.includes(name));
+  const ofProcesses = Object.entries(dependencies).flatMap(([name, own]) =>
+    own.type === 'process'
+      ? [...portVariablesOf(name, own), `${name}.host`, `${name}.hosts`, `${name}.dir`]
+      : [],
+  );
+  return [...addressesOf([lockChannel, ...proxied]), ...ofProcesses];
+}
+
+/** @param known the variables that the commands of a `process` may use */
+export function* processProblems(
+  name: string,
+  own: Dependency,
+  known: readonly string[],
+  env: Variables,
+): Iterable<FileProblem> {
+  const path = ['dependencies', name];
+  for (const key of processKeys.filter((one) => own[one] !== undefined)) {
+    if (own.type === 'process') yield* templateProblems(own[key], [...path, key], known, env);
+    else
+      yield {
+        path: [...path, key],
+        atKey: true,
+        message: `"${key}" requires "type: process", but "${name}" has the type ${own.type}`,
+        hint: `remove "${key}"`,
+      };
+  }
+  if (own.type !== 'process' || own.command !== undefined) return;
+  yield {
+    path,
+    atKey: true,
+    message: `the dependency "${name}" has no "command"`,
+    hint: `add one, such as: command: my-server --port \${${name}.port} --data \${${name}.dir}`,
+  };
 }
 
 export function* dependencyProblems(
@@ -55,6 +135,15 @@ export function* dependencyProblems(
     };
   }
   if (url === undefined) return;
+  if (type === 'smtp' || type === 'process') {
+    yield {
+      path: [...path, 'url'],
+      atKey: true,
+      message: `a dependency with "type: ${type}" cannot be your own server`,
+      hint: `remove "url", and pass \${${name}.host} and \${${name}.port} to the program`,
+    };
+    return;
+  }
   yield* templateProblems(url, [...path, 'url'], addressesOf([lockChannel]), env);
   const variables = environmentVariables(env);
   if (variablesIn(url).some((variable) => variables[variable] === undefined)) return;

@@ -86,7 +86,9 @@ const invariant = z.strictObject({
         .regex(
           /^[a-z]+ +\/[^\s?]*$/i,
           'write a method and a path without a query, such as POST /send',
-        ),
+        )
+        .optional()
+        .describe('Required for an HTTP dependency. For SMTP, every message counts.'),
       idempotencyHeader: text
         .optional()
         .describe('Identical requests with the same value in this header count once.'),

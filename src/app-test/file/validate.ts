@@ -1,13 +1,19 @@
 /** Checks the references within an application file: dependencies, templates and URLs. */
 import { firstRequest } from './actions.ts';
 import { callerProblems, httpUrlProblems } from './caller-problems.ts';
-import { dependencyProblems, dependencyVariables } from './dependencies.ts';
+import { dependencyProblems, dependencyVariables, processProblems } from './dependencies.ts';
 import { templateProblems } from './template-problems.ts';
 import { lockChannel, reservedInvariants } from '../../domain/run/app-report.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
 import { unknownWord } from '../../platform/files/shapes.ts';
 import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
-import { appInvariantName, invariantsOf, serialRules, type AppSpec } from './schema.ts';
+import {
+  appInvariantName,
+  invariantsOf,
+  serialRules,
+  type AppSpec,
+  type Invariant,
+} from './schema.ts';
 import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../servers/services.ts';
 
@@ -28,7 +34,7 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
     };
   }
   yield* conventionProblems(spec, systems);
-  const { shared, perInstance } = knownVariables(spec, systems);
+  const { addresses, shared, perInstance } = knownVariables(spec, systems);
   const { command, env: settings, ready, container, companions, vars, b } = spec.app;
   const ofProcess = {
     command,
@@ -51,6 +57,7 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
       env,
       systems.get(dependency.type)?.dependency?.urlPattern,
     );
+    yield* processProblems(name, dependency, addresses, env);
   }
   if (spec.app.after !== undefined && serialRules(spec).length === 0) {
     const message = 'nothing compares the responses to "after"';
@@ -153,7 +160,7 @@ function* referenceProblems(
   const known = namesWithType(spec, types);
   if (name === undefined || known.includes(name)) return;
   const type = types.join(' or ');
-  if (name === lockChannel && type !== 'http') {
+  if (name === lockChannel && !types.includes('http')) {
     yield {
       path,
       message: 'cannot run SQL on the lock service, because it is not a SQL database',
@@ -165,6 +172,32 @@ function* referenceProblems(
   yield known.length > 0
     ? problem
     : { ...problem, hint: `declare one under "dependencies", with "type: ${type}"` };
+}
+
+function* atMostOnceProblems(
+  spec: AppSpec,
+  invariant: Invariant,
+  path: Path,
+): Iterable<FileProblem> {
+  const { on, request } = invariant['at-most-once'] ?? {};
+  yield* referenceProblems(spec, on, ['http', 'smtp'], [...path, 'on']);
+  const type = on === undefined ? undefined : spec.dependencies[on]?.type;
+  if (type === 'http' && request === undefined) {
+    yield {
+      path,
+      atKey: true,
+      message: `"at-most-once" requires "request" for the HTTP dependency "${on}"`,
+      hint: 'add a method and a path, such as: request: POST /send',
+    };
+  }
+  if (type === 'smtp' && request !== undefined) {
+    yield {
+      path: [...path, 'request'],
+      atKey: true,
+      message: `"request" does not apply to the SMTP dependency "${on}"`,
+      hint: 'remove "request"; every message counts',
+    };
+  }
 }
 
 function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterable<FileProblem> {
@@ -180,12 +213,7 @@ function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterab
       };
     names.add(name);
     yield* referenceProblems(spec, invariant.sql?.on, databases, [...path, 'sql', 'on']);
-    yield* referenceProblems(
-      spec,
-      invariant['at-most-once']?.on,
-      ['http'],
-      [...path, 'at-most-once', 'on'],
-    );
+    yield* atMostOnceProblems(spec, invariant, [...path, 'at-most-once']);
     yield* httpUrlProblems(invariant.http?.url, [...path, 'http', 'url']);
     if (
       Object.values(invariant).some(

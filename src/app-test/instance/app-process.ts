@@ -4,12 +4,16 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { openProxyGroup } from '../../proxy/proxy-group.ts';
 import type { TestContext } from '../environment/context.ts';
+import { addStubClient, type StubClient } from '../environment/stub-address.ts';
+import { isStub } from '../file/dependencies.ts';
+import type { Inconclusive } from '../servers/inconclusive.ts';
 import type { InstanceGate } from './gate.ts';
 import { addressVariables } from '../file/templates.ts';
 import type { OwnedSession } from '../lock/attribution.ts';
 import { topologyOfConnection } from '../servers/services.ts';
 import { Container } from './container.ts';
 import { GateSwitch } from './gate-switch.ts';
+import { processServers } from './process-server.ts';
 import { Program } from './program.ts';
 import { instanceContext } from './settings.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
@@ -39,12 +43,16 @@ export async function startProcess(
   const gates = new GateSwitch(gate);
   const proxies: Listener[] = [];
   const closeProxies = (): Promise<unknown> => Promise.all(proxies.map((proxy) => proxy.close()));
+  const stubs: Pick<StubClient, 'channel' | 'direct' | 'proxy'>[] = [];
   for (const [channel, service] of services) {
+    const dependency = own.file.dependencies[channel];
     const { seeds, listeners } = await openProxyGroup(
       topologyOfConnection(service),
       gates.forChannel(channel),
       async (...args) => {
         const proxy = await service.openProxy(...args);
+        if (dependency !== undefined && isStub(dependency))
+          stubs.push({ channel, direct: service.endpoint, proxy: proxy.endpoint });
         return container?.expose(proxy) ?? proxy;
       },
     );
@@ -58,8 +66,17 @@ export async function startProcess(
   const { context, variables } = workspace;
   await container?.announce(variables);
   const program = new Program(context, app.command, variables, container);
+  const onError = (error: Inconclusive): void => {
+    gates.abort(error);
+  };
+  const pids = (): readonly number[] => program.family();
+  const watches = [
+    ...stubs.map((stub) => addStubClient({ ...stub, pids, onError })),
+    ...processServers(shared).map((server) => server.watch(onError)),
+  ];
   const end = async (): Promise<void> => {
     program.ended ??= 'stopped by fencepost';
+    for (const endWatch of watches) endWatch();
     gates.attach();
     try {
       await program.kill();

@@ -15,6 +15,7 @@ import type { TestContext } from '../environment/context.ts';
 import type { AppEnvironment } from '../environment/environment.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { outsideDatabases } from '../environment/outside-databases.ts';
+import { isStubPort } from '../environment/stub-address.ts';
 import type { Instance } from './instance.ts';
 import { isAssignedPort } from './workspace.ts';
 
@@ -35,12 +36,15 @@ export function watchDirectConnections(instance: Instance, direct: Endpoint[]): 
 
 function withoutProxies(
   remotes: readonly Endpoint[],
-  { program, proxies }: Instance,
+  { program, proxies, process: { context } }: Instance,
 ): readonly Endpoint[] {
   // The connections of a launcher are not those of its container.
   if (program.container !== undefined) return [];
   const isOwn = (port: number): boolean =>
-    isAssignedPort(port) || proxies.some(({ endpoint }) => endpoint.port === port);
+    isAssignedPort(port) ||
+    isStubPort(port) ||
+    context.environment.processes.some(({ ports }) => ports.includes(port)) ||
+    proxies.some(({ endpoint }) => endpoint.port === port);
   return remotes.filter((remote) => !isLoopback(remote) || !isOwn(remote.port));
 }
 

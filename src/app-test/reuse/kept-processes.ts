@@ -5,7 +5,7 @@
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { Execution, type ProcessPool } from '../engine/execution.ts';
 import { recordOperation } from '../engine/operations.ts';
-import { resetServers, takeSnapshot } from '../engine/reset.ts';
+import { renewProcessServers, resetServers, takeSnapshot } from '../engine/reset.ts';
 import type { TestContext } from '../environment/context.ts';
 import { probeMarginMs } from '../environment/timing.ts';
 import type { AppProcess } from '../instance/app-process.ts';
@@ -120,7 +120,8 @@ export class KeptProcesses implements ProcessPool {
 
   async reset([first]: readonly InstanceName[]): Promise<void> {
     if (this.#context.file.app.replicas === 1 && first !== 'A') await this.clear();
-    if (this.#restoreStarted !== undefined && (await this.#restoreStarted())) return;
+    if (this.#restoreStarted !== undefined && (await this.#restoreStarted()))
+      return renewProcessServers(this.#context);
     if (this.#startsAsPair) await this.clear();
     await resetServers(this.#context);
   }

@@ -35,7 +35,7 @@ export interface DirectConnection {
   url(...proxies: readonly Endpoint[]): string;
   /** Deletes all data. Called only on lab servers. */
   erase(): Promise<void>;
-  /** Absent for an HTTP dependency. */
+  /** Absent for an HTTP or SMTP dependency. */
   readonly data?: ServerData;
   readonly watchWrites?: WatchWrites;
   /** Addresses for the commands that have no proxy, if the temporary servers would refuse their login. */

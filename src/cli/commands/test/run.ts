@@ -6,6 +6,7 @@ import {
 } from '../../../app-test/environment/environment.ts';
 import { SavedData } from '../../../app-test/environment/saved-data.ts';
 import { selectFaults, type FaultSelection } from '../../../app-test/baseline/fault-selection.ts';
+import type { Dependency } from '../../../app-test/file/dependencies.ts';
 import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
 import { runAppTest } from '../../../app-test/sweep/runner.ts';
@@ -138,11 +139,7 @@ function planOf(
     servers: [
       ...(target === undefined ? [] : [`lock: ${displayTarget(target)}`]),
       ...[...temporary].map(([name, system]) => `${name}: temporary ${system} server`),
-      ...others.map(([name, { type, url }]) =>
-        url === undefined
-          ? `${name}: HTTP stub`
-          : `${name}: your ${type} server (requires --allow-writes ${name})`,
-      ),
+      ...others.map(([name, dependency]) => `${name}: ${serverText(name, dependency)}`),
     ],
     faults: [
       ...request.faults,
@@ -158,6 +155,12 @@ function planOf(
       'Data on your own servers is not restored.',
     ],
   };
+}
+
+function serverText(name: string, { type, url, reset }: Dependency): string {
+  if (url !== undefined) return `your ${type} server (requires --allow-writes ${name})`;
+  if (type !== 'process') return `${type.toUpperCase()} stub`;
+  return `started by your command, ${reset === undefined ? 'restarted' : 'reset'} for every trial, and not observed`;
 }
 
 function planText(name: string, plan: ReturnType<typeof planOf>): string {

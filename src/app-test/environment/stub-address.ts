@@ -1,0 +1,85 @@
+/**
+ * The direct address of a stub. A setup step may store it in the data, where both instances find it.
+ * So each connection to it is relayed to the proxy of the process that opened it. Requires /proc.
+ */
+import { connect, createServer, type Socket } from 'node:net';
+import type { Endpoint } from '../../domain/target.ts';
+import { connectionOwnerTest } from '../../platform/processes/connections.ts';
+import { taggedProcesses } from '../../platform/processes/tagged-processes.ts';
+import { listenOnLoopback, type Listener } from '../../proxy/listen.ts';
+import { ignoreErrors } from '../../proxy/relay.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+
+/** A running program, and its own proxy for one stub. */
+export interface StubClient {
+  readonly channel: string;
+  /** The direct address in its set of servers. */
+  readonly direct: Endpoint;
+  readonly proxy: Endpoint;
+  readonly pids: () => readonly number[];
+  readonly onError: (error: Inconclusive) => void;
+}
+
+/** Of all sets of servers, because with `--jobs` one may have a copy of the data of another. */
+const clients = new Set<StubClient>();
+const ports = new Set<number>();
+
+export function isStubPort(port: number): boolean {
+  return ports.has(port);
+}
+
+/** @returns a function that removes it */
+export function addStubClient(client: StubClient): () => void {
+  clients.add(client);
+  return () => clients.delete(client);
+}
+
+/**
+ * @param unrecorded serves all that is no instance
+ * @param tag that of the commands of this test
+ */
+export async function openStubAddress(
+  channel: string,
+  unrecorded: Endpoint,
+  tag: string,
+): Promise<Listener> {
+  const accept = (socket: Socket): void => {
+    const candidates = [...clients].filter((one) => one.channel === channel);
+    const ownsIt = candidates.length === 0 ? undefined : connectionOwnerTest(socket);
+    const owner = candidates.find(({ pids }) => ownsIt?.(pids()));
+    if (owner === undefined && ownsIt?.([process.pid, ...taggedProcesses(tag)]) === false) {
+      // A connection without a request, such as a check of the port, has no effect.
+      socket.once('data', () => {
+        for (const { direct, onError } of candidates)
+          if (direct.port === listener.endpoint.port) onError(unknownSender(channel));
+      });
+    }
+    join(socket, owner?.proxy ?? unrecorded);
+  };
+  const listener = await listenOnLoopback(
+    createServer({ noDelay: true, allowHalfOpen: true }, accept),
+  );
+  ports.add(listener.endpoint.port);
+  return {
+    endpoint: listener.endpoint,
+    close() {
+      ports.delete(listener.endpoint.port);
+      return listener.close();
+    },
+  };
+}
+
+function join(client: Socket, { host, port }: Endpoint): void {
+  const server = connect({ host, port, noDelay: true, allowHalfOpen: true });
+  ignoreErrors(client).pipe(ignoreErrors(server)).pipe(client);
+  client.once('close', () => server.end().resume());
+  server.once('close', () => client.end().resume());
+}
+
+function unknownSender(channel: string): Inconclusive {
+  return new Inconclusive(
+    'proxy-bypassed',
+    `the stub "${channel}" received a request at the address that "prepare" and "setup" get, and the instance that sent it cannot be identified`,
+    `An address that is stored in the data works only on Linux, outside a container, and if the program waits for the reply. Otherwise, make the program take \${${channel}.url} from app.env.`,
+  );
+}

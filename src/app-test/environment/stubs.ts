@@ -1,0 +1,41 @@
+/** The dependencies that fencepost answers itself: HTTP and SMTP stubs. */
+import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
+import { startHttpProxy } from '../../proxy/http-proxy.ts';
+import type { Listener } from '../../proxy/listen.ts';
+import type { RequestGate } from '../../proxy/wire.ts';
+import type { Dependency } from '../file/dependencies.ts';
+import type { Service } from '../servers/services.ts';
+import { openStubAddress } from './stub-address.ts';
+
+const nothing = (): Promise<undefined> => Promise.resolve(undefined);
+
+/** Each proxy answers by itself. The requests of setup steps and invariants are not recorded. */
+export async function openStub(
+  name: string,
+  dependency: Dependency,
+  runId: string,
+): Promise<Service> {
+  const openProxy = (gate: RequestGate): Promise<Listener> => startStub(dependency, gate);
+  const unrecorded = await openProxy({
+    admit: () => Promise.resolve(nothing),
+    undecodable: () => undefined,
+  });
+  const direct = await openStubAddress(name, unrecorded.endpoint, `${runId}/`);
+  return {
+    endpoint: direct.endpoint,
+    url: (proxy?: Endpoint) => `${dependency.type}://${displayEndpoint(proxy ?? direct.endpoint)}`,
+    openProxy,
+    erase: nothing,
+    async close() {
+      await direct.close();
+      await unrecorded.close();
+    },
+  };
+}
+
+async function startStub({ type, respond }: Dependency, gate: RequestGate): Promise<Listener> {
+  if (type === 'smtp') return (await import('../../proxy/smtp-stub.ts')).startSmtpStub(gate);
+  const headers = { 'content-type': 'application/json', ...respond?.headers };
+  const upstream = { status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' };
+  return startHttpProxy({ upstream, gate });
+}
