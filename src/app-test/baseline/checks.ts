@@ -152,7 +152,10 @@ export function failsAlone(
     invariants.some(({ serial }) => serial);
   if (!isServerError && !exitsBadly) return undefined;
   const stub = gate.trace.exchanges.findLast(
-    ({ channel, request }) => request.http && dependencies[channel]?.url === undefined,
+    ({ channel, request }) =>
+      request.http &&
+      dependencies[channel]?.type !== 'smtp' &&
+      dependencies[channel]?.url === undefined,
   )?.channel;
   return {
     code: 'program-crashed',

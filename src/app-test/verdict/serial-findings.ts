@@ -2,6 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import type { AppProblem, InstanceName, RowDifference } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
+import { mailText } from '../../proxy/mail-facts.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import { isNumberCell, wordsOf } from '../record/cells.ts';
 import type { EncodedCell, SerialRule } from '../record/result.ts';
@@ -22,7 +23,7 @@ const secretColumn = /passw|secret|token|api_?key|credential|authorization/i;
 
 /** Whether a table of differences holds requests, such as `POST /send`. */
 export function isHttpWrite(table: string): boolean {
-  return /^[A-Z]+ \//.test(table);
+  return /^[A-Z]+ \//.test(table) || table === mailText;
 }
 
 export function listOf(all: readonly string[]): string {
@@ -169,6 +170,7 @@ function changesIn(rows: readonly DifferentRow[]): readonly string[] {
     const excess = 2 * found - own.length;
     const word = excess === 0 ? 'different' : excess > 0 ? 'extra' : 'missing';
     const count = Math.abs(excess) || found;
+    if (table.name === mailText) return amount(count, `${word} ${mailText}`);
     return isHttpWrite(table.name)
       ? `${amount(count, `${word} request`)} ${table.name}`
       : `${amount(count, `${word} row`)} in ${table.name}`;
@@ -189,6 +191,9 @@ function shown(
     if (cell === null) return null;
     if (column === callerColumn) return order[Number(cell)] ?? '';
     if (secretColumn.test(column)) return '***';
+    // The digest shows which fields of two messages differ.
+    if (table.name === mailText)
+      return generated.has(column) ? '(generated)' : `(hidden ${cell.slice(0, 4)})`;
     if (!generated.has(column) || isTelling(column, cell)) return safe(reveal(cell));
     // A random value may be a credential. Its digest shows where else it occurs.
     const label = byReference === true ? ` ${cell.slice(0, 4)}` : '';
