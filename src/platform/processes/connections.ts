@@ -89,9 +89,16 @@ export class ConnectionSampler {
     const established = sockets.filter(({ state }) => state === states.established);
     for (const { link } of [...listening, ...established])
       this.#lookups.set(link, lookupsPerSocket);
-    return established
+    const outgoing = established
       .filter(({ localPort }) => !listening.some((one) => one.localPort === localPort))
-      .map(({ remote }) => parseAddress(remote));
+      .map(({ localPort, remote }) => ({ localPort, remote: parseAddress(remote) }));
+    // An event loop, such as that of pika, may wake itself through a pair of TCP sockets.
+    return outgoing
+      .filter(
+        ({ localPort, remote }) =>
+          !outgoing.some((one) => one.localPort === remote.port && one.remote.port === localPort),
+      )
+      .map(({ remote }) => remote);
   }
 }
 
