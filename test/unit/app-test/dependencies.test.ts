@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseAppFile } from '../../../src/app-test/file/read.ts';
+import { ignoreMatcher } from '../../../src/app-test/verdict/tables.ts';
+import { mailText } from '../../../src/proxy/mail-facts.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 
 const systems = await appSystems();
@@ -18,6 +20,14 @@ const read = (text: string) => parseAppFile(text, 'app.yaml', { env: {}, systems
 
 it('accepts an SMTP stub and a process with a further port', () => {
   expect(Object.keys(read(valid).dependencies)).toEqual(['mail', 'hook', 'mq']);
+});
+
+it('ignores one field of a message', () => {
+  const isIgnored = ignoreMatcher(['message.body.html']);
+  expect(['html', 'text'].map((field) => isIgnored('mail', `${mailText}.body.${field}`))).toEqual([
+    true,
+    false,
+  ]);
 });
 
 it.each([
