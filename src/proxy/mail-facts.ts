@@ -1,11 +1,9 @@
 /** Describes an e-mail as an HTTP write, so that everything that counts outside effects counts it too. */
 import { createHash } from 'node:crypto';
 import type { Email } from 'postal-mime';
+import { mailText } from '../domain/run/mail-text.ts';
 import { maxKeptBytes } from './size-limits.ts';
 import type { WireRequest } from './wire.ts';
-
-/** The text of every such request, and the name under which `serial` compares them. */
-export const mailText = 'SMTP message';
 
 export interface MailEnvelope {
   readonly sender: string;

@@ -1,6 +1,6 @@
 /** The data that a run left in the temporary servers, and its HTTP writes and e-mails, as tables. */
 import { lockChannel } from '../../domain/run/app-report.ts';
-import { mailText } from '../../proxy/mail-facts.ts';
+import { mailText } from '../../domain/run/mail-text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { HttpRequestFacts } from '../../proxy/wire.ts';
 import type { TestContext } from '../environment/context.ts';

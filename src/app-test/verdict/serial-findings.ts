@@ -2,7 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import type { AppProblem, InstanceName, RowDifference } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
-import { mailText } from '../../proxy/mail-facts.ts';
+import { mailText } from '../../domain/run/mail-text.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import { isNumberCell, wordsOf } from '../record/cells.ts';
 import type { EncodedCell, SerialRule } from '../record/result.ts';

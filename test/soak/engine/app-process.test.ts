@@ -191,8 +191,13 @@ describe('RabbitMQ', () => {
     ['racy', 1],
     ['atomic', 0],
   ])('decides the %s consumer, and leaves no process', async (variant, exitCode) => {
-    const { trials, codes, runId } = await expectExit(exitCode, deposits(variant), '--fail-fast');
+    const { trials, codes, runId, notCovered } = await expectExit(
+      exitCode,
+      deposits(variant),
+      '--fail-fast',
+    );
     expect(codes).toEqual([]);
+    expect(notCovered.join()).toContain('"mq"');
     expect(trials.at(-1)?.outcome).toBe(exitCode === 0 ? 'passed' : 'violated');
     await expect.poll(() => taggedProcesses(`${runId}/`)).toEqual([]);
   });
