@@ -93,7 +93,7 @@ export class Caller {
     { response, stdout = '' }: ActionResult,
   ): string | undefined {
     for (const [name, rule] of Object.entries(capture)) {
-      const cookies = this.#jar.serializeSync()?.cookies ?? [];
+      const cookies = this.state.cookies?.cookies ?? [];
       const values = new Map(cookies.map(({ key = '', value = '' }) => [key, decoded(value)]));
       const value = captured(rule, response ?? { headers: {}, body: stdout.trim() }, values);
       if (value === undefined) return name;

@@ -2,7 +2,6 @@
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { operationLabel, pairName, type OperationPair } from '../../domain/run/operation-pairs.ts';
 import type { SurveyedPair } from '../baseline/baseline.ts';
-import { unobservedNames } from '../file/dependencies.ts';
 import { readChannels } from '../baseline/channel-facts.ts';
 import type { FaultSelection } from '../baseline/fault-selection.ts';
 import { changesData, checkSurvey, type SurveyResult } from '../baseline/survey-checks.ts';
@@ -154,8 +153,7 @@ function planPair(
   // A process may keep in its memory that it has done the work, so a double submission always runs.
   const mayRace = isDouble
     ? changesData(a)
-    : (contested.length > 0 || unobservedNames(file.dependencies).length > 0) &&
-      (changesData(a) || changesData(b));
+    : contested.length > 0 && (changesData(a) || changesData(b));
   if (!mayRace) return { ...pair, conflicts: [], part: undefined };
   const own = withTriggers(file, a, b);
   const invariants = invariantsFor(file, isDouble).filter(

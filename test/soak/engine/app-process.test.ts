@@ -122,13 +122,19 @@ describe('a small server', () => {
     expect([events('start').length, taken()]).toEqual([1, new Set([1, 2])]);
   });
 
-  it('tests a pair of operations that have nothing else in common', async () => {
+  it('makes no two operations conflict, and the report says that it was not observed', async () => {
     const { spec } = tickets(
       { reset: client('reset') },
       { command: client('web'), mode: 'service', operations: { a: 'POST /a', b: 'POST /b' } },
     );
-    const { operations = [] } = await expectExit(0, spec, '--max-pairs', '0');
-    expect(operations.map(({ outcome }) => outcome)).toEqual(Array(4).fill('passed'));
+    const { operations = [], notCovered } = await expectExit(0, spec, '--max-pairs', '0');
+    expect(operations.map(({ outcome }) => outcome)).toEqual([
+      'passed',
+      'no-conflict',
+      'no-conflict',
+      'passed',
+    ]);
+    expect(notCovered.join()).toContain('was not observed');
   });
 
   it('runs once for each of --jobs', async () => {

@@ -31,7 +31,7 @@ describe('a request', () => {
     const app = read(vars, `trigger: ${trigger}`);
     const { variables: own } = initialState(app.vars, {});
     const texts = Object.fromEntries([...own].map(([name, { text }]) => [name, text]));
-    const [{ url, method, body }] = app.trigger!.map((step) =>
+    const [{ url, method, body }] = (app.trigger ?? []).map((step) =>
       requestOf(step, { port: '8000', ...texts }, own),
     ) as [ReturnType<typeof requestOf>];
     return `${method} ${url.href.replace('http://127.0.0.1:8000', '')} ${body}`.trim();
