@@ -5,6 +5,8 @@ import { stringToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { checkAtMostOnce, type AtMostOnce } from '../engine/at-most-once.ts';
 import { findBaseline, type Baseline } from '../baseline/baseline.ts';
+import { prepareLogins } from '../baseline/logins.ts';
+import { workOf } from '../traffic/transactions.ts';
 import { selectFaults } from '../baseline/fault-selection.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
@@ -29,23 +31,34 @@ export function firstServers(
   return { servers, lockSystem };
 }
 
+/** Repeats the work with a first start if the setup misses a table. @throws {Inconclusive} */
+export async function withTables<T>(
+  draft: AppFileDraft,
+  work: (draft: AppFileDraft) => Promise<T>,
+): Promise<T> {
+  try {
+    return await work(draft);
+  } catch (error) {
+    const mayMigrate = Object.keys(draft.operations).length > 0 && draft.startsFirst !== true;
+    if (!mayMigrate || !(error instanceof Inconclusive) || !lacksTable(error.message)) throw error;
+    // Flyway and Hibernate create the tables when the service starts.
+    return work({ ...draft, startsFirst: true });
+  }
+}
+
 /** Tries each server that the program writes to as the lock service. @throws {Inconclusive} */
 export async function observeProgram(
-  draft: AppFileDraft,
+  given: AppFileDraft,
   requestFor: RequestFor,
-  tried: readonly (string | undefined)[] = [draft.lockSystem],
-  earlierSlowestMs = 0,
+  tried: readonly (string | undefined)[] = [given.lockSystem],
+  earlierSetupMs = 0,
 ): Promise<{ draft: AppFileDraft; seen: ProbeResult }> {
-  const probed = await withSession(requestFor(draft), probe).catch((error: unknown) => {
-    const mayMigrate = draft.trigger !== undefined && draft.startsFirst !== true;
-    if (mayMigrate && error instanceof Inconclusive && lacksTable(error.message)) return undefined;
-    throw error;
-  });
-  // Flyway and Hibernate create the tables when the service starts.
-  if (probed === undefined)
-    return observeProgram({ ...draft, startsFirst: true }, requestFor, tried);
+  const [draft, probed] = await withTables(
+    given,
+    async (one) => [one, await withSession(requestFor(one), probe)] as const,
+  );
   // Only the first run shows how long the setup takes. The others load its saved data.
-  const seen = { ...probed, slowestMs: Math.max(probed.slowestMs, earlierSlowestMs) };
+  const seen = { ...probed, setupMs: Math.max(probed.setupMs, earlierSetupMs) };
   const channels = channelsOf(draft);
   // The user can correct the response of a stub only in the file, so that must be written.
   if (seen.failure !== undefined && stubsUsed(draft, seen).length === 0) throw seen.failure;
@@ -59,12 +72,15 @@ export async function observeProgram(
     (one) => !one.startsWith('http:') && !tried.includes(one) && mayLock(one),
   );
   if (seen.lockNames.length > 0 || next === undefined) {
-    if (seen.failure === undefined) requireWork(seen);
+    if (seen.failure === undefined) {
+      requireWork(seen);
+      requireSeedUsed(draft, seen);
+    }
     return { seen, draft: finalDraft(draft, seen) };
   }
   const servers = draft.servers.filter((one) => !onlyLock.test(one));
   const nextDraft = { ...draft, servers, lockSystem: next };
-  return observeProgram(nextDraft, requestFor, [...tried, next], seen.slowestMs);
+  return observeProgram(nextDraft, requestFor, [...tried, next], seen.setupMs);
 }
 
 function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[] {
@@ -75,7 +91,8 @@ function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[
 /** These cannot be dependencies. */
 const onlyLock = /^(?:etcd|zookeeper)$/;
 
-function requireWork({ work, lockNames, listens, isJob, answer, summary }: ProbeResult): void {
+function requireWork(seen: ProbeResult): void {
+  const { work, lockNames, listens, isJob, answer, fullAnswer, summary } = seen;
   if (lockNames.length > 0 || work.some(({ request }) => request.effect === 'write')) return;
   if (listens && !isJob && answer === undefined) {
     const hint =
@@ -84,10 +101,27 @@ function requireWork({ work, lockNames, listens, isJob, answer, summary }: Probe
   }
   throw new Inconclusive(
     'no-work',
-    `the program took no lock and changed no data (${summary})`,
+    `the program took no lock and changed no data (${summary.replace(answer ?? '', () => fullAnswer ?? '')})`,
     answer?.startsWith('status 3') === true
       ? 'The request was redirected. Check the trailing slash of its path, and its credentials.'
       : 'Give it one item of work with --setup. If it takes an address from a variable that was not found, name that variable in .env.example.',
+  );
+}
+
+/** A refusal with status 200 may still write a session, which is not the work. */
+function requireSeedUsed(draft: AppFileDraft, seen: ProbeResult): void {
+  const { work, filled, lockNames, fullAnswer } = seen;
+  const seeded = [...channelsOf(draft)].find(
+    ([server, channel]) => databases.includes(server) && filled.includes(channel),
+  )?.[0];
+  const usesSeed = workOf(work).some(
+    ({ channel, request }) => filled.includes(channel) && request.setup !== true,
+  );
+  if (fullAnswer === undefined || seeded === undefined || usesSeed || lockNames.length > 0) return;
+  throw new Inconclusive(
+    'no-work',
+    `the request did not use the ${seeded} database that the setup filled. It got ${fullAnswer}`,
+    'If that is a refusal, add the credentials with --header, or record a login for --har. If the request needs no database, remove its --setup.',
   );
 }
 
@@ -100,6 +134,7 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
     (one) =>
       !isIn(seen.used, one) &&
       (isIn([...seen.connected, ...seen.filled], one) ||
+        draft.usedBefore?.includes(one) === true ||
         (databases.includes(one) &&
           steps.some((step) => isSqlFile(step) || step.includes('migrat')))),
   );
@@ -107,7 +142,7 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const hasLock =
     seen.lockNames.length > 0 || (onlyLock.test(lockSystem) && servers.includes(lockSystem));
   // Two instances start at once, perhaps on a busy machine.
-  const timeoutS = Math.ceil((5 * seen.slowestMs) / 30_000) * 30;
+  const timeoutS = Math.ceil((5 * seen.startMs) / 30_000) * 30;
   return {
     ...{ ...draft, servers, idle, final: true, lockName: seen.lockName },
     mode: seen.isJob ? 'job' : 'service',
@@ -137,19 +172,47 @@ export async function verify(
     const hint = `The HTTP stubs answered {}. If the program needs more, write under "dependencies": ${stub}: { type: http, respond: { body: { id: 1 } } }`;
     return { draft, baseline: undefined, problems: [{ ...seen.failure.problem, hint }] };
   }
+  if (seen.operations !== undefined) return verifyOperations(draft, seen.operations, requestFor);
   // The test repeats these runs, so a slow program gets them only if they can add an invariant.
-  if (seen.slowestMs > slowStartMs && stubsUsed(draft, seen).length === 0)
+  const isSlow = Math.max(seen.setupMs, seen.startMs) > slowStartMs || draft.before.length > 0;
+  if (isSlow && stubsUsed(draft, seen).length === 0)
     return { draft, baseline: undefined, problems: [] };
   const request = requestFor(draft);
   const faults = await selectFaults(undefined, request);
   try {
-    const baseline = await withSession(request, (context) => findBaseline(context, faults));
+    const baseline = await withSession(request, async (context) => {
+      const { hasLocalLogins } = await prepareLogins(context, undefined);
+      return findBaseline({ ...context, hasLocalLogins }, faults);
+    });
     const atMostOnce = singleWrites(baseline);
     return { draft: { ...draft, atMostOnce }, baseline, problems: baseline.problems };
   } catch (error) {
     if (!(error instanceof Inconclusive) || error.problem.code === 'proxy-bypassed') throw error;
     return { draft, baseline: undefined, problems: [error.problem] };
   }
+}
+
+/** Only an operation that calls an HTTP service can add an invariant. The test checks all else. */
+async function verifyOperations(
+  draft: AppFileDraft,
+  results: ReadonlyMap<string, ProbeResult>,
+  requestFor: RequestFor,
+): Promise<Verified> {
+  const found = new Map<string, AtMostOnce>();
+  const callers = [...results].filter(([, seen]) => stubsUsed(draft, seen).length > 0);
+  for (const [name, seen] of callers.filter(([, { failure }]) => failure === undefined)) {
+    const operations = { [name]: draft.operations[name] ?? [] };
+    const single = await verify({ ...draft, operations, idle: draft.servers }, seen, requestFor);
+    // Two operations may each be right to make the same call once.
+    const isShared = (channel: string): boolean =>
+      callers.some(([other, { used }]) => other !== name && used.includes(channel));
+    for (const one of single.draft.atMostOnce) if (!isShared(one.on)) found.set(one.name, one);
+  }
+  return {
+    draft: { ...draft, atMostOnce: [...found.values()] },
+    baseline: undefined,
+    problems: [],
+  };
 }
 
 /** The HTTP writes of the first instance that the second did not repeat. */

@@ -1,18 +1,23 @@
 /** Writes the application file for what is known about a program so far. */
-import { Document, isMap, isScalar, isSeq, visit } from 'yaml';
+import { Document, isMap, isScalar, isSeq, visit, type YAMLMap } from 'yaml';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import type { AtMostOnce } from '../engine/at-most-once.ts';
+import type { CaptureRule } from '../file/actions.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';
 import { literal } from './commands.ts';
 import { ownPortOf, templateFor } from './values.ts';
 
-export interface Trigger {
+/** An HTTP action, as the file spells it. */
+export interface WrittenStep {
+  /** Such as `POST /orders`, or a URL if `method` is set. */
   readonly http: string;
-  readonly method: string;
+  readonly method?: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly form?: Readonly<Record<string, string | readonly string[]>> | undefined;
   readonly body?: string | undefined;
+  readonly capture?: Readonly<Record<string, CaptureRule>>;
 }
 
 export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
@@ -28,7 +33,14 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   readonly prepareInputs?: readonly string[] | undefined;
   /** The service creates the tables that the steps fill. */
   readonly startsFirst?: boolean;
-  readonly trigger: Trigger | undefined;
+  readonly vars: Readonly<Record<string, string>>;
+  /** The values of the variables to which `vars` refers and which are not set. They are never written. */
+  readonly secretEnv?: Readonly<Record<string, string>>;
+  readonly before: readonly WrittenStep[];
+  /** The servers that `before` needs. */
+  readonly usedBefore?: readonly string[];
+  /** A single one is written as `trigger`. A job or a worker has none. */
+  readonly operations: Readonly<Record<string, readonly WrittenStep[]>>;
   readonly mode: 'job' | 'service';
   /** The servers to start, as in `Address.server`. */
   readonly servers: readonly string[];
@@ -40,6 +52,28 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   readonly atMostOnce: readonly AtMostOnce[];
   /** The servers that are not in `servers` were seen to be unused. */
   readonly final: boolean;
+}
+
+/** Such as `POST /login`. It has no query, which may hold a secret. */
+export function stepText({ http, method }: WrittenStep): string {
+  const request = method === undefined ? http : `${method} ${http.replace(/^\w+:\/\/[^/]*/, '')}`;
+  return request.replace(/\?.*/s, '');
+}
+
+/** Names each after the method and the path of its last step, such as `post-orders-pay`. */
+export function namedOperations(
+  lists: readonly (readonly WrittenStep[])[],
+): AppFileDraft['operations'] {
+  const named = new Map<string, readonly WrittenStep[]>();
+  for (const steps of lists) {
+    const text = stepText(steps.at(-1) ?? { http: 'request' }).replaceAll(/\$\{[^}]*\}/g, '');
+    const [method, ...words] = text.toLowerCase().match(/(?<![a-z\d])[a-z]+(?![a-z\d])/g) ?? [];
+    const stem = [method, ...words.slice(-3)].join('-').slice(0, 50);
+    let name = stem;
+    for (let count = 2; named.has(name); count += 1) name = `${stem}-${count}`;
+    named.set(name, steps);
+  }
+  return Object.fromEntries(named);
 }
 
 /** The name of each server in the file. */
@@ -71,8 +105,22 @@ export function redirected(draft: AppFileDraft): readonly (Address & { readonly 
   });
 }
 
+function callerContent({ vars, before, operations }: AppFileDraft): object {
+  const spelled = (step: WrittenStep): unknown =>
+    Object.keys(step).length === 1 ? step.http : step;
+  const lists = Object.entries(operations).map(
+    ([name, steps]) =>
+      [name, steps.length === 1 ? steps.map(spelled)[0] : steps.map(spelled)] as const,
+  );
+  return {
+    vars: Object.keys(vars).length === 0 ? undefined : vars,
+    before: before.length === 0 ? undefined : before.map(spelled),
+    ...(lists.length > 1 ? { operations: Object.fromEntries(lists) } : { trigger: lists[0]?.[1] }),
+  };
+}
+
 function contentOf(draft: AppFileDraft): object {
-  const { name, command, cwd, envFile, trigger, mode, timeout, lockSystem, lockName } = draft;
+  const { name, command, cwd, envFile, mode, timeout, lockSystem, lockName } = draft;
   const channels = [...channelsOf(draft)];
   const on = channels.find(([server]) => databases.includes(server))?.[1];
   const env = {
@@ -101,7 +149,7 @@ function contentOf(draft: AppFileDraft): object {
       mode,
       env_file: envFile && [envFile],
       env,
-      trigger,
+      ...callerContent(draft),
       timeout,
     },
     lock: lockSystem && { system: lockSystem, name: lockName },
@@ -123,7 +171,9 @@ const comments: Readonly<Record<string, string>> = {
   env_file: 'Provides the variables that are not set below or in your environment.',
   env: 'Each instance gets its own proxies to the temporary servers.\n Nothing listens on ${port.unused}: the program did not use those servers.',
   trigger: 'Sent once to each instance. To give the second another request, set b.trigger.',
-  timeout: 'The longest wait for a start, a request or a setup step.',
+  before: 'What each caller does before the race. It keeps its cookies and its captured values.',
+  operations: 'Every pair of them that conflicts is tested, and each against itself.',
+  timeout: 'The longest wait for a start or a request.',
   lock: 'The server of the lock. Without "name", fencepost finds the lock.',
   dependencies: 'Temporary servers. An HTTP stub answers 200 and {}; change that with "respond".',
   prepare: 'Runs once. Every trial starts from the data that it leaves.',
@@ -133,19 +183,37 @@ const comments: Readonly<Record<string, string>> = {
     'serial: concurrent runs must leave the same data, and give the same answers, as runs one after the other.\n If a column may differ, as a count of attempts does, add: ignore: [table.column]\n Add your own, such as: - sql: { name: in-stock, on: db, query: SELECT * FROM stock WHERE n < 0, rows: 0 }',
 };
 
+function secondCallerComment({ vars }: AppFileDraft): Readonly<Record<string, string>> {
+  const own = Object.entries({
+    user: 'SECOND_USER',
+    password: "'${env.SECOND_PASSWORD}'",
+    idempotency_key: 'SECOND_KEY',
+  }).flatMap(([name, value]) => (name in vars ? `${name}: ${value}` : []));
+  if (own.length === 0) return {};
+  return {
+    vars: `To test a second user too, create that account in "prepare", and complete this line:\n b: { vars: { ${own.join(', ')} } }`,
+  };
+}
+
+function isOneLine(name: string, map: YAMLMap): boolean {
+  const isRule =
+    map.items.length === 1 && ['json', 'regex', 'header', 'cookie'].some((key) => map.has(key));
+  return isRule || map.has('type') || /^(?:sql|serial|no-errors|at-most-once)$/.test(name);
+}
+
 export function draftText(draft: AppFileDraft): string {
+  const texts = { ...comments, ...secondCallerComment(draft) };
   const document = new Document(contentOf(draft), { compat: 'yaml-1.1' });
   visit(document, {
     Pair(_, { key, value }, parents) {
       if (!isScalar(key)) return;
       const name = String(key.value);
-      const comment = parents.length <= 4 ? comments[name] : undefined;
+      const comment = parents.length <= 4 ? texts[name] : undefined;
       if (comment !== undefined)
         key.commentBefore = ` ${name === 'env' && !JSON.stringify(value).includes('port.unused') ? comment.replace(/\n.*/, '') : comment}`;
       key.spaceBefore = parents.length === 2 && comment !== undefined;
       if (isSeq(value)) value.flow = /^(?:command|env_file|under)$/.test(name);
-      if (isMap(value))
-        value.flow = value.has('type') || /^(?:sql|serial|no-errors|at-most-once)$/.test(name);
+      if (isMap(value)) value.flow = isOneLine(name, value);
     },
   });
   return document

@@ -1,8 +1,9 @@
 /** Runs a program once, to see which servers it uses, whether it exits, and whether it takes a lock. */
-import { stringToText } from '../../domain/text.ts';
 import { ConnectionSampler, listeningPorts } from '../../platform/processes/connections.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { hasCrashed } from '../baseline/checks.ts';
+import { calledOperations, withTriggers } from '../baseline/survey.ts';
+import { resultText } from '../instance/actions.ts';
 import type { TestContext } from '../environment/context.ts';
 import { Execution } from '../engine/execution.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
@@ -25,21 +26,54 @@ export interface ProbeResult {
   readonly lockNames: readonly string[];
   /** Set if the lock must be named, because the program takes another while it starts. */
   readonly lockName: string | undefined;
-  /** The longer of the setup and the time until its first work. */
-  readonly slowestMs: number;
+  readonly setupMs: number;
+  /** From its start until its first work, or until its answer. */
+  readonly startMs: number;
   /** The answer to the trigger, such as `status 201`. */
   readonly answer: string | undefined;
+  /** The same with the start of its body. */
+  readonly fullAnswer: string | undefined;
+  /** The result of each of several operations, by its name. */
+  readonly operations?: ReadonlyMap<string, ProbeResult>;
   readonly summary: string;
   readonly failure: Inconclusive | undefined;
 }
 
 /** Silence after which the program has shown what it does. A JVM is silent for long while it starts. */
 const quietMs = { answered: 1000, listening: 3000, released: 8000, other: 20_000 };
+/** A service that listens for this long on other ports will not open its own. */
+export const wrongPortMs = 8000;
 /** A service opens its port about when it begins its work. */
 const startupMarginMs = 300;
 
-/** @throws {Inconclusive} */
+/** Runs each of several operations alone. @throws {Inconclusive} */
 export async function probe(context: TestContext): Promise<ProbeResult> {
+  const operations = new Map<string, ProbeResult>();
+  for (const one of calledOperations(context.file)) {
+    const seen = await probeOnce({ ...context, file: withTriggers(context.file, one, one) });
+    if (seen.failure !== undefined && seen.answer === undefined) return seen;
+    operations.set(one.name, seen);
+  }
+  const all = [...operations.values()];
+  // An operation may succeed only after another, as a cancellation does.
+  const first =
+    all.find(({ failure }) => failure?.problem.code === 'program-crashed') ??
+    all.find(({ failure }) => failure === undefined) ??
+    all[0];
+  if (first === undefined) return probeOnce(context);
+  const union = (key: 'used' | 'connected' | 'lockNames'): string[] => [
+    ...new Set(all.flatMap((one) => one[key])),
+  ];
+  return {
+    ...{ ...first, operations, work: all.flatMap(({ work }) => work) },
+    ...{ used: union('used'), connected: union('connected'), lockNames: union('lockNames') },
+    lockName: all.find(({ lockName }) => lockName !== undefined)?.lockName,
+    setupMs: Math.max(...all.map(({ setupMs }) => setupMs)),
+    startMs: Math.max(...all.map(({ startMs }) => startMs)),
+  };
+}
+
+async function probeOnce(context: TestContext): Promise<ProbeResult> {
   const discovery = new LockDiscovery(context.environment.store, undefined);
   const scope = await discovery.initialScope();
   const execution = new Execution(context, { scope, profile: undefined }, 'detect');
@@ -66,7 +100,8 @@ export async function probe(context: TestContext): Promise<ProbeResult> {
     return {
       ...{ work, lockNames, filled, ...run.facts, failure: run.failure() },
       lockName: name === undefined || other === undefined ? undefined : maskName(name),
-      slowestMs: Math.max(instance.startedMs - beganMs, workMs - instance.startedMs),
+      setupMs: instance.startedMs - beganMs,
+      startMs: Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs,
     };
   } finally {
     await execution.close(scope);
@@ -103,7 +138,7 @@ class Run {
 
   get facts(): Omit<
     ProbeResult,
-    'filled' | 'work' | 'lockNames' | 'lockName' | 'slowestMs' | 'failure'
+    'filled' | 'work' | 'lockNames' | 'lockName' | 'setupMs' | 'startMs' | 'failure'
   > {
     const { gate, proxies, program, triggered, summary } = this.instance;
     const hasConnected = (_: string, index: number): boolean =>
@@ -115,6 +150,7 @@ class Run {
       isJob: program.closed && !this.#hasTrigger,
       listens: this.#listenedMs !== undefined,
       answer: triggered?.text,
+      fullAnswer: triggered && resultText(triggered, this.#context.redact),
       summary,
     };
   }
@@ -149,8 +185,7 @@ class Run {
     if (triggered !== undefined)
       return hasReleased || !triggered.ok ? quietMs.answered : quietMs.listening;
     // It may listen on another port than that of the trigger.
-    if (this.#hasTrigger)
-      return isReady || this.#listenedMs === undefined ? Infinity : quietMs.released;
+    if (this.#hasTrigger) return isReady || this.#listenedMs === undefined ? Infinity : wrongPortMs;
     if (hasReleased) return quietMs.released;
     return this.#listenedMs !== undefined && grants.length === 0
       ? quietMs.listening
@@ -158,32 +193,32 @@ class Run {
   }
 
   failure(): Inconclusive | undefined {
-    const { triggered, summary, program, isReady } = this.instance;
-    if (program.couldNotRun || hasCrashed(this.instance)) {
-      const hint =
-        'Check the command. If the program needs tables or data, add --setup. If it needs a variable, export it or add it to .env.';
-      return new Inconclusive('program-crashed', `the program failed (${summary})`, hint);
-    }
+    const { triggered, program } = this.instance;
+    if (program.couldNotRun || hasCrashed(this.instance)) return startFailure(this.instance);
     if (!this.#hasTrigger || triggered?.ok === true) return undefined;
-    if (triggered !== undefined) {
-      const { text } = triggered;
-      const title = titleOf(triggered.response?.body);
-      const response = stringToText(
-        this.#context.redact(title).replaceAll(/\s+/g, ' ').trim().slice(0, 200),
-      );
-      return new Inconclusive(
-        'no-work',
-        `the request got ${[text, response].filter(Boolean).join(': ')} (${program.summary})`,
-        hintForStatus(text),
-      );
-    }
-    const ports = isReady ? '' : listeningPorts(program.pids()).join(', ');
+    if (triggered === undefined) return startFailure(this.instance);
     return new Inconclusive(
       'no-work',
-      `the service ${ports === '' ? 'did not answer the request' : `listens on port ${ports}, not on the port that it was given`} (${summary})`,
-      "Each instance needs its own port. Make the program read PORT, or put '${port}' in its command. For a job, remove --trigger.",
+      `the request got ${resultText(triggered, this.#context.redact)} (${program.summary})`,
+      hintForStatus(triggered.text),
     );
   }
+}
+
+/** Why a program crashed, or why a service gave no answer. */
+export function startFailure(instance: Instance): Inconclusive {
+  const { summary, program, isReady } = instance;
+  if (program.couldNotRun || hasCrashed(instance)) {
+    const hint =
+      'Check the command. If the program needs tables or data, add --setup. If it needs a variable, export it or add it to .env.';
+    return new Inconclusive('program-crashed', `the program failed (${summary})`, hint);
+  }
+  const ports = isReady ? '' : listeningPorts(program.pids()).join(', ');
+  return new Inconclusive(
+    'no-work',
+    `the service ${ports === '' ? 'did not answer the request' : `listens on port ${ports}, not on the port that it was given`} (${summary})`,
+    "Each instance needs its own port. Make the program read PORT, or put '${port}' in its command. For a job, remove --trigger.",
+  );
 }
 
 function hintForStatus(text: string): string {
@@ -191,8 +226,4 @@ function hintForStatus(text: string): string {
   if (/^status 4(?:00|15|22)/.test(text))
     return "Add or correct --body '{…}', and let the service accept the host 127.0.0.1.";
   return 'Check the method of --trigger and its path, including any trailing slash. Create the tables and the data with --setup.';
-}
-
-function titleOf(body = ''): string {
-  return /<title>([^<]*)/.exec(body)?.[1] ?? body;
 }

@@ -29,10 +29,13 @@ const initDetails = `
 Examples:
   fencepost test init --detect -- npm start
   fencepost test init --detect --setup db.sql --trigger 'POST /pay' -- ./server
+  fencepost test init --detect --trigger 'POST /a' --trigger 'PUT /b' -- ./app
+  fencepost test init --detect --setup db.sql --har checkout.har -- ./server
   fencepost test init --file orders.yaml -- node server.js
 
 With --detect, a terminal asks for the setup and the request if they are not
-given. Without it, nothing is run, and you complete the file yourself.`;
+given. Without it, nothing is run, and you complete the file yourself.
+--har replays the session on temporary servers, never on the recorded host.`;
 
 function trialValue(text: string): string {
   const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?`;
@@ -89,6 +92,10 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
 
 function addInitOptions(command: Command): Command {
   const repeated = (value: string, before: readonly string[] = []): string[] => [...before, value];
+  const body = (text: string, before: InitOptions['body'] = []): InitOptions['body'] => [
+    ...before,
+    { text, triggerCount: command.opts<InitOptions>().trigger?.length ?? 0 },
+  ];
   return command
     .summary('write an application file')
     .description('Write a commented application file for a command.')
@@ -99,9 +106,20 @@ function addInitOptions(command: Command): Command {
       'SQL file or command that creates tables or data; repeatable',
       repeated,
     )
-    .option('--trigger <request>', "request that makes a service work, such as 'POST /pay'")
-    .option('--body <text>', 'body of that request')
-    .option('--header <header>', "header of that request, as 'NAME: VALUE'; repeatable", repeated)
+    .option(
+      '--trigger <request>',
+      "request that makes a service work, such as 'POST /pay'; repeat it to test several against each other",
+      repeated,
+    )
+    .option('--body <text>', 'body of the --trigger before it', body)
+    .option('--header <header>', "header of every request, as 'NAME: VALUE'; repeatable", repeated)
+    .addOption(
+      new Option(
+        '--har <file>',
+        'take the login and the requests from a recorded browser session',
+      ).conflicts(['trigger', 'body']),
+    )
+    .option('--har-host <host>', 'host of your program in that recording (default: detected)')
     .option('--file <file>', 'file to write', defaultAppFile)
     .option('--force', 'overwrite the application file (--file) if it exists')
     .addHelpText('after', initDetails);

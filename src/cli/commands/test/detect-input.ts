@@ -1,7 +1,9 @@
 /** What detection cannot guess: the data and the request. They come from options or from questions. */
 import { existsSync } from 'node:fs';
 import { literal } from '../../../app-test/detect/commands.ts';
-import type { Trigger } from '../../../app-test/detect/draft.ts';
+import type { WrittenStep } from '../../../app-test/detect/draft.ts';
+import type { RecordingInput } from '../../../app-test/detect/har/learn.ts';
+import { readRecording } from '../../../app-test/detect/har/select.ts';
 import type { Project } from '../../../app-test/detect/project.ts';
 import { isSqlFile } from '../../../app-test/file/spellings.ts';
 import { isSecretName } from '../../../app-test/environment/redactor.ts';
@@ -15,7 +17,8 @@ import type { InitOptions } from './options.ts';
 export interface DetectInput {
   /** SQL files and shell commands. */
   readonly steps: readonly string[];
-  readonly trigger: Trigger | undefined;
+  readonly triggers: readonly WrittenStep[];
+  readonly recorded?: RecordingInput;
 }
 
 type Request = Pick<InitOptions, 'trigger' | 'body' | 'header'>;
@@ -27,18 +30,28 @@ export async function askForInput(
   project: Project,
   io: Io,
 ): Promise<DetectInput> {
+  const { har, harHost, header = [] } = options;
+  if (har === undefined && harHost !== undefined)
+    throw badInput('--har-host requires --har', 'Add --har FILE.');
+  const recording = har === undefined ? undefined : readRecording(har, harHost);
   const steps = options.setup ?? (canAsk(io) ? await askForSteps(suggestions, io) : []);
   const missing = steps.find(
     (step) => step.trim() === '' || (isSqlFile(step) && !existsSync(step)),
   );
   if (missing !== undefined)
     throw badInput(`--setup: there is no file "${missing}"`, 'Give an SQL file or a command.');
+  const secrets = secretsOf(project, io);
+  if (recording !== undefined)
+    return {
+      steps,
+      triggers: [],
+      recorded: { recording, headers: headersOf(header, '', secrets) },
+    };
   const asks = options.trigger === undefined && canAsk(io);
-  const trigger = triggerOf(
-    asks ? await askForRequest(options, io) : options,
-    secretsOf(project, io),
-  );
-  return { steps, trigger };
+  return {
+    steps,
+    triggers: triggersOf(asks ? await askForRequest(options, io) : options, secrets),
+  };
 }
 
 async function askForSteps(suggestions: readonly string[], io: Io): Promise<readonly string[]> {
@@ -60,10 +73,12 @@ async function askForRequest({ body, header }: Request, io: Io): Promise<Request
   io.err('If the program works on request, give the request, such as POST /orders/1/pay.\n');
   const trigger = (await askLine('Request (Enter for a job or a worker): ', io)).trim();
   if (trigger === '') return {};
-  triggerOf({ trigger }, []);
+  triggerOf(trigger, '', [], []);
   return {
-    trigger,
-    body: body ?? (await askLine('Body (Enter for none): ', io)).trim(),
+    trigger: [trigger],
+    body: body ?? [
+      { text: (await askLine('Body (Enter for none): ', io)).trim(), triggerCount: 1 },
+    ],
     header: header ?? (await askForList('Add a header as NAME: VALUE (Enter to continue): ', io)),
   };
 }
@@ -83,14 +98,31 @@ function secretsOf({ settings, envFile }: Project, { env }: Io): Secrets {
   ].filter(({ name, value }) => isSecretName(name) && value !== '');
 }
 
-function triggerOf(
-  { trigger, body = '', header = [] }: Request,
+/** With one trigger, the position of `--body` does not matter. */
+function triggersOf(
+  { trigger = [], body = [], header = [] }: Request,
   secrets: Secrets,
-): Trigger | undefined {
-  if (trigger === undefined) {
-    if (body === '' && header.length === 0) return undefined;
+): readonly WrittenStep[] {
+  if (trigger.length === 0 && (body.some(({ text }) => text !== '') || header.length > 0))
     throw badInput('--body and --header require --trigger', "Add --trigger 'POST /path'.");
+  if (trigger.length === 1)
+    return trigger.map((one) => triggerOf(one, body.at(-1)?.text ?? '', header, secrets));
+  const counts = body.map(({ triggerCount }) => triggerCount);
+  if (trigger.length > 1 && new Set([0, ...counts]).size <= counts.length) {
+    const hint = "Write --trigger 'POST /a' --body '{…}' --trigger 'POST /b' --body '{…}'.";
+    throw badInput('with several triggers, each --body must follow its own --trigger', hint);
   }
+  return trigger.map((one, index) =>
+    triggerOf(one, body[counts.indexOf(index + 1)]?.text ?? '', header, secrets),
+  );
+}
+
+function triggerOf(
+  trigger: string,
+  body: string,
+  header: readonly string[],
+  secrets: Secrets,
+): WrittenStep {
   // A pasted URL names the user's own instance, so only its path is kept.
   const [, method = body === '' ? 'GET' : 'POST', path] =
     /^(?:([a-z]+) +)?(?:(?:https?:\/\/[^/\s]+|[\w.]+:\d+))?(\/\S*)$/i.exec(trigger.trim()) ?? [];
@@ -105,7 +137,11 @@ function triggerOf(
   };
 }
 
-function headersOf(lines: readonly string[], body: string, secrets: Secrets): Trigger['headers'] {
+function headersOf(
+  lines: readonly string[],
+  body: string,
+  secrets: Secrets,
+): WrittenStep['headers'] {
   const headers = lines.map((line): [string, string] => {
     const [, name, value = ''] = /^\s*([\w-]+)\s*[:=]\s*([ -~]*?)\s*$/.exec(line) ?? [];
     if (name === undefined)

@@ -18,9 +18,11 @@ import {
 import {
   channelsOf,
   draftText,
+  namedOperations,
   redirected,
   type AppFileDraft,
 } from '../../../app-test/detect/draft.ts';
+import { learnSession, type LearnedSession } from '../../../app-test/detect/har/learn.ts';
 import type { ProbeResult } from '../../../app-test/detect/probe.ts';
 import { likelyInputs } from '../../../app-test/detect/inputs.ts';
 import { readProject, type Project } from '../../../app-test/detect/project.ts';
@@ -69,19 +71,19 @@ export async function detectAppFile(
   const letExit = io.holdExit();
   let problems: readonly AppProblem[] = [];
   try {
-    const { draft, seen } = await observeProgram(first, requestFor);
+    const learned = input.recorded && (await learnSession(first, input.recorded, requestFor));
+    const { draft, seen } = await observeProgram(learned?.draft ?? first, requestFor);
     const verified = await verify(draft, seen, requestFor);
     ({ problems } = verified);
     progress.clear();
     writeAppFile(draftText(verified.draft), options);
     const isSaved = await savedData.handOver(() => requestFor(verified.draft));
-    const next = problems.length === 0 ? 'Run' : 'Correct the problem below, and then run';
     const lines = [
+      ...(learned?.lines ?? []),
       ...findings(verified, seen),
       ...(isSaved ? ['Setup:      its data was saved for the test'] : savedData.speedHints),
       '',
-      `Wrote ${options.file}. ${next}:`,
-      `  ${nextTestCommand(options)}`,
+      ...nextSteps(verified, learned, options),
     ];
     await io.out(printable(`${lines.join('\n')}\n`));
   } catch (error) {
@@ -94,10 +96,27 @@ export async function detectAppFile(
     letExit();
     if (problems.length === 0) rmSync(folder, { recursive: true, force: true });
   }
+  return reportProblems(problems, folder, io);
+}
+
+function reportProblems(problems: readonly AppProblem[], folder: string, io: Io): ExitCode {
   for (const { message, hint } of problems) io.err(printable(`fencepost: ${message}\n  ${hint}\n`));
   if (problems.length === 0) return exitCodes.ok;
   io.err(printable(`The output of the program is in ${folder}\n`));
   return exitCodes.inconclusive;
+}
+
+function nextSteps(
+  { problems }: Verified,
+  learned: LearnedSession | undefined,
+  options: InitOptions,
+): readonly string[] {
+  const next = problems.length === 0 ? 'Run' : 'Correct the problem below, and then run';
+  return [
+    `Wrote ${options.file}. ${next}:`,
+    ...[...(learned?.exports ?? [])].map(([name, meaning]) => `  export ${name}='…'  # ${meaning}`),
+    `  ${nextTestCommand(options)}`,
+  ];
 }
 
 function firstDraft(
@@ -134,8 +153,10 @@ function firstDraft(
     },
     steps: input.steps.map((step) => (isSqlFile(step) ? fromFile(step) : step)),
     prepareInputs: likelyInputs(project, input.steps)?.map(fromFile),
-    trigger: input.trigger,
-    mode: input.trigger === undefined ? 'job' : 'service',
+    vars: {},
+    before: [],
+    operations: namedOperations(input.triggers.map((step) => [step])),
+    mode: input.triggers.length === 0 && input.recorded === undefined ? 'job' : 'service',
     timeout: '3m',
     atMostOnce: [],
     idle: [],
@@ -166,9 +187,10 @@ async function requester(
   shared: Pick<SessionRequest, 'onProgress' | 'savedData'>,
 ): Promise<RequestFor> {
   const [systems, chaos] = [await appSystems(), await chaosSystems()];
-  const { env, signal } = io;
+  const { signal } = io;
   const warned = new Set<string>();
   return (draft) => {
+    const env = { ...io.env, ...draft.secretEnv };
     const file = parseAppFile(draftText(draft), path, { env, systems });
     const { lockSystem } = draft;
     for (const address of strayAddresses({ file, systems, lockSystem, env }, [])) {
@@ -185,11 +207,6 @@ async function requester(
 
 function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly string[] {
   const channels = channelsOf(draft);
-  const kind = seen.isJob
-    ? 'a job'
-    : seen.answer === undefined
-      ? 'a service that works on its own'
-      : `a service; the request got ${seen.answer}`;
   const { leaseMs } = baseline?.profile ?? {};
   const lease = leaseMs === undefined ? '' : `, with a lease of ${formatDuration(leaseMs)}`;
   const variablesOf = (isWanted: (server: string) => boolean): string =>
@@ -197,7 +214,12 @@ function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly st
       .flatMap(({ server, variable }) => (isWanted(server) ? variable : []))
       .join(', ');
   const rows: readonly (readonly [string, string])[] = [
-    ['Program', kind],
+    ['Program', kindOf(seen)],
+    ...[...(seen.operations ?? [])].map(([name, { failure, answer = '', fullAnswer = '' }]) =>
+      failure === undefined
+        ? (['Operation', `${name} got ${answer}`] as const)
+        : (['Warning', `${name} fails when it runs alone: ${fullAnswer}`] as const),
+    ),
     [
       'Lock',
       seen.lockNames.length === 0
@@ -224,6 +246,12 @@ function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly st
   return rows
     .filter(([, text]) => text !== '')
     .map(([label, text]) => `${`${label}:`.padEnd(12)}${text}`);
+}
+
+function kindOf({ isJob, answer, operations }: ProbeResult): string {
+  if (isJob) return 'a job';
+  if (answer === undefined) return 'a service that works on its own';
+  return operations === undefined ? `a service; the request got ${answer}` : 'a service';
 }
 
 function portlessHosts({ addresses }: AppFileDraft): readonly AppProblem[] {

@@ -16,9 +16,9 @@ export async function writeStarterFile(
   options: InitOptions,
   io: Io,
 ): Promise<void> {
-  const { file, setup, trigger, body, header } = options;
-  if ([setup, trigger, body, header].some((one) => one !== undefined)) {
-    throw new UsageError('--setup, --trigger, --body and --header require --detect', {
+  const { file, setup, trigger, body, header, har, harHost } = options;
+  if ([setup, trigger, body, header, har, harHost].some((one) => one !== undefined)) {
+    throw new UsageError('--setup, --trigger, --body, --header and --har require --detect', {
       code: 'bad-option',
       hint: 'Add --detect.',
     });

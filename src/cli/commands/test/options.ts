@@ -37,7 +37,10 @@ export interface InitOptions {
   readonly force?: true;
   readonly detect?: true;
   readonly setup?: readonly string[];
-  readonly trigger?: string;
-  readonly body?: string;
+  readonly har?: string;
+  readonly harHost?: string;
+  readonly trigger?: readonly string[];
+  /** Each with the number of times that `--trigger` precedes it. */
+  readonly body?: readonly { readonly text: string; readonly triggerCount: number }[];
   readonly header?: readonly string[];
 }

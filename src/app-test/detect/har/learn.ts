@@ -1,0 +1,190 @@
+/** Replays a recording against the program, and completes a draft with its steps. */
+import type { TestContext } from '../../environment/context.ts';
+import { inheritedEnv } from '../../file/read.ts';
+import { Inconclusive } from '../../servers/inconclusive.ts';
+import { withTables, type RequestFor } from '../detect.ts';
+import { channelsOf, namedOperations, stepText, type AppFileDraft } from '../draft.ts';
+import { withSession } from '../session.ts';
+import { describeSession } from './describe.ts';
+import {
+  businessNames,
+  planOf,
+  variablesOf,
+  withCaptures,
+  writersOf,
+  type ReplayedSession,
+  type ReplayedStep,
+  type SessionPlan,
+} from './plan.ts';
+import { isReading } from './read.ts';
+import { expectedInstead } from './refusal.ts';
+import { withReplay } from './replay.ts';
+import type { HarRecording } from './select.ts';
+import { SessionTranslator } from './translator.ts';
+
+export interface RecordingInput {
+  readonly recording: HarRecording;
+  /** They are added to every request. */
+  readonly headers: Readonly<Record<string, string>> | undefined;
+}
+
+export interface LearnedSession {
+  readonly draft: AppFileDraft;
+  /** What was kept, and why. */
+  readonly lines: readonly string[];
+  /** The variables that the user must export, each with its meaning. */
+  readonly exports: ReadonlyMap<string, string>;
+}
+
+type FullReplay = ReplayedSession & { readonly refusedReads: readonly string[] };
+
+/** Each operation costs a start of the program. */
+const maxOperations = 10;
+
+/** @throws {Inconclusive} */
+export function learnSession(
+  first: AppFileDraft,
+  input: RecordingInput,
+  requestFor: RequestFor,
+): Promise<LearnedSession> {
+  // This trigger is never sent. It shows on which port the service must listen.
+  const waiting = { ...first, operations: { replay: [{ http: 'GET /' }] } };
+  return withTables(waiting, (draft) =>
+    withSession(requestFor(draft), async (context) => {
+      const session = await replayAll(context, input);
+      const plan = await choosePlan(context, session);
+      const env = inheritedEnv(context.file, context.env);
+      const secrets = variablesOf([...plan.before, ...plan.operations.flat()], session).flatMap(
+        ([, { secret, value }]) =>
+          secret === undefined || env[secret.variable] !== undefined ? [] : { ...secret, value },
+      );
+      const secretEnv = Object.fromEntries(secrets.map(({ variable, value }) => [variable, value]));
+      return {
+        draft: { ...withPlan(draft, plan, session), secretEnv },
+        lines: describeSession(input.recording, session, plan, session.refusedReads),
+        exports: new Map(secrets.map(({ variable, meaning }) => [variable, meaning])),
+      };
+    }),
+  );
+}
+
+function withPlan(draft: AppFileDraft, plan: SessionPlan, session: ReplayedSession): AppFileDraft {
+  const written = (steps: readonly ReplayedStep[]): AppFileDraft['before'] =>
+    steps.map((one) => withCaptures(one, plan, session));
+  const vars = variablesOf([...plan.before, ...plan.operations.flat()], session).flatMap(
+    ([name, { written: text }]) => (text === undefined ? [] : [[name, text] as const]),
+  );
+  const channels = plan.before.flatMap(({ outcome }) => outcome.channels);
+  return {
+    ...draft,
+    vars: Object.fromEntries(vars),
+    before: written(plan.before),
+    operations: namedOperations(plan.operations.map(written)),
+    usedBefore: [...channelsOf(draft)].flatMap(([server, channel]) =>
+      channels.includes(channel) ? server : [],
+    ),
+  };
+}
+
+function replayAll(
+  context: TestContext,
+  { recording, headers }: RecordingInput,
+): Promise<FullReplay> {
+  const translator = new SessionTranslator(recording, inheritedEnv(context.file, context.env));
+  for (const secret of translator.credentials.secrets) context.secrets.add(secret);
+  context.onProgress('running the setup');
+  return withReplay(context, async (send, { program }) => {
+    const steps: ReplayedStep[] = [];
+    const refusedReads: string[] = [];
+    for (const [index, request] of recording.requests.entries()) {
+      context.onProgress(`replaying request ${index + 1} of ${recording.requests.length}`);
+      const own = translator.stepFor(request);
+      const step = headers ? { ...own, headers: { ...own.headers, ...headers } } : own;
+      const outcome = await send(step, translator.variables);
+      const expected = expectedInstead(request, outcome.response);
+      if (expected === undefined) {
+        translator.learn(request, outcome.response);
+        steps.push({ request, step, outcome, isLogin: translator.isLogin(request) });
+        continue;
+      }
+      const text = `${stepText(step)} (${request.place}) got ${outcome.text}, but the recording has ${expected}`;
+      // Another server may have answered a GET, as that of a front end does.
+      if (!isReading(request) || program.closed)
+        throw refused([`${text} (${program.summary})`, ...refusedReads.slice(-1)]);
+      refusedReads.push(text);
+    }
+    return { steps, variables: translator.variables, refusedReads };
+  });
+}
+
+function refused([text = '', earlier]: readonly string[]): Inconclusive {
+  return new Inconclusive(
+    'setup-failed',
+    `the replay was refused: ${text}${earlier === undefined ? '' : `. Before that, ${earlier}`}`,
+    'Create the account and the data of the recording with --setup. Begin the recording before the login, in a private window.',
+  );
+}
+
+/** The last writer is an operation. So are those before it, as long as all succeed from the same state. */
+async function choosePlan(context: TestContext, session: FullReplay): Promise<SessionPlan> {
+  const writers = writersOf(session).slice(-maxOperations);
+  if (writers.length === 0) throw noWriter(session);
+  let failure = '';
+  for (const keepsAllReads of [false, true]) {
+    const single = planOf(session, writers.slice(-1), keepsAllReads);
+    if (single === undefined) continue;
+    context.onProgress('replaying the steps that were kept');
+    failure = (await failureOf(context, single, session)) ?? '';
+    if (failure !== '') continue;
+    for (const index of writers.slice(1).keys()) {
+      context.onProgress(
+        `looking for independent operations (${index + 1} of ${writers.length - 1})`,
+      );
+      const plan = planOf(session, writers.slice(index), keepsAllReads);
+      if (plan && (await failureOf(context, plan, session)) === undefined) return plan;
+    }
+    return single;
+  }
+  throw new Inconclusive(
+    'setup-failed',
+    `the session succeeded only in its first replay. In the next, ${failure}`,
+    'The program may keep data outside the temporary servers, such as in a file. Make it use them for all data.',
+  );
+}
+
+/** Runs each operation after `before`. The last is the most likely to need another. */
+async function failureOf(
+  context: TestContext,
+  plan: SessionPlan,
+  session: ReplayedSession,
+): Promise<string | undefined> {
+  const given = new Map([...session.variables].filter(([, { capture }]) => capture === undefined));
+  for (const operation of plan.operations.toReversed()) {
+    const failure = await withReplay(context, async (send) => {
+      for (const one of [...plan.before, ...operation]) {
+        const { request, step } = one;
+        const outcome = await send(withCaptures(one, plan, session), given);
+        const text = `${stepText(step)} (${request.place}) got ${outcome.text}`;
+        if (outcome.lacksCapture || expectedInstead(request, outcome.response)) return text;
+        if (one !== operation.at(-1)) continue;
+        const written = businessNames({ request, outcome }, session);
+        const missing = businessNames(one, session).find((name) => !written.includes(name));
+        if (missing !== undefined) return `${text}, and did not write ${missing}`;
+      }
+      return undefined;
+    });
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
+}
+
+function noWriter({ steps, refusedReads }: FullReplay): Inconclusive {
+  const last = steps.findLast(({ request }) => !isReading(request)) ?? steps.at(-1);
+  if (refusedReads.length > 0 && (last === undefined || last.isLogin || isReading(last.request)))
+    return refused(refusedReads.slice(-1));
+  return new Inconclusive(
+    'no-work',
+    `no request of the recording changed data other than sessions${last ? `: ${stepText(last.step)} (${last.request.place}) got ${last.outcome.text}` : ''}`,
+    'Record the login and the operation to test, and create their data with --setup. If the requests went to another host, select it with --har-host.',
+  );
+}

@@ -1,0 +1,194 @@
+/** Reads a HAR file. No error quotes its content, which has passwords and cookies. */
+import { z } from 'zod';
+import { systemReason, UsageError } from '../../../domain/errors.ts';
+import { readTextSync, writtenByPrograms } from '../../../platform/files/bounded-text.ts';
+import { maxBodyChars } from '../../instance/actions.ts';
+
+export type NamedValue = readonly [name: string, value: string];
+
+export interface HarResponse {
+  /** 0 if there was none. */
+  readonly status: number;
+  /** The names of all headers are in lower case. */
+  readonly headers: readonly NamedValue[];
+  readonly type: string;
+  /** Undefined if the browser did not save it. */
+  readonly body: string | undefined;
+}
+
+export interface HarRequest {
+  /** Such as `log.entries[12]`. */
+  readonly place: string;
+  readonly method: string;
+  readonly url: URL;
+  readonly headers: readonly NamedValue[];
+  readonly type: string;
+  /** Undefined if it had one that the browser did not save as text. */
+  readonly body: string | undefined;
+  /** The fields of a form, if the browser listed them. */
+  readonly params: readonly NamedValue[];
+  /** What Chromium loaded it as, such as `script`. */
+  readonly resourceType: string;
+  readonly response: HarResponse;
+}
+
+/** Half of what an application file may have. */
+export const maxRequestChars = 128 * 1024;
+
+const optionalText = z.string().nullish();
+const namedValues = z
+  .array(z.object({ name: z.string(), value: z.union([z.string(), z.number()]).nullish() }))
+  .nullish()
+  .transform((list) => (list ?? []).map(({ name, value }): NamedValue => [name, `${value ?? ''}`]));
+const content = { mimeType: optionalText, text: optionalText, encoding: optionalText };
+
+const entryShape = z.object({
+  startedDateTime: optionalText,
+  _resourceType: optionalText,
+  request: z.object({
+    method: z.string().trim().min(1),
+    url: z.string().refine((url) => URL.canParse(url)),
+    headers: namedValues,
+    bodySize: z.number().nullish().catch(undefined),
+    postData: z.object({ ...content, params: namedValues }).nullish(),
+  }),
+  response: z
+    .object({
+      status: z.union([
+        z.int(),
+        z
+          .string()
+          .regex(/^-?\d+$/)
+          .transform(Number),
+      ]),
+      headers: namedValues,
+      redirectURL: optionalText,
+      content: z.object(content).nullish(),
+    })
+    .nullish(),
+});
+type HarEntry = z.infer<typeof entryShape>;
+
+const harShape = z.object({ log: z.object({ entries: z.array(z.unknown()) }) });
+
+const exportHint =
+  'In the Network panel of the browser, select "Preserve log", repeat the session, and export it as HAR.';
+
+/** @returns the requests in the order in which they began @throws {UsageError} */
+export function readHar(file: string): readonly HarRequest[] {
+  const { entries } = checked(harShape, jsonOf(file), [], file).log;
+  return entries
+    .map((value, index) => {
+      const entry = checked(entryShape, value, ['log', 'entries', index], file);
+      return { entry, index, startedMs: Date.parse(entry.startedDateTime ?? '') };
+    })
+    .sort((a, b) => a.startedMs - b.startedMs || 0)
+    .map(({ entry, index }) => requestIn(entry, `log.entries[${index}]`));
+}
+
+export function badHar(file: string, message: string, hint = exportHint): UsageError {
+  return new UsageError(`${file}: ${message}`, { code: 'bad-option', hint });
+}
+
+export function headerIn(
+  { headers }: Pick<HarRequest, 'headers'>,
+  wanted: string,
+): string | undefined {
+  return headers.find(([name]) => name === wanted)?.[1];
+}
+
+export function isReading({ method }: HarRequest): boolean {
+  return method === 'GET' || method === 'HEAD';
+}
+
+function jsonOf(file: string): unknown {
+  let text: string;
+  try {
+    text = readTextSync(file, writtenByPrograms);
+  } catch (error) {
+    const hint =
+      'Give an uncompressed HAR file. To make it smaller, record only the steps to test.';
+    throw badHar(file, `cannot read the HAR file: ${systemReason(error)}`, hint);
+  }
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw badHar(file, `the HAR file is not valid JSON${placeOfError(String(error), text)}`);
+  }
+}
+
+function placeOfError(message: string, text: string): string {
+  if (text.trim() === '') return ': it is empty';
+  const offset = offsetOfError(message, text);
+  if (offset >= text.trimEnd().length || message.includes('end of JSON'))
+    return ': it ends too early';
+  if (Number.isNaN(offset)) return '';
+  const lines = text.slice(0, offset).split('\n');
+  return ` at line ${lines.length}, column ${(lines.at(-1) ?? '').length + 1}`;
+}
+
+/** V8 gives either the position, or the ten characters on each side of it. */
+function offsetOfError(message: string, text: string): number {
+  const [, token = '', cut, around] = /token '(.)', (\.{3})?"(.*)"\.* is not/s.exec(message) ?? [];
+  if (around === undefined) return Number(/ at position (\d+)/.exec(message)?.[1]);
+  return cut === undefined ? text.indexOf(token) : text.indexOf(around) + 10;
+}
+
+function checked<T>(
+  shape: z.ZodType<T>,
+  value: unknown,
+  base: readonly PropertyKey[],
+  file: string,
+): T {
+  const parsed = shape.safeParse(value, { reportInput: true });
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  const place = z.core.toDotPath([...base, ...(issue?.path ?? [])]) || 'the top level';
+  if (issue?.input === undefined) throw badHar(file, `${place} is missing`);
+  const problem =
+    issue.code === 'invalid_type' ? `must be of type ${issue.expected}` : 'is not valid';
+  throw badHar(file, `${place} ${problem}`);
+}
+
+function requestIn({ request, response, _resourceType }: HarEntry, place: string): HarRequest {
+  const headers = inLowerCase(request.headers);
+  const { postData, bodySize } = request;
+  // A servlet container adds this until it has seen its cookie.
+  const url = new URL(request.url.replace(/;jsessionid=[^?#/]*/i, ''));
+  const sentBytes = Number(headerIn({ headers }, 'content-length') ?? bodySize);
+  return {
+    ...{ place, headers, url, method: request.method.toUpperCase() },
+    type: headerIn({ headers }, 'content-type') ?? postData?.mimeType ?? '',
+    body: textIn(postData)?.slice(0, maxRequestChars + 1) ?? (sentBytes > 0 ? undefined : ''),
+    params: postData?.params ?? [],
+    resourceType: _resourceType ?? '',
+    response: responseIn(response ?? { status: 0, headers: [] }),
+  };
+}
+
+function responseIn(response: NonNullable<HarEntry['response']>): HarResponse {
+  const { status, redirectURL, content: saved } = response;
+  const headers = inLowerCase(response.headers);
+  if (redirectURL && headerIn({ headers }, 'location') === undefined)
+    headers.push(['location', redirectURL]);
+  return {
+    ...{ headers, status: Math.max(0, status) },
+    type: (headerIn({ headers }, 'content-type') ?? saved?.mimeType ?? '').toLowerCase(),
+    // Firefox gives a redirect the body of the page to which it leads.
+    body: redirectURL && status >= 300 ? '' : textIn(saved)?.slice(0, maxBodyChars),
+  };
+}
+
+function textIn(
+  saved: z.infer<z.ZodObject<typeof content>> | null | undefined,
+): string | undefined {
+  if (!saved?.text) return undefined;
+  return saved.encoding === 'base64' ? Buffer.from(saved.text, 'base64').toString() : saved.text;
+}
+
+/** Firefox and Playwright may join the values of a repeated header with line breaks. */
+function inLowerCase(headers: readonly NamedValue[]): NamedValue[] {
+  return headers.flatMap(([name, values]) =>
+    values.split('\n').map((value): NamedValue => [name.trim().toLowerCase(), value.trim()]),
+  );
+}

@@ -1,0 +1,98 @@
+/** Sends steps to a new process of the program, which begins with the data of the setup. */
+import { listeningPorts } from '../../../platform/processes/connections.ts';
+import { Execution } from '../../engine/execution.ts';
+import type { CallerState } from '../../environment/caller-state.ts';
+import type { TestContext } from '../../environment/context.ts';
+import { drainMs } from '../../environment/timing.ts';
+import { action } from '../../file/actions.ts';
+import { actionOf } from '../../file/spellings.ts';
+import { resultText } from '../../instance/actions.ts';
+import { performAside } from '../../instance/aside.ts';
+import { Caller } from '../../instance/caller.ts';
+import type { Instance } from '../../instance/instance.ts';
+import { LockDiscovery } from '../../lock/discovery.ts';
+import type { Exchange } from '../../traffic/trace.ts';
+import { durableWrites } from '../../traffic/transactions.ts';
+import type { WrittenStep } from '../draft.ts';
+import { startFailure, wrongPortMs } from '../probe.ts';
+import type { NamedValue, HarResponse } from './read.ts';
+
+export interface StepOutcome {
+  readonly response: HarResponse;
+  /** Its status and the start of its body, without secrets. */
+  readonly text: string;
+  readonly lacksCapture: boolean;
+  readonly setsNewCookie: boolean;
+  readonly writes: readonly Exchange[];
+  /** Those that got any request. */
+  readonly channels: readonly string[];
+}
+
+/** @param values those of `vars`, by name. The captures of earlier steps take precedence. */
+export type SendStep = (
+  step: WrittenStep,
+  values: ReadonlyMap<string, { readonly value: string }>,
+) => Promise<StepOutcome>;
+
+/** @throws {Inconclusive} */
+export async function withReplay<T>(
+  context: TestContext,
+  work: (send: SendStep, instance: Instance) => Promise<T>,
+): Promise<T> {
+  const scope = await new LockDiscovery(context.environment.store, undefined).initialScope();
+  const execution = new Execution(context, { scope, profile: undefined }, 'replay');
+  try {
+    await execution.setUp(['A']);
+    const instance = await execution.start('A', { untriggered: true });
+    await untilListening(execution, instance);
+    return await work(sender(context, instance), instance);
+  } finally {
+    await execution.close(scope);
+  }
+}
+
+async function untilListening(execution: Execution, instance: Instance): Promise<void> {
+  const { program } = instance;
+  let silentMs = performance.now();
+  const isSettled = (): boolean => {
+    if (listeningPorts(program.pids()).length === 0) silentMs = performance.now();
+    return instance.isReady || program.closed || performance.now() - silentMs > wrongPortMs;
+  };
+  await execution.waitFor(isSettled, undefined, 100);
+  if (!instance.isReady) throw startFailure(instance);
+}
+
+function sender(context: TestContext, instance: Instance): SendStep {
+  let state: CallerState = { variables: new Map() };
+  const cookieNames = (): readonly string[] =>
+    state.cookies?.cookies.flatMap(({ key = '', value }) => (value ? key : [])) ?? [];
+  return async (step, values) => {
+    const given = [...values].map(
+      ([name, { value }]) => [`vars.${name}`, { text: value, isJson: false }] as const,
+    );
+    const variables = new Map([...given, ...state.variables]);
+    const caller = new Caller({ ...state, variables }, context.secrets);
+    const steps = [action.parse({ ...step, ...actionOf(step.http) })];
+    const { result, exchanges } = await performAside(instance, caller, steps, drainMs);
+    const known = cookieNames();
+    state = caller.state;
+    const { status = 0, headers = {}, body = '' } = result.response ?? {};
+    const own = instance.gate.trace.exchanges.filter(({ repetition }) => repetition > 1);
+    return {
+      response: {
+        ...{ status, body, type: headers['content-type'] ?? '' },
+        headers: Object.entries(headers).flatMap(([name, value = []]) =>
+          [value].flat().map((one): NamedValue => [name, one]),
+        ),
+      },
+      text: resultText(result, context.redact),
+      lacksCapture: result.uncaptured !== undefined,
+      setsNewCookie: cookieNames().some((name) => !known.includes(name)),
+      writes: [...durableWrites(exchanges).keys()].filter(
+        ({ signature, request }) =>
+          request.transactional !== true && !own.some((one) => one.signature === signature),
+      ),
+      channels: exchanges.map(({ channel }) => channel),
+    };
+  };
+}
