@@ -1,0 +1,81 @@
+/** From a checkout of Oscar in Chromium to its two races, without a hand-written file. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, it } from 'vitest';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { shellQuote } from '../../../src/platform/terminal/escape.ts';
+import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { scratchFolder } from '../../e2e/app/harness.ts';
+import { inShell } from '../../helpers/fencepost.ts';
+import { useLab } from '../../helpers/servers.ts';
+import { password, recordCheckout } from '../../public-software/oscar-checkout.ts';
+import { installPython, pathOf } from '../../public-software/packages.ts';
+
+const postgres = useLab({ system: 'postgres' });
+const server = ['gunicorn', '--threads', '4', 'shop.wsgi', '-b'];
+
+/** Leaves `seed.sql` and `checkout.har` in the folder. The dump saves three more migrations. */
+async function record(cwd: string, PATH: string) {
+  const env = { ...process.env, PATH, DATABASE_URL: postgres.target };
+  const setup = `python manage.py migrate && python seed_accounts.py && pg_dump -O -f seed.sql "$DATABASE_URL"`;
+  await promisify(execFile)('sh', ['-c', setup], { cwd, env });
+  const listener = await listenOnLoopback(createServer());
+  await listener.close();
+  const address = `127.0.0.1:${listener.endpoint.port}`;
+  const shop = spawn('env', [...server, address], { cwd, env, stdio: 'ignore' });
+  const ended = once(shop, 'exit');
+  try {
+    const isUp = async () => (await fetch(`http://${address}/accounts/login/`)).ok;
+    await expect.poll(isUp, { timeout: 60_000 }).toBe(true);
+    await recordCheckout(`http://${address}`, join(cwd, 'checkout.har'));
+  } finally {
+    shop.kill();
+    await ended;
+  }
+}
+
+it('finds the double submission, and with a second customer the oversale', async ({ annotate }) => {
+  const PATH = [await installPython('oscar'), process.env.PATH].join(delimiter);
+  const folder = scratchFolder();
+  cpSync(pathOf('oscar'), folder, { recursive: true, filter: (path) => !path.endsWith('.yaml') });
+  await record(folder, PATH);
+  const env = { PATH, XDG_STATE_HOME: scratchFolder() };
+  const run = async (line: string, exitCode: number) => {
+    const startedMs = performance.now();
+    const { code, stdout, stderr } = await inShell(`cd ${shellQuote(folder)} && ${line}`, env);
+    await annotate(`${Math.round((performance.now() - startedMs) / 1000)} s: ${line}`);
+    expect(code, stderr + stdout).toBe(exitCode);
+    expect(stdout + stderr).not.toContain('tulip');
+    return stdout;
+  };
+  const test = async (options: string) =>
+    JSON.parse(
+      await run(`TEST_PASSWORD='${password}' fencepost test --lab ${options} -o json`, 1),
+    ) as AppReport;
+
+  await run(
+    `fencepost test init --detect --setup seed.sql --har checkout.har -- ${server.join(' ')} 127.0.0.1:8000`,
+    0,
+  );
+  const file = join(folder, 'fencepost.app.yaml');
+  const text = readFileSync(file, 'utf8');
+  const secrets = readFileSync(join(folder, 'checkout.har'), 'utf8').match(
+    /(?<=(?:sessionid|csrftoken|csrfmiddlewaretoken)=)\w+/g,
+  );
+  expect(secrets?.length).toBeGreaterThan(3);
+  for (const secret of ['tulip', ...(secrets ?? [])]) expect(text).not.toContain(secret);
+  expect(text).toMatch(/trigger:\s+http: POST \/checkout\/preview\//);
+  const doubleClick = await test('--fail-fast');
+  expect(doubleClick.findings[0]?.detail).toContain('1 extra row in order_shippingaddress');
+
+  writeFileSync(file, text.replace(/# b: .*/, 'b: { vars: { user: bert@example.com } }'));
+  // With --fail-fast, the test would end at the double submission again.
+  const oversale = await test(`--only ${doubleClick.findings[0]?.trial}@trigger/b.trigger`);
+  expect(oversale.findings[0]?.operations).toEqual({ A: 'trigger', B: 'b.trigger' });
+  // A serial run refuses the second customer.
+  expect(oversale.findings[0]?.detail).toMatch(/1 extra row in order_order,.* partner_stockrecord/);
+});
