@@ -31,12 +31,14 @@ function matched(regex: string, body: string, isHtml: boolean): string | undefin
   return isHtml && text !== undefined ? decodeHTMLAttribute(text) : text;
 }
 
-export function fromJson(text: string, path = '$'): CallerVariable | undefined {
+export function fromJson(source: string, path = '$'): CallerVariable | undefined {
+  const text = source.replace(/^\uFEFF/, '');
+  // The pattern would take quadratic time on a string that does not end.
+  if (parseJson(text) === undefined) return undefined;
   const exact = text.replace(/"(?:\\.|[^"\\])*"|-?\d[\d.eE+-]*/gs, (token) =>
     token.startsWith('"') || String(Number(token)) === token ? token : `"${exactNumber}${token}"`,
   );
-  const root = parseJson(exact.replace(/^\uFEFF/, '')) as Parameters<typeof query>[0] | undefined;
-  const [value] = root === undefined ? [] : query(root, path);
+  const [value] = query(parseJson(exact) as Parameters<typeof query>[0], path);
   if (value === undefined) return undefined;
   const json = JSON.stringify(value).replace(/"\\u0000n([^"]+)"/g, '$1');
   return json.startsWith('"')

@@ -49,7 +49,9 @@ export function serialViolation(
       ? 'compared with the closest serial run,'
       : `${left.name} stopped early. Compared with a run without ${left.name}, it left`;
   const { rows, codes, byReference } = closest;
-  const differences = rows.slice(0, maxRows).map((row) => shown(row, closest, reveal));
+  const differences = changedFirst(rows)
+    .slice(0, maxRows)
+    .map((row) => shown(row, closest, reveal));
   const changes = [
     ...codes.map(({ name, serial, actual }) => `${name} had ${actual} instead of ${serial}`),
     ...(byReference === true
@@ -64,6 +66,16 @@ export function serialViolation(
     differences,
     ignore: isFields ? fields : left?.options.find(isEnough),
   };
+}
+
+/** A row with other values, such as a stock, shows more than the rows that only one run has. */
+function changedFirst(rows: readonly DifferentRow[]): readonly DifferentRow[] {
+  const tablesOf = (run: DifferentRow['run']): ReadonlySet<unknown> =>
+    new Set(rows.flatMap((one) => (one.run === run ? one.table : [])));
+  const [serial, concurrent] = [tablesOf('serial'), tablesOf('concurrent')];
+  const rank = ({ table }: DifferentRow): number =>
+    Number(!serial.has(table) || !concurrent.has(table));
+  return rows.length > maxRows ? rows.toSorted((a, b) => rank(a) - rank(b)) : rows;
 }
 
 /** The fields of the responses that differ, as `ignore` names them. */
