@@ -215,7 +215,9 @@ function classify(
     const server = anchor?.server ?? databaseNamed(prefix, sql);
     if (server === undefined) return [];
     const hasLogin = databases.includes(server) || (server === 'redis' && field !== 'database');
-    return hasLogin || field === 'port' ? [{ variable, example, field, server }] : [];
+    return hasLogin || field === 'port' || (server === 'smtp' && field === 'ssl')
+      ? [{ variable, example, field, server }]
+      : [];
   });
   return [...anchors, ...parts];
 }
@@ -263,7 +265,7 @@ function serverOfName(
   hasPort: boolean | undefined,
 ): string | undefined {
   const other = otherServer.exec(prefix)?.[0].toLowerCase();
-  if (other !== undefined && hasPort !== undefined) return other;
+  if (other !== undefined && hasPort !== undefined) return other === 'mail' ? 'smtp' : other;
   if (value === '' && /BROKER|CACHE|LOCK|QUEUE/.test(prefix)) return 'redis';
   if (value === '' && hasPort === undefined)
     return /BIND|LISTEN/.test(prefix) ? undefined : stubFor(prefix);

@@ -1,4 +1,5 @@
 /** Completes a draft by running its program, and checks that a test of the result can start. */
+import { mailText } from '../../domain/run/mail-text.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -26,7 +27,7 @@ export function firstServers(
 ): Pick<AppFileDraft, 'servers' | 'lockSystem'> {
   const lockSystem = [...lockServers, ...databases].find((one) => candidates.includes(one));
   const servers = candidates.filter(
-    (one) => [lockSystem, 'redis', ...databases].includes(one) || one.startsWith('http:'),
+    (one) => [lockSystem, 'redis', 'smtp', ...databases].includes(one) || one.startsWith('http:'),
   );
   return { servers, lockSystem };
 }
@@ -69,7 +70,7 @@ export async function observeProgram(
         (request.effect === 'write' || /lock/i.test(request.text)),
     );
   const next = draft.servers.find(
-    (one) => !one.startsWith('http:') && !tried.includes(one) && mayLock(one),
+    (one) => [...lockServers, ...databases].includes(one) && !tried.includes(one) && mayLock(one),
   );
   if (seen.lockNames.length > 0 || next === undefined) {
     if (seen.failure === undefined) {
@@ -223,6 +224,7 @@ function singleWrites({ faultFree }: Baseline): readonly AtMostOnce[] {
     if (
       instance !== 'A' ||
       channel === lockChannel ||
+      request.text === mailText ||
       http === undefined ||
       request.effect !== 'write'
     )

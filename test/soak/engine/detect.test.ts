@@ -53,6 +53,38 @@ it('finds a job whose lock is in its database', async () => {
   expect((await job.run('fencepost test --lab --fault overlap')).code).toBe(1);
 });
 
+it('gives a service that sends mail a stub, and finds the second message', async () => {
+  const service = project({
+    '.env.example':
+      'DATABASE_URL=postgres://db.invalid/shop\nEMAIL_HOST=smtp.invalid\nEMAIL_PORT=587\nEMAIL_USE_TLS=true\n',
+    'setup.sql': 'CREATE TABLE invoice AS SELECT false AS sent;',
+    'app.py': `import os, smtplib, psycopg
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+class Handler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        with psycopg.connect(os.environ["DATABASE_URL"], autocommit=True) as db:
+            if not db.execute("SELECT sent FROM invoice").fetchone()[0]:
+                with smtplib.SMTP(os.environ["EMAIL_HOST"], int(os.environ["EMAIL_PORT"])) as mail:
+                    if os.environ["EMAIL_USE_TLS"] == "true": mail.starttls()
+                    mail.sendmail("shop@example.com", "anna@example.com", "Subject: Invoice\\n\\nPay.")
+                db.execute("UPDATE invoice SET sent = true")
+        self.send_response(204)
+        self.end_headers()
+ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
+`,
+  });
+  const init = await service.run(
+    "fencepost test init --detect --setup setup.sql --trigger 'POST /send' -- /usr/bin/python3 app.py",
+  );
+  expect(init.code, init.stderr).toBe(0);
+  expect(service.file()).toMatchObject({ dependencies: { smtp: { type: 'smtp' } } });
+  const { code, stdout } = await service.run('fencepost test --lab --fail-fast -o json');
+  expect(code).toBe(1);
+  expect((JSON.parse(stdout) as AppReport).findings).toMatchObject([
+    { differences: [{ table: 'SMTP message', run: 'concurrent' }] },
+  ]);
+});
+
 it('finds a queue worker', async () => {
   const command = `node ${fixture('queue-worker.js')}`;
   const worker = project({ '.env.example': 'LOCK_URL=redis://redis.invalid\nMAIL_URL=\n' });
