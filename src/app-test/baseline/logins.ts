@@ -1,18 +1,19 @@
 /** Finds out where a login is kept, and lets all runs share one `before` if a snapshot holds it. */
+import { bringToRest } from '../reuse/rest.ts';
 import type { Execution } from '../engine/execution.ts';
 import { takeSnapshot } from '../engine/reset.ts';
-import type { TestContext } from '../environment/context.ts';
+import type { LoginFacts, TestContext } from '../environment/context.ts';
 import { drainMs, firstDrainMs, firstIdleMs } from '../environment/timing.ts';
 import { actionLists } from '../file/actions.ts';
 import { performAside, type Aside } from '../instance/aside.ts';
 import { directConnections, requireNoBypass, requireNoStrayDatabase } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
-import { workOf } from '../traffic/transactions.ts';
+import { durableWrites, workOf } from '../traffic/transactions.ts';
 import { executeBaseline } from './further-runs.ts';
 
-export interface LoginFacts {
-  readonly hasLocalLogins: boolean;
+export interface LoginCheck {
+  readonly logins?: LoginFacts;
   /** Why `before` is not performed only once, completing "because". */
   readonly repeatReason?: string | undefined;
 }
@@ -25,9 +26,9 @@ export interface LoginFacts {
 export async function prepareLogins(
   context: TestContext,
   obstacle: string | undefined,
-): Promise<LoginFacts> {
+): Promise<LoginCheck> {
   const { file, environment } = context;
-  if (file.app.before === undefined) return { hasLocalLogins: false };
+  if (file.app.before === undefined) return {};
   const reason = obstacle ?? snapshotObstacle(context);
   const scope = await new LockDiscovery(environment.store, file.lock.name).initialScope();
   // A service without a trigger would count as a worker.
@@ -47,33 +48,68 @@ export async function prepareLogins(
         return work(execution, host);
       },
     );
-  const usual = await run('login', (execution, host) => performAll(context, execution, host));
+  const [usual, isUsedUp] = await run('login', (execution, host) =>
+    performTwice(context, execution, host),
+  );
   return run('login-elsewhere', async (execution) => {
     await execution.stop();
-    const restore = reason === undefined ? await takeSnapshot(context) : undefined;
+    const restore = reason === undefined && !isUsedUp ? await takeSnapshot(context) : undefined;
     const elsewhere = await performAll(context, execution, await startReady(context, execution));
-    if (!usual.every((one, index) => isRepeatedBy(one, elsewhere[index])))
+    const logins = {
+      isUsedUp,
+      isLocal: !usual.every((one, index) => isRepeatedBy(one, elsewhere[index])),
+    };
+    if (logins.isLocal)
       return {
-        hasLocalLogins: true,
+        logins,
         repeatReason: 'its effect does not reach another process, as with sessions in memory.',
       };
+    if (isUsedUp)
+      return { logins, repeatReason: 'a process remembers what a caller did in an earlier trial.' };
     if (restore !== undefined)
       Object.assign(environment.prepared, { restore, callers: execution.callers.loggedIn });
-    return { hasLocalLogins: false, repeatReason: reason };
+    return { logins, repeatReason: reason };
   });
 }
 
-function snapshotObstacle({
-  file: { app, setup, dependencies },
-  environment,
-}: TestContext): string | undefined {
-  const [outside] =
-    Object.entries(dependencies).find(
+/**
+ * A cached session may outlast a restore of the data. A new login is then cheaper than a new process.
+ * @returns the first results, and whether the operations could not be repeated after a restore
+ */
+async function performTwice(
+  context: TestContext,
+  execution: Execution,
+  host: Instance,
+): Promise<readonly [readonly Aside[], boolean]> {
+  const restore =
+    context.file.app.reuse && !outsideData(context) ? await takeSnapshot(context) : undefined;
+  const first = await performAll(context, execution, host);
+  if (restore === undefined) return [first, false];
+  const isRestored = (await bringToRest(host, execution)) === undefined && (await restore());
+  host.process.gates.attach();
+  const second = isRestored ? await performAll(context, execution, host) : first;
+  // A cache may save reads.
+  const writesOf = (one: Aside): Aside => ({
+    ...one,
+    exchanges: [...durableWrites(one.exchanges).keys()],
+  });
+  return [first, !first.every((one, index) => isRepeatedBy(writesOf(one), second[index]))];
+}
+
+/** Names a server whose data no snapshot holds. */
+function outsideData({ file, environment }: TestContext): string | undefined {
+  const [name] =
+    Object.entries(file.dependencies).find(
       ([, { type, url }]) => type === 'process' || url !== undefined,
     ) ?? [];
+  return environment.live ? 'your lock service' : name && `"${name}"`;
+}
+
+function snapshotObstacle(context: TestContext): string | undefined {
+  const { app, setup } = context.file;
+  const outside = outsideData(context);
   if (!app.reuse) return 'app.reuse is false.';
-  if (environment.live) return 'no snapshot of your lock service is taken.';
-  if (outside !== undefined) return `no snapshot of "${outside}" is taken.`;
+  if (outside !== undefined) return `no snapshot of ${outside} is taken.`;
   return setup.length > 0
     ? 'it must follow "setup". Move those steps to "prepare" if you can.'
     : undefined;

@@ -182,8 +182,8 @@ export async function verify(
   const faults = await selectFaults(undefined, request);
   try {
     const baseline = await withSession(request, async (context) => {
-      const { hasLocalLogins } = await prepareLogins(context, undefined);
-      return findBaseline({ ...context, hasLocalLogins }, faults);
+      const { logins } = await prepareLogins(context, undefined);
+      return findBaseline({ ...context, logins }, faults);
     });
     const atMostOnce = singleWrites(baseline);
     return { draft: { ...draft, atMostOnce }, baseline, problems: baseline.problems };

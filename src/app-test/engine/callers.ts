@@ -1,4 +1,5 @@
 /** The callers of A and B in one run, and what they do before and after the race. */
+import { unobservedNames } from '../file/dependencies.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { CallerState, LoggedInCallers } from '../environment/caller-state.ts';
 import type { TestContext } from '../environment/context.ts';
@@ -29,7 +30,7 @@ export class Callers {
 
   /** Whether a caller must log in to each process that it uses. */
   get areLocal(): boolean {
-    return this.#context.hasLocalLogins === true && this.#context.file.app.replicas > 1;
+    return this.#context.logins?.isLocal === true && this.#context.file.app.replicas > 1;
   }
 
   get loggedIn(): LoggedInCallers {
@@ -82,8 +83,9 @@ export class Callers {
     );
     if (!result.ok) throw this.#loginFailure(name, result, host);
     this.#states.set(name, caller.state);
-    const hasUnobserved = Object.values(file.dependencies).some(({ type }) => type === 'process');
-    if (durableWrites(exchanges).size === 0 && !hasUnobserved)
+    const isLasting =
+      this.#context.logins?.isUsedUp !== true && unobservedNames(file.dependencies).length === 0;
+    if (isLasting && durableWrites(exchanges).size === 0)
       host.process.callers.set(this.#keyOf(name), caller.state);
   }
 

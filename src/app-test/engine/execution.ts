@@ -132,7 +132,7 @@ export class Execution {
     const isFirst = this.instances.length === this.#stopped.length;
     if (this.#context.file.app.replicas === 1 && !isFirst) return this.triggerAgain(name);
     const isRerun = this.instances.some((one) => one.name === name);
-    if (isRerun && this.#context.hasLocalLogins === true)
+    if (isRerun && this.#context.logins?.isLocal === true)
       await this.callers.logInAgain(name, await this.#launchEarly(name));
     const arm = (gate: InstanceGate): void => {
       gate.breakpoint = breakpoint;

@@ -5,6 +5,13 @@ import type { AppEnvironment, EnvironmentRequest } from './environment.ts';
 import type { AppFile } from '../file/read.ts';
 import type { Variables } from '../file/templates.ts';
 
+export interface LoginFacts {
+  /** A login is valid only in the process that received it. */
+  readonly isLocal: boolean;
+  /** A process remembers the operations of a login, so each run needs a new one. */
+  readonly isUsedUp: boolean;
+}
+
 export interface TestContext extends Pick<EnvironmentRequest, 'chaos' | 'permissions'> {
   readonly file: AppFile;
   readonly environment: AppEnvironment;
@@ -19,8 +26,8 @@ export interface TestContext extends Pick<EnvironmentRequest, 'chaos' | 'permiss
   readonly redact: (text: string) => string;
   /** `redact` removes them too. */
   readonly secrets: Secrets;
-  /** A login is valid only in the process that received it. */
-  readonly hasLocalLogins?: boolean;
+  /** Set once `before` has been tried. */
+  readonly logins?: LoginFacts | undefined;
   readonly onProgress: (text: string) => void;
 }
 

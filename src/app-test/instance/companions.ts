@@ -1,4 +1,5 @@
 /** Starts the further processes of an instance. They have no `ready`, so silence shows that they are. */
+import { unobservedNames } from '../file/dependencies.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import type { TestContext } from '../environment/context.ts';
 import { companionStartMs, readyPollMs } from '../environment/timing.ts';
@@ -8,10 +9,7 @@ import type { Program } from './program.ts';
 
 /** No proxy can keep a broker that is not observed from giving the task of A to a companion of B. */
 export function startsCompanionsLate({ app, dependencies }: AppFile): boolean {
-  return (
-    app.companions !== undefined &&
-    Object.values(dependencies).some(({ type }) => type === 'process')
-  );
+  return app.companions !== undefined && unobservedNames(dependencies).length > 0;
 }
 
 export class Companions {

@@ -26,13 +26,13 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   let undoFailures: readonly AppProblem[];
   try {
     const first = await session.openContext();
-    const { hasLocalLogins, repeatReason } = await prepareLogins(first, loginObstacle(request));
+    const { logins, repeatReason } = await prepareLogins(first, loginObstacle(request));
     if (repeatReason !== undefined)
       state.speedHints.push(`"before" was not shared by all trials, because ${repeatReason}`);
     const contexts = [Promise.resolve(first)];
     const contextAt = async (index: number): Promise<TestContext> => ({
       ...(await (contexts[index] ??= session.openContext())),
-      hasLocalLogins,
+      logins,
     });
     await runParts(request, { contextAt, undoing: session.undoing, endsAtMs }, state);
   } catch (error) {

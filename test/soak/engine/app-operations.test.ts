@@ -56,7 +56,7 @@ describe('before', () => {
     const { trials } = await expectExit(0, spec);
     const pids = readFileSync(logins, 'utf8').match(/\d+/g) ?? [];
     expect(new Set(pids).size).toBe(pids.length);
-    expect(pids.length).toBeLessThan(trials.length);
+    expect(trials.some(({ instances }) => instances.every(({ reused }) => reused))).toBe(true);
   });
 
   it.each([
@@ -71,6 +71,15 @@ describe('before', () => {
     const { speedHints } = await expectExit(exitCode, { ...spec, prepare, setup }, '--fail-fast');
     expect(speedHints).toHaveLength(1);
   });
+
+  it.each(['remembers', 'remembers memory'])(
+    'logs in again instead of restarting a process that %s',
+    async (variants) => {
+      const { trials } = await expectExit(0, shop(variants, buying, 5), '--max-pairs', '0');
+      const started = trials.filter(({ instances }) => instances.some(({ reused }) => !reused));
+      expect(started.length).toBeLessThan(trials.length / 3);
+    },
+  );
 
   it('names the step that was refused, without the password', async () => {
     const vars = { user: 'anna', pw: passwords.bert };
