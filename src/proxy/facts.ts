@@ -36,6 +36,8 @@ export interface SqlRequestFacts {
   readonly control: 'begin' | 'end' | 'other' | undefined;
   /** It only begins a transaction, or sets or releases a savepoint. No other client can notice that. */
   readonly isPrivate?: boolean;
+  /** It only fetches from a cursor, or closes it. The DECLARE has named the tables. */
+  readonly followsCursor?: boolean;
   readonly changesSchema: boolean;
   /** What it does to rows. */
   readonly verbs: readonly ('insert' | 'update' | 'delete')[];

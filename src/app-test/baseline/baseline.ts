@@ -1,4 +1,5 @@
 /** Runs the program without a fault, to find its lock and its points. */
+import { requireBothCallers } from './idle-caller.ts';
 import type { Endpoint } from '../../domain/target.ts';
 import { requireDependenciesUsed } from './dependency-use.ts';
 import { PlainRuns, type Sequence } from './plain-runs.ts';
@@ -171,6 +172,8 @@ class BaselineRuns {
     }
     const a = await warmUp(this.#context, 'A', direct);
     const b = file.app.b && (await warmUp(this.#context, 'B', direct));
+    if (b !== undefined && file.pair !== undefined)
+      requireBothCallers([[a.instance, b.instance]], this.#context);
     const runnable = missingLock(this.#context, selection, a, b ?? a);
     requireDependenciesUsed(file, [a.instance, b?.instance ?? []].flat());
     return { a, b, ...runnable };

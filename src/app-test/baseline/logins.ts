@@ -1,4 +1,5 @@
 /** Finds out where a login is kept, and lets all runs share one `before` if a snapshot holds it. */
+import { answerOf } from '../instance/caller.ts';
 import { bringToRest } from '../reuse/rest.ts';
 import type { Execution } from '../engine/execution.ts';
 import { takeSnapshot } from '../engine/reset.ts';
@@ -159,18 +160,10 @@ async function performAll(
 
 /** A refusal may have the usual status, but it leaves out requests. A new process may add some. */
 function isRepeatedBy(usual: Aside, other: Aside | undefined): boolean {
-  const answerOf = ({ result: { index, ok, exitCode, response } }: Aside): string =>
-    [
-      index,
-      ok,
-      exitCode,
-      response?.status,
-      response?.headers.location?.replace(/\w*\d\w*|\?.*/g, ''),
-    ].join();
   const sent = new Set(other?.exchanges.map(({ signature }) => signature));
   return (
     other !== undefined &&
-    answerOf(usual) === answerOf(other) &&
+    answerOf(usual.result) === answerOf(other.result) &&
     usual.exchanges.every(({ signature }) => sent.has(signature))
   );
 }

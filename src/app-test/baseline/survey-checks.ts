@@ -1,4 +1,5 @@
 /** What the first runs of all `operations` show about the application as a whole. */
+import { requireBothCallers, type CallerRuns } from './idle-caller.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { isSentBy, requireDetectable } from '../engine/at-most-once.ts';
 import type { TestContext } from '../environment/context.ts';
@@ -61,6 +62,7 @@ export function checkSurvey(
   // Every other check would blame the setup for what is one refused request.
   if (first === undefined || failed.length === all.length)
     return { selection, problems: [], notCovered: [], refusals };
+  requireBothCallers(callerRuns(all), context);
   requireDependenciesUsed(
     file,
     runs.map(({ instance }) => instance),
@@ -75,6 +77,15 @@ export function checkSurvey(
   };
   const problems = [problem ?? missingWork(file, work, first.instance, lock) ?? []].flat();
   return { selection: { ...selection, ...runnable }, problems, notCovered, refusals };
+}
+
+function callerRuns(all: readonly SurveyedOperation[]): readonly CallerRuns[] {
+  return all.flatMap(({ name, isSecondCaller, run }) => {
+    const second = all.find((one) => one.name === name && one.isSecondCaller);
+    return second === undefined || isSecondCaller
+      ? []
+      : [[run.instance, second.run.instance] as const];
+  });
 }
 
 function refusal({ name, steps, run }: SurveyedOperation, answer: string): AppProblem {

@@ -214,12 +214,15 @@ function classify(
     const anchor = anchors.find((one) => one.prefix === prefix && !ownPrefix.test(prefix));
     const server = anchor?.server ?? databaseNamed(prefix, sql);
     if (server === undefined) return [];
-    const hasLogin = databases.includes(server) || (server === 'redis' && field !== 'database');
-    return hasLogin || field === 'port' || (server === 'smtp' && field === 'ssl')
-      ? [{ variable, example, field, server }]
-      : [];
+    return isRedirected(server, field) ? [{ variable, example, field, server }] : [];
   });
   return [...anchors, ...parts];
+}
+
+/** Whether this setting must follow the host to a temporary server. */
+function isRedirected(server: string, field: Field): boolean {
+  if (databases.includes(server) || field === 'port') return true;
+  return server === 'redis' ? field !== 'database' : server === 'smtp' && field === 'ssl';
 }
 
 /** libpq and node-postgres take a missing port from PGPORT. */

@@ -131,9 +131,7 @@ export class Execution {
     const { breakpoint, standby = false, untriggered = false, delayMs } = options;
     const isFirst = this.instances.length === this.#stopped.length;
     if (this.#context.file.app.replicas === 1 && !isFirst) return this.triggerAgain(name);
-    const isRerun = this.instances.some((one) => one.name === name);
-    if (isRerun && this.#context.logins?.isLocal === true)
-      await this.callers.logInAgain(name, await this.#launchEarly(name));
+    await this.#logInForRerun(name);
     const arm = (gate: InstanceGate): void => {
       gate.breakpoint = breakpoint;
       gate.suspend(standby ? this.#standbySuspends : undefined);
@@ -162,6 +160,12 @@ export class Execution {
     await this.waitFor(() => instance.isReady || instance.program.ended !== undefined);
     if (instance.program.ended !== undefined) throw crashedAtStart(instance);
     if (!instance.isReady) throw this.timedOut(instance);
+  }
+
+  /** A new process knows nothing of a login that was kept in memory. */
+  async #logInForRerun(name: InstanceName): Promise<void> {
+    if (this.#context.logins?.isLocal === true && this.instances.some((one) => one.name === name))
+      await this.callers.logInAgain(name, await this.#launchEarly(name));
   }
 
   async #launchEarly(name: InstanceName): Promise<Instance> {

@@ -18,6 +18,12 @@ export interface StepsResult extends ActionResult {
   readonly uncaptured?: string;
 }
 
+/** Equal for results that differ only in their bodies and IDs. */
+export function answerOf({ index, ok, exitCode, response }: StepsResult): string {
+  const target = response?.headers.location?.replace(/\w*\d\w*|\?.*/g, '');
+  return [index, ok, exitCode, response?.status, target].join();
+}
+
 /** @param vars as JSON texts @param variables for their templates */
 export function initialState(
   vars: Readonly<Record<string, string>>,

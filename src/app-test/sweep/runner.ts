@@ -97,7 +97,7 @@ function problemOf(
     const hint =
       earlyEnd.outcome === 'interrupted'
         ? 'Run it again. For a shorter test, add --max-pairs 0.'
-        : 'Raise --deadline, or shorten the test with --max-pairs 0 or --shard.';
+        : 'Raise --deadline, or shorten the test with --max-pairs, --max-points or --shard.';
     return { code: 'not-finished', message: `the test ${cause}`, hint };
   }
   if (error instanceof Inconclusive) return error.problem;

@@ -1,6 +1,12 @@
 /** Divides a test into parts, each of which races one operation against another. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import { operationLabel, pairName, type OperationPair } from '../../domain/run/operation-pairs.ts';
+import {
+  isOfSecondCaller,
+  operationLabel,
+  operationName,
+  pairName,
+  type OperationPair,
+} from '../../domain/run/operation-pairs.ts';
 import type { SurveyedPair } from '../baseline/baseline.ts';
 import { readChannels } from '../baseline/channel-facts.ts';
 import type { FaultSelection } from '../baseline/fault-selection.ts';
@@ -118,8 +124,9 @@ async function planOperations(
     .map(([a, b]) =>
       planPair({ file: context.file, selection: result.selection, channels, survey }, a, b),
     );
-  // A double submission is the most common race.
-  const rank = ({ A, B }: PlannedPair): number => Number(A !== B);
+  // Most races are those of an operation with itself.
+  const rank = ({ A, B }: PlannedPair): number =>
+    2 * Number(isOfSecondCaller(A)) + Number(operationName(A) !== operationName(B));
   const parts = pairs
     .toSorted((one, other) => rank(one) - rank(other))
     .flatMap(({ part }) => part ?? []);

@@ -51,7 +51,10 @@ export function contestedObjects(
   // The order of the calls to a stub changes no reply.
   const [ofA = [], ofB = []] = [a, b].map((run) =>
     run
-      .filter(({ channel }) => channels.get(channel) !== 'stub')
+      .filter(
+        ({ channel, request }) =>
+          channels.get(channel) !== 'stub' && request.sql?.followsCursor !== true,
+      )
       .map((one) => ({
         request: one.request,
         footprint: footprintOf(usesOf(one, channels.get(one.channel))),

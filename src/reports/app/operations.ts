@@ -39,7 +39,7 @@ export function operationMatrices({ operations = [] }: AppReport): readonly Oper
         (one) =>
           callersText(one) === callers && operationName(one.A) === a && operationName(one.B) === b,
       );
-      return pair ? cells[pair.outcome] : { text: '' };
+      return pair ? cells[pair.outcome] : { text: 'as above', tone: 'faint' };
     };
     const heads = names.map((name, index) => (isNumbered ? String(index + 1) : name));
     const rows = names.map((a, index) => [

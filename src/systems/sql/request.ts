@@ -36,6 +36,8 @@ export function describeStatements(
     sql: {
       control: controlOf(statements.map(({ kind }) => kind)),
       isPrivate: statements.every(({ kind }) => privateKinds.includes(kind)),
+      ...(statements.length === 1 &&
+        statements[0]?.followsCursor === true && { followsCursor: true }),
       changesSchema: statements.some(({ kind }) => kind === 'schema'),
       verbs: [...new Set(statements.flatMap(({ verbs }) => verbs))],
       calls,

@@ -29,6 +29,8 @@ export interface StatementFacts {
   readonly calls: readonly string[];
   /** It calls a function that may write. */
   readonly callsWriter?: boolean;
+  /** It only fetches from a cursor, or closes it. */
+  readonly followsCursor?: boolean;
   /**
    * What the number of rows in its reply shows. By default, whether it wrote.
    * - `nothing`: it may write rows that are not counted

@@ -38,6 +38,10 @@ const tokens = {
   mysqlWithoutEscapes: mysqlTokens(''),
 };
 
+/** A driver numbers the cursors of a connection. Each is named as the first. */
+const cursorCounter =
+  /\b((?:DECLARE|CLOSE|(?:FETCH|MOVE)(?: [\w?]+){0,2} (?:FROM|IN)) "?[\w*]*_)\d+\b/gi;
+
 /** Longer statements are named by their beginning, and count as writes. */
 const maxChars = 20_000;
 
@@ -80,6 +84,7 @@ function normalize(sql: string, syntax: TokenSyntax, keepsExecutable: boolean): 
     .replace(/\/\*M?!.*?(?:\*\/|$)/gs, ' ')
     .replace(/\s+/g, ' ')
     .replace(/\b(SAVEPOINT|DEALLOCATE) [^ ;]+/gi, '$1 ?')
+    .replace(cursorCounter, (_, name: string) => `${name}1`)
     .replace(/([=(,] ?)-\?/g, '$1?')
     .replace(/\?(?: ?, ?\?)+/g, '?')
     .replace(/\(\?\)(?: ?, ?\(\?\))+/g, '(?)')
@@ -93,7 +98,8 @@ const harmlessCall =
 
 /** Whether a normalized statement certainly changes nothing. An unknown function may write. */
 export function isReadOnly(statement: string): boolean {
-  if (!/^(?:select|show|values|table|with)\b/i.test(statement)) return false;
+  const query = statement.replace(/^declare \S+ [a-z ]*?cursor (?:with(?:out)? hold )?for /i, '');
+  if (!/^(?:select|show|values|table|with)\b/i.test(query)) return false;
   if (/;|\b(?:insert|update|delete|merge|into|share)\b/i.test(statement)) return false;
   return callsIn(statement).every((name) => harmlessCall.test(name));
 }

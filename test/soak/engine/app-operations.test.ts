@@ -81,6 +81,23 @@ describe('before', () => {
     },
   );
 
+  it.each([
+    { trigger: 'POST /buy' },
+    { operations: { buy: 'POST /buy', account: 'GET /account' } },
+  ])('does not pass if the second login is refused with status 200 (%o)', async (work) => {
+    const b = { vars: { user: 'bert', pw: 'mistyped' } };
+    const { problems } = await expectExit(
+      3,
+      shop('soft-refusal', { ...login, ...work, b }),
+      '--max-points',
+      '1',
+      '--max-pairs',
+      '0',
+    );
+    expect(problems.map(({ code }) => code)).toEqual(['no-work']);
+    expect(problems[0]?.message).toContain('second caller');
+  });
+
   it('names the step that was refused, without the password', async () => {
     const vars = { user: 'anna', pw: passwords.bert };
     const { problems, out, stdout } = await expectExit(3, shop('logs', { ...buying, vars }));

@@ -1,4 +1,5 @@
 /** What a caller sends and captures, and which operations conflict. */
+import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -122,6 +123,16 @@ it.each([
 it.each([
   ['SELECT n FROM stock', 'UPDATE stock SET n = 1', ['stock']],
   ['SELECT n FROM stock; UPDATE cart SET n = 1', 'SELECT n FROM stock; DELETE FROM log', []],
+  [
+    'DECLARE "c_4" NO SCROLL CURSOR WITH HOLD FOR SELECT n FROM stock; FETCH FORWARD 9 FROM "c_4"; CLOSE "c_4"',
+    'SELECT n FROM stock; DELETE FROM log',
+    [],
+  ],
+  [
+    'DECLARE c CURSOR FOR SELECT n FROM stock FOR UPDATE; FETCH c',
+    'UPDATE stock SET n = 1',
+    ['stock'],
+  ],
   ['SELECT n FROM vacancy', 'UPDATE stock SET n = 1', ['']],
   ['INSERT INTO log VALUES (1)', 'UPDATE cart SET n = 1; INSERT INTO log VALUES (2)', []],
   ['INSERT INTO log VALUES (1)', 'INSERT INTO log VALUES (2); INSERT INTO log VALUES (3)', ['log']],
@@ -145,4 +156,14 @@ it.each([
     );
   const channels = new Map([['db', { tables, isStateful: () => false, isolatesWrites: true }]]);
   expect(contestedObjects(run(a), run(b), channels)).toEqual(expected);
+});
+
+it.each([
+  'DECLARE "curs_81234_sync_N" CURSOR FOR SELECT a',
+  'FETCH FORWARD 9 FROM "curs_N"',
+  'CLOSE curs_N',
+])('names every cursor alike in %s', (text) => {
+  expect(normalizeStatement(text.replace('_N', '_17'))).toBe(
+    normalizeStatement(text.replace('_N', '_1')),
+  );
 });

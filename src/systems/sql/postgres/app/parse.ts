@@ -76,6 +76,7 @@ function factsOf(type: string, root: Fields, mayWrite: MayWrite): StatementFacts
     verbs: writers.flatMap(([name]) => verbsByType[name] ?? ['insert']),
     calls,
     callsWriter: calls.some(mayWrite),
+    ...(/^(?:Fetch|ClosePortal)Stmt$/.test(type) && { followsCursor: true }),
     count: truncated.length > 0 ? 'too-few' : isNested ? 'nothing' : undefined,
   };
 }
