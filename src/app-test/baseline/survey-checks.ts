@@ -25,6 +25,17 @@ export function changesData({ work }: SurveyedOperation): boolean {
   return durableWrites(work).size > 0;
 }
 
+function onlyGets({ steps }: SurveyedOperation): boolean {
+  return steps.every(({ http, method }) => http !== undefined && /^(?:GET|HEAD)$/i.test(method));
+}
+
+/** A form that is sent without a login gets a redirect, just as one that succeeds, but changes nothing. */
+function isRefused(operation: SurveyedOperation): boolean {
+  const { ok, response } = operation.run.instance.triggered ?? {};
+  const isRedirected = (response?.status ?? 0) >= 300;
+  return ok !== true || (isRedirected && !onlyGets(operation) && !changesData(operation));
+}
+
 /** @throws {Inconclusive} */
 export function checkSurvey(
   context: TestContext,
@@ -40,7 +51,7 @@ export function checkSurvey(
       instance: { triggered },
     },
   }: SurveyedOperation): string => (triggered ? resultText(triggered, redact) : 'no answer');
-  const failed = all.filter(({ run }) => run.instance.triggered?.ok !== true);
+  const failed = all.filter(isRefused);
   const refusals = new Map(
     failed
       .filter(
@@ -52,10 +63,7 @@ export function checkSurvey(
   const notCovered = all.flatMap((one) => {
     if (failed.includes(one))
       return `${one.label} fails when it runs alone (${answerOf(one)}), so its work was tested only after another operation. Create what it needs in "prepare" or "before".`;
-    const isRead = one.steps.every(
-      ({ http, method }) => http !== undefined && /^(?:GET|HEAD)$/i.test(method),
-    );
-    return isRead || changesData(one)
+    return onlyGets(one) || changesData(one)
       ? []
       : `${one.label} changes no data when it runs alone (${answerOf(one)}).`;
   });

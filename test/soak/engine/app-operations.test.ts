@@ -170,7 +170,8 @@ describe('operations', () => {
 
   it.each([
     ['is refused', { a: 'POST /count/a', typo: 'POST /cuont/b' }],
-    ['is redirected to the login', { buy: 'POST /buy' }],
+    ['is redirected to the login', { a: 'POST /count/a', buy: 'POST /buy' }],
+    ['only reads', { look: 'GET /stock' }],
   ])('does not pass if one %s', async (_, operations) => {
     expect((await expectExit(3, shop('', { operations }))).codes).toEqual(['no-work']);
   });
