@@ -106,11 +106,11 @@ interface Peers {
   readonly inTurn: () => Promise<Sample>;
 }
 
-/** @param env adds to that of the file @param warmEnv lets one process repeat the operations after a restore */
+/** @param env adds to that of the file */
 function withPeers<T>(
   folder: string,
   file: ShopFile,
-  [env, warmEnv]: readonly [Variables, Variables],
+  env: Variables,
   work: (peers: Peers) => Promise<T>,
 ): Promise<T> {
   return withLab('postgres', async ({ target }) => {
@@ -120,7 +120,6 @@ function withPeers<T>(
       ...{ 'db.database': pathname.slice(1), port: String(await freePort()) },
     };
     const shop = new Shop(folder, file, variables, env);
-    const warm = new Shop(folder, file, variables, { ...env, ...warmEnv });
     shop.prepare();
     const database = await openPostgresService(target);
     const restore = await database.data?.snapshot();
@@ -140,9 +139,9 @@ function withPeers<T>(
       return { ms: answeredMs - startedMs };
     };
     const inTurn = (): Promise<Sample> =>
-      warm.withProcess(async () => {
+      shop.withProcess(async () => {
         const timesMs: number[] = [];
-        while (timesMs.length < serialRounds) timesMs.push(await timed(() => warm.runBoth()));
+        while (timesMs.length < serialRounds) timesMs.push(await timed(() => shop.runBoth()));
         return { ms: median(timesMs) };
       });
     return work({ start, inTurn }).finally(() => database.close());
@@ -153,7 +152,7 @@ async function benchShop(
   name: string,
   fileName: string,
   options: BenchOptions,
-  { install, warmEnv = {} }: { readonly install: readonly string[]; readonly warmEnv?: Variables },
+  { install, shopEnv = {} }: { readonly install: readonly string[]; readonly shopEnv?: Variables },
 ): Promise<readonly Row[]> {
   const folder = fromRoot(`build/applications/${name}`);
   const [out, starts, counted] = [
@@ -172,7 +171,7 @@ async function benchShop(
   writeFileSync(counted, stringify({ ...file, app: { ...file.app, command } }));
   const env = {
     PATH: [join(folder, 'venv/bin'), process.env['PATH']].join(delimiter),
-    VENDURE_DISABLE_TELEMETRY: 'true',
+    ...shopEnv,
   };
   const test = (build: BenchOptions['build'], ...args: string[]): Promise<Sample> => {
     writeFileSync(starts, '');
@@ -186,7 +185,7 @@ async function benchShop(
     });
   options.tell(`${name}: saving the data of prepare`);
   await test(options.build, '--list');
-  return withPeers(folder, file, [env, warmEnv], async ({ start, inTurn }) => {
+  return withPeers(folder, file, env, async ({ start, inTurn }) => {
     const whole = { name: 'test --lab', goal: { ratio: 50, peakMib: 300 }, measure: test };
     const rows = await compare(name, { name: 'one start', measure: start }, [whole], options);
     const counts = `${trials().length} trials, ${readFileSync(starts).length} starts`;
@@ -215,10 +214,11 @@ export const appOscar: Bench = {
 
 export const appVendure: Bench = {
   name: 'vendure',
-  about: 'the same for Vendure',
+  about: 'the same for Vendure, without its session cache',
   run: (options) =>
     benchShop('vendure', 'coupon.yaml', options, {
       install: ['npm install --no-audit'],
-      warmEnv: { SESSION_CACHE: 'off' },
+      // Its session cache remembers the active order, so a process with it cannot be reused.
+      shopEnv: { SESSION_CACHE: 'off', VENDURE_DISABLE_TELEMETRY: 'true' },
     }),
 };
