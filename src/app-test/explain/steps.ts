@@ -72,6 +72,7 @@ function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
   return {
     instance,
     atMs,
+    point: anyPoint?.id,
     text: `${channel}: ${shortRequest(text)}${answer === 'ok' ? '' : ` (${answer})`}`,
     matters: showsWrites && isWrite(request) && (anyPoint?.occurrence ?? 0) <= 2,
   };
@@ -100,8 +101,8 @@ function fold(lines: readonly Line[]): readonly ScheduleStep[] {
   return groups.flatMap((group) =>
     [...new Set(group.map(({ instance }) => instance))].map((instance): ScheduleStep => {
       const own = group.filter((line) => line.instance === instance);
-      const [{ text, conflict } = { text: '' }] = own;
-      if (own.length === 1) return { instance, text, ...(conflict && { conflict }) };
+      const [{ text, conflict, point } = { text: '' }] = own;
+      if (own.length === 1) return { instance, text, ...(conflict && { conflict, point }) };
       return { instance, text: `sent ${amount(own.length, 'other request')}`, folded: own.length };
     }),
   );

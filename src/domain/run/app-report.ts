@@ -121,6 +121,9 @@ export interface Violation {
   readonly ignore?: readonly string[] | undefined;
   /** Set if the record of the trial shows it. */
   readonly cause?: ViolationCause | undefined;
+  readonly anomaly?: Anomaly | undefined;
+  /** One sentence about what the callers got, and what is wrong. Absent in older reports. */
+  readonly summary?: string | undefined;
   /** It needed nothing that A sent after its lease was shortened, so A could not have prevented it. */
   readonly alreadySent?: true | undefined;
   /** The reason under `tolerate` in the application file. */
@@ -160,6 +163,37 @@ export interface ScheduleStep {
   readonly conflict?: true;
   /** The line stands for this many requests. */
   readonly folded?: number;
+  /** For a request that conflicts: its ID as a point of its instance, such as `db:3fa2c1.2`. */
+  readonly point?: string | undefined;
+  /** The application's own code that sent it, the innermost frame first. */
+  readonly frames?: readonly CodeFrame[] | undefined;
+}
+
+export interface CodeFrame {
+  /** From the folder of the application file if it is inside it, and otherwise from its package. */
+  readonly file?: string | undefined;
+  readonly line?: number | undefined;
+  readonly function?: string | undefined;
+}
+
+export type AnomalyCode =
+  | 'lost-update'
+  | 'check-then-insert'
+  | 'check-then-act'
+  | 'write-skew'
+  | 'inconsistent-read'
+  | 'stale-cache'
+  | 'effect-before-commit'
+  | 'deadlock-by-order'
+  | 'deadlock-by-upgrade';
+
+/** The kind of race that the conflicts of a trial form. */
+export interface Anomaly {
+  readonly code: AnomalyCode;
+  /** The tables or masked keys of the conflicts. */
+  readonly objects: readonly string[];
+  /** Equal for violations that have one cause. */
+  readonly id: string;
 }
 
 export interface InvariantVerdict {
@@ -349,6 +383,8 @@ export interface AppReport extends Sharded<string> {
   readonly notCovered: readonly string[];
   /** Why the test could not reuse processes or run trials side by side, and how to change that. */
   readonly speedHints?: readonly string[] | undefined;
+  /** Why a finding has no `frames`, and how to get them. */
+  readonly locationHint?: string | undefined;
 }
 
 export function trialId({ fault, point, timing, variant, pair, operations }: TrialSpec): string {
