@@ -34,6 +34,8 @@ export interface SqlRequestFacts {
    * - `other`: savepoints, settings, or a mixture
    */
   readonly control: 'begin' | 'end' | 'other' | undefined;
+  /** It asks to commit. */
+  readonly commits?: boolean;
   /** It only begins a transaction, or sets or releases a savepoint. No other client can notice that. */
   readonly isPrivate?: boolean;
   /** It only fetches from a cursor, or closes it. The DECLARE has named the tables. */
@@ -44,4 +46,18 @@ export interface SqlRequestFacts {
   /** The functions and procedures that it calls. */
   readonly calls: readonly string[];
   readonly sessionLock: SessionLockCall | undefined;
+}
+
+/** The rows of one table, or the key, that a request addresses. It explains a violation, and decides none. */
+export interface RowScope {
+  /** Named as a `WrittenObject` is. */
+  readonly object: string;
+  readonly use: 'read' | 'join' | 'insert' | 'update' | 'delete';
+  /** Each of its rows has one of these values in each of these columns. A record has their digests. */
+  readonly equal: Readonly<Record<string, readonly string[]>>;
+  /** The columns that an update assigns. */
+  readonly sets?: readonly string[] | undefined;
+  /** The server computes a new value from the old one, as in `n = n + 1`. */
+  readonly relative?: boolean | undefined;
+  readonly locks?: 'shared' | 'exclusive' | undefined;
 }

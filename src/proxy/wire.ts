@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Listener } from './listen.ts';
 import type { Endpoint } from '../domain/target.ts';
-import type { DataAccess, SqlRequestFacts, WriteEffect } from './facts.ts';
+import type { DataAccess, RowScope, SqlRequestFacts, WriteEffect } from './facts.ts';
 
 /**
  * - `read`: known not to change data
@@ -19,6 +19,10 @@ export interface WireRequest {
   /** Absent if the codec cannot tell. */
   readonly access?: DataAccess;
   readonly sql?: SqlRequestFacts;
+  /** Database: by the server's default and the connection's settings, it reads under READ COMMITTED. */
+  readonly readsLatest?: boolean;
+  /** Database: reads the rows that it addresses, with their values. Never stored. */
+  readonly rows?: (() => readonly RowScope[]) | undefined;
   /** Its reply may not show whether it wrote anything. */
   readonly unreported?: boolean;
   /** Lock service: the records that the request names, in the notation of its `LockStore`. */

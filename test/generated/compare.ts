@@ -1,4 +1,5 @@
 /** Compares the verdict of `fencepost test` on a generated program with the truth. */
+import { knownAnomaly } from './anomalies.ts';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +23,9 @@ export type Score = 'right' | 'false violation' | 'false pass' | 'inconclusive' 
 export interface Comparison {
   readonly score: Score;
   readonly truth: Truth;
-  /** Unless the score is `right`, it names a folder with the program, the truth and the run. */
+  /** Those that the findings name. */
+  readonly anomalies: readonly (string | undefined)[];
+  /** Unless the score and a known anomaly are right, it names a folder with the program, the truth and the run. */
   readonly summary: string;
 }
 
@@ -68,7 +71,10 @@ export function useComparer(): Comparer {
     if (code !== 0 && code !== 1 && code !== 3) throw new Error(`${file}: exit ${code}\n${stderr}`);
     const { problems, findings, tookMs } = JSON.parse(stdout) as AppReport;
     const score = scoreOf(truth, code);
-    if (score === 'right') rmSync(folder, { recursive: true });
+    const anomalies = [...new Set(findings.map(({ anomaly }) => anomaly?.code))];
+    const known = knownAnomaly(program);
+    const isRight = score === 'right' && (known === undefined || anomalies.join() === known);
+    if (isRight) rmSync(folder, { recursive: true });
     else writeFileSync(join(folder, 'truth.json'), JSON.stringify(truth, undefined, 2));
     const reasons = new Set([
       ...problems.map((one) => one.code),
@@ -81,9 +87,9 @@ export function useComparer(): Comparer {
         ? 'correct'
         : `faulty in ${truth.bug.order.join('')}, switches: ${truth.bug.switches}`,
       [`exit ${code} after ${Math.round(tookMs / 1000)}s`, ...reasons].join(', '),
-      ...(score === 'right' ? [] : [folder]),
+      ...(isRight ? [] : [folder]),
     ].join(' | ');
-    return { score, truth, summary };
+    return { score, truth, anomalies, summary };
   };
   return { truthOf, compare };
 }

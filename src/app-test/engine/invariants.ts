@@ -1,4 +1,6 @@
 /** Checks the invariants of an application file. */
+import { namesInSql } from '../../domain/run/sql-outline.ts';
+import type { RecordedViolation } from '../record/trial.ts';
 import { amount } from '../../domain/amount.ts';
 import type { Violation } from '../../domain/run/app-report.ts';
 import { FencepostError } from '../../domain/errors.ts';
@@ -62,7 +64,7 @@ function unchecked(name: string, cause: string): Inconclusive {
 async function checkSql(
   { environment, redact }: TestContext,
   spec: Spec<'sql'>,
-): Promise<Violation | undefined> {
+): Promise<RecordedViolation | undefined> {
   const found = await environment.services
     .get(spec.on)
     ?.sql?.query(spec.query ?? '')
@@ -93,6 +95,7 @@ async function checkSql(
     kind: 'sql',
     detail: `the query returned ${actual}, expected ${expected}`,
     rows,
+    names: [...namesInSql(spec.query ?? '')],
   };
 }
 

@@ -1,4 +1,6 @@
 /** Turns the exchanges and grants of a trial into plain data without values. */
+import type { RowScope } from '../../proxy/facts.ts';
+import { keyColumn } from '../record/rows.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { createHash } from 'node:crypto';
 import { anyPointOf, connectionOf, pointOf, type Exchange } from '../traffic/trace.ts';
@@ -17,6 +19,9 @@ type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;
 
 /** What the record of a request takes from the other requests. */
 type Surroundings = Visibility & Readonly<Record<'isEmpty' | 'isRerun', boolean>>;
+
+/** The first requests of a batch show what the others would. */
+const maxScopedOccurrences = 50;
 
 /** It is asked after every action, so it describes a request again only if that has changed. */
 export class RequestRecorder {
@@ -47,6 +52,26 @@ export class RequestRecorder {
         });
       })
       .sort((a, b) => a.atMs - b.atMs);
+  }
+
+  /** Adds the rows that some of its requests address. @param digest hides a value */
+  withRows(
+    requests: readonly RecordedRequest[],
+    digest: (value: string) => string,
+  ): readonly RecordedRequest[] {
+    const exchanges = new Map([...this.#described].map(([one, { request }]) => [request, one]));
+    return requests.map((request) => {
+      const exchange = exchanges.get(request);
+      if (exchange === undefined || request.role !== 'data') return request;
+      if ((request.anyPoint?.occurrence ?? 0) > maxScopedOccurrences) return request;
+      const rows = scopesOf(exchange, request).map((scope) => {
+        const equal = Object.entries(scope.equal).map(
+          ([column, values]) => [column, values.map(digest)] as const,
+        );
+        return { ...scope, equal: Object.fromEntries(equal) };
+      });
+      return rows.length > 0 ? { ...request, rows } : request;
+    });
   }
 
   #describe(exchange: Exchange, surroundings: Surroundings): RecordedRequest {
@@ -114,6 +139,7 @@ function recorded(scene: Scene, exchange: Exchange): RecordedRequest {
     ...factsOf(exchange),
     lockEffect,
     connection: request.backendId,
+    readsLatest: request.readsLatest,
     inTransaction: reply?.uncommitted,
     busyLock: busyRecord && scene.context.environment.store.nameOf(busyRecord),
     contests: scene.contests(exchange),
@@ -129,7 +155,12 @@ function factsOf(
   const { sql } = request;
   return {
     effect: request.effect === 'write' ? effectOf(exchange) : undefined,
-    sql: sql && { control: sql.control, changesSchema: sql.changesSchema, verbs: sql.verbs },
+    sql: sql && {
+      control: sql.control,
+      commits: sql.commits,
+      changesSchema: sql.changesSchema,
+      verbs: sql.verbs,
+    },
     sessionLock: sql?.sessionLock,
     apparentLock: isApparentRelease(request)
       ? 'release'
@@ -164,6 +195,29 @@ function objectsOf({ baseline }: Scene, { request }: Exchange): readonly string[
   return [...new Set(records.map((record) => maskName(record.replace(/^\d+:/, ''))))].filter(
     (name) => request.text.includes(name),
   );
+}
+
+function scopesOf(
+  { request }: Exchange,
+  { objects, writes }: RecordedRequest,
+): readonly RowScope[] {
+  if (request.rows === undefined) {
+    return (request.records ?? [])
+      .map((record) => record.replace(/^\d+:/, ''))
+      .map((key): RowScope => ({
+        object: maskName(key),
+        use: writes ? 'update' : 'read',
+        equal: { [keyColumn]: [key] },
+      }))
+      .filter(({ object }) => objects.includes(object));
+  }
+  try {
+    return request.rows().filter(({ object }) => objects.includes(object));
+  } catch (error) {
+    // The parameters were cut off, or sent separately.
+    if (error instanceof RangeError) return [];
+    throw error;
+  }
 }
 
 /** Follows the transactions of each connection. */

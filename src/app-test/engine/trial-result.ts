@@ -62,6 +62,11 @@ export class TrialResult {
     );
   }
 
+  /** What the cells with this value begin with. */
+  digest(value: string): string {
+    return this.#encoder.digest(value);
+  }
+
   /** The text of a cell of this trial or of a serial run, without credentials. */
   reveal(cell: string): string {
     const { baseline, context } = this.#scene;

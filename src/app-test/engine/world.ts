@@ -123,6 +123,11 @@ export class World {
     };
   }
 
+  /** Adds to the requests of its record what an explanation needs. */
+  withRows(requests: TrialFacts['requests']): TrialFacts['requests'] {
+    return this.#recorder.withRows(requests, (value) => this.result.digest(value));
+  }
+
   async close(): Promise<void> {
     try {
       await this.#servers.restoreReplication();

@@ -1,7 +1,8 @@
 /** Names the cause of a race from where its requests lie relative to the lock. */
 import type { ViolationCause, CauseCode } from '../../domain/run/app-report.ts';
 import type { TrialRecord } from '../record/trial.ts';
-import { findRaces, type Race, type Write } from './races.ts';
+import type { Diagnosis } from './diagnosis.ts';
+import type { Race, Write } from './races.ts';
 import {
   checkThenSet,
   heldAt,
@@ -11,24 +12,14 @@ import {
   type Section,
 } from './sections.ts';
 
-export interface CauseAnalysis {
-  readonly cause: ViolationCause;
-  /** The times of the steps that conflict. */
-  readonly stepsMs: readonly (number | undefined)[];
-}
-
 interface Case {
   readonly record: TrialRecord;
   readonly race: Race;
   readonly sameProcess: boolean;
 }
 
-type WriteRule = (
-  write: Write,
-  sections: readonly Section[],
-  found: Case,
-) => CauseAnalysis | undefined;
-type Rule = (found: Case) => CauseAnalysis | undefined;
+type WriteRule = (write: Write, sections: readonly Section[], found: Case) => Diagnosis | undefined;
+type Rule = (found: Case) => Diagnosis | undefined;
 
 /** The more specific come first. */
 const rules: readonly Rule[] = [
@@ -42,28 +33,31 @@ const rules: readonly Rule[] = [
   heldTogether,
 ];
 
-export function analyzeCause(record: TrialRecord, sameProcess: boolean): CauseAnalysis | undefined {
+/** @param races the likeliest first @returns the cause, and the race that shows it */
+export function diagnoseLock(
+  record: TrialRecord,
+  races: readonly Race[],
+): (Diagnosis & { readonly race?: Race }) | undefined {
   const [check, ...others] = checkThenSet(record);
   if (check !== undefined) {
     const text = 'The acquire is not atomic: both instances read the lock before either wrote it.';
     return found('acquire-not-atomic', text, ...[check, ...others].map(({ atMs }) => atMs));
   }
-  const races = findRaces(record);
-  for (const rank of [...new Set(races.map((race) => race.rank))].sort()) {
+  for (const rank of new Set(races.map((race) => race.rank))) {
     for (const rule of rules) {
       for (const race of races.filter((one) => one.rank === rank)) {
-        const diagnosis = rule({ record, race, sameProcess });
+        const diagnosis = rule({ record, race, sameProcess: record.oneProcess });
         if (diagnosis === undefined) continue;
         const { read, theirs, own } = race;
         const stepsMs = [read?.atMs, theirs.atMs, theirs.committedMs, own.atMs];
-        return { ...diagnosis, stepsMs: [...stepsMs, ...diagnosis.stepsMs] };
+        return { ...diagnosis, race, stepsMs: [...stepsMs, ...diagnosis.stepsMs] };
       }
     }
   }
   return undefined;
 }
 
-function found(code: CauseCode, text: string, ...stepsMs: (number | undefined)[]): CauseAnalysis {
+function found(code: CauseCode, text: string, ...stepsMs: (number | undefined)[]): Diagnosis {
   return { cause: { code, text }, stepsMs };
 }
 
@@ -78,7 +72,7 @@ function afterLease(
   write: Write,
   sections: readonly Section[],
   { record }: Case,
-): CauseAnalysis | undefined {
+): Diagnosis | undefined {
   const { instance, sentMs, committedMs } = write;
   const lost = sections.findLast(({ end, toMs = 0 }) => end === 'expired' && toMs < committedMs);
   if (
@@ -92,7 +86,7 @@ function afterLease(
 }
 
 /** The lock did not exclude anyone, because a request replaced or removed it. */
-function brokenLock({ record, race }: Case): CauseAnalysis | undefined {
+function brokenLock({ record, race }: Case): Diagnosis | undefined {
   const { cause, atMs } =
     record.violations.find(
       (one) =>
@@ -102,7 +96,7 @@ function brokenLock({ record, race }: Case): CauseAnalysis | undefined {
   return cause && { cause, stepsMs: [atMs] };
 }
 
-function commitAfterRelease({ record, race }: Case): CauseAnalysis | undefined {
+function commitAfterRelease({ record, race }: Case): Diagnosis | undefined {
   const { instance, sentMs, committedMs } = race.theirs;
   const readMs = readMsOf(race) ?? Infinity;
   const released = heldAt(sectionsOf(record, instance), sentMs).find(
@@ -118,7 +112,7 @@ function afterRefusal(
   { instance, sentMs }: Write,
   sections: readonly Section[],
   { record, sameProcess }: Case,
-): CauseAnalysis | undefined {
+): Diagnosis | undefined {
   const attempt = record.requests.findLast(
     (one) =>
       one.instance === instance &&
@@ -151,7 +145,7 @@ function locksOf(record: TrialRecord, write: Write): readonly Section[] {
   return heldAt(sectionsOf(record, write.instance), write.sentMs);
 }
 
-function differentLocks({ record, race: { own, theirs } }: Case): CauseAnalysis | undefined {
+function differentLocks({ record, race: { own, theirs } }: Case): Diagnosis | undefined {
   const [first, second] = [locksOf(record, own), locksOf(record, theirs)];
   const shares = first.some(({ name }) => second.some((other) => other.name === name));
   if (shares || first.length === 0 || second.length === 0) return undefined;
@@ -160,7 +154,7 @@ function differentLocks({ record, race: { own, theirs } }: Case): CauseAnalysis 
   return found('different-locks', text, ...[...first, ...second].map(({ fromMs }) => fromMs));
 }
 
-function readBeforeAcquire({ record, race }: Case): CauseAnalysis | undefined {
+function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
   const { own, theirs, bySnapshot } = race;
   const readMs = readMsOf(race) ?? Infinity;
   const names = locksOf(record, theirs).map(({ name }) => name);
@@ -177,7 +171,7 @@ function withoutLock(
   write: Write,
   sections: readonly Section[],
   { record }: Case,
-): CauseAnalysis | undefined {
+): Diagnosis | undefined {
   const { instance, sentMs, snapshotMs = sentMs } = write;
   if (heldAt(sections, sentMs).length > 0) return undefined;
   const earlier = sections.findLast(({ fromMs }) => fromMs < sentMs);
@@ -203,7 +197,7 @@ function withoutLock(
   );
 }
 
-function heldTogether({ record, race, sameProcess }: Case): CauseAnalysis | undefined {
+function heldTogether({ record, race, sameProcess }: Case): Diagnosis | undefined {
   const others = sectionsOf(record, race.theirs.instance);
   const overlaps = (a: Section, b: Section): boolean =>
     a.name === b.name && a.fromMs < (b.toMs ?? Infinity) && b.fromMs < (a.toMs ?? Infinity);

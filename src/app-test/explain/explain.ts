@@ -1,7 +1,18 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
+import { accessesIn } from './accesses.ts';
 import type { ScheduleStep, Violation } from '../../domain/run/app-report.ts';
 import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
-import { analyzeCause } from './causes.ts';
+import type { Reference } from '../verdict/reference.ts';
+import { diagnoseCache, diagnoseCycle } from './anomalies.ts';
+import { diagnoseLock } from './causes.ts';
+import { ConflictGraph } from './cycles.ts';
+import { diagnoseDeadlock } from './deadlocks.ts';
+import type { Diagnosis } from './diagnosis.ts';
+import { diagnoseEarlyEffect } from './early-effects.ts';
+import { distances, Focus } from './focus.ts';
+import { racesIn } from './races.ts';
+import { sectionsOf } from './sections.ts';
+import { contestedFirst, summaryOf } from './summary.ts';
 import { stepsOf } from './steps.ts';
 
 export interface Explanation {
@@ -12,26 +23,76 @@ export interface Explanation {
 /** Of a batch, only the first requests are marked. */
 const maxDuplicates = 4;
 
-export function explain(record: TrialRecord): Explanation {
+/** @param reference shows what an operation does after the other */
+export function explain(record: TrialRecord, reference?: Reference): Explanation {
+  const stalled = record.violations.find(({ invariant }) => invariant === 'no-deadlock');
+  const deadlock = stalled && diagnoseDeadlock(record, stalled.atMs);
   const concernsData = record.violations.some(({ kind }) => kind !== 'lock');
-  const diagnosis = concernsData ? analyzeCause(record, record.oneProcess) : undefined;
-  const conflictsMs = [
-    ...(diagnosis?.stepsMs ?? []),
-    ...record.violations.flatMap(({ requestsMs = [] }) => requestsMs.slice(0, maxDuplicates)),
-    ...record.violations.flatMap((violation) => lockStepsMs(violation, record)),
-  ];
+  const ofData = concernsData ? diagnoseData(record, reference, deadlock) : undefined;
+  const explained = record.violations.map((one) => {
+    const ofLock = (one === stalled ? deadlock : undefined) ?? lockDiagnosis(one, record);
+    const diagnosis = one.kind === 'lock' ? ofLock : ofData;
+    const stepsMs = [
+      ...(diagnosis?.stepsMs ?? []),
+      ...(one.requestsMs ?? []).slice(0, maxDuplicates),
+    ];
+    return { stepsMs, violation: reported(one, diagnosis, record) };
+  });
+  const conflictsMs = explained.flatMap(({ stepsMs }) =>
+    stepsMs.filter((atMs) => atMs !== undefined),
+  );
   return {
-    violations: record.violations.map(
-      ({ invariant, kind, detail, rows, differences, ignore, cause }) => ({
-        ...{ invariant, kind, detail },
-        ...(rows && { rows }),
-        ...(differences && { differences }),
-        ...(ignore && { ignore }),
-        cause: kind === 'lock' ? cause : diagnosis?.cause,
-      }),
-    ),
-    steps: stepsOf(record, new Set(conflictsMs.filter((atMs) => atMs !== undefined))),
+    violations: explained.map(({ violation }) => violation),
+    steps: stepsOf(record, new Set(conflictsMs)),
   };
+}
+
+function reported(
+  { invariant, kind, detail, rows, differences, values, ignore }: RecordedViolation,
+  diagnosis: Diagnosis | undefined,
+  record: TrialRecord,
+): Violation {
+  const { cause, anomaly } = diagnosis ?? {};
+  const violation = {
+    ...{ invariant, kind, detail, cause, anomaly },
+    ...(rows && { rows }),
+    ...(differences && { differences }),
+    ...(values && { values: contestedFirst(values, anomaly) }),
+    ...(ignore && { ignore }),
+  };
+  return { ...violation, summary: summaryOf(violation, record) };
+}
+
+/** If the program has a lock, the cause says why that did not prevent the anomaly. */
+function diagnoseData(
+  trialRecord: TrialRecord,
+  reference: Reference | undefined,
+  deadlock: Diagnosis | undefined,
+): Diagnosis | undefined {
+  const focus = new Focus(trialRecord);
+  // A table whose values are wrong holds business data, even if it is named like a lock.
+  const requests = trialRecord.requests.map((one) =>
+    one.apparentLock !== undefined &&
+    accessesIn(one).some((access) => focus.distance(access) === distances.contested)
+      ? { ...one, apparentLock: undefined }
+      : one,
+  );
+  const record = { ...trialRecord, requests };
+  const graph = new ConflictGraph(record, focus);
+  const trial = { record, graph, focus, reference };
+  const cycles = graph.cycles();
+  const special = diagnoseCache(cycles, trial) ?? diagnoseEarlyEffect(trial) ?? deadlock;
+  const { race, ...ofLock } = diagnoseLock(record, racesIn(record, graph, cycles, focus)) ?? {};
+  const hasLock = (['A', 'B'] as const).some((name) => sectionsOf(record, name).length > 0);
+  if ('cause' in ofLock && (ofLock.cause.code !== 'no-lock' || hasLock) && deadlock === undefined)
+    return { ...ofLock, anomaly: race?.cycle && diagnoseCycle(race.cycle, trial).anomaly };
+  const [cycle] = cycles;
+  return special ?? (cycle && diagnoseCycle(cycle, trial));
+}
+
+function lockDiagnosis(violation: RecordedViolation, record: TrialRecord): Diagnosis | undefined {
+  const { cause } = violation;
+  return cause && { cause, stepsMs: lockStepsMs(violation, record) };
 }
 
 /** The steps that violate a built-in invariant. */
@@ -39,8 +100,7 @@ function lockStepsMs(
   { cause, atMs }: RecordedViolation,
   { grants, events, requests }: TrialRecord,
 ): readonly (number | undefined)[] {
-  if (cause === undefined) return [];
-  if (cause.code === 'lease-too-long') return [atMs];
+  if (cause?.code === 'lease-too-long') return [atMs];
   const heldMs = grants
     .filter(
       ({ fromMs, toMs = Infinity }) => fromMs < (atMs ?? Infinity) && toMs >= (atMs ?? Infinity),
@@ -48,8 +108,8 @@ function lockStepsMs(
     .map(({ fromMs }) => fromMs);
   const eventsMs = (kind: string): number[] =>
     events.filter((event) => event.kind === kind).map((event) => event.atMs);
-  if (cause.code === 'lock-order') return [...heldMs, ...eventsMs('blocked'), atMs];
-  if (cause.code === 'release-skipped') return [...heldMs, ...eventsMs('fault')];
+  if (cause?.code === 'lock-order') return [...heldMs, ...eventsMs('blocked'), atMs];
+  if (cause?.code === 'release-skipped') return [...heldMs, ...eventsMs('fault')];
   const index = requests.findIndex((request) => request.atMs === atMs);
   const check = requests
     .slice(0, Math.max(0, index))

@@ -1,7 +1,7 @@
 /** The fix for each cause. Each has a section in docs/fixing-violations.md. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { CauseCode, Violation } from '../../domain/run/app-report.ts';
-import { isHttpWrite } from '../verdict/serial-findings.ts';
+import type { Anomaly, AnomalyCode, CauseCode, Violation } from '../../domain/run/app-report.ts';
+import { isHttpWrite } from '../verdict/differences.ts';
 import { strategies } from '../strategies/registry.ts';
 
 type Fix = readonly [section: string, text: string];
@@ -57,6 +57,10 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   'unchecked-release': ['unchecked-release-or-renewal', `${ownerToken} deletes the lock`],
   'unchecked-renewal': ['unchecked-release-or-renewal', `${ownerToken} extends the lock`],
   'lock-order': ['deadlock', 'Take locks in the same order everywhere, for example sorted by name'],
+  'lock-upgrade': [
+    'deadlock',
+    'Lock the row with FOR UPDATE, or update it, before any statement that takes a shared lock on it',
+  ],
   'release-skipped': ['lock-left-behind', 'Release the lock in a finally block'],
   'no-expiry': ['missing-or-long-expiry', 'Set the expiry in the request that creates the lock'],
   'lease-too-long': [
@@ -65,13 +69,44 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
 };
 
+const anomalyFixes: Readonly<Record<AnomalyCode, string>> = {
+  'lost-update':
+    'Let the server compute the new value, as in SET n = n + ?. Or read with FOR UPDATE, and write in the same transaction',
+  'check-then-insert':
+    'Add a unique constraint, and handle its error. For a limit on the number of rows, lock a parent row with FOR UPDATE before the check',
+  'check-then-act':
+    'Put the check into the WHERE clause of the write, and stop if it matches no row. Or check with FOR UPDATE, and write in the same transaction',
+  'write-skew':
+    'Before the check, lock a row that both operations share with FOR UPDATE, and keep it until the write commits. Or use SERIALIZABLE, and retry',
+  'inconsistent-read':
+    'Read in one statement, or in one REPEATABLE READ transaction. Make the writes in one transaction',
+  'stale-cache':
+    'Put a version of the data into the key or the entry, so that a late fill cannot replace a newer value. Deleting the entry after the COMMIT is not enough',
+  'effect-before-commit':
+    'Send it after the COMMIT. If a crash must not lose it, insert it into an outbox table in the transaction',
+  'deadlock-by-order': fixes['lock-order'][1],
+  'deadlock-by-upgrade': fixes['lock-upgrade'][1],
+};
+
 export function fixFor(violation: Violation, fault: AppFaultName): string {
+  const { anomaly, cause } = violation;
+  // Whatever a program does, a fault can make it repeat a request.
+  const isRace = anomaly !== undefined && (fault === 'overlap' || !repeatsRequest(violation));
+  if (isRace && /^(?:no-lock|lock-order|lock-upgrade)$/.test(cause?.code ?? ''))
+    return `${anomalyFix(anomaly)} (docs/anomalies.md#${anomaly.code}).`;
   const [section, text] = specificFix(violation, fault) ?? ['', strategies[fault].fix];
   return `${text} (docs/fixing-violations.md${section && `#${section}`}).`;
 }
 
+function anomalyFix({ code, refused = false }: Anomaly): string {
+  if (!refused) return anomalyFixes[code];
+  return code === 'check-then-insert'
+    ? 'The constraint protects the data. Catch its error, or use ON CONFLICT or ON DUPLICATE KEY, and answer as if the check had found the row'
+    : 'Check for that refusal. Undo or postpone whatever else the operation does, and then repeat it, or tell the caller that it did not succeed';
+}
+
 function specificFix(violation: Violation, fault: AppFaultName): Fix | undefined {
-  const { invariant, cause } = violation;
+  const { invariant, cause, anomaly } = violation;
   if (fault === 'lose-reply' && invariant === 'lock-expires') {
     return [
       'lost-replies',
@@ -79,7 +114,12 @@ function specificFix(violation: Violation, fault: AppFaultName): Fix | undefined
     ];
   }
   // Another service cannot check a fencing token, and does not take part in a transaction.
-  if (repeatsRequest(violation) && (cause === undefined || cause.code === 'write-after-lease')) {
+  if (
+    repeatsRequest(violation) &&
+    (cause === undefined ||
+      cause.code === 'write-after-lease' ||
+      anomaly?.code === 'effect-before-commit')
+  ) {
     return [
       'idempotency-key',
       'Send the same idempotency key and body in every attempt, or claim the work with a conditional write first',

@@ -1,6 +1,8 @@
-/** Finds the requests of two instances that conflict. */
-import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+/** The two writes of a race, for the rules that compare them with the lock. */
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+import type { Access } from './accesses.ts';
+import type { Conflict, ConflictGraph, Cycle } from './cycles.ts';
+import type { Focus } from './focus.ts';
 
 export type Write = RecordedRequest & { readonly sentMs: number; readonly committedMs: number };
 
@@ -12,62 +14,60 @@ export interface Race {
   readonly bySnapshot: boolean;
   readonly theirs: Write;
   readonly own: Write;
+  readonly cycle?: Cycle;
   /** Lower is more likely to have caused a violation. */
   readonly rank: number;
 }
 
-/** Bounds the search. The first requests of a batch show what the others would. */
-const maxRequests = 150;
+const maxRaces = 40;
+/** After every cycle. */
+const halfRank = 100;
 
-export function findRaces({ requests }: TrialRecord): readonly Race[] {
-  const dataOf = (name: InstanceName): readonly RecordedRequest[] =>
-    requests
-      .filter(({ instance, role, rerun }) => instance === name && role === 'data' && rerun !== true)
-      .filter(({ apparentLock, sentMs }) => sentMs !== undefined && apparentLock === undefined)
-      .slice(0, maxRequests);
-  return (['A', 'B'] as const).flatMap((name) => {
-    const [own, other] = [dataOf(name), dataOf(otherInstance(name))];
-    return other.filter(isWrite).flatMap((theirs) => raceWith(theirs, own, other) ?? []);
+/**
+ * A broken lock also shows without a cycle, as when both instances send the same payment.
+ * @returns the likeliest first
+ */
+export function racesIn(
+  { requests }: TrialRecord,
+  graph: ConflictGraph,
+  cycles: readonly Cycle[],
+  focus: Focus,
+): readonly Race[] {
+  const raceOf = (
+    { kind, first, second, bySnapshot }: Conflict,
+    own: readonly Access[],
+    rank: number,
+  ): readonly Race[] => {
+    const [theirs, write] = [second.request, own.map(({ request }) => request).find(isWrite)];
+    const read = kind === 'missed' ? first.request : undefined;
+    return isWrite(theirs) && write ? [{ read, bySnapshot, theirs, own: write, rank }] : [];
+  };
+  const whole = cycles.slice(0, maxRaces).flatMap((cycle) => {
+    const { out, back, rank } = cycle;
+    const own = [back.second, ...graph.writesAfter(out.first)];
+    return raceOf(out, own, rank).map((race) => ({ ...race, cycle }));
   });
+  const matters = (access: Access): boolean => focus.isOpen || focus.has(access);
+  const halves = graph.conflicts.flatMap((conflict) => {
+    const { kind, first, second, rank } = conflict;
+    const endMs = (kind === 'missed' ? second : first).request.committedMs ?? 0;
+    if (kind === 'missed') {
+      const later = graph
+        .writesAfter(first)
+        .filter((one) => matters(one) && (one.request.committedMs ?? 0) > endMs);
+      return raceOf(conflict, later, halfRank + rank);
+    }
+    const overlaps = requests.some(
+      ({ instance, role, arrivedMs }) =>
+        instance === second.request.instance && role === 'data' && arrivedMs < endMs,
+    );
+    return kind === 'overwritten' && overlaps && matters(second)
+      ? raceOf({ ...conflict, second: first }, [second], 2 * halfRank + rank)
+      : [];
+  });
+  return [...whole, ...halves.sort((a, b) => a.rank - b.rank).slice(0, maxRaces)];
 }
 
 function isWrite(request: RecordedRequest): request is Write {
   return request.writes && request.committedMs !== undefined;
-}
-
-/** Values are not recorded, so this compares tables and masked keys. */
-function conflicts(a: RecordedRequest, b: RecordedRequest): boolean {
-  if (a.channel !== b.channel) return false;
-  const isUnknown = a.objects.length === 0 || b.objects.length === 0;
-  return isUnknown || a.objects.some((name) => b.objects.includes(name));
-}
-
-function raceWith(
-  theirs: Write,
-  requests: readonly RecordedRequest[],
-  others: readonly RecordedRequest[],
-): Race | undefined {
-  const writes = requests.filter(isWrite);
-  const later = writes.filter(({ committedMs }) => committedMs > theirs.committedMs);
-  const own = later.findLast((write) => conflicts(write, theirs)) ?? later[0];
-  const reads = requests.filter((one) => !one.writes && conflicts(one, theirs));
-  const isStale = ({ atMs }: RecordedRequest): boolean => atMs < theirs.committedMs;
-  const race = { theirs, bySnapshot: false };
-  if (own === undefined) {
-    // It read between two writes of the other, and had finished before the second.
-    const read = reads.findLast((one) =>
-      others.some((first) => isWrite(first) && first.atMs < one.atMs),
-    );
-    const write = writes.find(({ sentMs }) => sentMs > (read?.atMs ?? Infinity));
-    return write && { ...race, read, own: write, rank: 3 };
-  }
-  const earlier = reads.filter(({ atMs }) => atMs < own.sentMs);
-  const last = earlier.at(-1);
-  if (last !== undefined && isStale(last)) return { ...race, read: last, own, rank: 0 };
-  if ((last?.snapshotMs ?? Infinity) < theirs.committedMs)
-    return { ...race, read: last, own, bySnapshot: true, rank: 1 };
-  const read = earlier.findLast(isStale);
-  if (read !== undefined) return { ...race, read, own, rank: 2 };
-  const overlaps = requests.some(({ arrivedMs }) => arrivedMs < theirs.committedMs);
-  return overlaps && conflicts(own, theirs) ? { ...race, read, own, rank: 4 } : undefined;
 }

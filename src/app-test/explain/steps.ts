@@ -1,6 +1,6 @@
 /** The schedule of a trial, one step per line, with the requests that do not matter folded. */
 import { amount } from '../../domain/amount.ts';
-import type { ScheduleStep, TrialEvent } from '../../domain/run/app-report.ts';
+import type { LockEffect, ScheduleStep, TrialEvent } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
@@ -36,9 +36,23 @@ export function stepsOf(
       .toSorted((a, b) => a.fromMs - b.fromMs)
       .flatMap(({ instance, name, fromMs, toMs = 0, end }, index) => {
         const line = { instance, matters: index < maxGrants };
-        const release = { ...line, atMs: toMs, text: `released ${name}` };
+        const pointOf = (effect: LockEffect, atMs: number): string | undefined =>
+          record.requests.findLast(
+            (one) =>
+              one.instance === instance &&
+              one.lockEffect === effect &&
+              (one.sentMs ?? Infinity) <= atMs,
+          )?.anyPoint?.id;
+        const marked = (effect: LockEffect, atMs: number): string | undefined =>
+          conflictsMs.has(atMs) ? pointOf(effect, atMs) : undefined;
+        const release = {
+          ...line,
+          atMs: toMs,
+          text: `released ${name}`,
+          point: marked('release', toMs),
+        };
         return [
-          { ...line, atMs: fromMs, text: `acquired ${name}` },
+          { ...line, atMs: fromMs, text: `acquired ${name}`, point: marked('acquire', fromMs) },
           end === 'released' ? release : [],
         ].flat();
       }),

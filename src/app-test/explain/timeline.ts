@@ -1,4 +1,5 @@
 /** The bounded list of events that a report keeps of each trial. */
+import { shortRequest } from '../../domain/run/short-request.ts';
 import type { TrialEvent, TrialReport } from '../../domain/run/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
@@ -36,7 +37,7 @@ export function trialTimeline(
     .sort((a, b) => a.atMs - b.atMs)
     .map((event) => ({
       ...event,
-      text: event.text.slice(0, maxTextChars),
+      text: event.text.length > maxTextChars ? shortRequest(event.text) : event.text,
       atMs: Math.round(event.atMs - originMs),
     }));
   return { events, omittedRequests: sent.length - shown.length };

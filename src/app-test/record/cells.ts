@@ -73,6 +73,11 @@ function epochMsOf(part: string): number {
   return readingsMs.find((atMs) => Math.abs(atMs - Date.now()) < maxEpochDistanceMs) ?? NaN;
 }
 
+/** The digest of the whole value. That of NULL is empty. */
+export function digestOf(cell: EncodedCell): string {
+  return cell?.split(' ', 1)[0] ?? '';
+}
+
 /** Each word is its own token, followed by those of its parts. */
 export function wordsOf(cell: EncodedCell | undefined): readonly (readonly string[])[] {
   const [, ...words] = cell?.split(' ') ?? [];

@@ -128,3 +128,14 @@ export function tableId(channel: string, name: string): string {
 export function instancesOf(order: SerialOrder): readonly InstanceName[] {
   return Array.from(order) as InstanceName[];
 }
+
+/** The columns that tell the rows of a table apart, as far as a record shows them. */
+export function identityColumns(
+  table: Pick<TableChange, 'name' | 'keys'>,
+  row: EncodedRow,
+): readonly string[] {
+  const own = Object.entries(table.keys ?? {}).filter(
+    ([column, origin]) => origin.table === table.name && origin.column === column,
+  );
+  return own.length > 0 ? own.map(([column]) => column) : Object.keys(row).slice(0, 1);
+}

@@ -3,7 +3,7 @@
  * Times are from `performance.now()` and, once saved, from the start of the trial.
  */
 import type { AppFaultName, FaultNeed } from '../../domain/run/app-faults.ts';
-import type { SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
+import type { RowScope, SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
 import type { RunResult } from './result.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type {
@@ -36,6 +36,8 @@ export interface RecordedRequest {
   readonly writes: boolean;
   /** The tables or masked keys that it names. Empty if they are unknown. */
   readonly objects: readonly string[];
+  /** Only a violating trial has them. */
+  readonly rows?: readonly RowScope[] | undefined;
   /** Its names as a point: under the lock, and anywhere in the work. */
   readonly point?: PausePoint | undefined;
   readonly anyPoint?: PausePoint | undefined;
@@ -48,7 +50,8 @@ export interface RecordedRequest {
   readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
   /** For a request that may write: what it did, before any rollback. */
   readonly effect?: WriteEffect | undefined;
-  readonly sql?: Pick<SqlRequestFacts, 'control' | 'changesSchema' | 'verbs'> | undefined;
+  readonly sql?:
+    Pick<SqlRequestFacts, 'control' | 'commits' | 'changesSchema' | 'verbs'> | undefined;
   readonly sessionLock?: SessionLockCall | undefined;
   /** What its names suggest that it does to a lock. It never causes a violation. */
   readonly apparentLock?: 'use' | 'release' | undefined;
@@ -56,6 +59,8 @@ export interface RecordedRequest {
   readonly committedMs?: number | undefined;
   /** When the first statement of its transaction was sent. */
   readonly snapshotMs?: number | undefined;
+  /** It seems to read under READ COMMITTED, and so not from that time. */
+  readonly readsLatest?: boolean | undefined;
   readonly lockEffect?: LockEffect | undefined;
   /** The server's ID of its connection to a database. */
   readonly connection?: number | undefined;
@@ -91,6 +96,8 @@ export interface RecordedViolation extends Violation {
   readonly atMs?: number | undefined;
   /** It had already occurred when A resumed. */
   readonly beforeResume?: boolean;
+  /** For `sql`: the names in its query. */
+  readonly names?: readonly string[];
   /** For `at-most-once`: those of the requests that count. */
   readonly requestsMs?: readonly (number | undefined)[];
 }

@@ -1,15 +1,17 @@
 /** Makes the report of a test from the results of its parts. */
+import { actionText } from '../file/actions.ts';
 import { exitCodes } from '../../domain/errors.ts';
 import {
   unrepeatedTexts,
   type AppProblem,
   type AppReport,
+  type TestScope,
   type Finding,
 } from '../../domain/run/app-report.ts';
 import { invariantVerdicts, isAcceptable, isFailure } from '../../domain/run/app-verdicts.ts';
 import { amount } from '../../domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
-import { invariantsOf } from '../file/schema.ts';
+import { invariantsOf, serialRules } from '../file/schema.ts';
 import { planTrials } from '../strategies/registry.ts';
 import { acrossPairs, pairReports, problemsOfOperations, problemsOfPart } from './pair-results.ts';
 import type { PartRun } from './part-run.ts';
@@ -45,6 +47,7 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
     ...scopeOf(request, state),
     findings,
     problems,
+    scope: requestedScope(file),
     notCovered: gapsOf(request, state),
     speedHints: [
       ...state.speedHints,
@@ -57,6 +60,18 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
     confirmations,
   };
   return withShard(report, request, state);
+}
+
+function requestedScope(file: TestRequest['file']): TestScope {
+  const { operations, trigger, b } = file.app;
+  const triggers = [trigger, b?.trigger].flatMap(
+    (steps) => steps?.map(actionText).join(', then ') ?? [],
+  );
+  return {
+    operations: operations === undefined ? [...new Set(triggers)] : Object.keys(operations),
+    callers: b === undefined ? 'one' : 'two',
+    ignored: [...new Set(serialRules(file).flatMap(({ ignore }) => ignore))],
+  };
 }
 
 function textsOf(

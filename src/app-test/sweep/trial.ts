@@ -57,13 +57,13 @@ export async function runTrial(
     const verdict = judgeTrial(facts, world.result.basis.reference, (cell) =>
       world.result.reveal(cell),
     );
-    const record = { ...facts, violations: verdict.violations };
+    const record = recordOf(facts, verdict, world);
     const originMs = scene.execution.instances[0]?.startedMs ?? startedMs;
     const { fault, point, timing, variant, pair, operations } = plan;
     const report: TrialReport = {
       id: trialId(plan),
       ...{ fault, point, timing, variant, pair, operations },
-      ...resultOf(record, verdict, context),
+      ...resultOf(record, verdict, context, world),
       expiry: scene.expiry,
       takeover: world.takeoverMs !== undefined,
       delivered: scene.actors.get('A')?.gate.delivered === true,
@@ -163,14 +163,20 @@ function completed(
   };
 }
 
+function recordOf(facts: TrialFacts, { violations }: TrialVerdict, world: World): TrialRecord {
+  const requests = violations.length > 0 ? world.withRows(facts.requests) : facts.requests;
+  return { ...facts, requests, violations };
+}
+
 function resultOf(
   record: TrialRecord,
   { outcome, note, problem, need }: TrialVerdict,
   { file }: TestContext,
+  world: World,
 ): Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'> {
   if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
   const { fault } = record;
-  const { violations, steps } = explain(record);
+  const { violations, steps } = explain(record, world.result.basis.reference);
   const reasonFor = ({ invariant }: Violation): string | undefined =>
     file.tolerate.find((risk) => risk.invariant === invariant && risk.fault === fault)?.reason;
   const isAlreadySent = ({ invariant }: Violation): boolean =>

@@ -1,4 +1,5 @@
 /** The verdict of a trial: a pure function of its record and of the record of the serial runs. */
+import type { Reveal } from './differences.ts';
 import {
   reservedInvariants,
   type AppProblem,
@@ -12,13 +13,7 @@ import { exercisedInvariants, leaseViolations } from './lock-invariants.ts';
 import { codeText, isError } from './outcomes.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
-import {
-  listOf,
-  responseFields,
-  serialViolation,
-  undecidedProblem,
-  type Reveal,
-} from './serial-findings.ts';
+import { listOf, responseFields, serialViolation, undecidedProblem } from './serial-findings.ts';
 import { judgeSerial } from './serial.ts';
 
 export interface TrialVerdict extends Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'need'> {

@@ -1,11 +1,11 @@
 /** Words the result of a `serial` invariant. */
+import { isHttpWrite, shownRow, valueDifferences, type Reveal } from './differences.ts';
 import { amount } from '../../domain/amount.ts';
-import type { AppProblem, InstanceName, RowDifference } from '../../domain/run/app-report.ts';
+import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { mailText } from '../../domain/run/mail-text.ts';
 import type { RecordedViolation } from '../record/trial.ts';
-import { isNumberCell, wordsOf } from '../record/cells.ts';
-import type { EncodedCell, SerialRule } from '../record/result.ts';
+import type { SerialRule } from '../record/result.ts';
 import type { DifferentRow } from './comparison.ts';
 import { participationIn } from './participation.ts';
 import type { Reference } from './reference.ts';
@@ -13,18 +13,8 @@ import { compareWithout, judgeSerial, type OrderComparison, type SerialTrial } f
 import { afterName, callerColumn, columnsOf, isResponse, responseName, without } from './tables.ts';
 import { writtenBy } from './writes.ts';
 
-/** Returns the text of a cell, without credentials. A saved record has only its digest. */
-export type Reveal = (cell: string) => string;
-
 const maxRows = 10;
-const maxValueChars = 200;
 const maxNames = 12;
-const secretColumn = /passw|secret|token|api_?key|credential|authorization/i;
-
-/** Whether a table of differences holds requests, such as `POST /send`. */
-export function isHttpWrite(table: string): boolean {
-  return /^[A-Z]+ \//.test(table) || table === mailText;
-}
 
 export function listOf(all: readonly string[]): string {
   const names = [...new Set(all)];
@@ -51,7 +41,7 @@ export function serialViolation(
   const { rows, codes, byReference } = closest;
   const differences = changedFirst(rows)
     .slice(0, maxRows)
-    .map((row) => shown(row, closest, reveal));
+    .map((row) => shownRow(row, closest, reveal));
   const changes = [
     ...codes.map(({ name, serial, actual }) => `${name} had ${actual} instead of ${serial}`),
     ...(byReference === true
@@ -64,6 +54,7 @@ export function serialViolation(
     kind: 'serial',
     detail: `${intro} ${stringToText(listOf(changes))}${more}`,
     differences,
+    values: valueDifferences(closest, trial.result, reveal),
     ignore: isFields ? fields : left?.options.find(isEnough),
   };
 }
@@ -187,34 +178,4 @@ function changesIn(rows: readonly DifferentRow[]): readonly string[] {
       ? `${amount(count, `${word} request`)} ${table.name}`
       : `${amount(count, `${word} row`)} in ${table.name}`;
   });
-}
-
-function shown(
-  { table, run, row, generated }: DifferentRow,
-  { order, byReference }: OrderComparison,
-  reveal: Reveal,
-): RowDifference {
-  const safe = (text: string): string => stringToText(text.slice(0, maxValueChars));
-  /** Times, and numbers that may be the difference: references, and keys that the program chose. */
-  const isTelling = (column: string, cell: string): boolean =>
-    wordsOf(cell).some((word) => word.some((token) => token.startsWith('t'))) ||
-    (isNumberCell(cell) && (byReference === true || table.keys?.[column]?.drawn === false));
-  const valueOf = (column: string, cell: EncodedCell): EncodedCell => {
-    if (cell === null) return null;
-    if (column === callerColumn) return order[Number(cell)] ?? '';
-    if (secretColumn.test(column)) return '***';
-    // The digest shows which fields of two messages differ.
-    if (table.name === mailText)
-      return generated.has(column) ? '(generated)' : `(hidden ${cell.slice(0, 4)})`;
-    if (!generated.has(column) || isTelling(column, cell)) return safe(reveal(cell));
-    // A random value may be a credential. Its digest shows where else it occurs.
-    const label = byReference === true ? ` ${cell.slice(0, 4)}` : '';
-    return isNumberCell(cell) || wordsOf(cell).length === 1
-      ? `(generated${label})`
-      : `(${amount(wordsOf(cell).length, 'word')})`;
-  };
-  const cells = Object.entries(row).map(
-    ([column, cell]) => [safe(column), valueOf(column, cell)] as const,
-  );
-  return { on: table.channel, table: safe(table.name), run, row: Object.fromEntries(cells) };
 }

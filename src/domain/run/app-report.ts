@@ -107,6 +107,17 @@ export interface RowDifference {
   readonly row: Readonly<Record<string, string | null>>;
 }
 
+/** One value of a trial beside that of the closest serial run. */
+export interface ValueDifference extends Pick<RowDifference, 'on' | 'table'> {
+  /** The key of a row that both runs have, such as `id 7`, or the instance that got a response. */
+  readonly row?: string | undefined;
+  readonly column?: string | undefined;
+  /** Set if the values are the numbers of requests, or of rows that were added or removed. */
+  readonly counts?: 'rows' | 'requests' | undefined;
+  readonly serial: string | null;
+  readonly concurrent: string | null;
+}
+
 export interface Violation {
   readonly invariant: string;
   readonly kind: 'sql' | 'command' | 'http' | 'at-most-once' | 'serial' | 'no-errors' | 'lock';
@@ -117,6 +128,8 @@ export interface Violation {
   readonly rows?: readonly Readonly<Record<string, string | null>>[];
   /** For `serial`: the first differences from the most similar serial run. */
   readonly differences?: readonly RowDifference[];
+  /** For `serial`: the same by column, with the contested row first. Absent in older reports. */
+  readonly values?: readonly ValueDifference[] | undefined;
   /** For `serial`: nothing else differs, so the trial holds if the invariant ignores these. */
   readonly ignore?: readonly string[] | undefined;
   /** Set if the record of the trial shows it. */
@@ -145,6 +158,7 @@ export type CauseCode =
   | 'unchecked-release'
   | 'unchecked-renewal'
   | 'lock-order'
+  | 'lock-upgrade'
   | 'release-skipped'
   | 'no-expiry'
   | 'lease-too-long';
@@ -194,6 +208,8 @@ export interface Anomaly {
   readonly objects: readonly string[];
   /** Equal for violations that have one cause. */
   readonly id: string;
+  /** The database refused the second write, and the program did not handle that. */
+  readonly refused?: boolean;
 }
 
 export interface InvariantVerdict {
@@ -332,6 +348,16 @@ export interface SourceChange {
   readonly text: string;
 }
 
+/** What the application file asked for. */
+export interface TestScope {
+  /** The operations by name, or the requests of the triggers. */
+  readonly operations: readonly string[];
+  /** `two`: the file has a second caller, or another trigger for B. */
+  readonly callers: 'one' | 'two';
+  /** What `serial` does not compare. */
+  readonly ignored: readonly string[];
+}
+
 export interface EquivalentTrials {
   /** Includes pairs. */
   readonly count: number;
@@ -380,6 +406,8 @@ export interface AppReport extends Sharded<string> {
   readonly confirmations: readonly TrialReport[];
   readonly findings: readonly Finding[];
   readonly problems: readonly AppProblem[];
+  /** Absent in older reports. */
+  readonly scope?: TestScope | undefined;
   readonly notCovered: readonly string[];
   /** Why the test could not reuse processes or run trials side by side, and how to change that. */
   readonly speedHints?: readonly string[] | undefined;

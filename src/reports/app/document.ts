@@ -4,6 +4,7 @@ import { pairName } from '../../domain/run/operation-pairs.ts';
 import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type {
   AppReport,
+  Finding,
   ScheduleStep,
   TrialReport,
   TrialSpec,
@@ -22,17 +23,21 @@ import {
   type Content,
   type Picture,
   type ReportDocument,
+  type TableCell,
   type TextSpan,
 } from '../model.ts';
 import { problemText } from '../problem-text.ts';
+import { coveredLines } from './covered.ts';
 import {
-  adviceLines,
   conflictLegend,
-  needGroups,
+  exhibitAdvice,
+  exhibitTitle,
+  frameText,
   scheduleText,
-  verdictTable,
+  valueTable,
   type Exhibit,
-} from './findings.ts';
+} from './exhibits.ts';
+import { needGroups, verdictTable } from './findings.ts';
 import { trialPicture } from './picture.ts';
 import {
   coverageLines,
@@ -59,6 +64,10 @@ const legend = [
   '! conflict',
 ];
 
+/** Longer tables are folded. */
+const maxOpenRows = 30;
+const maxOpenValues = 8;
+
 export function appDocument(report: AppReport): ReportDocument {
   const { name, outcome, runId, startedAt, tool, trials, planned } = report;
   const about = `${headline(report)} · run ${runId} · started ${startedAt} · fencepost ${tool}`;
@@ -68,16 +77,18 @@ export function appDocument(report: AppReport): ReportDocument {
     blocks: blocksOf([
       paragraph({ text: about, tone: 'faint' }),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
-      ...operationMatrices(report).map((matrix) =>
-        section(matrix.title, [matrix.table, paragraph({ text: matrixLegend, tone: 'faint' })]),
-      ),
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
         resultSection(
           { text: `${title}: ${text}`, tone },
           exhibits.flatMap((exhibit) => exhibitBlocks(exhibit, report)),
         ),
       ),
+      paragraph(report.locationHint && { text: report.locationHint, tone: 'faint' }),
+      ...operationMatrices(report).map((matrix) =>
+        section(matrix.title, [matrix.table, paragraph({ text: matrixLegend, tone: 'faint' })]),
+      ),
       section('Invariants', [verdictTable(report)]),
+      section('Covered', [list(coveredLines(report))]),
       ...faultTables(report).map(faultSection),
       section('Not covered', [list(coverageLines(report).map((line) => prose(line, planned)))]),
       section(
@@ -103,45 +114,58 @@ function faultSection({ fault, heading, operations, rows }: FaultTable): Block |
     { text: request, style: 'code' },
     result,
   ]);
-  return operations
-    ? section(
-        `Fault: ${fault}, ${pairName(operations)}`,
-        [table(['service', heading, 'result'], cells)],
-        'folded',
-      )
-    : section(`Fault: ${fault}`, [table(['service', heading, 'result'], cells)]);
+  return section(
+    `Fault: ${[fault, operations ? pairName(operations) : []].flat().join(', ')}`,
+    [table(['service', heading, 'result'], cells)],
+    operations || rows.length > maxOpenRows ? 'folded' : undefined,
+  );
 }
 
-function exhibitBlocks({ findings, steps, lines, replay }: Exhibit, report: AppReport): Content {
-  const [first] = findings;
+function exhibitBlocks(exhibit: Exhibit, report: AppReport): Content {
+  const { main, findings } = exhibit;
+  const { steps, interleaving, summary: sentence } = main;
   const trial = [...report.trials, ...report.confirmations].find(
-    ({ id, expiry }) => id === first?.trial && expiry === first.expiry,
+    ({ id, expiry }) => id === main.trial && expiry === main.expiry,
   );
-  const legend = conflictLegend(steps);
-  return [
-    paragraph(first?.operations && pairSentence(first.operations)),
-    ...findings.map((one) =>
-      resultSection(prose(violationTitle(one), trial), [
-        codeBlock(one.query),
-        codeBlock(rowLines(one).join('\n')),
-      ]),
-    ),
-    list(lines, { ordered: true }),
-    table(['step', 'A', 'B'], steps.map(scheduleRow), 'schedule'),
+  const [title, legend] = [exhibitTitle(exhibit), conflictLegend(main)];
+  const blocks = [
+    paragraph(sentence && { text: sentence, style: 'strong' }),
+    paragraph(main.operations && pairSentence(main.operations)),
+    ...findings.flatMap((one) => evidenceBlocks(one, trial)),
+    list(steps === undefined ? interleaving : [], { ordered: true }),
+    table(['step', 'A', 'B'], (steps ?? []).map(scheduleRow), 'schedule'),
     paragraph(legend && { text: legend, tone: 'faint' }),
-    ...[...new Set(findings.flatMap(adviceLines))].map((line) => paragraph(prose(line, trial))),
+    ...exhibitAdvice(exhibit).map((line) => paragraph(prose(line, trial))),
     paragraph('Replay:'),
-    codeBlock(replay),
+    codeBlock(main.replay),
     ...(trial ? [section('Timeline', [timeline(trial)], 'folded'), ...outputs(trial)] : []),
+  ];
+  return title === undefined ? blocks : [section(title, blocks)];
+}
+
+function evidenceBlocks(finding: Finding, trial: TrialReport | undefined): Content {
+  const rows = codeBlock(rowLines(finding).join('\n'));
+  const { table: all } = valueTable(finding);
+  if (all === undefined)
+    return [resultSection(prose(violationTitle(finding), trial), [codeBlock(finding.query), rows])];
+  const rest = table(all.heads, all.rows.slice(maxOpenValues));
+  return [
+    table(all.heads, all.rows.slice(0, maxOpenValues)),
+    section('All differences', [paragraph(finding.detail), rest, rows], 'folded'),
   ];
 }
 
-function scheduleRow(step: ScheduleStep, index: number): readonly (string | TextSpan)[] {
+function scheduleRow(step: ScheduleStep, index: number): readonly TableCell[] {
   const text = scheduleText(step);
-  const cell: TextSpan =
+  const span: TextSpan =
     step.conflict === true
       ? { text, tone: 'bad', style: 'strong' }
       : { text, tone: step.folded === undefined ? undefined : 'faint' };
+  const frames = (step.frames ?? []).map((frame): TextSpan => ({
+    text: frameText(frame),
+    style: 'code',
+  }));
+  const cell = frames.length === 0 ? span : { lines: [span, ...frames] };
   const number = `${index + 1}${step.conflict === true ? ' !' : ''}`;
   return step.instance === 'A' ? [number, cell, ''] : [number, '', cell];
 }

@@ -1,13 +1,12 @@
 /** The violations and verdicts of an application report, as every format shows them. */
+import { exhibitsOf, type Exhibit } from './exhibits.ts';
 import { amount } from '../../domain/amount.ts';
 import { faultNeeds, needs, type FaultNeed } from '../../domain/run/app-faults.ts';
-import {
-  unrepeatedTexts,
-  type AppReport,
-  type Finding,
-  type InvariantVerdict,
-  type ScheduleStep,
-  type TrialReport,
+import type {
+  AppReport,
+  Finding,
+  InvariantVerdict,
+  TrialReport,
 } from '../../domain/run/app-report.ts';
 import { isFailure, needOf } from '../../domain/run/app-verdicts.ts';
 import { table, type TextSpan, type Table, type TonedText } from '../model.ts';
@@ -19,15 +18,6 @@ const needTitles: Readonly<Record<FaultNeed, string>> = {
   'lost-lease': 'After a lost lease',
   failover: 'After a failover',
 };
-
-/** The findings that one schedule shows. */
-export interface Exhibit {
-  readonly findings: readonly Finding[];
-  readonly steps: readonly ScheduleStep[];
-  /** Older reports have sentences instead of steps. */
-  readonly lines: readonly string[];
-  readonly replay: string;
-}
 
 interface NeedGroup extends TonedText {
   readonly title: string;
@@ -56,53 +46,6 @@ function groupResult(findings: readonly Finding[], trials: readonly TrialReport[
   if (passed === 0 || trials.some(({ outcome }) => outcome === 'inconclusive'))
     return { text: 'inconclusive', tone: 'warn' };
   return { text: `no violation in ${amount(passed, 'trial')}`, tone: 'good' };
-}
-
-function exhibitsOf(findings: readonly Finding[]): readonly Exhibit[] {
-  const isSame = (a: Finding, b: Finding): boolean => a.trial === b.trial && a.expiry === b.expiry;
-  return findings
-    .filter((finding) => findings.find((other) => isSame(finding, other)) === finding)
-    .map((first) => ({
-      findings: findings.filter((other) => isSame(first, other)),
-      steps: first.steps ?? [],
-      lines: first.steps === undefined ? first.interleaving : [],
-      replay: first.replay,
-    }));
-}
-
-export function scheduleText({ text, folded }: ScheduleStep): string {
-  return folded === undefined ? text : `… ${text}`;
-}
-
-export function conflictLegend(steps: readonly ScheduleStep[]): string | undefined {
-  return steps.some(({ conflict }) => conflict) ? '! marks the steps that conflict.' : undefined;
-}
-
-export function adviceLines(finding: Finding): readonly string[] {
-  const { cause, fix, tolerated, ignore, invariant } = finding;
-  return [
-    ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
-    `Fix: ${fix}`,
-    ...(ignore === undefined ? [] : [ignoreAdvice(invariant, ignore)]),
-    ...(tolerated === undefined ? expiryNote(finding) : [`Accepted risk: ${tolerated}`]),
-  ];
-}
-
-function ignoreAdvice(invariant: string, names: readonly string[]): string {
-  const items = names.map((name) => (/^[\w.]+$/.test(name) ? name : JSON.stringify(name)));
-  return `Nothing differs outside ${names.join(', ')}. If that is intended, add to ${invariant}: ignore: [${items.join(', ')}]`;
-}
-
-function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string[] {
-  const shortened = `fencepost ended the lease early, and ${unrepeated === undefined ? 'did not see this with natural expiry' : unrepeatedTexts[unrepeated]}.`;
-  if (!confirmed) return [`Not confirmed: ${shortened}`];
-  if (unrepeated !== undefined)
-    return [
-      `Shortened lease: ${shortened} A had already sent the request, so no check in the program could have stopped it.`,
-    ];
-  if (expiry === 'session')
-    return ['Ended session: fencepost ended the session that held the lock.'];
-  return expiry === 'natural' ? ['Confirmed: the lease had run its full time.'] : [];
 }
 
 export function verdictTable({

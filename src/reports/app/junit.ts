@@ -2,7 +2,7 @@
 import type { AppReport, TrialReport } from '../../domain/run/app-report.ts';
 import type { CaseResult, TestCase, TestResults } from '../model.ts';
 import { problemText } from '../problem-text.ts';
-import { adviceLines } from './findings.ts';
+import { adviceLines } from './exhibits.ts';
 import { resultOf, trialTitle, violationLines } from './text.ts';
 
 export function appTestResults(report: AppReport): TestResults {
@@ -41,6 +41,7 @@ function trialResult(trial: TrialReport, report: AppReport): CaseResult | undefi
   const advice = report.findings
     .filter((finding) => finding.trial === trial.id)
     .flatMap((one) => [...one.interleaving, ...adviceLines(one), `Replay: ${one.replay}`]);
-  const details = [...violationLines(trial), ...advice];
+  const summaries = violations.flatMap(({ summary }) => summary ?? []);
+  const details = [...summaries, ...violationLines(trial), ...advice];
   return { kind: tone === 'bad' ? 'failure' : 'error', message: text, details };
 }

@@ -1,4 +1,5 @@
 /** Draws the timeline of a trial: a lane for each instance and for each service. */
+import { sqlTokens, tableReferences } from '../../domain/run/sql-outline.ts';
 import {
   lockChannel,
   type ScheduleStep,
@@ -18,8 +19,6 @@ import type {
 } from '../../domain/run/run-picture.ts';
 
 const maxLabelChars = 22;
-const sqlWrite = /(?<!\b(?:for|do|key|on) )\b(insert|update|delete) (?:into |from )?([^\s(,;]+)/i;
-const sqlRead = /\b(select)\b.*? from ([^\s(),;]+)/i;
 
 const stepMarks: Partial<Record<TrialEvent['kind'], Pick<PictureMark, 'tone' | 'text'>>> = {
   expire: { tone: 'gone', text: 'lease ended' },
@@ -92,17 +91,20 @@ function leftOut({ omittedRequests = 0, record = '' }: TrialReport): readonly st
 
 /** The verb of a request, and the table, key or path that it names. */
 function labelOf(text: string): string {
-  const [, verb, table] = sqlWrite.exec(text) ?? sqlRead.exec(text) ?? [];
-  const words = verb === undefined ? text.split(' ', 2) : [verb, table?.replace(/.*\.|["`]/g, '')];
-  const label = words.join(' ');
+  const tables = /^(?:select|insert|update|delete|with)\b/i.test(text)
+    ? tableReferences(sqlTokens(text))
+    : [];
+  const table =
+    tables.find(({ keyword }) => keyword === 'into' || keyword === 'update') ?? tables[0];
+  const [verb, next] = (table === undefined ? text : shortRequest(text)).split(' ', 2);
+  const label = [verb, table?.name ?? next ?? []].flat().join(' ');
   return label.length > maxLabelChars ? `${label.slice(0, maxLabelChars - 1)}…` : label;
 }
 
-/** A step may end in the reply. Of a long request, an event and a step share only the beginning. */
+/** A step may end in the reply. */
 function shows(step: ScheduleStep, channel: string, request: string): boolean {
-  const [head = ''] = shortRequest(request).split(' … ');
-  const start = `${channel}: ${head}`;
-  return step.text === start || [' (', ' … '].some((next) => step.text.startsWith(start + next));
+  const start = `${channel}: ${shortRequest(request)}`;
+  return step.text === start || step.text.startsWith(`${start} (`);
 }
 
 function requestMark(

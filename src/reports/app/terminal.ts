@@ -1,35 +1,24 @@
 /** An application report for a terminal. */
+import { coveredLines } from './covered.ts';
+import { exhibitLines } from './terminal-exhibit.ts';
 import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
 import { warningsOf } from '../../domain/run/app-verdicts.ts';
-import type { AppReport, ScheduleStep } from '../../domain/run/app-report.ts';
+import type { AppReport } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
 import { problemText } from '../problem-text.ts';
 import { tableLines } from '../writers/terminal.ts';
-import {
-  adviceLines,
-  conflictLegend,
-  needGroups,
-  scheduleText,
-  verdictTable,
-  type Exhibit,
-} from './findings.ts';
-import {
-  coverageLines,
-  faultTables,
-  headline,
-  rowLines,
-  summary,
-  tones,
-  violationTitle,
-  type FaultTable,
-} from './text.ts';
+import { needGroups, verdictTable } from './findings.ts';
+import { coverageLines, faultTables, headline, summary, tones, type FaultTable } from './text.ts';
 
 /** The width of the table when the output is not a terminal. */
-const defaultColumns = 110;
+const defaultColumns = 100;
 const minRequestCells = 36;
-const maxColumnOffset = 48;
+/** A longer table of points would push the findings off the screen. The HTML report has it. */
+const maxPointRows = 30;
+/** The same for what a test with a violation did not cover. */
+const maxGapLines = 6;
 
 export function renderAppTerminal(
   report: AppReport,
@@ -38,47 +27,47 @@ export function renderAppTerminal(
 ): string {
   const wrap = (line: string, indent = 2): string =>
     hang(printable(line), indent, columns).join('\n');
-  const exhibitLines = ({ findings, steps, lines, replay }: Exhibit): readonly string[] => [
-    ...findings
-      .slice(0, 1)
-      .flatMap(({ operations }) => (operations ? wrap(`  ${pairSentence(operations)}`, 4) : [])),
-    ...findings.flatMap((finding) => [
-      paint.heading(wrap(`  ${violationTitle(finding)}`, 4)),
-      ...rowLines(finding).map((row) => wrap(`    ${row}`, 6)),
-    ]),
-    '',
-    ...lines.map((line, index) => wrap(`  ${index + 1}. ${line}`, 5)),
-    ...scheduleLines(steps, paint, columns ?? defaultColumns),
-    '',
-    ...[...new Set(findings.flatMap(adviceLines))].map((line) => wrap(`  ${line}`, 4)),
-    `  Replay: ${printable(replay)}`,
-  ];
+  const layout = { paint, wrap, columns: columns ?? defaultColumns };
   const groups = needGroups(report).flatMap(({ title, text, tone, exhibits }) => {
-    const [first = [], ...others] = exhibits.map(exhibitLines);
+    const [first = [], ...others] = exhibits.map((exhibit) => exhibitLines(exhibit, layout));
     return [[paint[tone](wrap(`${title}: ${text}`)), ...first], ...others];
   });
-  const coverage = coverageLines(report).map((line) => wrap(`  - ${line}`, 4));
+  const listed = (title: string, lines: readonly string[]): readonly string[] =>
+    lines.length === 0 ? [] : [title, ...lines.map((line) => wrap(`  - ${line}`, 4))];
   const [, ...verdicts] = tableLines(verdictTable(report), paint);
+  const overview = [
+    ...matrixBlocks(report, paint, wrap),
+    ...shownTables(report).map((table) => pointTable(table, report, paint, layout.columns)),
+  ];
   const blocks = [
     [paint.heading(wrap(headline(report)))],
-    ...matrixBlocks(report, paint, wrap),
-    // The points of every pair would fill many screens.
-    ...(report.operations === undefined || report.outcome === 'listed'
-      ? faultTables(report)
-      : []
-    ).map((table) => pointTable(table, report, paint, columns ?? defaultColumns)),
-    ...groups,
+    ...(report.findings.length > 0 ? [...groups, ...overview] : [...overview, ...groups]),
     verdicts.length === 0 ? [] : ['Invariants:', ...verdicts],
     report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
     warningsOf(report.trials).map((text) => paint.warn(wrap(`Warning: ${text}`))),
-    coverage.length === 0 ? [] : ['Not covered:', ...coverage],
-    (report.speedHints ?? []).map((hint) => wrap(hint)),
+    listed('Covered:', coveredLines(report)),
+    listed('Not covered:', shownGaps(report)),
+    [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
     [paint[tones[report.outcome]](wrap(summary(report)))],
   ];
   return `${blocks
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n')}\n`;
+}
+
+function shownTables(report: AppReport): readonly FaultTable[] {
+  if (report.outcome === 'listed') return faultTables(report);
+  return report.operations === undefined
+    ? faultTables(report).filter(({ rows }) => rows.length <= maxPointRows)
+    : [];
+}
+
+function shownGaps(report: AppReport): readonly string[] {
+  const lines = coverageLines(report);
+  if (report.outcome !== 'violated' || lines.length <= maxGapLines + 1) return lines;
+  // The last lines say what did not run.
+  return [...lines.slice(-maxGapLines), `${lines.length - maxGapLines} more in the HTML report.`];
 }
 
 function matrixBlocks(
@@ -92,32 +81,6 @@ function matrixBlocks(
   ]);
   blocks.at(-1)?.push(paint.faint(wrap(`  ${matrixLegend}`)));
   return blocks;
-}
-
-/** One step per line. Each instance has a column, and a step may run into the empty one beside it. */
-function scheduleLines(
-  steps: readonly ScheduleStep[],
-  paint: Paint,
-  columns: number,
-): readonly string[] {
-  if (steps.length === 0) return [];
-  const margin = 8;
-  const width = Math.max(30, columns - margin);
-  const offset = Math.min(maxColumnOffset, Math.floor(width * 0.4));
-  const lines = steps.map((step, index) => {
-    const indent = step.instance === 'A' ? 0 : offset;
-    const text = fitCells(printable(scheduleText(step)), width - offset);
-    const mark = step.conflict === true ? '!' : ' ';
-    const line = `  ${mark}${String(index + 1).padStart(3)}  ${' '.repeat(indent)}${text}`;
-    if (step.conflict === true) return paint.bad(line);
-    return step.folded === undefined ? line : paint.faint(line);
-  });
-  const legend = conflictLegend(steps);
-  return [
-    paint.faint(`${' '.repeat(margin)}${'A'.padEnd(offset)}B`),
-    ...lines,
-    ...(legend === undefined ? [] : [paint.faint(`  ${legend}`)]),
-  ];
 }
 
 function pointTable(

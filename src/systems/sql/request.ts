@@ -35,6 +35,7 @@ export function describeStatements(
     unreported: statements.some(isUnreported),
     sql: {
       control: controlOf(statements.map(({ kind }) => kind)),
+      ...(statements.some(({ kind }) => kind === 'commit') && { commits: true }),
       isPrivate: statements.every(({ kind }) => privateKinds.includes(kind)),
       ...(statements.length === 1 &&
         statements[0]?.followsCursor === true && { followsCursor: true }),

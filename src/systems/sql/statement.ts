@@ -60,6 +60,27 @@ export function withoutLiterals(sql: string, syntax: TokenSyntax): string {
   );
 }
 
+/** Replaces each literal and parameter with `?0`, `?1` and so on, and returns their values. */
+export function withNumberedValues(
+  sql: string,
+  syntax: TokenSyntax,
+  parameters: readonly (string | undefined)[],
+): { readonly text: string; readonly values: readonly (string | undefined)[] } {
+  const values: (string | undefined)[] = [];
+  const unused = syntax === 'postgres' ? [] : [...parameters];
+  const valueOf = (token: string): string | undefined => {
+    if (/^\$\d+$/.test(token)) return parameters[Number(token.slice(1)) - 1];
+    if (token === '?') return unused.shift();
+    return /^(?:\d+|(['"])[^'"\\]*\1)$/.test(token) ? token.replace(/['"]/g, '') : undefined;
+  };
+  const text = sql.replace(
+    new RegExp(String.raw`${tokens[syntax].source}|\?`, 'gis'),
+    (token, comment?: string, _tag?: string, name?: string) =>
+      comment === undefined ? (name ?? `?${values.push(valueOf(token)) - 1}`) : ' ',
+  );
+  return { text, values };
+}
+
 /**
  * `UPDATE t SET n = 5 WHERE id IN ($1, $2)` becomes `UPDATE t SET n = ? WHERE id IN (?)`. MySQL's
  * executable comments are kept only if there is nothing else.
@@ -145,4 +166,10 @@ export function isTransactional(statement: string): boolean {
           one.replace(/ for (?:no key |key )?(?:update|share)\b| lock in share mode/gi, ''),
         ),
     );
+}
+
+/** Whether a connection may keep one snapshot for a transaction, once it has sent this normalized statement. */
+export function keepsSnapshotAfter(statement: string, before: boolean): boolean {
+  const setsLevel = /^(?:begin|start|set)\b[^;]*isolation/i.test(statement);
+  return setsLevel ? !/read (?:un)?committed/i.test(statement) : before;
 }

@@ -18,7 +18,7 @@ function judge({ faults, trials, baselines }: SavedTest, change: object = {}) {
     const reference = references.get(trial.baseline);
     if (reference === undefined) throw new Error(`${trial.baseline} was not saved`);
     const verdict = judgeTrial(trial, reference);
-    const { violations } = explain({ ...trial, violations: verdict.violations });
+    const { violations } = explain({ ...trial, violations: verdict.violations }, reference);
     return { ...verdict, violations, fault: trial.fault, point: {} } as unknown as TrialReport;
   });
   const violations = verdicts.flatMap((one) => one.violations);

@@ -10,10 +10,34 @@ it('keeps a short request', () => {
   expect(shortRequest('UPDATE job SET state = ?')).toBe('UPDATE job SET state = ?');
 });
 
-it('keeps the beginning, the written table and the end of a long statement', () => {
-  expect(shortRequest(statement('INSERT INTO archive'))).toBe(
-    'WITH next AS (SELECT name, priority, data, state, … INSERT INTO archive … data, state, ) WHERE state = ? [2416 characters]',
-  );
+it.each([
+  [statement('INSERT INTO archive'), 'INSERT INTO archive'],
+  [
+    `SELECT ${columns} "stock"."id" FROM "stock" WHERE "stock"."id" = ? LIMIT ?`,
+    'SELECT stock WHERE id = ?',
+  ],
+  [
+    `SELECT ${columns} o.id FROM shop.\`order\` o LEFT JOIN line l ON l.order_id = o.id WHERE ((o.id = ?::int) AND l.n IN (?)) FOR UPDATE`,
+    'SELECT order JOIN … WHERE id = ? AND l.n IN (?) FOR UPDATE',
+  ],
+  [
+    `SELECT COUNT(DISTINCT("order"."id")) AS "cnt" FROM "order" "order" WHERE ("order"."a" = ? OR "order"."b" = ?)`,
+    'SELECT COUNT(…) FROM order WHERE (a = ? OR b = ?)',
+  ],
+  [
+    'UPDATE "basket" SET "owner_id" = ?, "status" = ?, "merged" = COALESCE("merged", ?), "n" = ? WHERE "basket"."id" = ?',
+    'UPDATE basket SET owner_id, status, … WHERE id = ?',
+  ],
+  [
+    `DELETE FROM "session" WHERE "session"."key" = ? RETURNING ${columns} id`,
+    'DELETE FROM session WHERE key = ?',
+  ],
+  [
+    `BEGIN; INSERT INTO t (${columns} id) VALUES (?) ON CONFLICT DO NOTHING`,
+    'BEGIN; INSERT INTO t ON CONFLICT',
+  ],
+])('shortens a long statement to its verb, table and condition (%#)', (text, short) => {
+  expect(shortRequest(text)).toBe(short);
 });
 
 it.each(['x'.repeat(5000), `UPDATE ${'t'.repeat(99)}1 `.repeat(50), statement('UPDATE job')])(

@@ -1,8 +1,9 @@
 /** Decodes a MySQL client's connection. One request is a query, or a prepared statement's execution. */
+import { rowScopesOf, type BoundValue } from '../app/row-scopes.ts';
 import { amount } from '../../../domain/amount.ts';
 import { splitterBy } from '../../../proxy/framing.ts';
 import { injectedMessage } from '../../../proxy/injected-error.ts';
-import { boundedPayloads } from '../../../proxy/size-limits.ts';
+import { boundedPayloads, maxKeptBytes } from '../../../proxy/size-limits.ts';
 import {
   joinFrames,
   type ClientFrame,
@@ -16,6 +17,7 @@ import type { MayWrite, StatementFacts } from '../statement-facts.ts';
 import { TransactionLog } from '../transaction-log.ts';
 import {
   endsTransaction,
+  keepsSnapshotAfter,
   normalizeStatement,
   statementText,
   withExecutableComments,
@@ -89,6 +91,7 @@ export class MysqlCodec implements WireCodec {
   #greeting: ReturnType<typeof parseGreeting> | undefined;
   /** Those that both sides have. Undefined before the login. */
   #capabilities: number | undefined;
+  #keepsSnapshot = true;
   readonly #log = new TransactionLog();
   readonly #mayWrite: MayWrite;
 
@@ -99,7 +102,7 @@ export class MysqlCodec implements WireCodec {
   *fromClient(chunk: Buffer): Iterable<ClientFrame> {
     for (const packet of this.#clientPackets.push(chunk)) {
       const payload = packet.subarray(headerBytes);
-      const pending = this.#clientPacket(packet.readUInt8(3), payload);
+      const pending = this.#clientPacket(packet);
       if (pending === undefined) yield { bytes: packet };
       else {
         const bytes = this.#executedBy(payload)?.withTypes(packet) ?? packet;
@@ -148,7 +151,8 @@ export class MysqlCodec implements WireCodec {
     return packetOf(0, Buffer.of(command.resetStatement, ...payload.subarray(1, 5)));
   }
 
-  #clientPacket(sequence: number, payload: Buffer): Pending | undefined {
+  #clientPacket(packet: Buffer): Pending | undefined {
+    const [sequence, payload] = [packet.readUInt8(3), packet.subarray(headerBytes)];
     const responses = this.#responses;
     if (this.#capabilities === undefined) {
       this.#capabilities = payload.readUInt32LE(0) & (this.#greeting?.capabilities ?? -1);
@@ -161,10 +165,11 @@ export class MysqlCodec implements WireCodec {
       responses.uploading = payload.length > 0;
       return undefined;
     }
-    return sequence === 0 ? this.#command(payload) : undefined;
+    return sequence === 0 ? this.#command(packet) : undefined;
   }
 
-  #command(payload: Buffer): Pending | undefined {
+  #command(packet: Buffer): Pending | undefined {
+    const payload = packet.subarray(headerBytes);
     const code = payload.readUInt8(0);
     const responses = this.#responses;
     if (code === command.query) {
@@ -181,28 +186,42 @@ export class MysqlCodec implements WireCodec {
         }),
       );
     }
-    if ([command.execute, command.bulkExecute].includes(code)) {
-      const sql = this.#statements.get(payload.readUInt32LE(1))?.sql;
-      const parameters = payload.subarray(5);
-      return this.#expect(this.#results(), [sql ?? Buffer.from('prepared statement'), parameters]);
-    }
+    if ([command.execute, command.bulkExecute].includes(code)) return this.#execute(packet);
     if (code === command.close) this.#statements.delete(payload.readUInt32LE(1));
     if ([command.close, command.longData, command.quit].includes(code)) return undefined;
     if ([command.fetch, command.fieldList].includes(code)) return this.#expect(responses.rows());
     return this.#expect(code === command.changeUser ? responses.login() : responses.single());
   }
 
+  #execute(packet: Buffer): Pending {
+    const payload = packet.subarray(headerBytes);
+    const sql = this.#statements.get(payload.readUInt32LE(1))?.sql;
+    return this.#expect(
+      this.#results(),
+      [sql ?? Buffer.from('prepared statement'), payload.subarray(5)],
+      packet.length <= maxKeptBytes ? this.#executedBy(payload)?.valuesOf(packet) : undefined,
+    );
+  }
+
   /** @param payloads the statement and its parameters; none for a control request */
-  #expect(parser: ResponseParser, payloads: readonly Buffer[] = []): Pending {
+  #expect(
+    parser: ResponseParser,
+    payloads: readonly Buffer[] = [],
+    values?: () => readonly BoundValue[],
+  ): Pending {
     const sql = payloads[0] === undefined ? '' : statementText(payloads[0]);
     const syntax =
       this.#responses.status & serverStatus.noBackslashEscapes ? 'mysqlWithoutEscapes' : 'mysql';
     const statements = [...parseStatements(sql, syntax, this.#mayWrite)];
+    const text = normalizeStatement(sql, syntax);
+    this.#keepsSnapshot = keepsSnapshotAfter(text, this.#keepsSnapshot);
     const request: WireRequest = {
       ...describeStatements([withExecutableComments(sql, syntax)], statements),
-      text: normalizeStatement(sql, syntax),
+      text,
+      readsLatest: !this.#keepsSnapshot,
       backendId: this.#greeting?.id,
       payloads: boundedPayloads(payloads),
+      rows: () => rowScopesOf(sql.slice(0, maxKeptBytes), syntax, values?.() ?? []),
     };
     parser.next();
     const pending = { request, parser, statements };

@@ -3,10 +3,11 @@
  * extended-protocol messages up to a Sync or Flush.
  * @see https://www.postgresql.org/docs/current/protocol-flow.html
  */
+import { rowScopesOf } from '../app/row-scopes.ts';
 import { serialize } from 'pg-protocol';
 import { splitterBy } from '../../../proxy/framing.ts';
 import { injectedMessage } from '../../../proxy/injected-error.ts';
-import { boundedPayloads } from '../../../proxy/size-limits.ts';
+import { boundedPayloads, maxKeptBytes } from '../../../proxy/size-limits.ts';
 import {
   joinBytes,
   joinFrames,
@@ -17,8 +18,9 @@ import {
 } from '../../../proxy/wire.ts';
 import { commitBySync, describeStatements } from '../request.ts';
 import { statementOfKind, type MayWrite, type StatementFacts } from '../statement-facts.ts';
-import { endsTransaction, normalizeStatement } from '../statement.ts';
+import { endsTransaction, keepsSnapshotAfter, normalizeStatement } from '../statement.ts';
 import {
+  boundValues,
   clientMessageEnd,
   functionCallStatement,
   serverMessageEnd,
@@ -32,6 +34,9 @@ interface Query {
   /** Normalized. */
   readonly text: string;
   readonly statements: readonly StatementFacts[];
+  /** As it was sent, and the Bind message with its values. Absent if they are large. */
+  readonly sql?: string | undefined;
+  readonly bind?: Buffer | undefined;
 }
 
 interface Message {
@@ -54,6 +59,17 @@ function valuesIn({ bytes }: Message): readonly Buffer[] {
   return [bytes.subarray(start)];
 }
 
+/** The first statements of a batch show what the others would. */
+const maxScopedQueries = 20;
+
+/** A separate function, so that the result does not keep the bytes of the whole request. */
+function rowReader(queries: readonly Query[]): WireRequest['rows'] {
+  return () =>
+    queries.flatMap(({ sql = '', bind }) =>
+      rowScopesOf(sql, 'postgres', bind === undefined ? [] : boundValues(bind)),
+    );
+}
+
 /** Drivers send these in the same request as the program's statement. */
 const preamble = /^(?:begin|start|savepoint|set|discard|deallocate)\b[^;]*$/i;
 
@@ -70,6 +86,7 @@ export class PostgresCodec implements WireCodec {
   #syncCommits = false;
   /** A COMMIT was failed, and the server accepts the ROLLBACK only after the next Sync. */
   #owesRollback = false;
+  #keepsSnapshot = false;
   readonly #mayWrite: MayWrite;
 
   constructor(mayWrite: MayWrite = () => true) {
@@ -107,7 +124,10 @@ export class PostgresCodec implements WireCodec {
     if (type === 'E') return this.#portals.get(first) ?? unknownQuery;
     if (type === 'Q') return this.#parse(first);
     if (type === 'P') this.#statements.set(first, this.#parse(second));
-    else this.#portals.set(first, this.#statements.get(second) ?? unknownQuery);
+    else {
+      const bind = message.length <= maxKeptBytes ? message : undefined;
+      this.#portals.set(first, { ...(this.#statements.get(second) ?? unknownQuery), bind });
+    }
     return undefined;
   }
 
@@ -117,7 +137,7 @@ export class PostgresCodec implements WireCodec {
       ...one,
       callsWriter: one.calls.some(this.#mayWrite),
     }));
-    return { text, statements: withCalls };
+    return { text, statements: withCalls, sql: sql.length <= maxKeptBytes ? sql : undefined };
   }
 
   #frame(batch: readonly Message[], syncs: boolean): ClientFrame {
@@ -126,10 +146,13 @@ export class PostgresCodec implements WireCodec {
     if (!syncs && queries.length === 0) return { bytes };
     const statements = queries.flatMap((query) => query.statements);
     const texts = queries.map(({ text }) => text);
+    for (const text of texts) this.#keepsSnapshot = keepsSnapshotAfter(text, this.#keepsSnapshot);
     const request: WireRequest = {
       ...this.#describe(texts, statements, syncs),
       backendId: this.#replies.backendId,
       payloads: boundedPayloads(batch.flatMap(valuesIn)),
+      readsLatest: !this.#keepsSnapshot,
+      rows: rowReader(queries.slice(0, maxScopedQueries)),
     };
     const pending = this.#replies.expect(request, syncs ? Infinity : queries.length, statements);
     return {

@@ -80,20 +80,47 @@ const fixedSizes: Readonly<Record<number, number>> = {
 
 /** The offset of the statement in a COM_QUERY that has query attributes. */
 export function skipAttributes(payload: Buffer): number {
-  const skipString = (start: number): number => {
-    const { value, end } = readLength(payload, start);
-    return end + value;
-  };
   const { value: count, end } = readLength(payload, 1);
   const nullBitmap = end + 1;
   if (count === 0) return nullBitmap;
-  let offset = nullBitmap + Math.ceil(count / 8) + 1;
-  const sizes: (number | undefined)[] = [];
-  for (let index = 0; index < count; index += 1) {
-    const isNull = (payload.readUInt8(nullBitmap + (index >> 3)) >> (index % 8)) & 1;
-    sizes.push(isNull ? 0 : fixedSizes[payload.readUInt8(offset)]);
-    offset = skipString(offset + 2);
+  const types = readTypes(payload, nullBitmap + Math.ceil(count / 8) + 1, count, true);
+  return readValues(payload, nullBitmap, types.codes, types.end).end;
+}
+
+/** The types of parameters or attributes. */
+export function readTypes(
+  bytes: Buffer,
+  start: number,
+  count: number,
+  hasNames: boolean,
+): { codes: readonly number[]; end: number } {
+  const codes: number[] = [];
+  let end = start;
+  while (codes.length < count && end + 2 <= bytes.length) {
+    codes.push(bytes.readUInt8(end));
+    end += 2;
+    if (hasNames && end < bytes.length) {
+      const name = readLength(bytes, end);
+      end = name.end + name.value;
+    }
   }
-  for (const size of sizes) offset = size === undefined ? skipString(offset) : offset + size;
-  return offset;
+  return { codes, end };
+}
+
+/** The bytes of each value. NULL has none. */
+export function readValues(
+  bytes: Buffer,
+  nullBitmap: number,
+  types: readonly number[],
+  start: number,
+): { values: readonly (Buffer | undefined)[]; end: number } {
+  let end = start;
+  const values = types.map((type, index) => {
+    if ((bytes.readUInt8(nullBitmap + (index >> 3)) >> (index % 8)) & 1) return undefined;
+    const size = fixedSizes[type];
+    const length = size === undefined ? readLength(bytes, end) : { value: size, end };
+    end = length.end + length.value;
+    return bytes.subarray(length.end, end);
+  });
+  return { values, end };
 }

@@ -3,10 +3,19 @@
  * one does not reach the server, the next must carry them.
  * @see https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_com_stmt_execute.html
  */
-import { headerBytes, maxPayloadBytes, packetOf, readLength } from './packets.ts';
+import {
+  headerBytes,
+  maxPayloadBytes,
+  packetOf,
+  readLength,
+  readTypes,
+  readValues,
+} from './packets.ts';
 
 /** After the command, statement ID, flags and iteration count. */
 const parametersOffset = headerBytes + 10;
+
+const types = { integers: [1, 2, 3], double: 5, longLong: 8, strings: [15, 252, 253, 254] };
 
 export class PreparedStatement {
   readonly sql: Buffer;
@@ -15,6 +24,8 @@ export class PreparedStatement {
   readonly #hasAttributes: boolean;
   /** The flag that announces the types, and the types. */
   #unsentTypes: Buffer | undefined;
+  /** The latest execution that had the types. */
+  #typed: Buffer | undefined;
 
   constructor(sql: Buffer, hasAttributes: boolean) {
     this.sql = sql;
@@ -26,26 +37,34 @@ export class PreparedStatement {
     if (this.parameters === 0) return;
     const { count, flagOffset } = this.#layout(packet);
     if (packet[flagOffset] !== 1) return;
-    let end = flagOffset + 1;
-    for (let left = count; left > 0 && end + 2 <= packet.length; left -= 1) {
-      end += 2;
-      if (this.#hasAttributes && end < packet.length) {
-        const name = readLength(packet, end);
-        end = name.end + name.value;
-      }
-    }
+    const { end } = readTypes(packet, flagOffset + 1, count, this.#hasAttributes);
     this.#unsentTypes = packet.subarray(flagOffset, end);
   }
 
   /** Adds the kept types to an execution that has none. */
   withTypes(packet: Buffer): Buffer {
-    const types = this.#unsentTypes;
+    const unsent = this.#unsentTypes;
     this.#unsentTypes = undefined;
-    if (types === undefined || packet.length + types.length >= maxPayloadBytes) return packet;
+    if (unsent === undefined || packet.length + unsent.length >= maxPayloadBytes) return packet;
     const { flagOffset } = this.#layout(packet);
     if (packet[flagOffset] !== 0) return packet;
     const before = packet.subarray(headerBytes, flagOffset);
-    return packetOf(0, Buffer.concat([before, types, packet.subarray(flagOffset + 1)]));
+    return packetOf(0, Buffer.concat([before, unsent, packet.subarray(flagOffset + 1)]));
+  }
+
+  /** Call it for every execution. @returns a function that decodes its integers and strings */
+  valuesOf(packet: Buffer): () => readonly (string | undefined)[] {
+    if (this.parameters === 0 || packet[this.#layout(packet).flagOffset] === 1)
+      this.#typed = packet;
+    const typed = this.#typed;
+    return () => {
+      if (typed === undefined || this.parameters === 0) return [];
+      const { count, flagOffset } = this.#layout(packet);
+      const { codes, end } = readTypes(typed, flagOffset + 1, count, this.#hasAttributes);
+      const start = typed === packet ? end : flagOffset + 1;
+      const { values } = readValues(packet, flagOffset - Math.ceil(count / 8), codes, start);
+      return values.map((value, index) => value && textOf(value, codes[index] ?? 0));
+    };
   }
 
   /** The flag follows a bitmap of null values. */
@@ -55,4 +74,12 @@ export class PreparedStatement {
       : { value: this.parameters, end: parametersOffset };
     return { count, flagOffset: end + Math.ceil(count / 8) };
   }
+}
+
+function textOf(value: Buffer, type: number): string | undefined {
+  if (type === types.longLong) return String(value.readBigInt64LE());
+  if (types.integers.includes(type)) return String(value.readIntLE(0, value.length));
+  // mysql2 sends every number as a double.
+  if (type === types.double) return String(value.readDoubleLE());
+  return types.strings.includes(type) ? value.toString() : undefined;
 }

@@ -46,6 +46,33 @@ export function stringsOf(message: Buffer, count = Infinity): readonly string[] 
   return strings;
 }
 
+/** The parameters of a Bind message. Their types are not known here, so a binary one is read by its size. */
+export function boundValues(message: Buffer): readonly (string | undefined)[] {
+  const formatsAt = message.indexOf(0, message.indexOf(0, headerBytes) + 1) + 1;
+  const formats = message.readUInt16BE(formatsAt);
+  let offset = formatsAt + 2 * formats + 4;
+  return Array.from({ length: message.readUInt16BE(offset - 2) }, (_, index) => {
+    const length = message.readInt32BE(offset);
+    const value = message.subarray(offset + 4, (offset += 4 + Math.max(0, length)));
+    const format =
+      formats && message.readUInt16BE(formatsAt + 2 + 2 * Math.min(index, formats - 1));
+    if (length < 0) return undefined;
+    return format === 0 || /^[ -~]+$/.test(value.toString('latin1'))
+      ? value.toString()
+      : binaryText(value);
+  });
+}
+
+function binaryText(value: Buffer): string | undefined {
+  if (value.length === 16)
+    return value.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  if (value.length === 2 || value.length === 4) return String(value.readIntBE(0, value.length));
+  // A float or a time has a higher first byte than any likely key.
+  return value.length === 8 && value.readUInt16BE() === 0
+    ? String(value.readBigInt64BE())
+    : undefined;
+}
+
 export function errorResponse(sqlState: string, text: string): Buffer {
   const message = Buffer.from(`E\0\0\0\0SERROR\0VERROR\0C${sqlState}\0M${text}\0\0`);
   message.writeInt32BE(message.length - 1, 1);

@@ -1,0 +1,136 @@
+/** Which rows or keys the requests of a trial use, and whether two of them use the same. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import { namesInSql } from '../../domain/run/sql-outline.ts';
+import type { RowScope } from '../../proxy/facts.ts';
+import { digestOf } from '../record/cells.ts';
+import { identityColumns, type TableChange } from '../record/result.ts';
+import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+
+/** One use of a table or key by a request. An empty `object` stands for any on its channel. */
+export interface Access extends RowScope {
+  readonly request: RecordedRequest;
+  readonly writes: boolean;
+}
+
+/** How well the facts show that two accesses meet. Lower is better. */
+export const doubts = { sameRow: 0, sameTable: 1, throughJoin: 2 } as const;
+
+/** Bounds the search. The first requests of a batch show what the others would. */
+const maxOccurrences = 50;
+const maxRequests = 600;
+const maxChangedRows = 500;
+
+export function accessesOf({ requests }: TrialRecord, name: InstanceName): readonly Access[] {
+  return requests
+    .filter(({ instance, role, rerun }) => instance === name && role === 'data' && rerun !== true)
+    .filter(({ apparentLock, sentMs }) => sentMs !== undefined && apparentLock === undefined)
+    .filter(({ anyPoint }) => (anyPoint?.occurrence ?? 0) <= maxOccurrences)
+    .slice(0, maxRequests)
+    .flatMap(accessesIn);
+}
+
+export function accessesIn(request: RecordedRequest): readonly Access[] {
+  const { rows, objects, writes, sql } = request;
+  const [verb = 'update', another] = sql?.verbs ?? [];
+  const use = writes ? (another ? 'update' : verb) : 'read';
+  const scopes =
+    rows ??
+    (objects.length > 0 ? objects : ['']).map((object): RowScope => ({ object, use, equal: {} }));
+  return scopes.map((scope) => ({
+    ...scope,
+    request,
+    writes: !['read', 'join'].includes(scope.use),
+  }));
+}
+
+/** The name of a table as an access has it. */
+export function objectName({ name, keys }: Pick<TableChange, 'name' | 'keys'>): string {
+  return keys === undefined ? name : name.toLowerCase().replace(/.*\./, '');
+}
+
+/** The digests that each column of a changed row had before and after the trial. */
+type RowHistory = ReadonlyMap<string, ReadonlySet<string>>;
+
+export class Overlaps {
+  readonly #changes: readonly TableChange[];
+  readonly #histories = new Map<string, readonly RowHistory[]>();
+  readonly #matches = new Map<Access, ReadonlySet<RowHistory>>();
+  readonly #names = new Map<string, ReadonlySet<string>>();
+
+  constructor({ result }: TrialRecord) {
+    this.#changes = result?.changes ?? [];
+  }
+
+  /** @returns undefined if they use other rows or other columns */
+  doubt(a: Access, b: Access): number | undefined {
+    if (a.request.channel !== b.request.channel) return undefined;
+    if (a.object === '' || b.object === '')
+      return a.object === b.object ? doubts.sameTable : doubts.throughJoin;
+    if (a.object !== b.object || !this.#usesColumns(a, b) || !this.#usesColumns(b, a))
+      return undefined;
+    const isSame = comparesEqual(a, b) ?? this.#meet(a, b);
+    if (isSame !== undefined) return isSame ? doubts.sameRow : undefined;
+    return a.use === 'join' || b.use === 'join' ? doubts.throughJoin : doubts.sameTable;
+  }
+
+  /** Whether a statement names a column that an update assigns. */
+  #usesColumns({ request: { text }, use }: Access, { sets }: Access): boolean {
+    if (sets === undefined || (use !== 'read' && use !== 'join')) return true;
+    const names = this.#names.get(text) ?? namesInSql(text);
+    this.#names.set(text, names);
+    return names.has('*') || sets.some((column) => names.has(column));
+  }
+
+  /** The changed rows show that `WHERE owner = 7` and `WHERE id = 2` mean one row, or two. */
+  #meet(a: Access, b: Access): boolean | undefined {
+    const [ofA, ofB] = [this.#matching(a), this.#matching(b)];
+    return ofA.size === 0 || ofB.size === 0 ? undefined : [...ofA].some((row) => ofB.has(row));
+  }
+
+  #matching(access: Access): ReadonlySet<RowHistory> {
+    const conditions = Object.entries(access.equal);
+    const fits = (row: RowHistory): boolean =>
+      conditions.every(([column, values]) =>
+        values.some((one) => row.get(column)?.has(one) ?? true),
+      );
+    const rows =
+      this.#matches.get(access) ??
+      new Set(conditions.length === 0 ? [] : this.#historiesOf(access.object).filter(fits));
+    this.#matches.set(access, rows);
+    return rows;
+  }
+
+  #historiesOf(object: string): readonly RowHistory[] {
+    const histories =
+      this.#histories.get(object) ??
+      this.#changes.filter((table) => objectName(table) === object).flatMap(historiesIn);
+    this.#histories.set(object, histories);
+    return histories;
+  }
+}
+
+/** @returns undefined if their conditions do not settle it */
+function comparesEqual(a: Access, b: Access): boolean | undefined {
+  // An update moves its rows out of, or into, a condition on a column that it assigns.
+  const columns = Object.keys(a.equal).filter(
+    (column) => column in b.equal && ![a, b].some(({ sets }) => sets?.includes(column)),
+  );
+  if (columns.length === 0) return undefined;
+  return columns.every((column) => a.equal[column]?.some((one) => b.equal[column]?.includes(one)));
+}
+
+function historiesIn(table: TableChange): readonly RowHistory[] {
+  const histories = new Map<string, Map<string, Set<string>>>();
+  for (const row of [table.removed, table.added].flatMap((rows) => rows.slice(0, maxChangedRows))) {
+    const id = identityColumns(table, row)
+      .map((column) => row[column])
+      .join();
+    const history = histories.get(id) ?? new Map<string, Set<string>>();
+    histories.set(id, history);
+    for (const [column, cell] of Object.entries(row)) {
+      const name = column.toLowerCase();
+      history.set(name, (history.get(name) ?? new Set<string>()).add(digestOf(cell)));
+    }
+  }
+  return [...histories.values()];
+}

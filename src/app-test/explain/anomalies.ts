@@ -1,0 +1,139 @@
+/** Names the anomaly that a cycle of conflicts forms. */
+import type { AnomalyCode } from '../../domain/run/app-report.ts';
+import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+import type { Reference } from '../verdict/reference.ts';
+import type { Access } from './accesses.ts';
+import type { ConflictGraph, Cycle } from './cycles.ts';
+import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
+import type { Focus } from './focus.ts';
+
+export interface TrialConflicts {
+  readonly record: TrialRecord;
+  readonly graph: ConflictGraph;
+  readonly focus: Focus;
+  readonly reference: Reference | undefined;
+}
+
+/** The cycles near the likeliest may show the same bug better. */
+const maxCacheCycles = 200;
+
+/** Its cause is that of a program without a lock. */
+export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
+  const { out, back } = cycle;
+  const [read, theirs, own] = [out.first, out.second, back.second];
+  const code = codeOf(cycle, trial);
+  const refusal = own.writes ? refusalOf(own.request, trial.record) : undefined;
+  const answer = refusal?.reply?.text ?? '';
+  const refused = refusal && ` The database refused that write (${answer}).`;
+  // If both run the same code, the other's read only repeats the first.
+  const isRepeat =
+    back.kind === 'missed' && back.first.request.signature === read.request.signature;
+  const others = isRepeat ? [] : [back.first.request.atMs, back.first.request.committedMs];
+  const accesses = code === 'stale-cache' ? [own] : [read, own];
+  return {
+    cause: { code: 'no-lock', text: textOf(code, cycle) + (refused ?? '') },
+    anomaly: code && {
+      ...anomalyOf(code, accesses, [own.request]),
+      ...(refusal && { refused: true }),
+    },
+    stepsMs: [
+      read.request.atMs,
+      theirs.request.atMs,
+      theirs.request.committedMs,
+      own.request.atMs,
+      refusal?.atMs,
+      ...others,
+    ],
+  };
+}
+
+/** A cache in another server, or in the memory of a process, keeps what a database had before a write. */
+export function diagnoseCache(
+  cycles: readonly Cycle[],
+  trial: TrialConflicts,
+): Diagnosis | undefined {
+  const { graph, focus } = trial;
+  const cycle = cycles.slice(0, maxCacheCycles).find((one) => fillsCache(one, trial));
+  if (cycle !== undefined) return diagnoseCycle(cycle, trial);
+  const stale = graph.conflicts.find(({ kind, bySnapshot }) => kind === 'missed' && !bySnapshot);
+  if (!focus.isOnlyAfter || stale === undefined) return undefined;
+  const [read, write] = [stale.first.request, stale.second.request];
+  const text = `${read.instance} read ${nameOf(stale.first)} before ${write.instance} changed it. The stored data is right, but a later request got another answer, so a process has kept the old value.`;
+  return {
+    cause: { code: 'no-lock', text },
+    anomaly: anomalyOf('stale-cache', [stale.first], [read]),
+    stepsMs: [read.atMs, write.atMs, write.committedMs],
+  };
+}
+
+function fillsCache({ out, back }: Cycle, { focus, graph }: TrialConflicts): boolean {
+  const [source, copy] = [out.first, back.second];
+  const isCopy =
+    source.request.sql !== undefined && copy.request.sql === undefined && copy.object !== '';
+  if (!isCopy || back.kind !== 'overwritten' || focus.has(out.second)) return false;
+  const updatesSource = graph.writesAfter(source).some((one) => graph.meet(one, out.second));
+  return !updatesSource && (focus.has(copy) || focus.isOnlyAfter);
+}
+
+function codeOf(cycle: Cycle, trial: TrialConflicts): AnomalyCode | undefined {
+  const { out, back } = cycle;
+  const [read, theirs, own] = [out.first, out.second, back.second];
+  if (fillsCache(cycle, trial)) return 'stale-cache';
+  if (out.kind !== 'missed') return undefined;
+  if (back.kind === 'seen') return 'inconsistent-read';
+  if (own.use === 'insert' && theirs.use === 'insert' && own.object === read.object)
+    return 'check-then-insert';
+  if (back.kind === 'missed') return 'write-skew';
+  const replaces = trial.graph.meet(read, own) && own.relative !== true && own.use !== 'delete';
+  return replaces && isLost(own, trial) ? 'lost-update' : 'check-then-act';
+}
+
+/** Whether the write also belongs to an operation that comes second, and the violation may concern its data. */
+function isLost(own: Access, { reference, focus }: TrialConflicts): boolean {
+  const { instance, signature } = own.request;
+  const second = reference?.usual(instance).filter(({ position }) => position === 1) ?? [];
+  const isSkipped =
+    second.length > 0 &&
+    second.every(({ writes }) => writes.every((one) => one.signature !== signature));
+  return !isSkipped && (focus.has(own) || focus.isOpen);
+}
+
+/** The request with which a database refused a write: the write itself, or its COMMIT. */
+function refusalOf(write: RecordedRequest, { requests }: TrialRecord): RecordedRequest | undefined {
+  if (write.sql === undefined || write.committedMs !== undefined) return undefined;
+  const own = requests.filter(
+    (one) =>
+      one.instance === write.instance &&
+      one.connection === write.connection &&
+      one.atMs >= write.atMs,
+  );
+  const end = own.find(
+    ({ sql, inTransaction }) => sql?.control === 'end' || inTransaction !== true,
+  );
+  return [write, end].find(
+    (one) =>
+      one?.reply?.status === 'rejected' &&
+      one.reply.injected !== true &&
+      (one === write || one.sql?.commits === true),
+  );
+}
+
+function textOf(code: AnomalyCode | undefined, { out, back }: Cycle): string {
+  const [x, y] = [out.first.request.instance, out.second.request.instance];
+  const [source, target] = [nameOf(out.first), nameOf(back.second)];
+  const stale = out.bySnapshot
+    ? `${x} read ${source} in a transaction that had begun before ${y} changed it`
+    : `${x} read ${source} before ${y} changed it`;
+  const texts: Partial<Record<AnomalyCode, string>> = {
+    'lost-update': `${stale}, and then wrote a value that lacks the change.`,
+    'check-then-act': `${stale}, and then wrote ${target === source ? 'it' : target} as if the check still held.`,
+    'check-then-insert': `${x} searched ${source} before ${y}'s new row was visible, and then inserted its own.`,
+    'write-skew': `${stale}, and ${y} read ${target} before ${x} changed that. They wrote different rows, so neither waited.`,
+    'inconsistent-read': `${stale}, but read ${target} after ${y} had changed that. It saw a part of ${y}'s work.`,
+    'stale-cache': `${x} used ${source} before ${y} changed it, but wrote ${target} after ${y} did. The cache keeps the old value.`,
+  };
+  return (
+    (code && texts[code]) ??
+    `${y} wrote ${source} after ${x}, but ${x} wrote ${target} after ${y}. Their writes are mixed.`
+  );
+}

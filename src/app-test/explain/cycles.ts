@@ -1,0 +1,179 @@
+/**
+ * Finds the cycles of conflicts between two operations. Each conflict requires one of them to come first in
+ * a serial order, so two in opposite directions leave no such order.
+ */
+import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+import { accessesOf, Overlaps, type Access } from './accesses.ts';
+import { distances, type Focus } from './focus.ts';
+
+/**
+ * The operation of `first` must precede that of `second`.
+ * - `missed`: `first` is a read that did not see the write `second`
+ * - `overwritten`: both write, or try to
+ * - `seen`: `second` is a read that saw the write `first`
+ */
+export interface Conflict {
+  readonly kind: 'missed' | 'overwritten' | 'seen';
+  readonly first: Access;
+  readonly second: Access;
+  /** The read came late enough, but its transaction had already begun. */
+  readonly bySnapshot: boolean;
+  /** Lower is more likely to have caused the violation. */
+  readonly rank: number;
+}
+
+export interface Cycle {
+  /** From the operation that went wrong to the other. */
+  readonly out: Conflict;
+  readonly back: Conflict;
+  readonly rank: number;
+}
+
+/** Of each direction. */
+const maxConflicts = 80;
+const kindRanks: Readonly<Record<Conflict['kind'], number>> = {
+  overwritten: 0,
+  missed: 0.5,
+  seen: 1.5,
+};
+
+export class ConflictGraph {
+  readonly #focus: Focus;
+  readonly #overlaps: Overlaps;
+  readonly #accesses: Readonly<Record<InstanceName, readonly Access[]>>;
+  /** By the operation that they require to be first, the likeliest first. */
+  readonly #conflicts: Readonly<Record<InstanceName, readonly Conflict[]>>;
+
+  constructor(record: TrialRecord, focus: Focus) {
+    this.#focus = focus;
+    this.#overlaps = new Overlaps(record);
+    this.#accesses = { A: accessesOf(record, 'A'), B: accessesOf(record, 'B') };
+    this.#conflicts = { A: this.#conflictsFrom('A'), B: this.#conflictsFrom('B') };
+  }
+
+  /** The likeliest first. */
+  get conflicts(): readonly Conflict[] {
+    return [...this.#conflicts.A, ...this.#conflicts.B].sort(byRank);
+  }
+
+  /** Those that can explain the violation, the likeliest first. */
+  cycles(): readonly Cycle[] {
+    return (['A', 'B'] as const)
+      .flatMap((name) =>
+        this.#conflicts[name].flatMap((out) =>
+          this.#conflicts[otherInstance(name)].flatMap((back) =>
+            this.#explains(out, back) ? { out, back, rank: this.#rankOf(out, back) } : [],
+          ),
+        ),
+      )
+      .sort((a, b) => a.rank - b.rank);
+  }
+
+  meet(a: Access, b: Access): boolean {
+    return this.#overlaps.doubt(a, b) !== undefined;
+  }
+
+  /** The writes and attempts of its operation that follow an access. */
+  writesAfter({ request }: Access): readonly Access[] {
+    return this.#accesses[request.instance].filter(
+      (one) => one.writes && one.request.atMs > request.atMs,
+    );
+  }
+
+  #conflictsFrom(name: InstanceName): readonly Conflict[] {
+    const found = this.#accesses[name].flatMap((first) =>
+      this.#accesses[otherInstance(name)].flatMap((second) => {
+        const kind = kindOf(first, second);
+        const doubt = kind && this.#overlaps.doubt(first, second);
+        if (kind === undefined || doubt === undefined) return [];
+        const bySnapshot = kind === 'missed' && first.request.atMs > visibleMs(second.request);
+        const write = kind === 'missed' ? second : first;
+        const rank =
+          this.#focus.distance(write) +
+          doubt +
+          (bySnapshot ? snapshotRank(first.request) : 0) +
+          (this.#focus.isChangedBy(write) ? 0 : 0.75);
+        return { kind, first, second, bySnapshot, rank };
+      }),
+    );
+    return found.sort(byRank).slice(0, maxConflicts);
+  }
+
+  #explains(out: Conflict, back: Conflict): boolean {
+    const focus = this.#focus;
+    if (out.kind === 'overwritten') {
+      const areTwo =
+        out.first.request !== back.second.request || out.second.request !== back.first.request;
+      const areBlind = [out.first, out.second, back.first, back.second].every(
+        ({ use, relative }) => use !== 'insert' && relative !== true,
+      );
+      return (
+        back.kind === 'overwritten' &&
+        areTwo &&
+        areBlind &&
+        (focus.has(out.first) || focus.has(back.first))
+      );
+    }
+    if (out.kind !== 'missed') return false;
+    // A write depends only on what its operation has read before.
+    if (back.kind !== 'seen' && back.second.request.atMs < out.first.request.atMs) return false;
+    return (
+      focus.isOpen ||
+      focus.has(out.second) ||
+      this.writesAfter(out.first).some((one) => focus.has(one))
+    );
+  }
+
+  #rankOf(out: Conflict, back: Conflict): number {
+    const { first: read, second: theirs } = out;
+    const own = back.second;
+    const isReadAgain = this.#conflicts[theirs.request.instance].some(
+      ({ kind, first, second }) =>
+        kind === 'seen' &&
+        first === theirs &&
+        second.request.atMs < own.request.atMs &&
+        !out.bySnapshot,
+    );
+    const penalties = [
+      out.kind === 'missed' ? 0 : distances.unrelated,
+      isReadAgain ? 1.5 : 0,
+      this.meet(read, own) ? 0 : 1,
+      back.first === theirs || back.kind === 'missed' ? 0 : 0.25,
+      visibleMs(own.request) > visibleMs(theirs.request) ? 0 : 0.25,
+    ];
+    return penalties.reduce(
+      (sum, one) => sum + one,
+      out.rank + back.rank / 4 + kindRanks[back.kind],
+    );
+  }
+}
+
+/** A setting of the server can make a transaction keep its snapshot, although no request shows that. */
+function snapshotRank({ readsLatest }: RecordedRequest): number {
+  return readsLatest === true ? distances.unrelated : 1.25;
+}
+
+/** Of equal conflicts, the latest read is the one on which the operation acted. */
+function byRank(a: Conflict, b: Conflict): number {
+  return a.rank - b.rank || b.first.request.atMs - a.first.request.atMs;
+}
+
+/** When a write became visible, or when it was tried. */
+function visibleMs({ committedMs, atMs }: RecordedRequest): number {
+  return committedMs ?? atMs;
+}
+
+function kindOf(first: Access, second: Access): Conflict['kind'] | undefined {
+  const [earlier, later] = [first.request, second.request];
+  if (!first.writes) {
+    const readMs = first.locks === undefined ? (earlier.snapshotMs ?? earlier.atMs) : earlier.atMs;
+    return second.writes && Math.min(readMs, earlier.atMs) < (later.committedMs ?? -Infinity)
+      ? 'missed'
+      : undefined;
+  }
+  if (!second.writes) return (earlier.committedMs ?? Infinity) < later.atMs ? 'seen' : undefined;
+  // The deletion of a key that is not there yet has no effect, and that can be the bug.
+  const counts = earlier.committedMs !== undefined || earlier.sql === undefined;
+  return counts && visibleMs(earlier) < visibleMs(later) ? 'overwritten' : undefined;
+}

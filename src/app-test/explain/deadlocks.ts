@@ -1,0 +1,123 @@
+/** Explains a deadlock in a database: which statement holds the lock that each instance waits for. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+import { accessesIn, objectName, Overlaps, type Access } from './accesses.ts';
+import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
+
+interface Waiter {
+  /** The statement that waits. */
+  readonly wanted: Access;
+  /** The earlier statements of its transaction. */
+  readonly earlier: readonly Access[];
+}
+
+/** @param endMs when the database ended it. @returns undefined unless both wait for rows */
+export function diagnoseDeadlock(
+  record: TrialRecord,
+  endMs: number | undefined,
+): Diagnosis | undefined {
+  const [a, b] = [waiterOf(record, 'A', endMs), waiterOf(record, 'B', endMs)];
+  if (a === undefined || b === undefined) return undefined;
+  const overlaps = new Overlaps(record);
+  const blocking = (own: Waiter, { wanted }: Waiter): readonly Access[] =>
+    own.earlier.filter(
+      (one) =>
+        overlaps.doubt({ ...one, sets: undefined }, { ...wanted, sets: undefined }) !== undefined,
+    );
+  const [ofA, ofB] = [blocking(a, b), blocking(b, a)];
+  const exclusive = [ofA.findLast(isExclusive), ofB.findLast(isExclusive)];
+  const [first, second] = [nameOf(a.wanted), nameOf(b.wanted)];
+  if (first === second && exclusive.every((one) => one === undefined)) {
+    const shared = [sharedLockOf(a, ofA, record), sharedLockOf(b, ofB, record)];
+    const reason =
+      shared[0]?.use === 'insert' ? `, which the foreign key of ${nameOf(shared[0])} takes` : '';
+    const text = `A shared lock is upgraded: A and B both hold one on ${first}${reason}. Each then waits for the other before it can write.`;
+    return found('lock-upgrade', text, [a, b], shared);
+  }
+  const text =
+    first === second
+      ? `A and B lock rows of ${first} in different orders.`
+      : `A and B take their locks in different orders: A has ${second} and waits for ${first}, and B has ${first} and waits for ${second}.`;
+  return found('lock-order', text, [a, b], exclusive);
+}
+
+function found(
+  code: 'lock-order' | 'lock-upgrade',
+  text: string,
+  waiters: readonly Waiter[],
+  holders: readonly (Access | undefined)[],
+): Diagnosis {
+  const wanted = waiters.map((one) => one.wanted);
+  const name = code === 'lock-order' ? 'deadlock-by-order' : 'deadlock-by-upgrade';
+  return {
+    cause: { code, text },
+    anomaly: anomalyOf(
+      name,
+      wanted,
+      wanted.map(({ request }) => request),
+    ),
+    stepsMs: [...holders, ...wanted].map((one) => one?.request.atMs),
+  };
+}
+
+function waiterOf(
+  { requests }: TrialRecord,
+  name: InstanceName,
+  endMs: number | undefined,
+): Waiter | undefined {
+  const statements = requests.filter(
+    ({ sql, sentMs }) => sql !== undefined && sentMs !== undefined,
+  );
+  const victim = statements.find(({ repliedMs }) => endMs !== undefined && repliedMs === endMs);
+  // The statement that closes the cycle may be the victim, or the one that wins.
+  const waited = ({ sentMs = 0, repliedMs = Infinity }: RecordedRequest): boolean =>
+    victim === undefined
+      ? repliedMs === Infinity
+      : sentMs < victim.atMs && repliedMs > (victim.sentMs ?? 0);
+  const own = statements.filter(({ instance }) => instance === name);
+  const longest = own.filter(waited).toSorted((x, y) => durationMs(y) - durationMs(x))[0];
+  const request = victim?.instance === name ? victim : longest;
+  if (request === undefined || request.sessionLock !== undefined) return undefined;
+  const accesses = accessesIn(request);
+  const wanted = accesses.find(({ writes }) => writes) ?? accesses[0];
+  const earlier = own.filter(
+    (one) =>
+      one.connection === request.connection &&
+      one.snapshotMs === request.snapshotMs &&
+      one.atMs < request.atMs &&
+      one.objects.length > 0,
+  );
+  return wanted && { wanted, earlier: earlier.flatMap(accessesIn) };
+}
+
+function durationMs({ sentMs = 0, repliedMs = sentMs }: RecordedRequest): number {
+  return repliedMs - sentMs;
+}
+
+/** A statement that finds no row locks only a gap, which others can lock too. */
+function isExclusive({ writes, locks, request }: Access): boolean {
+  return (writes || locks === 'exclusive') && request.reply?.status === 'accepted';
+}
+
+/** A locking read, an insert of a row that refers to the locked one, or a read under SERIALIZABLE. */
+function sharedLockOf(
+  { wanted, earlier }: Waiter,
+  blocking: readonly Access[],
+  { result }: TrialRecord,
+): Access | undefined {
+  const refers = ({ object }: Access): boolean =>
+    (result?.changes ?? []).some(
+      (table) =>
+        objectName(table) === object &&
+        Object.values(table.keys ?? {}).some(
+          (origin) => objectName({ name: origin.table, keys: {} }) === wanted.object,
+        ),
+    );
+  const inserts = earlier.filter(({ use, object }) => use === 'insert' && object !== wanted.object);
+  return (
+    blocking.findLast(({ locks, writes }) => writes || locks !== undefined) ??
+    inserts.findLast(refers) ??
+    inserts.at(-1) ??
+    blocking.at(-1)
+  );
+}

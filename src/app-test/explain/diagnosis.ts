@@ -1,0 +1,28 @@
+/** The result of every rule that explains a violation. */
+import { createHash } from 'node:crypto';
+import type { Anomaly, AnomalyCode, ViolationCause } from '../../domain/run/app-report.ts';
+import type { RecordedRequest } from '../record/trial.ts';
+import type { Access } from './accesses.ts';
+
+export interface Diagnosis {
+  readonly cause: ViolationCause;
+  readonly anomaly?: Anomaly | undefined;
+  /** The times of the steps that conflict. */
+  readonly stepsMs: readonly (number | undefined)[];
+}
+
+/** The table, key or request, for a sentence. */
+export function nameOf({ object, request }: Access): string {
+  return object || (request.sql === undefined ? request.text : request.channel);
+}
+
+/** @param acts the requests that do the damage. Other schedules of the same bug have them too. */
+export function anomalyOf(
+  code: AnomalyCode,
+  accesses: readonly Access[],
+  acts: readonly RecordedRequest[],
+): Anomaly {
+  const signatures = [...new Set(acts.map(({ signature }) => signature))].sort();
+  const digest = createHash('sha256').update(signatures.join()).digest('hex').slice(0, 6);
+  return { code, objects: [...new Set(accesses.map(nameOf))], id: `${code}:${digest}` };
+}

@@ -1,0 +1,215 @@
+/** Shows how a trial differs from a serial run, without credentials. */
+import { amount } from '../../domain/amount.ts';
+import type { RowDifference, ValueDifference } from '../../domain/run/app-report.ts';
+import { mailText } from '../../domain/run/mail-text.ts';
+import { stringToText } from '../../domain/text.ts';
+import { isNumberCell, wordsOf } from '../record/cells.ts';
+import { identityColumns, type EncodedCell, type RunResult } from '../record/result.ts';
+import type { DifferentRow } from './comparison.ts';
+import type { OrderComparison } from './serial.ts';
+import { callerColumn, columnsOf, idOf, isResponse, responseName } from './tables.ts';
+
+/** Returns the text of a cell, without credentials. A saved record has only its digest. */
+export type Reveal = (cell: string) => string;
+
+type RowPair = readonly [serial: DifferentRow, concurrent: DifferentRow];
+
+const maxValueChars = 200;
+const maxExcerptChars = 60;
+/** Of each table. */
+const maxPairs = 5;
+const secretColumn = /passw|secret|token|api_?key|credential|authorization/i;
+/** Such as `token_id` or `tokenCount`. */
+const numberColumn = /(?:_|(?<=[a-z])(?=[A-Z]))(?:[iI][dD]|[cC]ount)$|tokens/;
+
+/** Whether a table of differences holds requests, such as `POST /send`. */
+export function isHttpWrite(table: string): boolean {
+  return /^[A-Z]+ \//.test(table) || table === mailText;
+}
+
+/** The columns of rows that both runs have, then the codes, the numbers of rows, and all else. */
+export function valueDifferences(
+  comparison: OrderComparison,
+  result: RunResult,
+  reveal: Reveal,
+): readonly ValueDifference[] {
+  const tables = [...new Set(comparison.rows.map(({ table }) => table))].map((table) => {
+    const [serial = [], concurrent = []] = (['serial', 'concurrent'] as const).map((run) =>
+      comparison.rows.filter((one) => one.table === table && one.run === run),
+    );
+    return { table, pairs: pairsOf(serial, concurrent), excess: concurrent.length - serial.length };
+  });
+  const pairs = tables.flatMap((one) => one.pairs);
+  const valuesOf = (rank: number): readonly ValueDifference[] =>
+    pairs
+      .filter((pair) => rankOf(pair) === rank)
+      .flatMap((pair) => columnsIn(pair, comparison, reveal));
+  return [
+    ...valuesOf(0),
+    ...comparison.codes.map(({ name, serial, actual }) => ({
+      on: '',
+      table: responseName,
+      row: name,
+      serial,
+      concurrent: actual,
+    })),
+    ...tables.flatMap(({ table, excess }) => (excess === 0 ? [] : countIn(table, excess, result))),
+    ...valuesOf(1),
+    ...valuesOf(2),
+  ];
+}
+
+/** A difference in generated values says least, because they cannot be shown. */
+function rankOf(pair: RowPair): number {
+  const [serial] = pair;
+  if (differingColumns(pair).every((column) => serial.generated.has(column))) return 2;
+  return hasOneKey(pair) && !isResponse(serial.table) ? 0 : 1;
+}
+
+function differingColumns([serial, concurrent]: RowPair): readonly string[] {
+  return columnsOf([serial.row, concurrent.row]).filter(
+    (column) => column !== callerColumn && serial.row[column] !== concurrent.row[column],
+  );
+}
+
+function countIn(
+  table: DifferentRow['table'],
+  excess: number,
+  { changes = [] }: RunResult,
+): ValueDifference {
+  const { added = [], removed = [] } = changes.find((one) => idOf(one) === idOf(table)) ?? {};
+  const counts = isHttpWrite(table.name) ? 'requests' : 'rows';
+  const textOf = (count: number): string =>
+    counts === 'rows' && count > 0 ? `+${count}` : String(count);
+  const count = isResponse(table) ? Math.max(0, excess) : added.length - removed.length;
+  return {
+    on: table.channel,
+    table: safe(table.name),
+    counts,
+    serial: textOf(count - excess),
+    concurrent: textOf(count),
+  };
+}
+
+function keyColumnsOf({ table, row, generated }: DifferentRow): readonly string[] {
+  return isHttpWrite(table.name)
+    ? []
+    : identityColumns(table, row).filter((one) => !generated.has(one));
+}
+
+/** Each row with the most similar one of the other run. One with the same key is the most similar. */
+function pairsOf(
+  serial: readonly DifferentRow[],
+  concurrent: readonly DifferentRow[],
+): readonly RowPair[] {
+  const likeness = ([a, b]: RowPair): number =>
+    Object.keys(a.row).reduce(
+      (sum, column) => sum + Number(a.row[column] === b.row[column]),
+      hasOneKey([a, b]) ? 1000 : 0,
+    );
+  const [left = [], right = []] = [serial, concurrent].map((rows) => rows.slice(0, 10 * maxPairs));
+  const taken = new Set<DifferentRow>();
+  return left
+    .flatMap((a) => right.map((b): RowPair => [a, b]))
+    .sort((x, y) => likeness(y) - likeness(x))
+    .filter((pair) => pair.every((one) => !taken.has(one)) && pair.every((one) => taken.add(one)))
+    .slice(0, maxPairs);
+}
+
+function hasOneKey([a, b]: RowPair): boolean {
+  const columns = keyColumnsOf(a);
+  return columns.length > 0 && columns.every((column) => a.row[column] === b.row[column]);
+}
+
+function columnsIn(
+  pair: RowPair,
+  comparison: OrderComparison,
+  reveal: Reveal,
+): readonly ValueDifference[] {
+  const [serial, concurrent] = pair;
+  const differing = differingColumns(pair);
+  const constant = differing.filter((column) => !serial.generated.has(column));
+  const valueOf = (one: DifferentRow, column: string): string | null =>
+    column in one.row ? shownCell(one, column, comparison, reveal) : '(none)';
+  const keyText = (column: string): string =>
+    [
+      ...(column === callerColumn || serial.table.keys === undefined ? [] : [safe(column)]),
+      excerpt(valueOf(serial, column), null),
+    ].join(' ');
+  const row = hasOneKey(pair) ? keyColumnsOf(serial).map(keyText).join(', ') : undefined;
+  return (constant.length > 0 ? constant : differing).map((column) => {
+    const [usual, actual] = [valueOf(serial, column), valueOf(concurrent, column)];
+    const { channel, name } = serial.table;
+    return {
+      on: channel,
+      table: safe(name),
+      row,
+      column: safe(column),
+      serial: excerpt(usual, actual),
+      concurrent: excerpt(actual, usual),
+    };
+  });
+}
+
+/** A long value begins shortly before its first difference from the other. */
+function excerpt(text: string | null, other: string | null): string | null {
+  if (text === null || text.length <= maxExcerptChars) return text;
+  const common = Array.from(text).findIndex((_, at) => text[at] !== other?.[at]);
+  const from = Math.max(0, common - 10);
+  const end = from + maxExcerptChars;
+  return `${from > 0 ? '…' : ''}${text.slice(from, end)}${end < text.length ? '…' : ''}`.toWellFormed();
+}
+
+export function shownRow(
+  different: DifferentRow,
+  comparison: OrderComparison,
+  reveal: Reveal,
+): RowDifference {
+  const { table, run, row } = different;
+  const cells = Object.keys(row).map(
+    (column) => [safe(column), shownCell(different, column, comparison, reveal)] as const,
+  );
+  return { on: table.channel, table: safe(table.name), run, row: Object.fromEntries(cells) };
+}
+
+function safe(text: string): string {
+  return stringToText(text.slice(0, maxValueChars));
+}
+
+function shownCell(
+  different: DifferentRow,
+  column: string,
+  { order, byReference = false }: OrderComparison,
+  reveal: Reveal,
+): EncodedCell {
+  const { table, row, generated } = different;
+  const cell = row[column] ?? null;
+  if (cell === null) return null;
+  if (column === callerColumn) return order[Number(cell)] ?? '';
+  if (isSecret(column, cell)) return '***';
+  // The digest shows which fields of two messages differ.
+  if (table.name === mailText)
+    return generated.has(column) ? '(generated)' : `(hidden ${cell.slice(0, 4)})`;
+  if (!generated.has(column) || isTelling(different, column, byReference))
+    return safe(reveal(cell));
+  return generatedText(cell, byReference);
+}
+
+function isSecret(column: string, cell: string): boolean {
+  return secretColumn.test(column) && !(numberColumn.test(column) && isNumberCell(cell));
+}
+
+/** Times, and numbers that may be the difference: references, and keys that the program chose. */
+function isTelling({ table, row }: DifferentRow, column: string, byReference: boolean): boolean {
+  return (
+    wordsOf(row[column]).some((word) => word.some((token) => token.startsWith('t'))) ||
+    (isNumberCell(row[column]) && (byReference || table.keys?.[column]?.drawn === false))
+  );
+}
+
+/** A random value may be a credential. Its digest shows where else it occurs. */
+function generatedText(cell: string, byReference: boolean): string {
+  const { length } = wordsOf(cell);
+  if (!isNumberCell(cell) && length !== 1) return `(${amount(length, 'word')})`;
+  return byReference ? `(generated ${cell.slice(0, 4)})` : '(generated)';
+}

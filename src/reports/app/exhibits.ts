@@ -1,0 +1,150 @@
+/** One cause of violations with its evidence, as every format shows it. */
+import { amount } from '../../domain/amount.ts';
+import {
+  unrepeatedTexts,
+  type AnomalyCode,
+  type CodeFrame,
+  type Finding,
+  type ScheduleStep,
+  type Violation,
+} from '../../domain/run/app-report.ts';
+import { pairName } from '../../domain/run/operation-pairs.ts';
+import { valueName } from '../../domain/run/value-difference.ts';
+import { table, type Table, type TextSpan } from '../model.ts';
+
+export interface Exhibit {
+  /** Its schedule is the one that is shown. */
+  readonly main: Finding;
+  /** The findings of that schedule, including `main`. */
+  readonly findings: readonly Finding[];
+  /** Findings of other schedules that have the same cause. */
+  readonly others: readonly Finding[];
+}
+
+const anomalyNames: Readonly<Record<AnomalyCode, string>> = {
+  'lost-update': 'Lost update',
+  'check-then-insert': 'Check then insert',
+  'check-then-act': 'Check then act',
+  'write-skew': 'Write skew',
+  'inconsistent-read': 'Inconsistent read',
+  'stale-cache': 'Stale cache',
+  'effect-before-commit': 'Effect before commit',
+  'deadlock-by-order': 'Deadlock by order',
+  'deadlock-by-upgrade': 'Deadlock by upgrade',
+};
+
+export function exhibitsOf(findings: readonly Finding[]): readonly Exhibit[] {
+  const groups: Finding[][] = [];
+  for (const finding of findings) {
+    const group = groups.find((members) =>
+      members.some((one) => isOneTrial(one, finding) || haveOneCause(one, finding)),
+    );
+    if (group === undefined) groups.push([finding]);
+    else group.push(finding);
+  }
+  return groups.flatMap((group) => {
+    // Values show the damage better than an error does, and a deadlock has the errors as its result.
+    const main =
+      group.find(({ invariant }) => invariant === 'no-deadlock') ??
+      group.find(({ values }) => values) ??
+      group[0];
+    if (main === undefined) return [];
+    const own = group.filter((one) => isOneTrial(one, main));
+    return { main, findings: own, others: group.filter((one) => !own.includes(one)) };
+  });
+}
+
+function isOneTrial(a: Finding, b: Finding): boolean {
+  return a.trial === b.trial && a.expiry === b.expiry;
+}
+
+function haveOneCause(a: Finding, b: Finding): boolean {
+  const keyOf = ({ anomaly, cause, confirmed, tolerated }: Finding): string =>
+    JSON.stringify([anomaly?.id, cause?.code, confirmed, tolerated]);
+  return a.anomaly !== undefined && keyOf(a) === keyOf(b);
+}
+
+/** Such as `Lost update on account`. */
+export function exhibitTitle({ main: { anomaly } }: Exhibit): string | undefined {
+  return anomaly && `${anomalyNames[anomaly.code]}: ${anomaly.objects.join(', ')}`;
+}
+
+/** @returns the table of a finding of `serial`, and the number of values that it leaves out */
+export function valueTable(
+  { invariant, values = [] }: Violation,
+  maxRows = Infinity,
+): { readonly table: Table<TextSpan> | undefined; readonly rest: string | undefined } {
+  const shown = values.length > maxRows + 1 ? values.slice(0, maxRows) : values;
+  const rows = shown.map((one, index): TextSpan[] => [
+    { text: valueName(one), style: index === 0 ? 'strong' : undefined },
+    { text: one.serial ?? 'NULL' },
+    { text: one.concurrent ?? 'NULL', tone: index === 0 ? 'bad' : undefined },
+  ]);
+  const rest =
+    shown === values
+      ? undefined
+      : `… ${amount(values.length - maxRows, 'more difference')} in the HTML report`;
+  return { table: table([invariant, 'serial', 'concurrent'], rows), rest };
+}
+
+export function scheduleText({ text, folded }: ScheduleStep): string {
+  return folded === undefined ? text : `… ${text}`;
+}
+
+export function frameText({ file, line, function: name }: CodeFrame): string {
+  const place = file && [file, line ?? []].flat().join(':');
+  return [place, name].filter(Boolean).join(' in ');
+}
+
+export function conflictLegend({ steps = [], summary, kind }: Finding): string | undefined {
+  if (steps.some(({ conflict }) => conflict)) return '! marks the steps that conflict.';
+  return summary === undefined || kind === 'lock'
+    ? undefined
+    : 'No step is marked: no cycle of conflicts between A and B explains this. The cause may be a fault, or state that fencepost does not see.';
+}
+
+export function exhibitAdvice({ main, findings, others }: Exhibit): readonly string[] {
+  const places = others.map(({ invariant, operations, fault }) =>
+    [
+      invariant,
+      operations ? `in ${pairName(operations)}` : [],
+      fault === main.fault ? [] : `under ${fault}`,
+    ]
+      .flat()
+      .join(' '),
+  );
+  return [
+    ...new Set([main, ...findings].flatMap(adviceLines)),
+    ...(places.length > 0
+      ? [`The same cause also violates ${[...new Set(places)].join(', ')}.`]
+      : []),
+  ];
+}
+
+export function adviceLines(finding: Finding): readonly string[] {
+  const { cause, fix, tolerated, ignore, invariant, anomaly } = finding;
+  const hidesRace = ignore?.includes(anomaly?.objects[0] ?? '') === true;
+  return [
+    ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
+    `Fix: ${fix}`,
+    ...(ignore === undefined || hidesRace ? [] : [ignoreAdvice(invariant, ignore)]),
+    ...(tolerated === undefined ? expiryNote(finding) : [`Accepted risk: ${tolerated}`]),
+  ];
+}
+
+function ignoreAdvice(invariant: string, names: readonly string[]): string {
+  const items = names.map((name) => (/^[\w.]+$/.test(name) ? name : JSON.stringify(name)));
+  return `Nothing differs outside ${names.join(', ')}. If that is intended, add to ${invariant}: ignore: [${items.join(', ')}]`;
+}
+
+function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string[] {
+  const shortened = `fencepost ended the lease early, and ${unrepeated === undefined ? 'did not see this with natural expiry' : unrepeatedTexts[unrepeated]}.`;
+  if (!confirmed) return [`Not confirmed: ${shortened}`];
+  if (unrepeated !== undefined)
+    return [
+      `Shortened lease: ${shortened} A had already sent the request, so no check in the program could have stopped it.`,
+    ];
+  if (expiry === 'session')
+    return ['Ended session: fencepost ended the session that held the lock.'];
+  return expiry === 'natural' ? ['Confirmed: the lease had run its full time.'] : [];
+}

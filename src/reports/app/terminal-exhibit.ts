@@ -1,0 +1,113 @@
+/** One finding for a terminal. It should fit on a screen. */
+import type { Finding, ScheduleStep } from '../../domain/run/app-report.ts';
+import { printable } from '../../platform/terminal/escape.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { fitCells } from '../../platform/terminal/width.ts';
+import type { Table, TextSpan } from '../model.ts';
+import { tableLines } from '../writers/terminal.ts';
+import {
+  conflictLegend,
+  exhibitAdvice,
+  exhibitTitle,
+  frameText,
+  scheduleText,
+  valueTable,
+  type Exhibit,
+} from './exhibits.ts';
+import { pairSentence } from './operations.ts';
+import { rowLines, violationTitle } from './text.ts';
+
+export interface TerminalLayout {
+  readonly paint: Paint;
+  /** Of tables and schedules. */
+  readonly columns: number;
+  /** Breaks a sentence, and indents its further lines. */
+  readonly wrap: (line: string, indent?: number) => string;
+}
+
+const maxValueRows = 5;
+const maxRowLines = 5;
+const maxFrames = 2;
+const margin = 8;
+
+export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly string[] {
+  const { paint, wrap } = layout;
+  const { main, findings } = exhibit;
+  const { summary, operations, steps, interleaving, replay } = main;
+  const sentence = (text: string | undefined): readonly string[] =>
+    text === undefined ? [] : [wrap(`  ${text}`, 2)];
+  return [
+    ...sentence(exhibitTitle(exhibit)).map((line) => paint.heading(line)),
+    ...sentence(summary),
+    ...sentence(operations && pairSentence(operations)),
+    ...findings.flatMap((finding) => evidenceLines(finding, finding === main, layout)),
+    '',
+    ...(steps === undefined
+      ? interleaving.map((line, index) => wrap(`  ${index + 1}. ${line}`, 5))
+      : scheduleLines(steps, layout)),
+    ...sentence(conflictLegend(main)).map((line) => paint.faint(line)),
+    '',
+    ...exhibitAdvice(exhibit).map((line) => wrap(`  ${line}`, 4)),
+    `  Replay: ${printable(replay)}`,
+  ];
+}
+
+function evidenceLines(
+  finding: Finding,
+  isMain: boolean,
+  { paint, wrap, columns }: TerminalLayout,
+): readonly string[] {
+  const { table, rest } = valueTable(finding, maxValueRows);
+  if (table !== undefined)
+    return [
+      '',
+      ...tableLines(fitted(table, columns), paint),
+      ...(rest === undefined ? [] : [paint.faint(`  ${rest}`)]),
+    ];
+  const isSaid = isMain && finding.summary !== undefined;
+  const rows = rowLines(finding);
+  return [
+    ...(isSaid ? [] : [paint.heading(wrap(`  ${violationTitle(finding)}`, 4))]),
+    ...(finding.summary === undefined ? rows : rows.slice(0, maxRowLines)).map((row) =>
+      wrap(`    ${row}`, 6),
+    ),
+  ];
+}
+
+/** The name keeps its room, and the two values share the rest. */
+function fitted(table: Table<TextSpan>, columns: number): Table<TextSpan> {
+  const nameCells = Math.min(
+    Math.floor(columns / 2),
+    Math.max(...table.rows.map(([name]) => name?.text.length ?? 0)),
+  );
+  const valueCells = Math.max(12, Math.floor((columns - nameCells - margin) / 2));
+  const rows = table.rows.map((row) =>
+    row.map((cell, at) => ({
+      ...cell,
+      text: fitCells(printable(cell.text), at === 0 ? nameCells : valueCells),
+    })),
+  );
+  return { ...table, rows };
+}
+
+/** One step per line. Each instance has a column, and a step of A may run into that of B. */
+function scheduleLines(
+  steps: readonly ScheduleStep[],
+  { paint, columns }: TerminalLayout,
+): readonly string[] {
+  if (steps.length === 0) return [];
+  const width = Math.max(30, columns - margin);
+  const offset = Math.floor(Math.min(width, 120) / 5);
+  const lines = steps.flatMap((step, index) => {
+    const indent = step.instance === 'A' ? 0 : offset;
+    const fit = (text: string): string =>
+      ' '.repeat(indent) + fitCells(printable(text), width - indent);
+    const line = `  ${step.conflict === true ? '!' : ' '}${String(index + 1).padStart(3)}  ${fit(scheduleText(step))}`;
+    const frames = (step.frames ?? [])
+      .slice(0, maxFrames)
+      .map((frame) => ' '.repeat(margin) + fit(`  at ${frameText(frame)}`));
+    if (step.conflict === true) return [paint.bad(line), ...frames];
+    return step.folded === undefined ? line : paint.faint(line);
+  });
+  return [paint.faint(`${' '.repeat(margin)}${'A'.padEnd(offset)}B`), ...lines];
+}
