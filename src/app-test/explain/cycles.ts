@@ -13,7 +13,7 @@ import { distances, type Focus } from './focus.ts';
  * - `overwritten`: both write, or try to
  * - `seen`: `second` is a read that saw the write `first`
  */
-export interface Conflict {
+export interface OrderConflict {
   readonly kind: 'missed' | 'overwritten' | 'seen';
   readonly first: Access;
   readonly second: Access;
@@ -25,14 +25,14 @@ export interface Conflict {
 
 export interface Cycle {
   /** From the operation that went wrong to the other. */
-  readonly out: Conflict;
-  readonly back: Conflict;
+  readonly out: OrderConflict;
+  readonly back: OrderConflict;
   readonly rank: number;
 }
 
 /** Of each direction. */
 const maxConflicts = 80;
-const kindRanks: Readonly<Record<Conflict['kind'], number>> = {
+const kindRanks: Readonly<Record<OrderConflict['kind'], number>> = {
   overwritten: 0,
   missed: 0.5,
   seen: 1.5,
@@ -43,7 +43,7 @@ export class ConflictGraph {
   readonly #overlaps: Overlaps;
   readonly #accesses: Readonly<Record<InstanceName, readonly Access[]>>;
   /** By the operation that they require to be first, the likeliest first. */
-  readonly #conflicts: Readonly<Record<InstanceName, readonly Conflict[]>>;
+  readonly #conflicts: Readonly<Record<InstanceName, readonly OrderConflict[]>>;
 
   constructor(record: TrialRecord, focus: Focus) {
     this.#focus = focus;
@@ -53,7 +53,7 @@ export class ConflictGraph {
   }
 
   /** The likeliest first. */
-  get conflicts(): readonly Conflict[] {
+  get conflicts(): readonly OrderConflict[] {
     return [...this.#conflicts.A, ...this.#conflicts.B].sort(byRank);
   }
 
@@ -81,7 +81,7 @@ export class ConflictGraph {
     );
   }
 
-  #conflictsFrom(name: InstanceName): readonly Conflict[] {
+  #conflictsFrom(name: InstanceName): readonly OrderConflict[] {
     const found = this.#accesses[name].flatMap((first) =>
       this.#accesses[otherInstance(name)].flatMap((second) => {
         const kind = kindOf(first, second);
@@ -100,7 +100,7 @@ export class ConflictGraph {
     return found.sort(byRank).slice(0, maxConflicts);
   }
 
-  #explains(out: Conflict, back: Conflict): boolean {
+  #explains(out: OrderConflict, back: OrderConflict): boolean {
     const focus = this.#focus;
     if (out.kind === 'overwritten') {
       const areTwo =
@@ -125,7 +125,7 @@ export class ConflictGraph {
     );
   }
 
-  #rankOf(out: Conflict, back: Conflict): number {
+  #rankOf(out: OrderConflict, back: OrderConflict): number {
     const { first: read, second: theirs } = out;
     const own = back.second;
     const isReadAgain = this.#conflicts[theirs.request.instance].some(
@@ -155,7 +155,7 @@ function snapshotRank({ readsLatest }: RecordedRequest): number {
 }
 
 /** Of equal conflicts, the latest read is the one on which the operation acted. */
-function byRank(a: Conflict, b: Conflict): number {
+function byRank(a: OrderConflict, b: OrderConflict): number {
   return a.rank - b.rank || b.first.request.atMs - a.first.request.atMs;
 }
 
@@ -164,7 +164,7 @@ function visibleMs({ committedMs, atMs }: RecordedRequest): number {
   return committedMs ?? atMs;
 }
 
-function kindOf(first: Access, second: Access): Conflict['kind'] | undefined {
+function kindOf(first: Access, second: Access): OrderConflict['kind'] | undefined {
   const [earlier, later] = [first.request, second.request];
   if (!first.writes) {
     const readMs = first.locks === undefined ? (earlier.snapshotMs ?? earlier.atMs) : earlier.atMs;

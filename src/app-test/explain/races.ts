@@ -1,7 +1,7 @@
 /** The two writes of a race, for the rules that compare them with the lock. */
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Access } from './accesses.ts';
-import type { Conflict, ConflictGraph, Cycle } from './cycles.ts';
+import type { OrderConflict, ConflictGraph, Cycle } from './cycles.ts';
 import type { Focus } from './focus.ts';
 
 export type Write = RecordedRequest & { readonly sentMs: number; readonly committedMs: number };
@@ -34,7 +34,7 @@ export function racesIn(
   focus: Focus,
 ): readonly Race[] {
   const raceOf = (
-    { kind, first, second, bySnapshot }: Conflict,
+    { kind, first, second, bySnapshot }: OrderConflict,
     own: readonly Access[],
     rank: number,
   ): readonly Race[] => {
