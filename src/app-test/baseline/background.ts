@@ -21,7 +21,7 @@ export function triggeredRun({ gate, triggered }: WarmUp['instance']): Triggered
   return { exchanges: [...gate.trace.exchanges], answeredMs: triggered?.atMs ?? Infinity };
 }
 
-/** Runs the service without a trigger, if it sent anything new after its answer. @throws {Inconclusive} */
+/** Runs the service without a trigger, if its start-up does not explain what it sent after its answer. @throws {Inconclusive} */
 export async function findBackground(
   context: TestContext,
   { instance, profile, startup }: WarmUp,
@@ -34,11 +34,20 @@ export async function findBackground(
     (one) => one.arrivedMs > answeredMs && one.ordinal > 0 && !isTransactionControl(one),
   );
   const atStartup = housekeepingIn(startup);
-  const unexplained = late.filter((one) => isNovel(one) && !atStartup.has(one.signature));
+  const unexplained = new Set(
+    late.map(({ signature }) => signature).filter((signature) => !atStartup.has(signature)),
+  );
+  // Until a blocking read has timed out, each of its replies looks like a task.
+  const blocking = late.filter(({ request, reply }) => request.blocking === true && reply);
   // A timer must have as long to fire as it had in the first run.
-  const lastMs = Math.max(0, ...unexplained.map(({ arrivedMs }) => arrivedMs - instance.startedMs));
+  const lastMs = Math.max(
+    0,
+    ...exchanges
+      .filter((one) => isNovel(one) && unexplained.has(one.signature))
+      .map(({ arrivedMs }) => arrivedMs - instance.startedMs),
+  );
   const untriggered =
-    unexplained.length === 0
+    unexplained.size === 0
       ? []
       : await executeBaseline(
           context,
@@ -50,7 +59,8 @@ export async function findBackground(
               const known = housekeepingIn(gate.trace.exchanges);
               const fromMs = Math.max(gate.trace.progressMs, startedMs + profile.startupMs);
               return (
-                unexplained.every(({ signature }) => known.has(signature)) ||
+                ([...unexplained].every((signature) => known.has(signature)) &&
+                  blocking.every(({ signature }) => known.get(signature)?.size)) ||
                 performance.now() > Math.max(fromMs + idleMs, startedMs + lastMs + drainMs)
               );
             });
@@ -76,7 +86,9 @@ export function profileWith(
 ): TimingProfile {
   if (possible === undefined) return first;
   const own = triggeredRun(instance);
-  const housekeeping = runs ? withoutWork(possible, recurring, [own, ...runs]) : possible;
+  const housekeeping = runs
+    ? withoutWork(possible, recurring, [own, ...runs], untriggered)
+    : possible;
   const profile = profileOf(instance, grants, housekeeping);
   const polls = profile.takesLock
     ? untriggered.some(({ repetition, request }) => repetition > 1 || request.blocking)

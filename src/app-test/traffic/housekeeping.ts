@@ -8,6 +8,9 @@ export interface TriggeredRun {
   readonly answeredMs: number;
 }
 
+/** The share of its period by which a timer may be early or late. A further request halves a period. */
+const periodTolerance = 0.4;
+
 /** A write counts only if it recurs. One from the start-up may also be part of the work. */
 export function housekeepingIn(untriggered: readonly Exchange[]): Housekeeping {
   const replies = new Map<string, Set<string>>();
@@ -42,14 +45,17 @@ export function housekeepingMatcher(
 
 /**
  * A handler may send the same request as a timer or the start-up. It then does so in every run, and at
- * the same place, whereas a timer that fires during the work lands anywhere.
+ * the same place, whereas a timer that fires during the work lands anywhere. During a slow trigger,
+ * a timer reaches the same place too, but it keeps its period.
  * @param recurring the signatures that were repeated without a trigger
  */
 export function withoutWork(
   housekeeping: Housekeeping,
   recurring: ReadonlySet<string>,
   runs: readonly TriggeredRun[],
+  untriggered: readonly Exchange[],
 ): Housekeeping {
+  const timed = new Set([...recurring].filter((one) => isOnlyTimed(one, runs, untriggered)));
   const [first = new Set<string>(), ...others] = runs.map(({ exchanges, answeredMs }) => {
     const isIdle = housekeepingMatcher(exchanges, housekeeping);
     const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
@@ -61,7 +67,11 @@ export function withoutWork(
       if (!housekeeping.has(signature)) after = `${signature}.${ordinal}`;
       else if (lockEffect !== undefined || (request.blocking !== true && !recurring.has(signature)))
         places.add(signature);
-      else if (request.blocking !== true && exchange.arrivedMs <= answeredMs)
+      else if (
+        request.blocking !== true &&
+        exchange.arrivedMs <= answeredMs &&
+        !timed.has(signature)
+      )
         places.add(`${signature} ${after}`);
     }
     return places;
@@ -72,6 +82,62 @@ export function withoutWork(
     ),
   );
   return new Map([...housekeeping].filter(([signature]) => !work.has(signature)));
+}
+
+/**
+ * Whether a timer alone explains each time that a request was sent during the triggers. The first run
+ * must show the timer before and after its trigger, and no run may show another period.
+ */
+function isOnlyTimed(
+  signature: string,
+  runs: readonly TriggeredRun[],
+  untriggered: readonly Exchange[],
+): boolean {
+  const among = (all: readonly Exchange[]): readonly Exchange[] =>
+    all.filter((one) => one.signature === signature);
+  const { exchanges = [], answeredMs = Infinity } = runs[0] ?? {};
+  const late = among(exchanges).filter(({ arrivedMs }) => arrivedMs > answeredMs);
+  const usualMs = [...gapsMs(among(untriggered)), ...gapsMs(late)].sort((a, b) => a - b);
+  const periodMs = usualMs[Math.floor(usualMs.length / 2)];
+  if (periodMs === undefined || late.length === 0) return false;
+  const isOnTime = (errorMs: number): boolean => Math.abs(errorMs) < periodTolerance * periodMs;
+  const keepsPeriod = (run: TriggeredRun): boolean => {
+    const sent = among(run.exchanges);
+    const during = sent.filter(
+      (_, at) => sent[at + 1]?.ordinal !== 0 && (sent[at - 1]?.arrivedMs ?? 0) <= run.answeredMs,
+    );
+    return gapsMs(during).every((gapMs) => isOnTime(gapMs - periodMs));
+  };
+  return runs.every(keepsPeriod) && isOnTime(firstDelayMs(signature, exchanges, untriggered));
+}
+
+function gapsMs(sent: readonly Exchange[]): readonly number[] {
+  return sent.slice(1).map(({ arrivedMs }, at) => arrivedMs - (sent[at]?.arrivedMs ?? 0));
+}
+
+/**
+ * How much later than without a trigger a request was first sent, counted from the end of the start-up.
+ * @returns 0 if it preceded the trigger, and Infinity if the runs cannot be compared
+ */
+function firstDelayMs(
+  signature: string,
+  triggered: readonly Exchange[],
+  untriggered: readonly Exchange[],
+): number {
+  const isStartup = (one: Exchange): boolean =>
+    one.ordinal === 0 && one.request.setup !== true && !isTransactionControl(one);
+  const startup = triggered.filter(isStartup);
+  if (startup.some((one) => one.signature === signature)) return 0;
+  // A worker has no port, so its trigger may precede its first request.
+  const last = startup.at(-1) ?? triggered.find(({ request }) => request.blocking === true);
+  const [ownMs, usualMs] = [triggered, untriggered].map((run) => {
+    const from = run.find(
+      (one) => one.signature === last?.signature && one.repetition === last.repetition,
+    );
+    const first = run.find((one) => one.signature === signature);
+    return from && first && first.arrivedMs - from.arrivedMs;
+  });
+  return ownMs === undefined || usualMs === undefined ? Infinity : ownMs - usualMs;
 }
 
 /**

@@ -129,30 +129,36 @@ it('names the table that shows why a process is not reused', async () => {
 });
 
 it.each([
-  ['conditional', 0],
-  ['racy', 1],
-])('reuses the %s worker of a queue, and gives each its own task', async (variant, exitCode) => {
-  const pids = pidLog();
-  const command = [process.execPath, fixture('task-worker.js'), variant];
-  const { trials, planned } = await expectExit(exitCode, {
-    version: 1,
-    name: 'task-worker',
-    app: {
-      command,
-      mode: 'service',
-      env: { REDIS_URL: '${data.url}', PID_FILE: pids.file },
-      trigger: { command: [...command, 'add'] },
-    },
-    dependencies: { data: { type: 'redis' } },
-    invariants: [
-      { command: { name: 'one-bonus', run: 'redis-cli -u ${data.url} GET balance', value: '10' } },
-    ],
-  });
-  expect(planned.map(({ point }) => point.request).join()).not.toMatch(/heartbeat|BRPOPLPUSH/);
-  expect(trials.filter(({ outcome }) => outcome === 'inconclusive')).toEqual([]);
-  expect(trials.some(({ instances }) => instances.every(({ reused }) => reused))).toBe(true);
-  expect(await pids.alive()).toEqual([]);
-});
+  ['conditional', 'add', 0],
+  ['racy', 'add', 1],
+  ['racy', 'add-late', 1],
+])(
+  'reuses the %s worker of a queue, and gives each its own task (%s)',
+  async (variant, add, exitCode) => {
+    const pids = pidLog();
+    const command = [process.execPath, fixture('task-worker.js'), variant];
+    const { trials, planned } = await expectExit(exitCode, {
+      version: 1,
+      name: 'task-worker',
+      app: {
+        command,
+        mode: 'service',
+        env: { REDIS_URL: '${data.url}', PID_FILE: pids.file },
+        trigger: { command: [...command, add] },
+      },
+      dependencies: { data: { type: 'redis' } },
+      invariants: [
+        {
+          command: { name: 'one-bonus', run: 'redis-cli -u ${data.url} GET balance', value: '10' },
+        },
+      ],
+    });
+    expect(planned.map(({ point }) => point.request).join()).not.toMatch(/heartbeat|BRPOPLPUSH/);
+    expect(trials.filter(({ outcome }) => outcome === 'inconclusive')).toEqual([]);
+    expect(trials.some(({ instances }) => instances.every(({ reused }) => reused))).toBe(true);
+    expect(await pids.alive()).toEqual([]);
+  },
+);
 
 it('reuses a different B that stores random values', async () => {
   const { spec, starts } = slots('', { app: { b: { trigger: 'POST /banner' } } });

@@ -62,8 +62,43 @@ it.each([
   const untriggered = run([poll, check, poll, check]);
   const recurring = new Set(untriggered.map(({ signature }) => signature));
   const runs = [first, second].map((texts) => ({ exchanges: run(texts), answeredMs }));
-  expect(textsOf(withoutWork(housekeepingIn(untriggered), recurring, runs))).toEqual(expected);
+  expect(textsOf(withoutWork(housekeepingIn(untriggered), recurring, runs, untriggered))).toEqual(
+    expected,
+  );
 });
+
+/** A service that polls as it starts, is triggered after 100 ms, works after 700 ms and answers after 750 ms. */
+function slowRun(beatsMs: readonly number[], isTriggered = true) {
+  const sent = [
+    { text: poll, atMs: 0 },
+    ...beatsMs.map((atMs) => ({ text: beat, atMs })),
+    ...(isTriggered ? [{ text: take, atMs: 700 }] : []),
+  ].sort((a, b) => a.atMs - b.atMs);
+  const exchanges = run(sent.map(({ text }) => text)).map((one, at) => {
+    const arrivedMs = sent[at]?.atMs ?? 0;
+    return { ...one, arrivedMs, ordinal: isTriggered && arrivedMs > 100 ? one.ordinal : 0 };
+  });
+  return { exchanges, answeredMs: 750 };
+}
+
+it.each([
+  ['keeps its period', [300, 600, 900], [320, 590], true],
+  ['also precedes the trigger', [50, 350, 650, 950], [60, 360, 660], true],
+  ['is sent once more', [300, 450, 600, 900], [300, 450, 600], false],
+  ['is sent once more in the second run', [300, 600, 900], [300, 450, 600], false],
+  ['is sent once more before the timer starts', [110, 300, 600, 900], [110, 300, 600], false],
+  ['is not sent after the answer', [300, 600], [300, 600], false],
+  ['interrupts the timer', [300, 550, 1000], [300, 550, 1000], false],
+])(
+  'tells whether a heartbeat during a slow trigger is work, if it %s',
+  (_, first, second, isIdle) => {
+    const untriggered = slowRun([300, 600], false).exchanges;
+    const recurring = new Set(run([beat]).map(({ signature }) => signature));
+    const runs = [slowRun(first), slowRun(second)];
+    const housekeeping = withoutWork(housekeepingIn(untriggered), recurring, runs, untriggered);
+    expect(textsOf(housekeeping).includes(beat)).toBe(isIdle);
+  },
+);
 
 it.each([
   ['a read of the start-up', [take, check, poll], [take, check]],
@@ -75,3 +110,21 @@ it.each([
   const kept = withoutTimers(exchanges, timers).map((one) => statements[exchanges.indexOf(one)]);
   expect(kept).toEqual(expected);
 });
+
+it.each([
+  [true, [beat]],
+  [false, []],
+])(
+  'times a worker that is triggered as it starts only by a blocking read: %s',
+  (blocking, expected) => {
+    const untriggered = slowRun([300, 600], false).exchanges;
+    const recurring = new Set(run([beat]).map(({ signature }) => signature));
+    const { exchanges, answeredMs } = slowRun([300, 600, 900]);
+    const early = exchanges.map((one, at) =>
+      at === 0 ? { ...one, ordinal: 1, request: { ...one.request, blocking } } : one,
+    );
+    const runs = [{ exchanges: early, answeredMs }];
+    const housekeeping = withoutWork(housekeepingIn(untriggered), recurring, runs, untriggered);
+    expect(textsOf(housekeeping).filter((text) => text === beat)).toEqual(expected);
+  },
+);
