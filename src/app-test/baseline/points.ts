@@ -10,7 +10,7 @@ import type { ProgramFacts } from '../strategies/strategy.ts';
 
 export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'stable'> {
   /**
-   * Session setup, idle requests, and reads that only a new process sends. They are tested only if
+   * Session setup, idle requests, background traffic, and reads that only a new process sends. They are tested only if
    * `--only` names them.
    */
   readonly otherPoints: readonly PausePoint[];
@@ -68,9 +68,14 @@ export function pointsOf(
   const background = new Map([...underLock.background, ...anywhere.background]);
   return {
     points: underLock.points.filter((point) => work.has(signatureOf(point))),
-    otherPoints: [...underLock.points, ...anywhere.points].filter(
-      (point) => !work.has(signatureOf(point)),
-    ),
+    otherPoints: [
+      ...underLock.points.filter((point) => !work.has(signatureOf(point))),
+      ...anywhere.points.filter(
+        (point) => !work.has(signatureOf(point)) || underLock.background.has(signatureOf(point)),
+      ),
+      ...underLock.backgroundPoints,
+      ...anywhere.backgroundPoints,
+    ],
     anyPoints: anywhere.points.filter(
       (point) =>
         workIds.has(point.id) &&

@@ -9,6 +9,8 @@ export interface PointSelection {
   readonly stable: readonly PausePoint[];
   /** Descriptions by signature. */
   readonly background: ReadonlyMap<string, string>;
+  /** The occurrences of those requests. Earlier versions took some reads for writes, and gave them trials. */
+  readonly backgroundPoints: readonly PausePoint[];
   /** A note for each request of which some occurrences are left out, by signature. */
   readonly skipped: ReadonlyMap<string, string>;
 }
@@ -52,7 +54,8 @@ export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSel
       if (min === max && !isRenewal(point, renewals)) stable.push(point);
     }
   }
-  return { points: [...points.values()], stable, background, skipped };
+  const backgroundPoints = sections.flat().filter((one) => background.has(signatureOf(one)));
+  return { points: [...points.values()], stable, background, backgroundPoints, skipped };
 }
 
 export function isSamePoint(a: PausePoint, b: PausePoint): boolean {

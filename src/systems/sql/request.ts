@@ -18,10 +18,11 @@ export function describeStatements(
   const text = [...new Set(texts)].join('; ');
   if (text === '') return { text, effect: 'control' };
   const calls = [...new Set(statements.flatMap((one) => one.calls))];
+  const isPure = statements.length > 0 && statements.every(callsOnlyPure);
   return {
     text,
-    effect: texts.every(isReadOnly) ? 'read' : 'write',
-    transactional: texts.every(isTransactional),
+    effect: texts.every((one) => isReadOnly(one, isPure)) ? 'read' : 'write',
+    transactional: texts.every((one) => isTransactional(one, isPure)),
     setup: isSetup(text),
     access: {
       reads: [...new Set(statements.flatMap(({ reads }) => reads))],
@@ -54,6 +55,11 @@ export const commitBySync: WireRequest = {
   transactional: true,
   sql: { control: 'end', changesSchema: false, verbs: [], calls: [], sessionLock: undefined },
 };
+
+function callsOnlyPure(statement: StatementFacts): boolean {
+  const { kind, calls } = statement;
+  return kind !== 'program' && (calls.length === 0 || statement.callsOnlyPure === true);
+}
 
 function controlOf(kinds: readonly StatementKind[]): SqlRequestFacts['control'] {
   if (kinds.some((kind) => workKinds.includes(kind))) return undefined;

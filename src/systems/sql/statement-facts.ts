@@ -29,6 +29,8 @@ export interface StatementFacts {
   readonly calls: readonly string[];
   /** It calls a function that may write. */
   readonly callsWriter?: boolean;
+  /** Every function that it calls is built in, and changes no data, sequence, lock or setting. */
+  readonly callsOnlyPure?: boolean;
   /** It only fetches from a cursor, or closes it. */
   readonly followsCursor?: boolean;
   /**

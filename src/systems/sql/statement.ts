@@ -113,16 +113,22 @@ function normalize(sql: string, syntax: TokenSyntax, keepsExecutable: boolean): 
   return stringToText(sql.length > maxChars ? `${text}; …` : text);
 }
 
-/** Keywords and built-in functions that precede a parenthesis and change nothing. */
+/** What precedes a parenthesis and changes nothing, for a statement of which only the text is known. */
 const harmlessCall =
   /^(?:select|from|join|where|and|or|not|in|on|as|any|all|exists|over|using|cast|count|sum|min|max|avg|coalesce|now|version|pg_sleep|sleep|loread|lo_tell(?:64)?|lo_lseek(?:64)?|lo_close|ifnull|database|utc_timestamp|unix_timestamp|clock_timestamp)$/i;
 
-/** Whether a normalized statement certainly changes nothing. An unknown function may write. */
-export function isReadOnly(statement: string): boolean {
+/** The facts name a function without its schema, and may miss one with other characters. */
+const plainName = /^"?[a-z_]\w*"?$/i;
+
+/**
+ * Whether a normalized statement certainly changes nothing. An unknown function may write.
+ * @param callsOnlyPure from the facts of the statement
+ */
+export function isReadOnly(statement: string, callsOnlyPure = false): boolean {
   const query = statement.replace(/^declare \S+ [a-z ]*?cursor (?:with(?:out)? hold )?for /i, '');
-  if (!/^(?:select|show|values|table|with)\b/i.test(query)) return false;
+  if (!/^[( ]*(?:select|show|values|table|with)\b/i.test(query)) return false;
   if (/;|\b(?:insert|update|delete|merge|into|share)\b/i.test(statement)) return false;
-  return callsIn(statement).every((name) => harmlessCall.test(name));
+  return callsIn(statement).every((name) => (callsOnlyPure ? plainName : harmlessCall).test(name));
 }
 
 /**
@@ -154,7 +160,7 @@ export function endsTransaction(statement: string): boolean {
 }
 
 /** Whether a normalized statement affects at most its transaction, locks or session. */
-export function isTransactional(statement: string): boolean {
+export function isTransactional(statement: string, callsOnlyPure = false): boolean {
   const control =
     /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate|lock|unlock|use)\b/i;
   return statement
@@ -164,6 +170,7 @@ export function isTransactional(statement: string): boolean {
         control.test(one) ||
         isReadOnly(
           one.replace(/ for (?:no key |key )?(?:update|share)\b| lock in share mode/gi, ''),
+          callsOnlyPure,
         ),
     );
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { pointOf, Trace, type Exchange } from '../../../src/app-test/traffic/trace.ts';
+import { pointsOf } from '../../../src/app-test/baseline/points.ts';
 import { selectPoints } from '../../../src/app-test/strategies/points.ts';
 
 type Request = string | readonly [text: string, changes: Partial<Exchange>];
@@ -53,4 +54,11 @@ test('a renewal that had no effect in one run is optional, but a release by the 
   expect(select(run('EVAL a'), run(['EVAL a', renewal]))).toMatchObject({ optional: ['EVAL a'] });
   const both = run(['EVAL a', renewal], ['EVAL a', release]);
   expect(select(both, both)).toMatchObject({ stable: ['EVAL a'], optional: ['EVAL a'] });
+});
+
+test('--only can name a read that is background traffic', () => {
+  const slow = run('GET flags', 'GET flags');
+  const { points, otherPoints } = pointsOf([run('GET flags'), slow], new Set());
+  expect(points).toEqual([]);
+  expect(otherPoints).toEqual(expect.arrayContaining(slow.map(pointOf)));
 });

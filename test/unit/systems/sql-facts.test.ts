@@ -3,6 +3,7 @@ import { parseStatements as parseMysql } from '../../../src/systems/sql/mysql/ap
 import { parseStatements as parsePostgres } from '../../../src/systems/sql/postgres/app/parse.ts';
 import { describeStatements } from '../../../src/systems/sql/request.ts';
 import { effectOf } from '../../../src/systems/sql/statement-facts.ts';
+import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
 import { TransactionLog } from '../../../src/systems/sql/transaction-log.ts';
 
 const mayWrite = (name: string) => name === 'debit';
@@ -82,4 +83,20 @@ it.each([
 ])('knows what 0 rows mean for %s', (sql, effect) => {
   expect(mysql(sql).map((one) => effectOf(one, 0))).toEqual([effect]);
   expect(accessOf(mysql, sql)).toBe(' > t');
+});
+
+it.each([
+  ['SELECT COUNT(DISTINCT(id)) FROM t', 'read'],
+  ['(SELECT a FROM t) UNION (SELECT a FROM u)', 'read'],
+  ['SELECT LOWER(a), ROW_NUMBER() OVER (ORDER BY (a)), EXTRACT(YEAR FROM b) FROM t', 'read'],
+  ['SELECT CASE WHEN (a) THEN (b) ELSE (c) END, JSON_ARRAYAGG(a) FROM t', 'read'],
+  ['SELECT LOWER(a) FROM t FOR UPDATE', 'write'],
+  ["SELECT GET_LOCK(LOWER('a'), 1)", 'write'],
+  ['SELECT NEXTVAL(s)', 'write'],
+  ['SELECT LOWER(debit(1))', 'write'],
+  ['SELECT created_later(1)', 'write'],
+  ['SELECT app.lower(a)', 'write'],
+  ['SELECT 扣款2(6)', 'write'],
+])('MySQL: %s is a %s', (sql, effect) => {
+  expect(describeStatements([normalizeStatement(sql, 'mysql')], mysql(sql)).effect).toBe(effect);
 });

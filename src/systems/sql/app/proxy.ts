@@ -8,6 +8,13 @@ import type { MayWrite } from '../statement-facts.ts';
 /** What the decoder needs to know about the functions of a server. */
 export interface FunctionCatalog {
   readonly mayWrite?: MayWrite;
+  /** Whether only built-in functions have this name, and none of them changes anything. */
+  readonly isPure?: (name: string) => boolean;
+  /**
+   * Logs in once, and reads the names of the user's functions. MySQL 8 accepts a password without TLS only if the
+   * account is in its cache, which FLUSH PRIVILEGES in a setup step empties.
+   */
+  readonly prepareProxy?: () => Promise<void>;
 }
 
 interface ProxyStages {
@@ -26,6 +33,7 @@ interface ProxyStages {
 export function databaseProxy(stages: ProxyStages): OpenWireProxy {
   return async (upstream: Parameters<OpenWireProxy>[0] & FunctionCatalog, gate) => {
     const { endpoint, tls } = upstream;
+    await upstream.prepareProxy?.();
     const back =
       tls &&
       (await startRelay(endpoint, async (client, server) => [

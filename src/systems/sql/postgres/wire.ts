@@ -88,8 +88,10 @@ export class PostgresCodec implements WireCodec {
   #owesRollback = false;
   #keepsSnapshot = false;
   readonly #mayWrite: MayWrite;
+  readonly #isPure: (name: string) => boolean;
 
-  constructor(mayWrite: MayWrite = () => true) {
+  constructor(mayWrite: MayWrite = () => true, isPure: (name: string) => boolean = () => false) {
+    this.#isPure = isPure;
     this.#mayWrite = mayWrite;
   }
 
@@ -136,6 +138,7 @@ export class PostgresCodec implements WireCodec {
     const withCalls = statements.map((one) => ({
       ...one,
       callsWriter: one.calls.some(this.#mayWrite),
+      callsOnlyPure: one.calls.every(this.#isPure),
     }));
     return { text, statements: withCalls, sql: sql.length <= maxKeptBytes ? sql : undefined };
   }

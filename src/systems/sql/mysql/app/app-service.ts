@@ -14,7 +14,6 @@ import { neverAborted } from '../../../../domain/waiting.ts';
 import { mysqlScheme } from '../target.ts';
 import { eraseMysql } from './erase.ts';
 import type { FunctionCatalog } from '../../app/proxy.ts';
-import type { ProxyPreparation } from './proxy.ts';
 import { mysqlData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { openSessions } from '../client/sessions.ts';
@@ -38,7 +37,7 @@ const tlsOption = /ssl|tls|^(?:ca|cert|key|verifyServerCertificate)$/i;
 export async function openMysqlService(
   address: string,
   origin: ServerOrigin = 'user',
-): Promise<DirectConnection & ProxyPreparation & FunctionCatalog> {
+): Promise<DirectConnection & FunctionCatalog> {
   const target = parseTargetUrl(address, [mysqlScheme]);
   const { withSession, withScriptSession, proxyTls } = await openSessions(target);
   const [endpoint] = target.endpoints;

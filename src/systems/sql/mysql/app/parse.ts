@@ -7,6 +7,7 @@ import {
   type StatementKind,
 } from '../../statement-facts.ts';
 import { withoutLiterals, type TokenSyntax } from '../../statement.ts';
+import { pureWords } from './pure-words.ts';
 
 interface Token {
   /** In lower case. A quoted name keeps its first backtick, so that it is no keyword. */
@@ -64,7 +65,9 @@ function factsOf(all: readonly Token[], mayWrite: MayWrite): StatementFacts {
     return statementOfKind(kind, nameOf(tokens.at(-1)));
   const calls = all.flatMap((token, at) => (isCall(all, at) ? nameOf(token) : []));
   const reads = all.flatMap(({ text }, at) => (text === 'from' ? tablesAfter(all, at) : []));
-  const facts = { ...statementOfKind(kind), reads, calls, callsWriter: calls.some(mayWrite) };
+  const callsWriter = calls.some(mayWrite);
+  const callsOnlyPure = !callsWriter && calls.every((name) => pureWords.has(name));
+  const facts = { ...statementOfKind(kind), reads, calls, callsWriter, callsOnlyPure };
   return kind === 'write' ? { ...facts, ...writesOf(tokens) } : facts;
 }
 

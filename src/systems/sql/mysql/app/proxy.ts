@@ -7,7 +7,7 @@ import { MysqlCodec } from '../wire.ts';
 import { headerBytes, protocolVersion, restrictGreeting } from './packets.ts';
 import { logInOverTls } from './server-tls.ts';
 
-const openStages = databaseProxy({
+export const openProxy: OpenWireProxy = databaseProxy({
   async acceptClient(client, server) {
     const header = await readBytes(server, headerBytes);
     const greeting = await readBytes(server, header.readUIntLE(0, 3));
@@ -18,18 +18,3 @@ const openStages = databaseProxy({
   openDecoder: ({ mayWrite }) => tcpWireProxy(() => new MysqlCodec(mayWrite)),
   connectServer: logInOverTls,
 });
-
-export interface ProxyPreparation {
-  /**
-   * Logs in once, and reads the names of the stored functions. MySQL 8 accepts a password without TLS only if the account is in its cache, which
-   * FLUSH PRIVILEGES in a setup step empties.
-   */
-  readonly prepareProxy?: () => Promise<void>;
-}
-
-type Upstream = Parameters<OpenWireProxy>[0] & ProxyPreparation;
-
-export const openProxy: OpenWireProxy = async (upstream: Upstream, gate) => {
-  await upstream.prepareProxy?.();
-  return openStages(upstream, gate);
-};

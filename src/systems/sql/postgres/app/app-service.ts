@@ -54,7 +54,7 @@ export async function openPostgresService(
       return erasePostgres(useDatabase);
     },
     data,
-    mayWrite: await readFunctions(use),
+    ...(await readFunctions(use)),
     watchWrites: postgresWatch(use),
     close: () => pool.end(),
     sql: {

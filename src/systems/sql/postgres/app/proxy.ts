@@ -7,6 +7,6 @@ import { acceptClient, connectServer } from '../client/handshake.ts';
 
 export const openProxy: OpenWireProxy = databaseProxy({
   acceptClient,
-  openDecoder: ({ mayWrite }) => tcpWireProxy(() => new PostgresCodec(mayWrite)),
+  openDecoder: ({ mayWrite, isPure }) => tcpWireProxy(() => new PostgresCodec(mayWrite, isPure)),
   connectServer,
 });

@@ -1,0 +1,47 @@
+/** How the statements of a program are classified and reported. */
+import { expect, it } from 'vitest';
+import { expectExit, fixture } from './harness.ts';
+
+const schema = `CREATE TABLE t (id serial, name text, at timestamp);
+  CREATE FUNCTION total() RETURNS int STABLE LANGUAGE sql AS 'SELECT 1';
+  CREATE FUNCTION age(text) RETURNS void LANGUAGE sql AS 'DELETE FROM t'`;
+
+function program(statements: readonly string[], rest: object = {}) {
+  return {
+    version: 1,
+    name: 'statements',
+    app: {
+      command: [process.execPath, fixture('statements.js'), ...statements],
+      env: { DATABASE_URL: '${db.url}' },
+    },
+    dependencies: { db: { type: 'postgres' } },
+    prepare: [{ sql: { on: 'db', query: schema } }],
+    invariants: [{ sql: { name: 'any', on: 'db', query: 'SELECT 1', rows: 1 } }],
+    ...rest,
+  };
+}
+
+it('takes a query for a read if it calls only pure built-in functions', async () => {
+  const reads = [
+    'SELECT COUNT(DISTINCT(id)) FROM t',
+    '(SELECT id FROM t) UNION (SELECT id FROM t)',
+    "SELECT lower(name), date_trunc('day', at), EXTRACT(YEAR FROM at), random() FROM t",
+    'SELECT json_agg(id) FILTER (WHERE id > 0), ROW_NUMBER() OVER (ORDER BY (1)) FROM t',
+    'SELECT CASE WHEN (a > id) THEN (a) END FROM t, (VALUES (1)) AS "v"("a")',
+  ];
+  const writes = [
+    "SELECT nextval('t_id_seq')",
+    "SELECT pg_advisory_xact_lock(hashtext('a'))",
+    "SELECT set_config('a.b', name, false) FROM t",
+    "SELECT pg_notify('a', lower('b'))",
+    'SELECT total()',
+    "SELECT age('a'::text)",
+    'SELECT lower(name) FROM t FOR UPDATE',
+    "INSERT INTO t (name) VALUES (lower('a'))",
+  ];
+  const { planned } = await expectExit(0, program([...reads, ...writes]), '--list');
+  expect(planned.map(({ point }) => point.writes)).toEqual([
+    ...reads.map(() => false),
+    ...writes.map(() => true),
+  ]);
+});
