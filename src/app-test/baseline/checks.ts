@@ -8,7 +8,7 @@ import type { TestContext } from '../environment/context.ts';
 import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
-import type { Exchange } from '../traffic/trace.ts';
+import { labelOf, type Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 
 export function changedData(exchange: Exchange, scope: LockScope): boolean {
@@ -133,7 +133,7 @@ export function requireRepeatable(
   if (lost === undefined) return;
   throw new Inconclusive(
     'state-not-reset',
-    `only the first run of the program changed data with ${lost.channel} ${shortRequest(lost.request.text)}`,
+    `only the first run of the program changed data with ${labelOf(lost)} ${shortRequest(lost.request.text)}`,
     'Make "setup" restore all the data that the program changes.',
   );
 }

@@ -1,7 +1,7 @@
 /** Derives the points of a test from its runs without a fault. */
 import { amount } from '../../domain/amount.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
-import { lockChannel, type PausePoint } from '../../domain/run/app-report.ts';
+import { channelText, lockChannel, type PausePoint } from '../../domain/run/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange } from '../traffic/trace.ts';
 import { isTransactionControl, workOf } from '../traffic/transactions.ts';
@@ -112,7 +112,8 @@ export function warmPoints(
     );
     return [...cold[key].filter((point) => !saved.includes(point)), ...last];
   };
-  const note = `${amount(shortened.size, 'read')} that a process skips once it has run before, such as ${saved[0]?.channel ?? ''} ${shortRequest(saved[0]?.request ?? '')}, had no trial. To test a process's first request, set "reuse: false" under "app".`;
+  const example = saved[0] && `${channelText(saved[0])} ${shortRequest(saved[0].request)}`;
+  const note = `${amount(shortened.size, 'read')} that a process skips once it has run before, such as ${example ?? ''}, had no trial. To test a process's first request, set "reuse: false" under "app".`;
   return {
     ...cold,
     points: merge('points'),

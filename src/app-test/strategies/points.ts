@@ -1,6 +1,6 @@
 /** Chooses the points of trials from the requests of fault-free runs. */
 import { shortRequest } from '../../domain/run/short-request.ts';
-import type { PausePoint } from '../../domain/run/app-report.ts';
+import { channelText, type PausePoint } from '../../domain/run/app-report.ts';
 import { signatureOf } from '../traffic/trace.ts';
 
 export interface PointSelection {
@@ -34,12 +34,13 @@ export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSel
   const background = new Map<string, string>();
   const skipped = new Map<string, string>();
   for (const point of sections.flat()) {
-    const { occurrence, channel, request, lockEffect } = point;
+    const { occurrence, request, lockEffect } = point;
     const signature = signatureOf(point);
     const perRun = counts.map((run) => run.get(signature) ?? 0);
     const [min, max] = [Math.min(...perRun), Math.max(...perRun)];
     const kept = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
-    if (min < max && max > 1 && !point.writes) background.set(signature, `${channel} ${request}`);
+    if (min < max && max > 1 && !point.writes)
+      background.set(signature, `${point.channel} ${request}`);
     else if (!kept.includes(occurrence)) {
       const tested = [...new Set(kept)]
         .filter(Boolean)
@@ -47,7 +48,7 @@ export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSel
         .join(', ');
       skipped.set(
         signature,
-        `${channel} ${shortRequest(request)} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
+        `${channelText(point)} ${shortRequest(request)} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);

@@ -1,10 +1,10 @@
 /** What a test did not cover. */
 import { shortRequest } from '../../domain/run/short-request.ts';
 import { amount } from '../../domain/amount.ts';
-import { placeText, trialId, type TrialReport } from '../../domain/run/app-report.ts';
+import { channelText, placeText, trialId, type TrialReport } from '../../domain/run/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { heldConnection } from '../record/trial.ts';
-import { signatureOf } from '../traffic/trace.ts';
+import { labelOf, signatureOf } from '../traffic/trace.ts';
 import type { SweepOptions } from './sweep.ts';
 
 export function coverageGaps(
@@ -27,7 +27,7 @@ function untested(trials: readonly TrialReport[]): readonly string[] {
   return [
     ...trials.flatMap((trial) =>
       trial.pair === undefined && trial.note !== undefined
-        ? `${trial.fault}, ${trial.point.channel} ${placeText(trial)}: ${trial.note}.`
+        ? `${trial.fault}, ${channelText(trial.point)} ${placeText(trial)}: ${trial.note}.`
         : [],
     ),
     ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(
@@ -61,7 +61,7 @@ function unreachedWrites(
       !tried.has(signature) &&
       !idle.has(signature),
   );
-  return [
-    ...new Set(writes.map(({ channel, request }) => `${channel} ${shortRequest(request.text)}`)),
-  ].map((write) => `No trial held or interrupted this write: ${write}.`);
+  return [...new Set(writes.map((one) => `${labelOf(one)} ${shortRequest(one.request.text)}`))].map(
+    (write) => `No trial held or interrupted this write: ${write}.`,
+  );
 }

@@ -72,14 +72,20 @@ export function anyPointOf(exchange: Exchange): PausePoint {
   return Object.assign(numberedPoint(exchange, exchange.ordinal), { anywhere: true } as const);
 }
 
-function numberedPoint(
-  { channel, request, signature, lockEffect }: Exchange,
-  occurrence: number,
-): PausePoint {
+/** Names its server for a reader. The database that has the lock may also have the program's data. */
+export function labelOf({ channel, tableUse, lockEffect }: Exchange): string {
+  const isData = tableUse !== undefined && !tableUse.namesLease && !tableUse.callsLock;
+  return isData && lockEffect === undefined ? 'database' : channel;
+}
+
+function numberedPoint(exchange: Exchange, occurrence: number): PausePoint {
+  const { channel, request, signature, lockEffect } = exchange;
+  const label = labelOf(exchange);
   const id = occurrence === 1 ? signature : `${signature}.${occurrence}`;
   return {
     id,
     channel,
+    ...(label !== channel && { label }),
     request: request.text,
     occurrence,
     writes: request.effect === 'write',

@@ -63,6 +63,8 @@ export interface PausePoint {
   /** Such as `db:3fa2`, or `db:3fa2.2` for the second occurrence. */
   readonly id: string;
   readonly channel: string;
+  /** Shown in place of `channel`: `database`, if the lock's database gets a statement that is not for the lock. */
+  readonly label?: string | undefined;
   readonly request: string;
   /** Counted from 1 while the lock is held or, with `anywhere`, from the start of the work. */
   readonly occurrence: number;
@@ -444,6 +446,11 @@ export function placeText({ fault, point, timing, variant }: TrialSpec): string 
   return [variant && `(${variantTexts[variant]})`, side, pointText(point)]
     .filter(Boolean)
     .join(' ');
+}
+
+/** Names the server of a request for a reader. */
+export function channelText({ channel, label }: Pick<PausePoint, 'channel' | 'label'>): string {
+  return label ?? channel;
 }
 
 /** Describes the request of a point. */

@@ -1,6 +1,7 @@
 /** How the statements of a program are classified and reported. */
 import { expect, it } from 'vitest';
-import { expectExit, fixture } from './harness.ts';
+import { channelText } from '../../../src/domain/run/app-report.ts';
+import { expectExit, fixture, pointId } from './harness.ts';
 
 const schema = `CREATE TABLE t (id serial, name text, at timestamp);
   CREATE FUNCTION total() RETURNS int STABLE LANGUAGE sql AS 'SELECT 1';
@@ -44,4 +45,19 @@ it('takes a query for a read if it calls only pure built-in functions', async ()
     ...reads.map(() => false),
     ...writes.map(() => true),
   ]);
+});
+
+it("labels the statements for data in the lock's database, and keeps their IDs", async () => {
+  const insert = 'INSERT INTO t DEFAULT VALUES';
+  const { app } = program(['SELECT pg_advisory_lock(1)', insert, 'SELECT pg_advisory_unlock(1)']);
+  const spec = program([], {
+    app: { ...app, env: { DATABASE_URL: '${lock.url}' } },
+    lock: { system: 'postgres' },
+    dependencies: {},
+    prepare: [{ sql: { on: 'lock', query: schema } }],
+    invariants: [],
+  });
+  const { points } = await expectExit(0, spec, '--list');
+  expect(points.map(channelText)).toEqual(['database', 'lock']);
+  expect(points[0]).toMatchObject({ id: pointId(insert), channel: 'lock' });
 });
