@@ -23,7 +23,8 @@ import {
 import { serialGaps, serialProblem } from '../verdict/serial-coverage.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
-import { missingWork, requireNone, requireRepeatable } from './checks.ts';
+import { missingWork, requireRepeatable } from './checks.ts';
+import { requireNoneInSequence } from './serial-violation.ts';
 import { limitsOf } from './limits.ts';
 import {
   idleSignatures,
@@ -208,7 +209,7 @@ class BaselineRuns {
       const result = { ...b.result, order: 'B', operations: { B: operation } } as const;
       this.#runs.coldRuns.B.push({ exchanges: b.instance.gate.trace.exchanges, result });
     }
-    const usual = this.#compareRuns({ ...a, profile }, sequence, slow, background);
+    const usual = await this.#compareRuns(model, { ...a, profile }, sequence, slow, background);
     return { model, sequence, slow, usual, settings };
   }
 
@@ -229,12 +230,13 @@ class BaselineRuns {
   }
 
   /** Separates the work from what a service sends on its own. @throws {Inconclusive} */
-  #compareRuns(
+  async #compareRuns(
+    model: SerialModel,
     { profile, section, scope }: WarmUp,
     { first, second, faultFree, violations }: Sequence,
     slow: readonly Exchange[],
     { untriggered, recurring: timers }: Background,
-  ): Usual {
+  ): Promise<Usual> {
     const loops = this.#facts().kind === 'looping';
     const foundNoWork = loops && profile.takesLock && !second.some((one) => one.lockEffect);
     const workless = foundNoWork ? second : profile.consumesQueue === true ? untriggered : [];
@@ -248,7 +250,12 @@ class BaselineRuns {
       ({ signature }) => !idle.has(signature) && !profile.renewals.includes(signature),
     );
     requireRepeatable(work, [...first, ...slow], scope);
-    requireNone(violations, 'after two instances ran one after the other without a fault');
+    await requireNoneInSequence(
+      { context: this.#context, pool: this.#pool },
+      model,
+      'A',
+      violations,
+    );
     const recurring = loops ? (profile.routine?.recurring ?? []) : undefined;
     const periodic = this.#context.file.invariants.flatMap(({ 'at-most-once': spec }) =>
       spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
@@ -303,7 +310,13 @@ class BaselineRuns {
       await this.#pool?.prepare();
       const { violations } = await this.#runs.inSequence(model, 'B', usual);
       // Otherwise an invariant that depends on the order would look like a race.
-      if (overlaps) requireNone(violations, 'after B ran before A');
+      if (overlaps)
+        await requireNoneInSequence(
+          { context: this.#context, pool: this.#pool },
+          model,
+          'B',
+          violations,
+        );
     }
     if (compares)
       await this.#runs.further.run(

@@ -232,12 +232,16 @@ export function missingWork(
 }
 
 /** @throws {Inconclusive} */
-export function requireNone([violation]: readonly Violation[], situation: string): void {
+export function requireNone(
+  [violation]: readonly Violation[],
+  situation: string,
+  hint = 'It must also hold after the work was requested twice. Correct the invariant, the data in "setup", or the program.',
+): void {
   if (violation === undefined) return;
   const rows = violation.rows?.[0] === undefined ? '' : ` (${JSON.stringify(violation.rows[0])})`;
   throw new Inconclusive(
     'baseline-violation',
     `${violation.invariant} is violated ${situation}: ${violation.detail}${rows}`,
-    'It must also hold after the work was requested twice. Correct the invariant, the data in "setup", or the program.',
+    hint,
   );
 }

@@ -61,3 +61,17 @@ it("labels the statements for data in the lock's database, and keeps their IDs",
   expect(points.map(channelText)).toEqual(['database', 'lock']);
   expect(points[0]).toMatchObject({ id: pointId(insert), channel: 'lock' });
 });
+
+it.each([
+  ['count(*) > 0', 'after A ran alone', 'the program may have a bug'],
+  ['count(*) > 1', 'after A and B ran one after the other', 'the program may have a bug'],
+  ['count(*) <> 1', 'after A and B ran one after the other', 'the data in "setup"'],
+])('explains a violation without concurrency: %s', async (condition, runs, hint) => {
+  const query = `SELECT 1 FROM t HAVING ${condition}`;
+  const invariants = [{ sql: { name: 'few', on: 'db', query, rows: 0 } }];
+  const spec = program(['INSERT INTO t DEFAULT VALUES'], { invariants });
+  const { problems, codes } = await expectExit(3, spec);
+  expect(codes).toEqual(['baseline-violation']);
+  expect(problems[0]?.message).toContain(`few is violated ${runs}`);
+  expect(problems[0]?.hint).toContain(hint);
+});

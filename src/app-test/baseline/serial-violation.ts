@@ -1,0 +1,49 @@
+/** Reports an invariant that is violated without concurrency, and whether the program may be at fault. */
+import { otherInstance, type InstanceName, type Violation } from '../../domain/run/app-report.ts';
+import type { Execution } from '../engine/execution.ts';
+import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
+import type { TestContext } from '../environment/context.ts';
+import type { KeptProcesses } from '../reuse/kept-processes.ts';
+import { Inconclusive } from '../servers/inconclusive.ts';
+import { requireNone } from './checks.ts';
+import { executeBaseline, type SerialModel } from './further-runs.ts';
+
+const programHint =
+  'It holds on the prepared data, and nothing ran concurrently, so the program may have a bug that needs no race. Correct the program, or the invariant if this result is intended.';
+
+/**
+ * After a violation, checks the invariant on the prepared data, and after the first operation alone.
+ * @param violations of a run in which `first` ran before the other instance
+ * @throws {Inconclusive}
+ */
+export async function requireNoneInSequence(
+  { context, pool }: { readonly context: TestContext; readonly pool: KeptProcesses | undefined },
+  model: SerialModel,
+  first: InstanceName,
+  violations: readonly Violation[],
+): Promise<void> {
+  if (violations.length === 0) return;
+  const same = async (found: readonly Violation[]): Promise<readonly Violation[]> =>
+    [...found, ...(await checkInvariants(context, 'during'))].filter(
+      ({ invariant }) => invariant === violations[0]?.invariant,
+    );
+  const runAlone = async (execution: Execution): Promise<readonly Violation[] | undefined> => {
+    if ((await same(await checkInvariants(context, 'after'))).length > 0) return undefined;
+    await execution.start(first);
+    await execution.finish();
+    const usual = { faultFree: execution.exchanges, periodic: [] };
+    return same(await checkFinalState(context, execution, usual));
+  };
+  await pool?.clear();
+  const run = { name: 'violation', processes: [first] };
+  const alone = await executeBaseline(context, model, run, runAlone).catch((error: unknown) => {
+    // An invariant may need a table that the program creates.
+    if (!(error instanceof Inconclusive)) throw error;
+  });
+  requireNone(alone ?? [], `after ${first} ran alone, without a fault`, programHint);
+  requireNone(
+    violations,
+    `after ${first} and ${otherInstance(first)} ran one after the other, without a fault`,
+    alone ? programHint : undefined,
+  );
+}
