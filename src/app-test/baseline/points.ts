@@ -8,6 +8,9 @@ import { isTransactionControl, workOf } from '../traffic/transactions.ts';
 import { isSamePoint, selectPoints } from '../strategies/points.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
 
+/** More lines of one kind under "Not covered" become one line. */
+export const maxSimilarNotes = 3;
+
 export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'stable'> {
   /**
    * Session setup, idle requests, background traffic, and reads that only a new process sends. They are tested only if
@@ -66,6 +69,9 @@ export function pointsOf(
   );
   const workIds = new Set(runs.flatMap(workOf).map((one) => anyPointOf(one).id));
   const background = new Map([...underLock.background, ...anywhere.background]);
+  const repeated = [...new Map([...anywhere.skipped, ...underLock.skipped])].flatMap(
+    ([signature, note]) => (work.has(signature) ? note : []),
+  );
   return {
     points: underLock.points.filter((point) => work.has(signatureOf(point))),
     otherPoints: [
@@ -86,9 +92,12 @@ export function pointsOf(
       (point) => point.occurrence <= 2 || !recurring.includes(signatureOf(point)),
     ),
     background,
-    notCovered: [...new Map([...anywhere.skipped, ...underLock.skipped])].flatMap(
-      ([signature, note]) => (work.has(signature) ? note : []),
-    ),
+    notCovered:
+      repeated.length > maxSimilarNotes
+        ? [
+            `${amount(repeated.length, 'request')} are sent more often than they are tested. For example, ${repeated[0] ?? ''}`,
+          ]
+        : repeated,
   };
 }
 

@@ -1,8 +1,17 @@
 /** What a test did not cover. */
 import { shortRequest } from '../../domain/run/short-request.ts';
 import { amount } from '../../domain/amount.ts';
-import { channelText, placeText, trialId, type TrialReport } from '../../domain/run/app-report.ts';
+import {
+  channelText,
+  placeText,
+  plannedId,
+  trialId,
+  type TrialReport,
+} from '../../domain/run/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
+import { maxSimilarNotes } from '../baseline/points.ts';
+import { planTrials } from '../strategies/registry.ts';
+import { isTransactionControl } from '../traffic/transactions.ts';
 import { heldConnection } from '../record/trial.ts';
 import { labelOf, signatureOf } from '../traffic/trace.ts';
 import type { SweepOptions } from './sweep.ts';
@@ -44,24 +53,29 @@ function queuedRequests(trials: readonly TrialReport[]): readonly string[] {
   ];
 }
 
-/** Those that have a trial of their own are reported with it. */
+/** Those that have a trial of their own are reported with it. If planned trials did not run, the sweep says so. */
 function unreachedWrites(
-  { work, anyPoints, idle, operations }: Baseline,
+  baseline: Baseline,
   trials: readonly TrialReport[],
   skipped: readonly string[],
 ): readonly string[] {
-  const covered = anyPoints.filter((point) =>
-    skipped.includes(trialId({ fault: 'overlap', point, operations })),
+  const planned = planTrials(baseline.faults, baseline);
+  const done = new Set([...trials.map(({ id }) => plannedId(id)), ...skipped]);
+  if (planned.some((spec) => !done.has(trialId(spec)))) return [];
+  const tried = new Set([...planned, ...trials].map(({ point }) => signatureOf(point)));
+  const writes = baseline.work.filter(
+    (one) =>
+      one.request.effect === 'write' &&
+      !isTransactionControl(one) &&
+      !tried.has(one.signature) &&
+      !baseline.idle.has(one.signature),
   );
-  const tried = new Set([...trials.map(({ point }) => point), ...covered].map(signatureOf));
-  const writes = work.filter(
-    ({ request, signature }) =>
-      request.effect === 'write' &&
-      request.sql?.isPrivate !== true &&
-      !tried.has(signature) &&
-      !idle.has(signature),
-  );
-  return [...new Set(writes.map((one) => `${labelOf(one)} ${shortRequest(one.request.text)}`))].map(
-    (write) => `No trial held or interrupted this write: ${write}.`,
-  );
+  const texts = [
+    ...new Set(writes.map((one) => `${labelOf(one)} ${shortRequest(one.request.text)}`)),
+  ];
+  return texts.length > maxSimilarNotes
+    ? [
+        `No trial held or interrupted ${amount(texts.length, 'write')}, such as ${texts.slice(0, 2).join(' and ')}.`,
+      ]
+    : texts.map((write) => `No trial held or interrupted this write: ${write}.`);
 }

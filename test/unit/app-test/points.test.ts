@@ -62,3 +62,14 @@ test('--only can name a read that is background traffic', () => {
   expect(points).toEqual([]);
   expect(otherPoints).toEqual(expect.arrayContaining(slow.map(pointOf)));
 });
+
+test('more than three repeated requests have one note', () => {
+  const notesOf = (...keys: readonly string[]) => {
+    const loops = run(...keys.flatMap((key) => Array<string>(5).fill(`SET ${key}`)));
+    return pointsOf([loops], new Set()).notCovered;
+  };
+  expect(notesOf('a', 'b', 'c')).toHaveLength(3);
+  expect(notesOf('a', 'b', 'c', 'd')).toEqual([
+    '4 requests are sent more often than they are tested. For example, lock SET a is sent up to 5 times. Only these occurrences are tested: #1, #2, #5.',
+  ]);
+});
