@@ -87,7 +87,7 @@ function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
     instance,
     atMs,
     point: anyPoint?.id,
-    text: `${channel}: ${shortRequest(text)}${answer === 'ok' ? '' : ` (${answer})`}`,
+    text: `${anyPoint?.label ?? channel}: ${shortRequest(text)}${answer === 'ok' ? '' : ` (${answer})`}`,
     matters: showsWrites && isWrite(request) && (anyPoint?.occurrence ?? 0) <= 2,
   };
 }

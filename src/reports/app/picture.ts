@@ -101,18 +101,18 @@ function labelOf(text: string): string {
   return label.length > maxLabelChars ? `${label.slice(0, maxLabelChars - 1)}…` : label;
 }
 
-/** A step may end in the reply. */
-function shows(step: ScheduleStep, channel: string, request: string): boolean {
-  const start = `${channel}: ${shortRequest(request)}`;
-  return step.text === start || step.text.startsWith(`${start} (`);
+/** A step begins with its server, and may end in the reply. */
+function shows(step: ScheduleStep, request: string): boolean {
+  const [text, short] = [step.text.slice(step.text.indexOf(': ') + 2), shortRequest(request)];
+  return text === short || text.startsWith(`${short} (`);
 }
 
 function requestMark(
-  { instance, channel = '', text, reply, rejected }: TrialEvent,
+  { instance, text, reply, rejected }: TrialEvent,
   { steps = [] }: TrialReport,
 ): Pick<PictureMark, 'tone' | 'text' | 'about' | 'conflict'> {
   const conflict = steps.some(
-    (step) => step.conflict === true && step.instance === instance && shows(step, channel, text),
+    (step) => step.conflict === true && step.instance === instance && shows(step, text),
   );
   const answered = rejected === true ? 'refused' : 'ok';
   return {

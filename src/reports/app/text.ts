@@ -3,6 +3,7 @@ import { operationsSummary } from './operations.ts';
 import { pairName, type OperationPair } from '../../domain/run/operation-pairs.ts';
 import { amount } from '../../domain/amount.ts';
 import {
+  channelText,
   placeText,
   plannedId,
   pointText,
@@ -111,7 +112,7 @@ function tablesOfPair(report: AppReport, planned: readonly TrialSpec[]): readonl
       .filter((spec) => spec.fault === fault)
       .map((spec): PointRow => {
         const id = trialId(spec);
-        const row = { channel: spec.point.channel, request: placeText(spec) };
+        const row = { channel: channelText(spec.point), request: placeText(spec) };
         if (report.outcome === 'listed') return { ...row, result: { text: id, tone: 'faint' } };
         const trials = report.trials.filter((trial) => plannedId(trial.id) === id);
         const isSkipped = report.equivalent?.points.includes(id) === true;
@@ -148,9 +149,9 @@ export function resultOf(trials: readonly TrialReport[], { findings }: AppReport
 export function trialTitle(trial: TrialReport): string {
   const { fault, point, timing, variant, pair } = trial;
   const second = fault === 'error' ? 'then A' : 'B';
-  const held = pair && `, ${second} held before ${pair.channel} ${pointText(pair)}`;
+  const held = pair && `, ${second} held before ${channelText(pair)} ${pointText(pair)}`;
   const heading = fault === 'pause' && timing !== undefined ? 'A paused' : faultHeadings[fault];
-  const place = [heading, timing ?? [], point.channel, pointText(point)].flat().join(' ');
+  const place = [heading, timing ?? [], channelText(point), pointText(point)].flat().join(' ');
   return `${place}${variant === undefined ? '' : ` (${variantTexts[variant]})`}${held ?? ''}`;
 }
 
