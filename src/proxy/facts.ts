@@ -35,7 +35,7 @@ export interface SqlRequestFacts {
    */
   readonly control: 'begin' | 'end' | 'other' | undefined;
   /** It asks to commit. */
-  readonly commits?: boolean;
+  readonly commits?: boolean | undefined;
   /** It only begins a transaction, or sets or releases a savepoint. No other client can notice that. */
   readonly isPrivate?: boolean;
   /** It only fetches from a cursor, or closes it. The DECLARE has named the tables. */

@@ -1,5 +1,5 @@
 /** The anomaly of a generated program, where its techniques allow only one. */
-import type { AnomalyCode } from '../../src/domain/run/app-report.ts';
+import type { AnomalyCode } from '../../src/domain/run/violation.ts';
 import type { Program } from './program.ts';
 
 export function knownAnomaly({
@@ -36,5 +36,6 @@ export function knownAnomaly({
     'transfer: together, in order': readsTwo && 'inconsistent-read',
     'transfer: two writes': !onlyWrites && 'inconsistent-read',
   };
-  return anomalies[first.title] || undefined;
+  const anomaly = anomalies[first.title];
+  return anomaly === false ? undefined : anomaly;
 }

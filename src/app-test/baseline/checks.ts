@@ -2,7 +2,8 @@
 import { actionText } from '../file/actions.ts';
 import { resultText } from '../instance/actions.ts';
 import { isBusinessRequest } from '../engine/lock-model.ts';
-import { lockChannel, type AppProblem, type Violation } from '../../domain/run/app-report.ts';
+import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { AppFile } from '../file/read.ts';

@@ -1,5 +1,6 @@
 /** Reports an invariant that is violated without concurrency, and whether the program may be at fault. */
-import { otherInstance, type InstanceName, type Violation } from '../../domain/run/app-report.ts';
+import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import type { Execution } from '../engine/execution.ts';
 import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
 import type { TestContext } from '../environment/context.ts';

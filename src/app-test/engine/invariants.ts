@@ -2,7 +2,7 @@
 import { namesInSql } from '../../domain/run/sql-outline.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import { amount } from '../../domain/amount.ts';
-import type { Violation } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { CustomCheckTime } from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -65,9 +65,10 @@ async function checkSql(
   { environment, redact }: TestContext,
   spec: Spec<'sql'>,
 ): Promise<RecordedViolation | undefined> {
+  const { query = '' } = spec;
   const found = await environment.services
     .get(spec.on)
-    ?.sql?.query(spec.query ?? '')
+    ?.sql?.query(query)
     .catch((error: unknown) => {
       throw error instanceof FencepostError ? unchecked(spec.name, redact(error.message)) : error;
     });
@@ -95,7 +96,7 @@ async function checkSql(
     kind: 'sql',
     detail: `the query returned ${actual}, expected ${expected}`,
     rows,
-    names: [...namesInSql(spec.query ?? '')],
+    names: [...namesInSql(query)],
   };
 }
 

@@ -1,5 +1,6 @@
 /** Records what a trial left behind and told its callers, before any instance runs again. */
-import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import type { CellEncoder } from '../record/cells.ts';
 import type { RunResult } from '../record/result.ts';
 import { mayRunAgain } from '../verdict/participation.ts';

@@ -1,6 +1,7 @@
 /** Applies actions to the real instances and servers of one trial, and reports their state. */
 import { formatDuration } from '../../domain/duration.ts';
-import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import { appInvariantName } from '../file/schema.ts';
 import type { Instance } from '../instance/instance.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';

@@ -1,5 +1,5 @@
 /** Names the anomaly that a cycle of conflicts forms. */
-import type { AnomalyCode } from '../../domain/run/app-report.ts';
+import type { AnomalyCode } from '../../domain/run/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import type { Access } from './accesses.ts';
@@ -23,15 +23,13 @@ export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
   const [read, theirs, own] = [out.first, out.second, back.second];
   const code = codeOf(cycle, trial);
   const refusal = own.writes ? refusalOf(own.request, trial.record) : undefined;
-  const answer = refusal?.reply?.text ?? '';
-  const refused = refusal && ` The database refused that write (${answer}).`;
   // If both run the same code, the other's read only repeats the first.
   const isRepeat =
     back.kind === 'missed' && back.first.request.signature === read.request.signature;
   const others = isRepeat ? [] : [back.first.request.atMs, back.first.request.committedMs];
   const accesses = code === 'stale-cache' ? [own] : [read, own];
   return {
-    cause: { code: 'no-lock', text: textOf(code, cycle) + (refused ?? '') },
+    cause: { code: 'no-lock', text: textOf(code, cycle) + refusalText(refusal) },
     anomaly: code && {
       ...anomalyOf(code, accesses, [own.request]),
       ...(refusal && { refused: true }),
@@ -116,6 +114,10 @@ function refusalOf(write: RecordedRequest, { requests }: TrialRecord): RecordedR
       one.reply.injected !== true &&
       (one === write || one.sql?.commits === true),
   );
+}
+
+function refusalText(refusal: RecordedRequest | undefined): string {
+  return refusal?.reply ? ` The database refused that write (${refusal.reply.text}).` : '';
 }
 
 function textOf(code: AnomalyCode | undefined, { out, back }: Cycle): string {

@@ -1,5 +1,5 @@
 /** Names the cause of a race from where its requests lie relative to the lock. */
-import type { ViolationCause, CauseCode } from '../../domain/run/app-report.ts';
+import type { ViolationCause, CauseCode } from '../../domain/run/violation.ts';
 import type { TrialRecord } from '../record/trial.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import type { Race, Write } from './races.ts';

@@ -1,6 +1,6 @@
 /** The result of every rule that explains a violation. */
 import { createHash } from 'node:crypto';
-import type { Anomaly, AnomalyCode, ViolationCause } from '../../domain/run/app-report.ts';
+import type { Anomaly, AnomalyCode, ViolationCause } from '../../domain/run/violation.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 import type { Access } from './accesses.ts';
 

@@ -1,6 +1,7 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
 import { accessesIn } from './accesses.ts';
-import type { ScheduleStep, Violation } from '../../domain/run/app-report.ts';
+import type { ScheduleStep } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { diagnoseCache, diagnoseCycle } from './anomalies.ts';

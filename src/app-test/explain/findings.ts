@@ -1,5 +1,6 @@
 /** The best evidence for each violated invariant: its shortest schedule, its fix, and how to repeat it. */
-import type { Finding, TrialReport, Violation } from '../../domain/run/app-report.ts';
+import type { Finding, TrialReport } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import { bestFindings } from '../../domain/run/app-verdicts.ts';
 import { fixFor } from './fixes.ts';
 

@@ -1,6 +1,6 @@
 /** The fix for each cause. Each has a section in docs/fixing-violations.md. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { Anomaly, AnomalyCode, CauseCode, Violation } from '../../domain/run/app-report.ts';
+import type { Anomaly, AnomalyCode, CauseCode, Violation } from '../../domain/run/violation.ts';
 import { isHttpWrite } from '../verdict/differences.ts';
 import { strategies } from '../strategies/registry.ts';
 
@@ -106,20 +106,14 @@ function anomalyFix({ code, refused = false }: Anomaly): string {
 }
 
 function specificFix(violation: Violation, fault: AppFaultName): Fix | undefined {
-  const { invariant, cause, anomaly } = violation;
+  const { invariant, cause } = violation;
   if (fault === 'lose-reply' && invariant === 'lock-expires') {
     return [
       'lost-replies',
       'Create the lock with its expiry, and look for your own lock before you retry an acquire',
     ];
   }
-  // Another service cannot check a fencing token, and does not take part in a transaction.
-  if (
-    repeatsRequest(violation) &&
-    (cause === undefined ||
-      cause.code === 'write-after-lease' ||
-      anomaly?.code === 'effect-before-commit')
-  ) {
+  if (needsIdempotencyKey(violation)) {
     return [
       'idempotency-key',
       'Send the same idempotency key and body in every attempt, or claim the work with a conditional write first',
@@ -128,6 +122,17 @@ function specificFix(violation: Violation, fault: AppFaultName): Fix | undefined
   if (cause?.code === 'write-after-lease' && fault !== 'pause' && fault !== 'overlap')
     return undefined;
   return cause && fixes[cause.code];
+}
+
+/** Another service cannot check a fencing token, and does not take part in a transaction. */
+function needsIdempotencyKey(violation: Violation): boolean {
+  const { cause, anomaly } = violation;
+  return (
+    repeatsRequest(violation) &&
+    (cause === undefined ||
+      cause.code === 'write-after-lease' ||
+      anomaly?.code === 'effect-before-commit')
+  );
 }
 
 function repeatsRequest({ kind, differences = [] }: Violation): boolean {

@@ -1,10 +1,6 @@
 /** Says in one sentence what went wrong, from what the callers got and what differs. */
-import type {
-  Anomaly,
-  InstanceName,
-  ValueDifference,
-  Violation,
-} from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Anomaly, ValueDifference, Violation } from '../../domain/run/violation.ts';
 import { valueName } from '../../domain/run/value-difference.ts';
 import type { TrialRecord } from '../record/trial.ts';
 import { codeText } from '../verdict/outcomes.ts';

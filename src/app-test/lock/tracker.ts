@@ -4,11 +4,8 @@
  * cannot affect the lock needs no read, unless the lock may have changed on its own.
  */
 import pLimit from 'p-limit';
-import type {
-  BuiltInInvariant,
-  ViolationCause,
-  InstanceName,
-} from '../../domain/run/app-report.ts';
+import type { BuiltInInvariant, InstanceName } from '../../domain/run/app-report.ts';
+import type { ViolationCause } from '../../domain/run/violation.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockEntry, LockStore } from '../servers/services.ts';

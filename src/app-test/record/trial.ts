@@ -12,8 +12,8 @@ import type {
   PausePoint,
   TrialEvent,
   TrialReport,
-  Violation,
 } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import type { WireReply } from '../../proxy/wire.ts';
 import type { Action } from './action.ts';
 

@@ -1,6 +1,7 @@
 /** What a strategy sees of a trial after each action. It is plain data. */
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import type { LockEntry } from '../servers/services.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 

@@ -1,5 +1,6 @@
 /** Chooses the trials to repeat with natural expiry, because they ran with a shortened lease. */
-import type { TrialReport, Unrepeated, Violation } from '../../domain/run/app-report.ts';
+import type { TrialReport, Unrepeated } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import { isConfirmed } from '../explain/findings.ts';
 import { priority } from '../strategies/points.ts';
 

@@ -1,6 +1,6 @@
 /** Shows how a trial differs from a serial run, without credentials. */
 import { amount } from '../../domain/amount.ts';
-import type { RowDifference, ValueDifference } from '../../domain/run/app-report.ts';
+import type { RowDifference, ValueDifference } from '../../domain/run/violation.ts';
 import { mailText } from '../../domain/run/mail-text.ts';
 import { stringToText } from '../../domain/text.ts';
 import { isNumberCell, wordsOf } from '../record/cells.ts';
@@ -112,7 +112,11 @@ function pairsOf(
   return left
     .flatMap((a) => right.map((b): RowPair => [a, b]))
     .sort((x, y) => likeness(y) - likeness(x))
-    .filter((pair) => pair.every((one) => !taken.has(one)) && pair.every((one) => taken.add(one)))
+    .filter(([a, b]) => {
+      const isFree = !taken.has(a) && !taken.has(b);
+      if (isFree) taken.add(a).add(b);
+      return isFree;
+    })
     .slice(0, maxPairs);
 }
 
@@ -157,7 +161,8 @@ function excerpt(text: string | null, other: string | null): string | null {
   const common = Array.from(text).findIndex((_, at) => text[at] !== other?.[at]);
   const from = Math.max(0, common - 10);
   const end = from + maxExcerptChars;
-  return `${from > 0 ? '…' : ''}${text.slice(from, end)}${end < text.length ? '…' : ''}`.toWellFormed();
+  const part = text.slice(from, end).replaceAll(/\p{Surrogate}/gu, '');
+  return `${from > 0 ? '…' : ''}${part}${end < text.length ? '…' : ''}`;
 }
 
 export function shownRow(

@@ -4,10 +4,10 @@ import {
   reservedInvariants,
   trialId,
   type AppReport,
-  type CauseCode,
   type Finding,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
+import type { CauseCode } from '../../domain/run/violation.ts';
 import { serverFaults } from '../../domain/run/app-faults.ts';
 import { isAcceptable, isFailure } from '../../domain/run/app-verdicts.ts';
 import type { SavedEvidence } from './sources.ts';

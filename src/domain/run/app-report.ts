@@ -3,6 +3,7 @@ import { pairName, type OperationPair, type PairReport } from './operation-pairs
 import type { AppFaultName, FaultNeed, SkippedFault } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
 import { shortRequest } from './short-request.ts';
+import type { CodeFrame, Violation } from './violation.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -99,78 +100,6 @@ export interface TrialEvent {
   readonly rejected?: boolean;
 }
 
-/** A row that only one of two runs left. */
-export interface RowDifference {
-  /** The dependency, or the lock service. It is empty for a response. */
-  readonly on: string;
-  /** A table, or the masked name of Redis keys or HTTP requests. */
-  readonly table: string;
-  readonly run: 'serial' | 'concurrent';
-  readonly row: Readonly<Record<string, string | null>>;
-}
-
-/** One value of a trial beside that of the closest serial run. */
-export interface ValueDifference extends Pick<RowDifference, 'on' | 'table'> {
-  /** The key of a row that both runs have, such as `id 7`, or the instance that got a response. */
-  readonly row?: string | undefined;
-  readonly column?: string | undefined;
-  /** Set if the values are the numbers of requests, or of rows that were added or removed. */
-  readonly counts?: 'rows' | 'requests' | undefined;
-  readonly serial: string | null;
-  readonly concurrent: string | null;
-}
-
-export interface Violation {
-  readonly invariant: string;
-  readonly kind: 'sql' | 'command' | 'http' | 'at-most-once' | 'serial' | 'no-errors' | 'lock';
-  readonly detail: string;
-  /** The query of an SQL invariant, as the application file has it. */
-  readonly query?: string | undefined;
-  /** The first rows that an SQL invariant returned. */
-  readonly rows?: readonly Readonly<Record<string, string | null>>[];
-  /** For `serial`: the first differences from the most similar serial run. */
-  readonly differences?: readonly RowDifference[];
-  /** For `serial`: the same by column, with the contested row first. Absent in older reports. */
-  readonly values?: readonly ValueDifference[] | undefined;
-  /** For `serial`: nothing else differs, so the trial holds if the invariant ignores these. */
-  readonly ignore?: readonly string[] | undefined;
-  /** Set if the record of the trial shows it. */
-  readonly cause?: ViolationCause | undefined;
-  readonly anomaly?: Anomaly | undefined;
-  /** One sentence about what the callers got, and what is wrong. Absent in older reports. */
-  readonly summary?: string | undefined;
-  /** It needed nothing that A sent after its lease was shortened, so A could not have prevented it. */
-  readonly alreadySent?: true | undefined;
-  /** The reason under `tolerate` in the application file. */
-  readonly tolerated?: string | undefined;
-}
-
-export type CauseCode =
-  | 'commit-after-release'
-  | 'read-before-acquire'
-  | 'ignored-failed-acquire'
-  | 'continued-after-error'
-  | 'write-outside-lock'
-  | 'no-lock'
-  | 'different-locks'
-  | 'shared-owner'
-  | 'acquire-not-atomic'
-  | 'write-after-lease'
-  | 'not-excluded'
-  | 'unchecked-release'
-  | 'unchecked-renewal'
-  | 'lock-order'
-  | 'lock-upgrade'
-  | 'release-skipped'
-  | 'no-expiry'
-  | 'lease-too-long';
-
-export interface ViolationCause {
-  readonly code: CauseCode;
-  /** A sentence about this trial. */
-  readonly text: string;
-}
-
 /** One line of a schedule. */
 export interface ScheduleStep {
   readonly instance: InstanceName;
@@ -183,35 +112,6 @@ export interface ScheduleStep {
   readonly point?: string | undefined;
   /** The application's own code that sent it, the innermost frame first. */
   readonly frames?: readonly CodeFrame[] | undefined;
-}
-
-export interface CodeFrame {
-  /** From the folder of the application file if it is inside it, and otherwise from its package. */
-  readonly file?: string | undefined;
-  readonly line?: number | undefined;
-  readonly function?: string | undefined;
-}
-
-export type AnomalyCode =
-  | 'lost-update'
-  | 'check-then-insert'
-  | 'check-then-act'
-  | 'write-skew'
-  | 'inconsistent-read'
-  | 'stale-cache'
-  | 'effect-before-commit'
-  | 'deadlock-by-order'
-  | 'deadlock-by-upgrade';
-
-/** The kind of race that the conflicts of a trial form. */
-export interface Anomaly {
-  readonly code: AnomalyCode;
-  /** The tables or masked keys of the conflicts. */
-  readonly objects: readonly string[];
-  /** Equal for violations that have one cause. */
-  readonly id: string;
-  /** The database refused the second write, and the program did not handle that. */
-  readonly refused?: boolean;
 }
 
 export interface InvariantVerdict {

@@ -41,18 +41,20 @@ function outline(statement: string): string {
     tokens.slice(Math.max(0, end - 5), end).some(({ word }) => word === 'delete');
   const table = tables.find(isWritten) ?? tables[0];
   if (table === undefined) return statement;
-  if (table.keyword === 'into') {
-    const skips = /\bon (?:conflict|duplicate key)\b/i.exec(statement)?.[0].toUpperCase();
-    return [/^replace/i.test(statement) ? 'REPLACE' : 'INSERT', 'INTO', table.name, skips ?? []]
-      .flat()
-      .join(' ');
-  }
+  if (table.keyword === 'into') return insertOutline(statement, table);
   const others = tables.filter((one) => one.name !== table.name && one.end > table.end);
   const head = isWritten(table)
     ? writeHead(tokens, table)
     : ['SELECT', ...aggregateIn(tokens), table.name, ...(others.length > 0 ? ['JOIN …'] : [])];
   const lock = isWritten(table) ? undefined : lockingClause.exec(statement)?.[0].toUpperCase();
   return [...head, ...conditionOf(tokens, table), lock ?? []].flat().join(' ');
+}
+
+function insertOutline(statement: string, { name }: TableReference): string {
+  const skips = /\bon (?:conflict|duplicate key)\b/i.exec(statement)?.[0].toUpperCase();
+  return [/^replace/i.test(statement) ? 'REPLACE' : 'INSERT', 'INTO', name, skips ?? []]
+    .flat()
+    .join(' ');
 }
 
 function writeHead(tokens: readonly SqlToken[], table: TableReference): readonly string[] {

@@ -41,20 +41,31 @@ export function isSqlName(token: SqlToken | undefined): token is SqlToken {
 
 /** In the order of the text. A name of a WITH clause counts as a table. */
 export function tableReferences(tokens: readonly SqlToken[]): readonly TableReference[] {
-  return tokens.flatMap(({ word, depth }, at) => {
-    if (!precedesTable(tokens, at)) return [];
-    const references: TableReference[] = [];
-    for (let next = at + 1; ; next += 1) {
-      while (modifiers.test(tokens[next]?.word ?? '') || tokens[next + 1]?.word === '.')
-        next += tokens[next + 1]?.word === '.' ? 2 : 1;
-      const [table, end] = [tokens[next], next + 1];
-      if (!isSqlName(table) || (word !== 'into' && tokens[end]?.word === '(')) return references;
-      next = tokens[end]?.word === 'as' ? end + 1 : end;
-      const alias = isSqlName(tokens[next]) ? tokens[next++] : table;
-      references.push({ name: table.text, alias: alias?.text ?? '', keyword: word, end, depth });
-      if (tokens[next]?.word !== ',' || word === 'into') return references;
-    }
-  });
+  return tokens.flatMap((keyword, at) =>
+    precedesTable(tokens, at) ? referencesFrom(tokens, at + 1, keyword) : [],
+  );
+}
+
+/** The table at `from`, and those that follow it after commas. */
+function referencesFrom(
+  tokens: readonly SqlToken[],
+  from: number,
+  keyword: SqlToken,
+): readonly TableReference[] {
+  const { word, depth } = keyword;
+  const wordAt = (at: number): string => tokens[at]?.word ?? '';
+  let at = from;
+  while (modifiers.test(wordAt(at)) || wordAt(at + 1) === '.') at += wordAt(at + 1) === '.' ? 2 : 1;
+  const [table, end] = [tokens[at], at + 1];
+  if (!isSqlName(table) || (word !== 'into' && wordAt(end) === '(')) return [];
+  const aliasAt = wordAt(end) === 'as' ? end + 1 : end;
+  const after = tokens[aliasAt];
+  const [alias, next] = isSqlName(after) ? [after, aliasAt + 1] : [table, aliasAt];
+  const isList = wordAt(next) === ',' && word !== 'into';
+  return [
+    { name: table.text, alias: alias.text, keyword: word, end, depth },
+    ...(isList ? referencesFrom(tokens, next + 1, keyword) : []),
+  ];
 }
 
 function precedesTable(tokens: readonly SqlToken[], at: number): boolean {

@@ -1,5 +1,5 @@
 /** Names what differs between a trial and a serial run. */
-import type { ValueDifference } from './app-report.ts';
+import type { ValueDifference } from './violation.ts';
 
 /** Such as `stock.allocated (id 1)`, `rows in orders` or `response.total of B`. */
 export function valueName({ on, table, column, row, counts }: ValueDifference): string {

@@ -1,13 +1,7 @@
 /** One cause of violations with its evidence, as every format shows it. */
 import { amount } from '../../domain/amount.ts';
-import {
-  unrepeatedTexts,
-  type AnomalyCode,
-  type CodeFrame,
-  type Finding,
-  type ScheduleStep,
-  type Violation,
-} from '../../domain/run/app-report.ts';
+import { unrepeatedTexts, type Finding, type ScheduleStep } from '../../domain/run/app-report.ts';
+import type { AnomalyCode, CodeFrame, Violation } from '../../domain/run/violation.ts';
 import { pairName } from '../../domain/run/operation-pairs.ts';
 import { valueName } from '../../domain/run/value-difference.ts';
 import { table, type Table, type TextSpan } from '../model.ts';

@@ -12,8 +12,8 @@ import {
   type AppReport,
   type TrialReport,
   type TrialSpec,
-  type Violation,
 } from '../../domain/run/app-report.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import { faultHeadings, type AppFaultName } from '../../domain/run/app-faults.ts';
 import { isFailure, warningsOf } from '../../domain/run/app-verdicts.ts';
 import { formatDuration } from '../../domain/duration.ts';
