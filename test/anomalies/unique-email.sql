@@ -1,0 +1,1 @@
+CREATE UNIQUE INDEX subscriber_email ON subscriber (email);

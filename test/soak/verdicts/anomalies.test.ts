@@ -1,0 +1,52 @@
+/** In each stack of docs/anomalies.md, the report names every anomaly, and its fix passes. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { beforeAll, describe, expect, it } from 'vitest';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { applicationFile, pathOf, races } from '../../anomalies/cases.ts';
+import { expectExit } from '../../e2e/app/harness.ts';
+import { lightJvmOptions, mavenClasspath, mavenTimeoutMs } from '../../helpers/maven.ts';
+
+async function run(file: string, args: readonly string[], cwd?: string) {
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS };
+  await promisify(execFile)(file, args, { cwd, env });
+}
+
+/** Each installs the packages of a service, and returns its command. */
+const stacks: Readonly<Record<string, () => Promise<string[]>>> = {
+  sql: () => Promise.resolve([process.execPath, pathOf('sql/server.js')]),
+  async django() {
+    const venv = pathOf('../../build/anomalies-venv');
+    await run('python3', ['-m', 'venv', venv]);
+    await run(join(venv, 'bin/pip'), ['install', '-r', pathOf('django/requirements.txt')]);
+    return [join(venv, 'bin/python'), pathOf('django/server.py')];
+  },
+  async jpa() {
+    return ['java', ...lightJvmOptions, '-cp', await mavenClasspath(pathOf('jpa')), 'Server'];
+  },
+  async sequelize() {
+    const options = ['--ignore-scripts', '--prefer-offline', '--no-audit'];
+    await run('npm', ['ci', ...options], pathOf('sequelize'));
+    return [process.execPath, pathOf('sequelize/server.js')];
+  },
+};
+
+describe.each(Object.entries(stacks))('%s', (_stack, install) => {
+  let command: string[] = [];
+  beforeAll(async () => {
+    command = await install();
+  }, mavenTimeoutMs);
+
+  describe.each(Object.entries(races))('%s', (code, race) => {
+    it('is named in the faulty route', async () => {
+      const { stdout } = await expectExit(1, applicationFile(command, race, 'faulty'), '-o', 'json');
+      const { findings } = JSON.parse(stdout) as AppReport;
+      expect([...new Set(findings.map(({ anomaly }) => anomaly?.code))]).toEqual([code]);
+    });
+
+    it('is absent from the fixed route', async () => {
+      await expectExit(0, applicationFile(command, race, 'fixed'), '-o', 'json');
+    });
+  });
+});
