@@ -40,7 +40,12 @@ describe.each(Object.entries(stacks))('%s', (_stack, install) => {
 
   describe.each(Object.entries(races))('%s', (code, race) => {
     it('is named in the faulty route', async () => {
-      const { stdout } = await expectExit(1, applicationFile(command, race, 'faulty'), '-o', 'json');
+      const { stdout } = await expectExit(
+        1,
+        applicationFile(command, race, 'faulty'),
+        '-o',
+        'json',
+      );
       const { findings } = JSON.parse(stdout) as AppReport;
       expect([...new Set(findings.map(({ anomaly }) => anomaly?.code))]).toEqual([code]);
     });
