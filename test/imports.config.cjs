@@ -18,6 +18,7 @@ const subfolders = {
     'reuse',
     'engine',
     'explain',
+    'locate',
     'strategies',
     'instance',
     'lock',

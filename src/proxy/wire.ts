@@ -23,6 +23,8 @@ export interface WireRequest {
   readonly readsLatest?: boolean;
   /** Database: reads the rows that it addresses, with their values. Never stored. */
   readonly rows?: (() => readonly RowScope[]) | undefined;
+  /** Database: its statements as they were sent, with their comments. Never stored. */
+  readonly statements?: readonly string[];
   /** Its reply may not show whether it wrote anything. */
   readonly unreported?: boolean;
   /** Lock service: the records that the request names, in the notation of its `LockStore`. */

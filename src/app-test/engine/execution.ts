@@ -15,7 +15,7 @@ import { Completion, type ProgramKnowledge } from './completion.ts';
 import type { Breakpoint, Suspension } from '../record/action.ts';
 import { InstanceGate, type GateRules } from '../instance/gate.ts';
 import { startProcess, type AppProcess } from '../instance/app-process.ts';
-import { Instance } from '../instance/instance.ts';
+import { Instance, type RequestObserver } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
@@ -52,6 +52,9 @@ export class Execution {
   readonly fromEpochMs = Date.now();
   /** Woken when the traffic or the process of an instance changes. */
   readonly changed: Wakeable;
+  observer: RequestObserver | undefined;
+  /** The number of requests that wait for the observer. */
+  #observed = 0;
   readonly #profile: TimingProfile | undefined;
   readonly #context: TestContext;
   readonly #folder: string;
@@ -179,10 +182,12 @@ export class Execution {
     const onChange = (): void => {
       this.changed.up();
     };
+    let instance: Instance | undefined = undefined;
     const gate = new InstanceGate(name, this.tracker, {
       delayMs: (exchange) => this.#delays.get(name)?.(exchange) ?? 0,
       mayRenew: (exchange) => this.completion.mayRenew(exchange),
       exceedsBound: (exchange, trace) => this.completion.exceedsBound(exchange, trace),
+      observe: (exchange) => this.#observe(exchange, instance),
       watch: (exchange) => this.#watch(exchange),
       onChange,
       onError: (error) => {
@@ -196,13 +201,30 @@ export class Execution {
     if (housekeeping !== undefined) gate.trace.housekeeping = housekeeping;
     const kept = this.#pool?.take(name);
     const process = kept ?? (await startProcess(this.#context, name, gate));
-    const instance = new Instance(name, gate, { process, isReused: kept !== undefined }, (actor) =>
+    instance = new Instance(name, gate, { process, isReused: kept !== undefined }, (actor) =>
       this.callers.of(actor),
     );
     this.tracker.sessions.push(...process.sessions);
     process.program.onChange = onChange;
     process.gates.attach(gate);
     return instance;
+  }
+
+  #observe(exchange: Exchange, instance: Instance | undefined): Promise<unknown> | undefined {
+    const observing = instance && this.observer?.(exchange, instance);
+    if (observing === undefined) return undefined;
+    this.#observed += 1;
+    return observing
+      .catch((error: unknown) => {
+        this.#failure.abort(error);
+      })
+      .finally(() => {
+        // The wait was not silence of the program.
+        for (const { gate } of this.instances)
+          gate.activeMs = gate.trace.progressMs = gate.trace.writeMs = performance.now();
+        this.#observed -= 1;
+        this.changed.up();
+      });
   }
 
   /** The first run is not judged, and the reads of the lock show what a request did to it. */
@@ -232,10 +254,10 @@ export class Execution {
     return untilEvent(this.#unlessFailed(condition), timeoutMs, this.changed);
   }
 
-  #unlessFailed<T>(condition: () => T): () => T {
+  #unlessFailed<T>(condition: () => T): () => T | false {
     return () => {
       this.#failure.signal.throwIfAborted();
-      return condition();
+      return this.#observed === 0 && condition();
     };
   }
 

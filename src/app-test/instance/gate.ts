@@ -23,6 +23,8 @@ export interface GateRules {
   readonly exceedsBound: (exchange: Exchange, trace: Trace) => boolean;
   /** Whether the request may be needed to keep a lease. */
   readonly mayRenew: (exchange: Exchange) => boolean;
+  /** Called before a request is held or forwarded. The request waits for its result. */
+  readonly observe?: (exchange: Exchange) => Promise<unknown> | undefined;
   /** Called before a request is forwarded. @returns a delay for it */
   readonly delayMs?: ((exchange: Exchange) => number) | undefined;
   /** Called before a request is forwarded, and its result after the reply. Undefined for most requests. */
@@ -149,6 +151,11 @@ export class InstanceGate {
     return this.#parkedQueues.some((hasGrown) => hasGrown());
   }
 
+  /** Whether the breakpoint is at this request or at its reply. */
+  willHold(exchange: Exchange): boolean {
+    return this.breakpoint !== undefined && isAtPoint(this.breakpoint.point, exchange);
+  }
+
   /** From now on, the process works for a second trigger. */
   actAs(actor: InstanceName): void {
     this.actor = actor;
@@ -266,6 +273,8 @@ export class InstanceGate {
       await this.#closed.promise;
     }
     while (this.#isSuspended(exchange)) await this.#untilResumed();
+    const observing = this.#rules.observe?.(exchange);
+    if (observing !== undefined) await observing;
     const hold = this.#breakAt('request', exchange);
     if (hold !== undefined) this.#watchHeld(connection);
     await hold;

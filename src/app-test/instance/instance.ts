@@ -1,6 +1,7 @@
 /** One instance of the user's program in one run: its process, its gate and its triggers. */
 import type { Aside } from './aside.ts';
 import { firstRequest, type CallerSteps } from '../file/actions.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import type { Caller, StepsResult } from './caller.ts';
 import { Companions, startsCompanionsLate } from './companions.ts';
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
@@ -17,6 +18,12 @@ import type { Program } from './program.ts';
 import { readyPollMs } from '../environment/timing.ts';
 
 export type TriggerResult = StepsResult & { readonly atMs: number };
+
+/** Sees each request before it is held or forwarded. Until its result settles, the run stands still. */
+export type RequestObserver = (
+  exchange: Exchange,
+  instance: Instance,
+) => Promise<unknown> | undefined;
 
 export class Instance {
   readonly name: InstanceName;

@@ -3,6 +3,9 @@ import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
 import { findBaseline, type Baseline } from '../baseline/baseline.ts';
 import type { TestContext } from '../environment/context.ts';
+import { TakeoverTimes } from '../engine/takeover.ts';
+import type { RequestObserver } from '../instance/instance.ts';
+import { RuntimeSurvey } from '../locate/observers.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
@@ -35,8 +38,10 @@ export class PartRun {
   isFinished = false;
   /** Set if `serial` compares nothing that these operations change. */
   blindness: AppProblem | undefined;
+  readonly runtimes = new RuntimeSurvey();
   readonly #options: PartOptions;
   readonly #pools: KeptProcesses[] = [];
+  #sandbox: Sandbox | undefined;
   #failure: AppProblem | undefined;
   #hints: readonly string[] = [];
 
@@ -94,6 +99,24 @@ export class PartRun {
     await Promise.all(this.#pools.map((pool) => pool.clear()));
   }
 
+  /** Runs a trial again with new processes, and discards its result. */
+  async replay(trial: TrialReport, observer: RequestObserver): Promise<void> {
+    const { fault, point, timing, variant, pair, expiry } = trial;
+    const options = {
+      naturalExpiry: expiry === 'natural',
+      maxLeaseMs: undefined,
+      takeovers: new TakeoverTimes(),
+      checksBeforeResume: false,
+      isReplay: true,
+      observer,
+    };
+    try {
+      await this.#sandbox?.run({ fault, point, timing, variant, pair }, options, true);
+    } finally {
+      await this.#pools[0]?.clear();
+    }
+  }
+
   async #run({ contextAt, undoing, endsAtMs }: TestServers): Promise<void> {
     const context = await contextAt(0);
     const first = openPool(context, undoing);
@@ -106,7 +129,9 @@ export class PartRun {
         const own = index === 0 ? context : await contextAt(index);
         const pool = index === 0 ? first : openPool(own, undoing, first.evidence);
         if (pool !== first) this.#pools.push(pool);
-        return new Sandbox(own, baseline, pool);
+        const sandbox = new Sandbox(own, baseline, pool, this.runtimes.observer(own.env));
+        if (pool === first) this.#sandbox = sandbox;
+        return sandbox;
       });
       this.#hints = hints;
       this.sweep = new Sweep(context, baseline, { ...this.#options, endsAtMs });

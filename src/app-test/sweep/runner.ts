@@ -8,6 +8,7 @@ import type { TestContext } from '../environment/context.ts';
 import { openSession } from '../environment/test-session.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { failures } from './confirmations.ts';
+import { locateFindings, withLocations, type Locations } from './locations.ts';
 import { PartRun, type TestServers } from './part-run.ts';
 import { planTest } from './test-plan.ts';
 import { reportOf } from './test-report.ts';
@@ -24,6 +25,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     throw error;
   });
   let undoFailures: readonly AppProblem[];
+  let locations: Locations | undefined;
   try {
     const first = await session.openContext();
     const { logins, repeatReason } = await prepareLogins(first, loginObstacle(request));
@@ -35,6 +37,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       logins,
     });
     await runParts(request, { contextAt, undoing: session.undoing, endsAtMs }, state);
+    locations = await locateFindings(reportOf(request, state), state.runs, first, endsAtMs);
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
   } finally {
@@ -43,7 +46,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   }
   state.problems.push(...undoFailures);
   const report = {
-    ...session.secrets.hideInNames(reportOf(request, state)),
+    ...session.secrets.hideInNames(withLocations(reportOf(request, state), locations)),
     name: request.file.name,
   };
   return undoFailures.length > 0 ? { ...report, exitCode: exitCodes.undo } : report;

@@ -10,6 +10,7 @@ import {
   wantsReuse,
   writesAtStartup,
 } from '../instance/sharing.ts';
+import type { RequestObserver } from '../instance/instance.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { runTrial, type TrialOptions } from './trial.ts';
 
@@ -59,10 +60,17 @@ export class Sandbox {
   readonly #context: TestContext;
   readonly #baseline: Baseline;
   readonly #pool: KeptProcesses;
+  readonly #observer: RequestObserver;
   /** The faults under which B has been started, or need not be. */
   readonly #faults = new Set<AppFaultName>(['overlap']);
 
-  constructor(context: TestContext, baseline: Baseline, pool: KeptProcesses) {
+  constructor(
+    context: TestContext,
+    baseline: Baseline,
+    pool: KeptProcesses,
+    observer: RequestObserver,
+  ) {
+    this.#observer = observer;
     this.#context = context;
     this.#baseline = baseline;
     this.#pool = pool;
@@ -71,10 +79,11 @@ export class Sandbox {
   /** @param fresh starts new processes */
   async run(
     plan: TrialPlan,
-    options: Omit<TrialOptions, 'pool'>,
+    given: Omit<TrialOptions, 'pool'>,
     fresh: boolean,
   ): Promise<FinishedTrial> {
     const [context, baseline, pool] = [this.#context, this.#baseline, this.#pool];
+    const options = { observer: this.#observer, ...given };
     // The primary does not survive its trial.
     if (plan.fault === 'lose-primary') {
       await pool.clear();

@@ -53,6 +53,7 @@ export function mergeTrialShards(shards: NonEmpty<TrialShard>): AppReport {
     operations: shards.some(({ operations }) => operations)
       ? mergedPairs(shards.flatMap(({ operations = [] }) => operations))
       : undefined,
+    locationHint: shards.find(({ locationHint }) => locationHint)?.locationHint,
     confirmations: shards.flatMap((shard) => shard.confirmations),
   };
 }

@@ -4,14 +4,18 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { TrialReport } from '../../domain/run/app-report.ts';
 import type { TestContext } from '../environment/context.ts';
+import { withCommentFrames } from '../locate/comments.ts';
+import type { Exchange } from '../traffic/trace.ts';
 
 const maxLines = 30;
 const maxChars = 3000;
 
 export function withDetails(
   trial: TrialReport,
-  { file, folder, redact }: TestContext,
+  context: TestContext,
+  exchanges: readonly Exchange[],
 ): TrialReport {
+  const { file, folder, redact } = context;
   if (trial.outcome !== 'violated' && trial.outcome !== 'inconclusive') return trial;
   const queryOf = (name: string): string | undefined => {
     const query = file.invariants.find(({ sql }) => sql?.name === name)?.sql?.query;
@@ -19,6 +23,7 @@ export function withDetails(
   };
   return {
     ...trial,
+    steps: trial.steps && withCommentFrames(trial.steps, exchanges, context),
     violations: trial.violations.map((one) => ({ ...one, query: queryOf(one.invariant) })),
     instances: trial.instances.map((one) => ({
       ...one,

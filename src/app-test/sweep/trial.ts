@@ -20,6 +20,7 @@ import { wasAlreadySent } from '../explain/already-sent.ts';
 import { explain } from '../explain/explain.ts';
 import { trialTimeline } from '../explain/timeline.ts';
 import { invariantsOf } from '../file/schema.ts';
+import type { RequestObserver } from '../instance/instance.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { hasKeptState } from '../reuse/kept-state.ts';
 import { strategies } from '../strategies/registry.ts';
@@ -31,6 +32,9 @@ export interface TrialOptions extends WorldOptions {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
   readonly maxLeaseMs: number | undefined;
   readonly pool: ProcessPool | undefined;
+  readonly observer?: RequestObserver;
+  /** It repeats a trial to read stacks, and must not replace the files of that trial. */
+  readonly isReplay?: boolean;
 }
 
 export async function runTrial(
@@ -40,16 +44,13 @@ export async function runTrial(
   options: TrialOptions,
 ): Promise<FinishedTrial> {
   const plan = { ...planned, operations: baseline.operations };
-  const { naturalExpiry, maxLeaseMs, pool } = options;
+  const { naturalExpiry, maxLeaseMs, pool, isReplay = false } = options;
   const startedMs = performance.now();
   // CI artifact stores reject a colon in a file name.
-  const folder = `trials/${trialId({ ...plan, operations: undefined }).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}`;
-  const scene = new Scene(
-    context,
-    baseline,
-    plan.fault,
-    new Execution(context, baseline, folder, pool),
-  );
+  const folder = `trials/${trialId({ ...plan, operations: undefined }).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}${isReplay ? '-stacks' : ''}`;
+  const execution = new Execution(context, baseline, folder, pool);
+  execution.observer = options.observer;
+  const scene = new Scene(context, baseline, plan.fault, execution);
   const world = new World(scene, options);
   try {
     await scene.execution.setUp(plan.variant === 'same-process' ? ['A'] : ['A', 'B']);
@@ -85,7 +86,7 @@ export async function runTrial(
     const mirrored = mirroredPoint(baseline);
     const isMirrored = mirrored !== undefined && interleaving?.covers({ a: mirrored.id }) === true;
     return {
-      report: withDetails(report, context),
+      report: withDetails(report, context, execution.exchanges),
       outcome: isMirrored ? { ...outcome, pairs: [] } : outcome,
       keptState: hasKeptState(scene, baseline),
       interleaving,

@@ -75,6 +75,8 @@ export interface ViolationCause {
 export interface CodeFrame {
   /** From the folder of the application file if it is inside it, and otherwise from its package. */
   readonly file?: string | undefined;
+  /** Set if the file is in the repository of the application file: from its root. */
+  readonly repositoryPath?: string | undefined;
   readonly line?: number | undefined;
   readonly function?: string | undefined;
 }

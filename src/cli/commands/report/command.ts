@@ -15,7 +15,7 @@ of the merged result. A missing, duplicated or mismatched shard is inconclusive
 
 interface ReportOptions {
   readonly out: string;
-  readonly output: RunFormat;
+  readonly output: RunFormat | 'sarif';
 }
 
 export const registerReport: RegisterCommand = (program, io, setExit) => {
@@ -24,7 +24,7 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
     .description('Print the report of a saved run or test, merging its shards.')
     .argument('[run...]', 'ID or folder of a run, or folders of shards (default: latest)')
     .option('--out <folder>', 'folder of saved runs', 'fencepost-runs');
-  addOutputOption(command, runFormats).addHelpText('after', details);
+  addOutputOption(command, [...runFormats, 'sarif']).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {
     const { readMergedRun, reportOf } = await import('../../saved-shards.ts');
     const { printReport } = await import('./output.ts');

@@ -9,6 +9,7 @@ import { sealRun } from '../../../chaos/store/run-seal.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import type { AppReport } from '../../../domain/run/app-report.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
+import { hasLocation } from '../../../reports/app/sarif.ts';
 import type { Io } from '../../io.ts';
 import type { RunOptions } from '../run/options.ts';
 import { printReport, reportText, type FileFormat } from './output.ts';
@@ -53,10 +54,13 @@ export async function publishReport(
       : whyLost(`${file} could not be written`, () => {
           writeFileSync(file, reportText(run, format));
         });
+  const sarif =
+    !('cells' in report) && hasLocation(report) ? join(folder, 'report.sarif') : undefined;
   const unwritten = [
     ...lost,
     ...write(join(folder, 'report.html'), 'html'),
     ...write(join(folder, 'junit.xml'), 'junit'),
+    ...write(sarif, 'sarif'),
     ...write(junit, 'junit'),
     ...write(summary, 'md'),
   ];

@@ -3,9 +3,11 @@ import { pictureOfExecution } from '../../../chaos/store/run-pictures.ts';
 import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
 import { sealAppReport } from '../../../chaos/store/run-seal.ts';
+import { UsageError } from '../../../domain/errors.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { appDocument } from '../../../reports/app/document.ts';
 import { appTestResults } from '../../../reports/app/junit.ts';
+import { appSarif } from '../../../reports/app/sarif.ts';
 import { renderAppTerminal } from '../../../reports/app/terminal.ts';
 import type { ReportDocument } from '../../../reports/model.ts';
 import { runDocument } from '../../../reports/run/document.ts';
@@ -17,9 +19,10 @@ import { writeMarkdown } from '../../../reports/writers/markdown.ts';
 import type { Io } from '../../io.ts';
 import { paintFor, type RunFormat } from '../../output.ts';
 
-export type FileFormat = Exclude<RunFormat, 'table' | 'text'>;
+export type ReportFormat = RunFormat | 'sarif';
+export type FileFormat = Exclude<ReportFormat, 'table' | 'text'>;
 
-export async function printReport(run: StoredRun, format: RunFormat, io: Io): Promise<void> {
+export async function printReport(run: StoredRun, format: ReportFormat, io: Io): Promise<void> {
   if (format !== 'table' && format !== 'text') return io.out(reportText(run, format));
   const paint = await paintFor(io);
   return io.out(
@@ -35,6 +38,12 @@ export function reportText(run: StoredRun, format: FileFormat): string {
       return `${toJsonText(storedJson(run))}\n`;
     case 'junit':
       return writeJunit('folder' in run ? runTestResults(run.report) : appTestResults(run));
+    case 'sarif':
+      if (!('folder' in run)) return appSarif(run);
+      throw new UsageError('-o sarif requires a run of `fencepost test`', {
+        code: 'bad-option',
+        hint: 'for a run of scenarios, use -o junit',
+      });
     case 'md':
       return writeMarkdown(documentOf(run));
     case 'html':

@@ -221,6 +221,7 @@ export class MysqlCodec implements WireCodec {
       readsLatest: !this.#keepsSnapshot,
       backendId: this.#greeting?.id,
       payloads: boundedPayloads(payloads),
+      statements: [sql],
       rows: () => rowScopesOf(sql.slice(0, maxKeptBytes), syntax, values?.() ?? []),
     };
     parser.next();

@@ -156,6 +156,7 @@ export class PostgresCodec implements WireCodec {
       payloads: boundedPayloads(batch.flatMap(valuesIn)),
       readsLatest: !this.#keepsSnapshot,
       rows: rowReader(queries.slice(0, maxScopedQueries)),
+      statements: queries.slice(0, maxScopedQueries).flatMap(({ sql }) => sql ?? []),
     };
     const pending = this.#replies.expect(request, syncs ? Infinity : queries.length, statements);
     return {

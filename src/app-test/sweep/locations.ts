@@ -1,0 +1,93 @@
+/** Replays the trial of each cause once, to read the stacks of its marked steps. A replay decides nothing. */
+import { amount } from '../../domain/amount.ts';
+import type { AppReport, Finding, ScheduleStep } from '../../domain/run/app-report.ts';
+import { isFailure } from '../../domain/run/app-verdicts.ts';
+import { needGroups } from '../../reports/app/findings.ts';
+import type { TestContext } from '../environment/context.ts';
+import { StackCollector, stepKey } from '../locate/observers.ts';
+import { Project } from '../locate/project.ts';
+import { readers } from '../locate/readers.ts';
+import type { PartRun } from './part-run.ts';
+
+export interface Locations {
+  /** The steps with their frames, by the steps of the trial. */
+  readonly steps: ReadonlyMap<readonly ScheduleStep[] | undefined, readonly ScheduleStep[]>;
+  readonly hint: string | undefined;
+}
+
+type Results = StackCollector['results'];
+
+const maxReplays = 5;
+/** The time for one read of the stacks on a busy machine. */
+const readMs = 2000;
+const manual = 'See "Where in the code" in docs/web-applications.md.';
+
+const isMarked = ({ point }: ScheduleStep): boolean => point !== undefined;
+const lacksLine = (step: ScheduleStep): boolean =>
+  isMarked(step) && step.frames?.[0]?.line === undefined;
+
+/** @param endsAtMs the deadline, from `performance.now()` */
+export async function locateFindings(
+  report: AppReport,
+  runs: readonly PartRun[],
+  context: TestContext,
+  endsAtMs: number,
+): Promise<Locations> {
+  const findings = needGroups(report)
+    .flatMap(({ exhibits }) => exhibits.map(({ main }) => main))
+    .filter((finding) => isFailure(finding) && finding.steps?.some(lacksLine));
+  const steps = new Map<Finding['steps'], readonly ScheduleStep[]>();
+  const processes = runs.flatMap(({ runtimes }) => runtimes.processes);
+  if (!processes.some(({ tool }) => tool !== undefined)) {
+    const [first] = processes;
+    const remedy = first ? readers[first.runtime].install : 'add sqlcommenter comments to the SQL';
+    const isBare = findings.some((one) => !one.steps?.some(({ frames }) => frames));
+    return { steps, hint: isBare ? `To see the code of the marked steps, ${remedy}.` : undefined };
+  }
+  const reasons: string[] = [];
+  for (const [index, finding] of findings.entries()) {
+    const results =
+      index < maxReplays
+        ? await replay(finding, runs, context, endsAtMs)
+        : `only ${maxReplays} findings are replayed`;
+    const located = (finding.steps ?? []).map((step) => {
+      if (!lacksLine(step)) return step;
+      const result = typeof results === 'string' ? results : results.get(stepKey(step));
+      if (typeof result === 'object') return { ...step, frames: result };
+      if (step.frames === undefined) reasons.push(result ?? 'the replay did not reach the request');
+      return step;
+    });
+    steps.set(finding.steps, located);
+  }
+  const hint = `No code location for ${amount(reasons.length, 'marked step')}: ${[...new Set(reasons)].join('; ')}. ${manual}`;
+  return { steps, hint: reasons.length > 0 ? hint : undefined };
+}
+
+/** @returns the results, or why there was no replay */
+async function replay(
+  finding: Finding,
+  runs: readonly PartRun[],
+  context: TestContext,
+  endsAtMs: number,
+): Promise<Results | string> {
+  const run = runs.find(({ trials }) => trials.some(({ id }) => id === finding.trial));
+  const trial = run?.trials.find(({ id }) => id === finding.trial);
+  if (run === undefined || trial === undefined) return 'its trial cannot be replayed';
+  const steps = (finding.steps ?? []).filter(lacksLine);
+  if (performance.now() + 2 * trial.tookMs + steps.length * readMs > endsAtMs)
+    return 'there was no time for a replay before --deadline';
+  const collector = new StackCollector(steps, context, new Project(context.file.folder));
+  context.onProgress(`reading the stacks of ${trial.id}`);
+  // The finding stands whatever happens to its replay, and the journal undoes what that leaves.
+  await run.replay(trial, collector.observer).catch(() => undefined);
+  return collector.results;
+}
+
+export function withLocations(report: AppReport, locations: Locations | undefined): AppReport {
+  if (locations === undefined) return report;
+  const findings = report.findings.map((finding) => ({
+    ...finding,
+    steps: locations.steps.get(finding.steps) ?? finding.steps,
+  }));
+  return { ...report, findings, locationHint: locations.hint };
+}
