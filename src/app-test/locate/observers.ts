@@ -3,7 +3,7 @@ import type { InstanceName, ScheduleStep } from '../../domain/run/app-report.ts'
 import type { CodeFrame } from '../../domain/run/violation.ts';
 import type { TestContext } from '../environment/context.ts';
 import type { Instance, RequestObserver } from '../instance/instance.ts';
-import { anyPointOf, type Exchange } from '../traffic/trace.ts';
+import { anyPointOf, connectionOf, type Exchange } from '../traffic/trace.ts';
 import { ownFrames } from './own-frames.ts';
 import type { Project } from './project.ts';
 import { readableProcesses, readThreads, type ReadableProcess } from './readers.ts';
@@ -48,6 +48,10 @@ export function waitingThread(
   return other === undefined ? thread : 'several threads were waiting in the driver';
 }
 
+function sharesConnection(a: Exchange, b: Exchange): boolean {
+  return a.request.backendId !== undefined && connectionOf(a) === connectionOf(b);
+}
+
 /** Reads the stacks for some steps during one trial. */
 export class StackCollector {
   /** By `stepKey`: the frames, or why there are none. */
@@ -86,7 +90,10 @@ export class StackCollector {
     const held = gate.isHolding ? (gate.hold?.exchange ?? []) : [];
     const others = [held, ...gate.trace.inFlight]
       .flat()
-      .filter((one) => one.original === undefined && kindOf(one.request) === kind);
+      .filter((one) => one.original === undefined && kindOf(one.request) === kind)
+      // A pool opens its connections in threads of its own, and a driver may pipeline a BEGIN.
+      .filter((one) => one.request.setup !== true && one.request.effect !== 'control')
+      .filter((one) => !sharesConnection(one, exchange));
     const busy = others.flatMap((one) => this.#threads.get(one) ?? []);
     if (busy.length < others.length) return 'several requests of the instance were waiting';
     const threads = await this.#read(program.family());

@@ -46,11 +46,15 @@ const drivers: Readonly<Record<Runtime, Readonly<Record<RequestKind, RegExp>>>> 
 const listener =
   /:(?:notifies|getNotifications)$|\/(?:redis|valkey)\/client\.py:(?:listen|get_message)$|JedisPubSub/;
 
+/** Such a thread opens a connection for a pool. */
+const connector =
+  /HikariPool\$PoolEntryCreator:|\.Driver:connect$|\/psycopg_pool\/.*:_add_connection$/;
+
 export function waitsInDriver({ runtime, frames }: ThreadStack, kind: RequestKind): boolean {
   const names = frames.map((frame) => `${frame.unit}:${frame.function}`);
   return (
     names.some((name) => drivers[runtime][kind].test(name)) &&
-    !names.some((name) => listener.test(name))
+    !names.some((name) => listener.test(name) || connector.test(name))
   );
 }
 

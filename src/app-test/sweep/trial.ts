@@ -37,6 +37,12 @@ export interface TrialOptions extends WorldOptions {
   readonly isReplay?: boolean;
 }
 
+function folderOf(plan: TrialPlan, { naturalExpiry, isReplay = false }: TrialOptions): string {
+  // CI artifact stores reject a colon in a file name.
+  const name = trialId({ ...plan, operations: undefined }).replaceAll(':', '-');
+  return `trials/${name}${naturalExpiry ? '-natural' : ''}${isReplay ? '-stacks' : ''}`;
+}
+
 export async function runTrial(
   context: TestContext,
   baseline: Baseline,
@@ -44,10 +50,9 @@ export async function runTrial(
   options: TrialOptions,
 ): Promise<FinishedTrial> {
   const plan = { ...planned, operations: baseline.operations };
-  const { naturalExpiry, maxLeaseMs, pool, isReplay = false } = options;
+  const { naturalExpiry, maxLeaseMs, pool } = options;
   const startedMs = performance.now();
-  // CI artifact stores reject a colon in a file name.
-  const folder = `trials/${trialId({ ...plan, operations: undefined }).replaceAll(':', '-')}${naturalExpiry ? '-natural' : ''}${isReplay ? '-stacks' : ''}`;
+  const folder = folderOf(plan, options);
   const execution = new Execution(context, baseline, folder, pool);
   execution.observer = options.observer;
   const scene = new Scene(context, baseline, plan.fault, execution);

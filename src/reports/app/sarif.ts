@@ -36,7 +36,7 @@ export function appSarif(report: AppReport): string {
 }
 
 function ruleOf({ main: { anomaly, cause } }: Exhibit): string {
-  return cause?.code ?? anomaly?.code ?? 'violated-invariant';
+  return anomaly?.code ?? cause?.code ?? 'violated-invariant';
 }
 
 function resultOf(exhibit: Exhibit, report: AppReport): object {

@@ -1,4 +1,6 @@
 /** One finding for a terminal. It should fit on a screen. */
+import { isDeepStrictEqual } from 'node:util';
+import type { CodeFrame } from '../../domain/run/violation.ts';
 import type { Finding, ScheduleStep } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
@@ -103,11 +105,21 @@ function scheduleLines(
     const fit = (text: string): string =>
       ' '.repeat(indent) + fitCells(printable(text), width - indent);
     const line = `  ${step.conflict === true ? '!' : ' '}${String(index + 1).padStart(3)}  ${fit(scheduleText(step))}`;
-    const frames = (step.frames ?? [])
-      .slice(0, maxFrames)
-      .map((frame) => ' '.repeat(margin) + fit(`  at ${frameText(frame)}`));
+    const frames = newFrames(step, steps.slice(0, index)).map(
+      (frame) => ' '.repeat(margin) + fit(`  at ${frameText(frame)}`),
+    );
     if (step.conflict === true) return [paint.bad(line), ...frames];
     return step.folded === undefined ? line : paint.faint(line);
   });
   return [paint.faint(`${' '.repeat(margin)}${'A'.padEnd(offset)}B`), ...lines];
+}
+
+/** If both instances run the same code, its place is shown once. */
+function newFrames(
+  { frames = [] }: ScheduleStep,
+  earlier: readonly ScheduleStep[],
+): readonly CodeFrame[] {
+  const shown = frames.slice(0, maxFrames);
+  const isRepeat = earlier.some((one) => isDeepStrictEqual(one.frames?.slice(0, maxFrames), shown));
+  return isRepeat ? [] : shown;
 }

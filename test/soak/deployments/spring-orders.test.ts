@@ -15,6 +15,13 @@ it('@Transactional around the lock is violated with no fault', async () => {
   expect(findings).toMatchObject([
     { invariant, fault: 'overlap', cause: { code: 'commit-after-release' } },
   ]);
+  const places = findings[0]?.steps?.flatMap(({ frames }) => frames?.[0] ?? []);
+  expect(places).toContainEqual(
+    expect.objectContaining({ function: 'LockInTransaction.run', line: 29 }),
+  );
+  expect(places).toContainEqual(
+    expect.objectContaining({ file: 'src/main/java/example/Orders.java', line: 21 }),
+  );
 });
 
 it('the lock around the transaction passes overlap', async () => {
