@@ -64,11 +64,11 @@ function writeHead(tokens: readonly SqlToken[], table: TableReference): readonly
   return ['UPDATE', table.name, 'SET', shown.join(', ')];
 }
 
+/** In the first column, also inside a call such as `coalesce(sum(n), 0)`. */
 function aggregateIn(tokens: readonly SqlToken[]): readonly string[] {
-  const [, first, next] = tokens;
-  const isAggregate =
-    /^(?:count|sum|max|min|exists)$/.test(first?.word ?? '') && next?.word === '(';
-  return isAggregate ? [`${first?.word.toUpperCase() ?? ''}(…) FROM`] : [];
+  const calls = [1, 3].flatMap((at) => (tokens[at + 1]?.word === '(' ? (tokens[at] ?? []) : []));
+  const call = calls.find(({ word }) => /^(?:count|sum|max|min|exists)$/.test(word));
+  return call === undefined ? [] : [`${call.word.toUpperCase()}(…) FROM`];
 }
 
 /** Without quotes, the table's own alias, casts, and parentheses that change nothing. */

@@ -30,7 +30,7 @@ it('finds the same bug in a service with a cache, with and without reuse', async
 
 it('tests only the distinct schedules of the work, in processes with caches and loops', async () => {
   const { spec, starts } = slots('loops caches');
-  const { trials, planned, equivalent, notCovered, stdout } = await expectExit(0, spec);
+  const { trials, planned, equivalent, notCovered, scope, stdout } = await expectExit(0, spec);
   const requests = planned.filter(({ variant }) => !variant).map(({ point }) => point.request);
   expect(requests).toEqual([
     'SELECT * FROM banner',
@@ -41,6 +41,8 @@ it('tests only the distinct schedules of the work, in processes with caches and 
   expect(trials.filter(({ variant }) => !variant)).toHaveLength(1);
   expect(equivalent?.points).toHaveLength(2);
   expect(stdout).not.toContain('not run');
+  expect(scope).toMatchObject({ callers: 'one', ignored: [] });
+  expect(stdout).toMatch(/^Covered:$/m);
   expect(notCovered).toContainEqual(expect.stringContaining('SELECT * FROM site'));
   expect(starts()).toBeLessThanOrEqual(5);
 });

@@ -1,4 +1,6 @@
 /** How the statements of a program are classified and reported. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { channelText } from '../../../src/domain/run/app-report.ts';
 import { expectExit, fixture, pointId } from './harness.ts';
@@ -74,4 +76,22 @@ it.each([
   expect(codes).toEqual(['baseline-violation']);
   expect(problems[0]?.message).toContain(`few is violated ${runs}`);
   expect(problems[0]?.hint).toContain(hint);
+});
+
+it('takes the place of a marked step from its comment, and writes SARIF', async () => {
+  const statements = [
+    'BEGIN',
+    "INSERT INTO t (name) SELECT 'a' WHERE NOT EXISTS (SELECT FROM t) /*file='users.js%3A7'*/",
+    'COMMIT',
+  ];
+  const invariants = [{ sql: { name: 'one', on: 'db', query: 'SELECT id FROM t', rows: 1 } }];
+  const { findings, out } = await expectExit(1, program(statements, { invariants }), '--fail-fast');
+  expect(findings[0]?.steps?.flatMap(({ frames = [] }) => frames)).toContainEqual({
+    file: 'users.js',
+    line: 7,
+  });
+  expect(JSON.parse(readFileSync(join(out, 'latest/report.sarif'), 'utf8'))).toMatchObject({
+    version: '2.1.0',
+    runs: [{ results: [{ message: { text: expect.stringContaining('users.js:7') as string } }] }],
+  });
 });

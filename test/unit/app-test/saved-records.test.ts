@@ -1,29 +1,14 @@
 /** Judges the saved trials of the programs whose right verdicts are known. It starts no server. */
 import { expect, it } from 'vitest';
-import { explain } from '../../../src/app-test/explain/explain.ts';
-import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
-import { Reference } from '../../../src/app-test/verdict/reference.ts';
-import type { TrialReport } from '../../../src/domain/run/app-report.ts';
 import { untestedFaults } from '../../../src/domain/run/app-verdicts.ts';
 import { knownVerdicts, savedRecords, type SavedTest } from '../../helpers/known-verdicts.ts';
+import { judgeSaved } from './judge-saved.ts';
 
-function judge({ faults, trials, baselines }: SavedTest, change: object = {}) {
-  const references = new Map(
-    Object.entries(baselines).map(([path, baseline]) => {
-      const serial = baseline.serial.map((rule) => ({ ...rule, ...change }));
-      return [path, new Reference({ ...baseline, serial })];
-    }),
-  );
-  const verdicts = trials.map((trial) => {
-    const reference = references.get(trial.baseline);
-    if (reference === undefined) throw new Error(`${trial.baseline} was not saved`);
-    const verdict = judgeTrial(trial, reference);
-    const { violations } = explain({ ...trial, violations: verdict.violations }, reference);
-    return { ...verdict, violations, fault: trial.fault, point: {} } as unknown as TrialReport;
-  });
+function judge(saved: SavedTest, change: object = {}) {
+  const verdicts = judgeSaved(saved, change);
   const violations = verdicts.flatMap((one) => one.violations);
   const isOpen =
-    verdicts.some(({ problem }) => problem) || untestedFaults(faults, verdicts).length > 0;
+    verdicts.some(({ problem }) => problem) || untestedFaults(saved.faults, verdicts).length > 0;
   const warnings = verdicts.flatMap((one) => one.warnings ?? []);
   return { violations, warnings, exitCode: violations.length > 0 ? 1 : isOpen ? 3 : 0 };
 }

@@ -25,6 +25,10 @@ it.each([
     'SELECT COUNT(…) FROM order WHERE (a = ? OR b = ?)',
   ],
   [
+    'SELECT coalesce(sum(amount), ?)::int AS n FROM expense WHERE team_id = ? AND state = ?',
+    'SELECT SUM(…) FROM expense WHERE team_id = ? AND state = ?',
+  ],
+  [
     'UPDATE "basket" SET "owner_id" = ?, "status" = ?, "merged" = COALESCE("merged", ?), "n" = ? WHERE "basket"."id" = ?',
     'UPDATE basket SET owner_id, status, … WHERE id = ?',
   ],

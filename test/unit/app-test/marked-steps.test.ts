@@ -1,0 +1,63 @@
+/** The anomaly and the marked steps of saved trials, including those of whole applications. */
+import { expect, it } from 'vitest';
+import { findingsOf } from '../../../src/app-test/explain/findings.ts';
+import { exhibitsOf } from '../../../src/reports/app/exhibits.ts';
+import { savedRecords } from '../../helpers/known-verdicts.ts';
+import { judgeSaved } from './judge-saved.ts';
+
+const exhibits = (name: string) =>
+  exhibitsOf(findingsOf(judgeSaved(savedRecords(name)), 'fencepost test'));
+
+it.each([
+  [
+    'applications/oscar/last-item',
+    'check-then-act',
+    'A SELECT partner_stockrecord, B UPDATE partner_stockrecord, B COMMIT, A UPDATE partner_stockrecord',
+  ],
+  [
+    'applications/oscar/double-click',
+    'check-then-act',
+    'A SELECT basket_basket, B UPDATE basket_basket, B COMMIT, A UPDATE basket_basket',
+  ],
+  [
+    'reports/wrong-conflict/faulty',
+    'lost-update',
+    'A SELECT account, B UPDATE account, B COMMIT, A UPDATE account',
+  ],
+  [
+    'reports/count-distinct/faulty',
+    'check-then-insert',
+    'A SELECT use, B INSERT use, B COMMIT, A INSERT use',
+  ],
+  [
+    'verdicts/cart-deadlock/faulty',
+    'deadlock-by-upgrade',
+    'A INSERT adjustment, B INSERT adjustment, A UPDATE shop_order, B UPDATE shop_order',
+  ],
+])('%s is %s', (name, code, marked) => {
+  const { steps = [] } = exhibits(name).find(({ main }) => main.anomaly?.code === code)?.main ?? {};
+  const outlines = steps
+    .filter(({ conflict }) => conflict)
+    .map(({ instance, text }) => {
+      const [, verb, first] = /: (\w+)(?: INTO)?(?: "?(\w+))?/.exec(text) ?? [];
+      return [instance, verb, /FROM "?(\w+)/.exec(text)?.[1] ?? first ?? []].flat().join(' ');
+    });
+  expect(outlines.join(', ')).toBe(marked);
+});
+
+it('puts the contested row of a whole application first', () => {
+  const [exhibit, other] = exhibits('applications/oscar/last-item');
+  expect(exhibit?.main.values?.[0]).toMatchObject({
+    table: 'partner_stockrecord',
+    column: 'num_allocated',
+  });
+  expect(other).toBeUndefined();
+});
+
+it('keeps two causes apart, and joins the violations of one', () => {
+  const groups = exhibits('verdicts/cart-deadlock/faulty').map(({ main }) => main.anomaly?.code);
+  expect(groups.sort()).toEqual(['check-then-insert', 'deadlock-by-upgrade']);
+  const findings = findingsOf(judgeSaved(savedRecords('reports/wrong-conflict/faulty')), '');
+  const again = findings.map((one) => ({ ...one, invariant: 'other', trial: 'overlap:other' }));
+  expect(exhibitsOf([...findings, ...again])).toMatchObject([{ others: [{ invariant: 'other' }] }]);
+});
