@@ -20,6 +20,11 @@ it.each([
     'A SELECT basket_basket, B UPDATE basket_basket, B COMMIT, A UPDATE basket_basket',
   ],
   [
+    'applications/vendure/coupon',
+    'write-skew',
+    'A SELECT order, B UPDATE order, B COMMIT, A UPDATE order',
+  ],
+  [
     'reports/wrong-conflict/faulty',
     'lost-update',
     'A SELECT account, B UPDATE account, B COMMIT, A UPDATE account',
