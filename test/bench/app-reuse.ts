@@ -117,11 +117,15 @@ export const appLoops: Bench = {
         const program = JSON.stringify(fromRoot('test/fixtures/apps/slots.js'));
         writeFileSync(
           join(folder, `${variant}.yaml`),
-          file.replace('slots.js', `${program}, ${variant}`),
+          file.replace('slots.js', `${program}, ${variant.replace(' ', ', ')}`),
         );
         return passingTest(folder, join(folder, `${variant}.yaml`), 4);
       };
-      const subject = { name: 'loops', goal: { ratio: 1.5, peakMib: 300 }, measure: test('loops') };
+      const subject = {
+        name: 'loops',
+        goal: { ratio: 1.5, peakMib: 300 },
+        measure: test('loops late-loop'),
+      };
       return compare('app-loops', { name: 'no loops', measure: test('none') }, [subject], options);
     }),
 };

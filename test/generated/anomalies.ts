@@ -2,40 +2,50 @@
 import type { AnomalyCode } from '../../src/domain/run/violation.ts';
 import type { Program } from './program.ts';
 
-export function knownAnomaly({
-  operations,
-  systems: [system],
-  mode,
-}: Program): AnomalyCode | undefined {
+interface Traits {
+  readonly isSql: boolean;
+  readonly hasTwoOperations: boolean;
+  readonly adds: boolean;
+  readonly counts: boolean;
+  readonly readsTwo: boolean;
+  readonly onlyWrites: boolean;
+}
+
+type Rule = (traits: Traits) => AnomalyCode | false;
+
+// One debit leaves too little for the same debit, but may leave enough for another.
+const change: Rule = ({ adds, hasTwoOperations }) =>
+  adds ? 'lost-update' : !hasTwoOperations && 'check-then-act';
+
+/** `redeem: check, then claim ignored` is absent, because it both inserts and acts after its check. */
+const rules: Readonly<Record<string, Rule>> = {
+  'change: unprotected': change,
+  'change: transaction': change,
+  'change: row lock without a transaction': change,
+  'link: list': () => 'lost-update',
+  'redeem: check, then write': () => 'check-then-act',
+  'redeem: check, then count ignored': () => 'check-then-act',
+  'limit: unprotected': ({ counts, isSql, hasTwoOperations }) =>
+    counts ? isSql && 'check-then-insert' : hasTwoOperations ? 'write-skew' : 'check-then-act',
+  'limit: lock on its own row': ({ counts, hasTwoOperations }) =>
+    hasTwoOperations && (counts ? 'check-then-insert' : 'write-skew'),
+  'transfer: together': ({ readsTwo, isSql, onlyWrites }) =>
+    readsTwo ? 'inconsistent-read' : isSql && onlyWrites && 'deadlock-by-order',
+  'transfer: together, in order': ({ readsTwo }) => readsTwo && 'inconsistent-read',
+  'transfer: two writes': ({ onlyWrites }) => !onlyWrites && 'inconsistent-read',
+};
+
+export function knownAnomaly({ operations, systems, mode }: Program): AnomalyCode | undefined {
   const [first, second] = operations;
-  const text = JSON.stringify(operations);
-  const isSql = system !== 'redis';
   if (second !== undefined && second.title !== first.title) return undefined;
-  if (/^change: (?:unprotected|transaction|row lock without a transaction)$/.test(first.title)) {
-    // One debit leaves too little for the same debit, but may leave enough for another.
-    return text.includes('{old+') ? 'lost-update' : second ? undefined : 'check-then-act';
-  }
-  const readsTwo = text.includes('{one+two}');
-  const onlyWrites = mode === 'job' || !/\{sum\}|\{one\+two\}/.test(text);
-  const isCount = /count\(\*\)|HLEN/.test(text);
-  const anomalies: Record<string, AnomalyCode | false> = {
-    'link: list': 'lost-update',
-    'redeem: check, then write': 'check-then-act',
-    'redeem: check, then count ignored': 'check-then-act',
-    'redeem: check, then claim ignored': isSql && 'check-then-insert',
-    'limit: unprotected': isCount
-      ? isSql && 'check-then-insert'
-      : second
-        ? 'write-skew'
-        : 'check-then-act',
-    'limit: lock on its own row':
-      second !== undefined && (isCount ? 'check-then-insert' : 'write-skew'),
-    'transfer: together': readsTwo
-      ? 'inconsistent-read'
-      : isSql && onlyWrites && 'deadlock-by-order',
-    'transfer: together, in order': readsTwo && 'inconsistent-read',
-    'transfer: two writes': !onlyWrites && 'inconsistent-read',
-  };
-  const anomaly = anomalies[first.title];
+  const text = JSON.stringify(operations);
+  const anomaly = rules[first.title]?.({
+    isSql: systems[0] !== 'redis',
+    hasTwoOperations: second !== undefined,
+    adds: text.includes('{old+'),
+    counts: /count\(\*\)|HLEN/.test(text),
+    readsTwo: text.includes('{one+two}'),
+    onlyWrites: mode === 'job' || !/\{sum\}|\{one\+two\}/.test(text),
+  });
   return anomaly === false ? undefined : anomaly;
 }

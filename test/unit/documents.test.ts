@@ -84,7 +84,7 @@ describe('links', () => {
   const changelog = { name: 'CHANGELOG.md', text: read('CHANGELOG.md') };
   const contributing = { name: 'CONTRIBUTING.md', text: read('CONTRIBUTING.md') };
   const links = [...pages, changelog, contributing].flatMap(({ name, text }) =>
-    [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, to = '']) => {
+    [...text.matchAll(/\]\((?!https:)([^)\s]+)\)/g)].map(([, to = '']) => {
       const { pathname, hash } = new URL(to, `file:///${name}`);
       return { from: name, to, page: pathname.slice(1), anchor: hash.slice(1) };
     }),

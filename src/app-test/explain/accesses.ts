@@ -68,6 +68,10 @@ export class Overlaps {
       return a.object === b.object ? doubts.sameTable : doubts.throughJoin;
     if (a.object !== b.object || !this.#usesColumns(a, b) || !this.#usesColumns(b, a))
       return undefined;
+    return this.#doubtOfRows(a, b);
+  }
+
+  #doubtOfRows(a: Access, b: Access): number | undefined {
     const isSame = comparesEqual(a, b) ?? this.#meet(a, b);
     if (isSame !== undefined) return isSame ? doubts.sameRow : undefined;
     return a.use === 'join' || b.use === 'join' ? doubts.throughJoin : doubts.sameTable;

@@ -28,8 +28,10 @@ export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
     back.kind === 'missed' && back.first.request.signature === read.request.signature;
   const others = isRepeat ? [] : [back.first.request.atMs, back.first.request.committedMs];
   const accesses = code === 'stale-cache' ? [own] : [read, own];
+  const source = code === 'lost-update' ? otherSource(cycle, trial) : undefined;
+  const notes = sourceText(source) + refusalText(refusal);
   return {
-    cause: { code: 'no-lock', text: textOf(code, cycle) + refusalText(refusal) },
+    cause: { code: 'no-lock', text: textOf(code, cycle) + notes },
     anomaly: code && {
       ...anomalyOf(code, accesses, [own.request]),
       ...(refusal && { refused: true }),
@@ -40,6 +42,7 @@ export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
       theirs.request.committedMs,
       own.request.atMs,
       refusal?.atMs,
+      source?.request.atMs,
       ...others,
     ],
   };
@@ -114,6 +117,18 @@ function refusalOf(write: RecordedRequest, { requests }: TrialRecord): RecordedR
       one.reply.injected !== true &&
       (one === write || one.sql?.commits === true),
   );
+}
+
+/** The lost value may be computed from another table, such as a sum of its rows. */
+function otherSource({ out, back }: Cycle, { graph }: TrialConflicts): Access | undefined {
+  const read = graph.staleReadBefore(back.second);
+  return read?.request.sql === undefined || read.object === out.first.object || read.use === 'join'
+    ? undefined
+    : read;
+}
+
+function sourceText(source: Access | undefined): string {
+  return source ? ` Its last read, of ${nameOf(source)}, was also out of date.` : '';
 }
 
 function refusalText(refusal: RecordedRequest | undefined): string {

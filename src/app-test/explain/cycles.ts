@@ -4,7 +4,7 @@
  */
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
-import { accessesOf, Overlaps, type Access } from './accesses.ts';
+import { accessesOf, doubts, Overlaps, type Access } from './accesses.ts';
 import { distances, type Focus } from './focus.ts';
 
 /**
@@ -81,6 +81,16 @@ export class ConflictGraph {
     );
   }
 
+  /** The read directly before a write, if it missed a write of the other operation. */
+  staleReadBefore({ request }: Access): Access | undefined {
+    const last = this.#accesses[request.instance].findLast(
+      (one) => one.request.atMs < request.atMs,
+    );
+    return this.#conflicts[request.instance].find(
+      ({ kind, first }) => kind === 'missed' && first.request === last?.request,
+    )?.first;
+  }
+
   #conflictsFrom(name: InstanceName): readonly OrderConflict[] {
     const found = this.#accesses[name].flatMap((first) =>
       this.#accesses[otherInstance(name)].flatMap((second) => {
@@ -102,20 +112,12 @@ export class ConflictGraph {
 
   #explains(out: OrderConflict, back: OrderConflict): boolean {
     const focus = this.#focus;
-    if (out.kind === 'overwritten') {
-      const areTwo =
-        out.first.request !== back.second.request || out.second.request !== back.first.request;
-      const areBlind = [out.first, out.second, back.first, back.second].every(
-        ({ use, relative }) => use !== 'insert' && relative !== true,
-      );
-      return (
-        back.kind === 'overwritten' &&
-        areTwo &&
-        areBlind &&
-        (focus.has(out.first) || focus.has(back.first))
-      );
-    }
+    if (out.kind === 'overwritten')
+      return areMixed(out, back) && (focus.has(out.first) || focus.has(back.first));
     if (out.kind !== 'missed') return false;
+    // Two writes of one row wait for each other, and form a cycle of their own if they cause the bug.
+    if (back.kind === 'missed' && this.#overlaps.doubt(out.second, back.second) === doubts.sameRow)
+      return false;
     // A write depends only on what its operation has read before.
     if (back.kind !== 'seen' && back.second.request.atMs < out.first.request.atMs) return false;
     return (
@@ -149,6 +151,16 @@ export class ConflictGraph {
   }
 }
 
+/** Whether each operation overwrote a write of the other, without regard to what was there. */
+function areMixed(out: OrderConflict, back: OrderConflict): boolean {
+  const areTwo =
+    out.first.request !== back.second.request || out.second.request !== back.first.request;
+  const areBlind = [out.first, out.second, back.first, back.second].every(
+    ({ use, relative }) => use !== 'insert' && relative !== true,
+  );
+  return back.kind === 'overwritten' && areTwo && areBlind;
+}
+
 /** A setting of the server can make a transaction keep its snapshot, although no request shows that. */
 function snapshotRank({ readsLatest }: RecordedRequest): number {
   return readsLatest === true ? distances.unrelated : 1.25;
@@ -166,14 +178,15 @@ function visibleMs({ committedMs, atMs }: RecordedRequest): number {
 
 function kindOf(first: Access, second: Access): OrderConflict['kind'] | undefined {
   const [earlier, later] = [first.request, second.request];
-  if (!first.writes) {
-    const readMs = first.locks === undefined ? (earlier.snapshotMs ?? earlier.atMs) : earlier.atMs;
-    return second.writes && Math.min(readMs, earlier.atMs) < (later.committedMs ?? -Infinity)
-      ? 'missed'
-      : undefined;
-  }
+  if (!first.writes) return second.writes && misses(first, later) ? 'missed' : undefined;
   if (!second.writes) return (earlier.committedMs ?? Infinity) < later.atMs ? 'seen' : undefined;
   // The deletion of a key that is not there yet has no effect, and that can be the bug.
   const counts = earlier.committedMs !== undefined || earlier.sql === undefined;
   return counts && visibleMs(earlier) < visibleMs(later) ? 'overwritten' : undefined;
+}
+
+function misses({ request, locks }: Access, write: RecordedRequest): boolean {
+  const { atMs, snapshotMs = atMs } = request;
+  const readMs = locks === undefined ? Math.min(snapshotMs, atMs) : atMs;
+  return readMs < (write.committedMs ?? -Infinity);
 }

@@ -1,10 +1,10 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
 import { accessesIn } from './accesses.ts';
 import type { ScheduleStep } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
+import type { Anomaly, Violation } from '../../domain/run/violation.ts';
 import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
-import { diagnoseCache, diagnoseCycle } from './anomalies.ts';
+import { diagnoseCache, diagnoseCycle, type TrialConflicts } from './anomalies.ts';
 import { diagnoseLock } from './causes.ts';
 import { ConflictGraph } from './cycles.ts';
 import { diagnoseDeadlock } from './deadlocks.ts';
@@ -86,9 +86,25 @@ function diagnoseData(
   const { race, ...ofLock } = diagnoseLock(record, racesIn(record, graph, cycles, focus)) ?? {};
   const hasLock = (['A', 'B'] as const).some((name) => sectionsOf(record, name).length > 0);
   if ('cause' in ofLock && (ofLock.cause.code !== 'no-lock' || hasLock) && deadlock === undefined)
-    return { ...ofLock, anomaly: race?.cycle && diagnoseCycle(race.cycle, trial).anomaly };
+    return {
+      ...ofLock,
+      anomaly: race?.cycle ? diagnoseCycle(race.cycle, trial).anomaly : anomalyOfData(trial),
+    };
   const [cycle] = cycles;
   return special ?? (cycle && diagnoseCycle(cycle, trial));
+}
+
+/** Only its name says that an apparent lock is one, so the anomaly may lie in its own rows. */
+function anomalyOfData(trial: TrialConflicts): Anomaly | undefined {
+  const { requests } = trial.record;
+  if (requests.every(({ apparentLock }) => apparentLock === undefined)) return undefined;
+  const record = {
+    ...trial.record,
+    requests: requests.map((one) => ({ ...one, apparentLock: undefined })),
+  };
+  const graph = new ConflictGraph(record, trial.focus);
+  const [cycle] = graph.cycles();
+  return cycle && diagnoseCycle(cycle, { ...trial, record, graph }).anomaly;
 }
 
 function lockDiagnosis(violation: RecordedViolation, record: TrialRecord): Diagnosis | undefined {

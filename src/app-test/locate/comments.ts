@@ -4,7 +4,7 @@ import type { ScheduleStep } from '../../domain/run/app-report.ts';
 import type { CodeFrame } from '../../domain/run/violation.ts';
 import type { TestContext } from '../environment/context.ts';
 import { anyPointOf, type Exchange } from '../traffic/trace.ts';
-import { Project } from './project.ts';
+import { SourceTree } from './source-tree.ts';
 
 const maxCommentChars = 4096;
 const tag = String.raw`([\w%.-]+)='((?:[^'\\]|\\.)*)'`;
@@ -27,7 +27,7 @@ export function withCommentFrames(
     );
     const statements = rerun === undefined ? (exchange?.request.statements ?? []) : [];
     const frame = statements
-      .map((sql) => commentFrame(sql, new Project(file.folder), redact))
+      .map((sql) => commentFrame(sql, new SourceTree(file.folder), redact))
       .findLast((one) => one !== undefined);
     return frame === undefined ? step : { ...step, frames: [frame] };
   });
@@ -36,7 +36,7 @@ export function withCommentFrames(
 /** Uses only the tags that name code, and none that contains a secret. */
 export function commentFrame(
   sql: string,
-  project: Project,
+  project: SourceTree,
   redact: (text: string) => string,
 ): CodeFrame | undefined {
   const tags = tagsOf(sql);

@@ -5,7 +5,7 @@ import type { TestContext } from '../environment/context.ts';
 import type { Instance, RequestObserver } from '../instance/instance.ts';
 import { anyPointOf, connectionOf, type Exchange } from '../traffic/trace.ts';
 import { ownFrames } from './own-frames.ts';
-import type { Project } from './project.ts';
+import type { SourceTree } from './source-tree.ts';
 import { readableProcesses, readThreads, type ReadableProcess } from './readers.ts';
 import { kindOf, waitsInDriver, type RequestKind, type ThreadStack } from './stacks.ts';
 
@@ -58,12 +58,12 @@ export class StackCollector {
   readonly results = new Map<string, readonly CodeFrame[] | string>();
   readonly #keys: ReadonlySet<string>;
   readonly #context: TestContext;
-  readonly #project: Project;
+  readonly #project: SourceTree;
   readonly #threads = new Map<Exchange, string>();
   /** Set once a reader has failed, so that its timeout is not repeated. */
   #failure: string | undefined;
 
-  constructor(steps: readonly ScheduleStep[], context: TestContext, project: Project) {
+  constructor(steps: readonly ScheduleStep[], context: TestContext, project: SourceTree) {
     this.#keys = new Set(steps.map(stepKey));
     this.#context = context;
     this.#project = project;

@@ -1,9 +1,9 @@
 /** Reduces a stack to the application's own frames. */
 import type { CodeFrame } from '../../domain/run/violation.ts';
-import type { Project } from './project.ts';
+import type { SourceTree } from './source-tree.ts';
 import type { StackFrame, ThreadStack } from './stacks.ts';
 
-const maxFrames = 3;
+const maxFrames = 6;
 
 /** Drivers, ORMs, servers, frameworks and tracers. Any other installed package may be the application. */
 const pythonLibraries = `
@@ -28,19 +28,19 @@ const jvmProxy = /\$\$|\$Proxy\d|\$HibernateProxy|_(?:ClientProxy|Subclass)$/;
 /** The innermost first. */
 export function ownFrames(
   { runtime, frames }: ThreadStack,
-  project: Project,
+  project: SourceTree,
 ): readonly CodeFrame[] {
   const own = runtime === 'python' ? pythonFrames(frames, project) : jvmFrames(frames, project);
   return own.slice(0, maxFrames);
 }
 
-function pythonFrames(frames: readonly StackFrame[], project: Project): readonly CodeFrame[] {
+function pythonFrames(frames: readonly StackFrame[], project: SourceTree): readonly CodeFrame[] {
   return frames
     .filter(({ unit }) => !pythonInfrastructure.test(unit))
     .map(({ unit, line, function: name }) => ({ ...project.placeOf(unit), line, function: name }));
 }
 
-function jvmFrames(frames: readonly StackFrame[], project: Project): readonly CodeFrame[] {
+function jvmFrames(frames: readonly StackFrame[], project: SourceTree): readonly CodeFrame[] {
   const written = frames.flatMap((frame) => {
     const { unit, source, line } = frame;
     if (source === undefined || jvmProxy.test(unit)) return [];
@@ -55,7 +55,7 @@ function jvmFrames(frames: readonly StackFrame[], project: Project): readonly Co
 }
 
 /** A proxy commits after the method has returned, so only the proxy is on that stack. */
-function proxiedMethod(frame: StackFrame, project: Project): readonly CodeFrame[] {
+function proxiedMethod(frame: StackFrame, project: SourceTree): readonly CodeFrame[] {
   const [name = '', proxy] = frame.unit.split(/\$\$(?=\w*CGLIB)/);
   if (proxy === undefined || frame.unit.includes('FastClass')) return [];
   const path = name.replace(/\$.*/, '').replaceAll('.', '/');

@@ -5,7 +5,7 @@ import { isFailure } from '../../domain/run/app-verdicts.ts';
 import { needGroups } from '../../reports/app/findings.ts';
 import type { TestContext } from '../environment/context.ts';
 import { StackCollector, stepKey } from '../locate/observers.ts';
-import { Project } from '../locate/project.ts';
+import { SourceTree } from '../locate/source-tree.ts';
 import { readers } from '../locate/readers.ts';
 import type { PartRun } from './part-run.ts';
 
@@ -33,9 +33,7 @@ export async function locateFindings(
   context: TestContext,
   endsAtMs: number,
 ): Promise<Locations> {
-  const findings = needGroups(report)
-    .flatMap(({ exhibits }) => exhibits.map(({ main }) => main))
-    .filter((finding) => isFailure(finding) && finding.steps?.some(lacksLine));
+  const findings = findingsToLocate(report);
   const steps = new Map<Finding['steps'], readonly ScheduleStep[]>();
   const processes = runs.flatMap(({ runtimes }) => runtimes.processes);
   if (!processes.some(({ tool }) => tool !== undefined)) {
@@ -63,6 +61,19 @@ export async function locateFindings(
   return { steps, hint: reasons.length > 0 ? hint : undefined };
 }
 
+/** For a test that ended early. */
+export function withoutReplay(report: AppReport): Locations {
+  const hint =
+    'The test ended before it looked for the code of the marked steps. To look for it, run the replay command of a finding.';
+  return { steps: new Map(), hint: findingsToLocate(report).length > 0 ? hint : undefined };
+}
+
+function findingsToLocate(report: AppReport): readonly Finding[] {
+  return needGroups(report)
+    .flatMap(({ exhibits }) => exhibits.map(({ main }) => main))
+    .filter((finding) => isFailure(finding) && finding.steps?.some(lacksLine));
+}
+
 /** @returns the results, or why there was no replay */
 async function replay(
   finding: Finding,
@@ -76,7 +87,7 @@ async function replay(
   const steps = (finding.steps ?? []).filter(lacksLine);
   if (performance.now() + 2 * trial.tookMs + steps.length * readMs > endsAtMs)
     return 'there was no time for a replay before --deadline';
-  const collector = new StackCollector(steps, context, new Project(context.file.folder));
+  const collector = new StackCollector(steps, context, new SourceTree(context.file.folder));
   context.onProgress(`reading the stacks of ${trial.id}`);
   // The finding stands whatever happens to its replay, and the journal undoes what that leaves.
   await run.replay(trial, collector.observer).catch(() => undefined);

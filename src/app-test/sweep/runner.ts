@@ -8,7 +8,7 @@ import type { TestContext } from '../environment/context.ts';
 import { openSession } from '../environment/test-session.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { failures } from './confirmations.ts';
-import { locateFindings, withLocations, type Locations } from './locations.ts';
+import { locateFindings, withLocations, withoutReplay, type Locations } from './locations.ts';
 import { PartRun, type TestServers } from './part-run.ts';
 import { planTest } from './test-plan.ts';
 import { reportOf } from './test-report.ts';
@@ -40,6 +40,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     locations = await locateFindings(reportOf(request, state), state.runs, first, endsAtMs);
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
+    if (end.result !== undefined) locations = withoutReplay(reportOf(request, state));
   } finally {
     end.close();
     undoFailures = await session.close();

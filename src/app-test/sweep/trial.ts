@@ -50,7 +50,7 @@ export async function runTrial(
   options: TrialOptions,
 ): Promise<FinishedTrial> {
   const plan = { ...planned, operations: baseline.operations };
-  const { naturalExpiry, maxLeaseMs, pool } = options;
+  const { maxLeaseMs, pool } = options;
   const startedMs = performance.now();
   const folder = folderOf(plan, options);
   const execution = new Execution(context, baseline, folder, pool);

@@ -4,7 +4,7 @@ import type { ValueDifference } from './violation.ts';
 /** Such as `stock.allocated (id 1)`, `rows in orders` or `response.total of B`. */
 export function valueName({ on, table, column, row, counts }: ValueDifference): string {
   if (counts !== undefined) return counts === 'rows' ? `rows in ${table}` : table;
-  const name = column === undefined ? table : `${table}.${column}`;
+  const name = column === undefined || column === '(text)' ? table : `${table}.${column}`;
   if (row === undefined) return name;
   return on === '' ? `${name} of ${row}` : `${name} (${row})`;
 }

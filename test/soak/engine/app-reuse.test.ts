@@ -104,7 +104,7 @@ it('sees that a second request waits on the connection of the first', async () =
   });
 });
 
-it.each(['racy', 'racy loops', 'racy sweeps'])(
+it.each(['racy', 'racy loops late-loop', 'racy sweeps'])(
   'finds the race of "%s", whose check reads a view',
   async (variants) => {
     const { findings, equivalent } = await expectExit(1, slots(variants).spec);

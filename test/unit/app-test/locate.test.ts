@@ -5,11 +5,11 @@ import { expect, it } from 'vitest';
 import { commentFrame } from '../../../src/app-test/locate/comments.ts';
 import { waitingThread } from '../../../src/app-test/locate/observers.ts';
 import { ownFrames } from '../../../src/app-test/locate/own-frames.ts';
-import { Project } from '../../../src/app-test/locate/project.ts';
+import { SourceTree } from '../../../src/app-test/locate/source-tree.ts';
 import { parseDump, type ThreadStack } from '../../../src/app-test/locate/stacks.ts';
 
 const pathOf = (name: string) => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
-const project = new Project(pathOf('scenarios/apps/spring-orders'));
+const project = new SourceTree(pathOf('scenarios/apps/spring-orders'));
 const python = readFileSync(pathOf('test/fixtures/stack-dumps/py-spy.txt'), 'utf8');
 const jvm = `"scheduling-1" #31 prio=5 os_prio=0 runnable
    java.lang.Thread.State: RUNNABLE

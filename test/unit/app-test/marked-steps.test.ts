@@ -25,6 +25,16 @@ it.each([
     'A SELECT order, B UPDATE order, B COMMIT, A UPDATE order',
   ],
   [
+    'applications/star-ratings/total',
+    'lost-update',
+    'A SELECT star_ratings_rating, A SELECT star_ratings_userrating, B UPDATE star_ratings_rating, A UPDATE star_ratings_rating',
+  ],
+  [
+    'applications/generated/named-like-a-lock',
+    'check-then-act',
+    'A SELECT job_lock, B SELECT job_lock, B UPDATE job_lock, A UPDATE job_lock',
+  ],
+  [
     'reports/wrong-conflict/faulty',
     'lost-update',
     'A SELECT account, B UPDATE account, B COMMIT, A UPDATE account',
@@ -65,4 +75,9 @@ it('keeps two causes apart, and joins the violations of one', () => {
   const findings = findingsOf(judgeSaved(savedRecords('reports/wrong-conflict/faulty')), '');
   const again = findings.map((one) => ({ ...one, invariant: 'other', trial: 'overlap:other' }));
   expect(exhibitsOf([...findings, ...again])).toMatchObject([{ others: [{ invariant: 'other' }] }]);
+});
+
+it('names no write skew if both operations write the same row', () => {
+  const codes = exhibits('applications/star-ratings/locked').map(({ main }) => main.anomaly?.code);
+  expect(codes).toEqual(['inconsistent-read']);
 });

@@ -82,7 +82,8 @@ class Statement {
     const tables = this.#tables.filter((one) => one.end <= where && one.depth === depth);
     const main = tables.findLast(({ keyword }) => keyword !== 'join');
     return clause.flatMap((column, at) => {
-      const values = isSqlName(column) ? this.#comparedAt(clause, at + 1) : [];
+      const isColumn = isSqlName(column) && column.word !== 'not';
+      const values = isColumn ? this.#comparedAt(clause, at + 1) : [];
       if (values.length === 0 || !isRequired(clause, at)) return [];
       const alias = clause[at - 1]?.word === '.' ? clause[at - 2]?.text : undefined;
       const table = alias === undefined ? main : tables.findLast((one) => one.alias === alias);

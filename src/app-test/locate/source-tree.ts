@@ -10,7 +10,7 @@ const notSource = /^(?:\..*|node_modules|site-packages|fencepost-runs)$/;
 const jvmSource = /\.(?:java|kt|scala|groovy)$/;
 const maxFolders = 20_000;
 
-export class Project {
+export class SourceTree {
   readonly #folder: string;
   /** The root of the repository or, outside one, the folder. */
   readonly #root: string;
