@@ -83,14 +83,6 @@ export async function installRelease(
   return { PYTHONPATH: folder };
 }
 
-/** Installs the requirements.txt of a folder once. @returns the folder of its programs */
-export async function installPython(folder: string) {
-  const venv = join(resultsFolder, `${folder}-venv`);
-  if (!existsSync(venv)) await download('python3', ['-m', 'venv', venv]);
-  await download(join(venv, 'bin/pip'), ['install', '-r', pathOf(folder, 'requirements.txt')]);
-  return join(venv, 'bin');
-}
-
 async function download(file: string, args: readonly string[], cwd?: string) {
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS };
   await promisify(execFile)(file, args, { cwd, env });

@@ -17,6 +17,9 @@ app:
     DB_USERNAME: ${db.user}
     DB_PASSWORD: not-checked
     PORT: ${port}
+    # The cache remembers the active order, so a process with it cannot be reused.
+    SESSION_CACHE: 'off'
+    VENDURE_DISABLE_TELEMETRY: 'true'
   trigger: { http: 'http://127.0.0.1:${port}/shop-api', method: POST, headers: { Authorization: Bearer anna }, body: *checkout }
   b:
     trigger: { http: 'http://127.0.0.1:${port}/shop-api', method: POST, headers: { Authorization: Bearer bert }, body: *checkout }

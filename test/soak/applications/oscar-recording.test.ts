@@ -3,7 +3,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
@@ -12,8 +12,8 @@ import { listenOnLoopback } from '../../../src/proxy/listen.ts';
 import { scratchFolder } from '../../e2e/app/harness.ts';
 import { inShell } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
-import { password, recordCheckout } from '../../public-software/oscar-checkout.ts';
-import { installPython, pathOf } from '../../public-software/packages.ts';
+import { password, recordCheckout } from '../../applications/oscar-checkout.ts';
+import { installApplication, sourceOf } from '../../applications/catalog.ts';
 
 const postgres = useLab({ system: 'postgres' });
 const server = ['gunicorn', '--threads', '4', 'shop.wsgi', '-b'];
@@ -39,9 +39,9 @@ async function record(cwd: string, PATH: string) {
 }
 
 it('finds the double submission, and with a second customer the oversale', async ({ annotate }) => {
-  const PATH = [await installPython('oscar'), process.env.PATH].join(delimiter);
+  const { PATH } = (await installApplication('oscar')).env;
   const folder = scratchFolder();
-  cpSync(pathOf('oscar'), folder, { recursive: true, filter: (path) => !path.endsWith('.yaml') });
+  cpSync(sourceOf('oscar'), folder, { recursive: true, filter: (path) => !path.endsWith('.yaml') });
   await record(folder, PATH);
   const env = { PATH, XDG_STATE_HOME: scratchFolder() };
   const run = async (line: string, exitCode: number) => {

@@ -1,0 +1,52 @@
+/** Tests each public application to the end, and checks its findings with plain requests. `npm run applications` also writes the page. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { applications, installApplication } from '../../applications/catalog.ts';
+import { withResults } from '../../applications/page.ts';
+import { runPlainRaces } from '../../applications/plain-races.ts';
+import { saveResult, testResultOf } from '../../applications/results.ts';
+import { startFencepost } from '../../helpers/fencepost.ts';
+
+describe.each(applications.map((one) => [one.name, one] as const))(
+  '%s',
+  { timeout: 90 * 60_000 },
+  (name, application) => {
+    const { file, findings } = application;
+
+    it('is tested to the end', async () => {
+      const { folder, env } = await installApplication(name);
+      const out = join(folder, 'fencepost-runs');
+      const args = ['test', join(folder, file), '--lab', '--out', out];
+      const { code, stdout, stderr } = await startFencepost(args, env).ended;
+      writeFileSync(join(folder, 'output.txt'), stderr + stdout);
+      expect(code, stderr.slice(-2000)).toBeOneOf([0, 1, 3]);
+      const result = testResultOf(
+        JSON.parse(readFileSync(join(out, 'latest/run.json'), 'utf8')) as AppReport,
+      );
+      saveResult(name, 'test', result);
+      expect(result).toMatchObject({ undecided: [], problems: [] });
+      expect(new Set(result.violated)).toEqual(new Set(findings.flatMap(({ pairs }) => pairs)));
+    });
+
+    const races = findings.filter(({ explained }) => explained === undefined);
+    if (races.length === 0) return;
+
+    it('has its races without fencepost', async () => {
+      const counts = await runPlainRaces(application, await installApplication(name));
+      saveResult(name, 'races', counts);
+      for (const race of races) {
+        expect(counts[race.name]?.wrongInTurn, race.name).toBe(0);
+        expect(counts[race.name]?.wrong !== 0, race.name).toBe(race.kind !== 'false-alarm');
+      }
+    });
+  },
+);
+
+it.runIf(process.env.WRITE_PAGE === '1')('writes the page from the saved results', async () => {
+  const file = 'docs/public-applications.md';
+  const page = await withResults(readFileSync(file, 'utf8'));
+  for (const { title } of applications) expect(page).toContain(`### ${title}`);
+  writeFileSync(file, page);
+});
