@@ -9,7 +9,11 @@ import type { Io } from './io.ts';
 import { groupOptions } from './option-groups.ts';
 import { version } from './version.ts';
 
-const firstSteps = `To find and release a stuck lock:
+const firstSteps = `To test your application, in its folder:
+  fencepost test init --detect -- COMMAND  # such as: npm start
+  fencepost test --lab
+
+To find and release a stuck lock:
   export FENCEPOST_TARGET=redis://HOST     # or etcd, zk, postgres, mysql
   fencepost ls --stuck
   fencepost release NAME --execute         # asks for confirmation`;
@@ -24,7 +28,7 @@ export async function buildProgram(
   setExit: (code: ExitCode) => void,
 ): Promise<Command> {
   const program = new Command('fencepost')
-    .description('Inspect, safely release and chaos-test distributed locks.')
+    .description('Find race conditions in your application, and inspect and release stuck locks.')
     .usage('COMMAND [options]')
     .version(version(), '-V, --version')
     .option('--no-color', 'disable color (also: NO_COLOR)')

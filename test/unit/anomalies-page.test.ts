@@ -1,4 +1,4 @@
-/** docs/anomalies.md shows only code that test/soak/verdicts/anomalies.test.ts runs. */
+/** docs/anomalies.md shows only code that test/soak/anomalies/anomalies.test.ts runs. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { pathOf, races } from '../anomalies/cases.ts';

@@ -113,7 +113,7 @@ describe('links', () => {
 
   test('in the README cover every page, and the package includes docs/', () => {
     const linked = links
-      .filter(({ from, page }) => from === 'README.md' && page.endsWith('.md'))
+      .filter(({ from, page }) => from === 'README.md' && /^docs\/.*\.md$/.test(page))
       .map(({ page }) => page);
     const others = pages.map(({ name }) => name).filter((name) => name !== 'README.md');
     expect([...new Set(linked)].sort()).toEqual(others.sort());
@@ -136,7 +136,7 @@ describe('inline commands', () => {
 
   /** Reports whether fencepost has this command and its options. Always true for other programs. */
   function isUnderstood(code: string): boolean {
-    const words = code.replace(/^fencepost /, '').split(/[\s=]+/);
+    const words = code.replace(/^fencepost | -- .*/g, '').split(/[\s=]+/);
     const [first = '', second = ''] = words;
     const command = [`${first} ${second}`, first].find((one) => options.has(one));
     if (command === undefined && !first.startsWith('--')) return !code.startsWith('fencepost ');
@@ -156,6 +156,12 @@ test('every path in CONTRIBUTING.md exists', () => {
   const paths = read('CONTRIBUTING.md').match(/\b(?:src|test|docs)\/[\w./-]*[\w/]/g) ?? [];
   expect(paths).toContain('src/systems/registry.ts');
   expect(paths.filter((path) => !existsSync(new URL(path, root)))).toEqual([]);
+});
+
+test('the strategy in CONTRIBUTING.md is the one whose types are checked', () => {
+  const words = (code: string) => code.replace(/'[./\w-]*\//g, "'").match(/[^\s,]+/g);
+  const [, shown = ''] = /```ts\n(.*?)```/s.exec(read('CONTRIBUTING.md')) ?? [];
+  expect(words(shown)).toEqual(words(read('test/example-strategy/slow-reply.ts')));
 });
 
 test('no page or CI template names the version of the tarball', () => {

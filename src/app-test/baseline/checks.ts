@@ -236,7 +236,7 @@ export function missingWork(
 export function requireNone(
   [violation]: readonly Violation[],
   situation: string,
-  hint = 'It must also hold after the work was requested twice. Correct the invariant, the data in "setup", or the program.',
+  hint = 'It must also be satisfied after the work was requested twice. Correct the invariant, the data in "setup", or the program.',
 ): void {
   if (violation === undefined) return;
   const rows = violation.rows?.[0] === undefined ? '' : ` (${JSON.stringify(violation.rows[0])})`;

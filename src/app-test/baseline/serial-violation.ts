@@ -10,7 +10,7 @@ import { requireNone } from './checks.ts';
 import { executeBaseline, type SerialModel } from './further-runs.ts';
 
 const programHint =
-  'It holds on the prepared data, and nothing ran concurrently, so the program may have a bug that needs no race. Correct the program, or the invariant if this result is intended.';
+  'It is satisfied by the prepared data, and nothing ran concurrently, so the program may have a bug that needs no race. Correct the program, or the invariant if this result is intended.';
 
 /**
  * After a violation, checks the invariant on the prepared data, and after the first operation alone.

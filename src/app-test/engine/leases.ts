@@ -99,9 +99,9 @@ export function disturbanceOf(scene: Scene): string | undefined {
     if (abandonedAcquire(scene, name))
       return `${name} stopped waiting for its acquire, which fencepost had delayed (raise the timeout of its client)`;
     if (hold === undefined || instance.name !== name) continue;
-    if (hasTimedOut(scene, name, hold)) return `${name} stopped waiting for its held request`;
+    if (hasTimedOut(scene, name, hold)) return `${name} stopped waiting for its delayed request`;
     if (retrySucceeded(possibleAcquires(scene, otherInstance(name)), hold))
-      return `a lock that fencepost does not follow may have expired while ${name} was held`;
+      return `a lock that fencepost does not follow may have expired while ${name} was delayed`;
   }
   return undefined;
 }

@@ -93,7 +93,7 @@ export function cut(scene: Scene, name: InstanceName): () => Promise<void> {
       .filter(({ channel, sentMs }) => channel === lockChannel && sentMs !== undefined).length;
     scene.evidence.push({
       source: 'proxies',
-      fact: `${amount(partition.heldRequests, 'request')} to the lock service held, ${forwarded} forwarded`,
+      fact: `${amount(partition.heldRequests, 'request')} to the lock service delayed, ${forwarded} forwarded`,
       proves: `${name} could not reach the lock service`,
       holds: forwarded === 0,
     });

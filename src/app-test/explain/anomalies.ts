@@ -143,7 +143,7 @@ function textOf(code: AnomalyCode | undefined, { out, back }: Cycle): string {
     : `${x} read ${source} before ${y} changed it`;
   const texts: Partial<Record<AnomalyCode, string>> = {
     'lost-update': `${stale}, and then wrote a value that lacks the change.`,
-    'check-then-act': `${stale}, and then wrote ${target === source ? 'it' : target} as if the check still held.`,
+    'check-then-act': `${stale}, and then wrote ${target === source ? 'it' : target} as if the check were still true.`,
     'check-then-insert': `${x} searched ${source} before ${y}'s new row was visible, and then inserted its own.`,
     'write-skew': `${stale}, and ${y} read ${target} before ${x} changed that. They wrote different rows, so neither waited.`,
     'inconsistent-read': `${stale}, but read ${target} after ${y} had changed that. It saw a part of ${y}'s work.`,

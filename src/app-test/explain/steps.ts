@@ -97,7 +97,7 @@ function phrase({ kind, text }: TrialEvent): string {
   const phrases: Partial<Record<TrialEvent['kind'], string>> = {
     pause: `was paused before ${short}`,
     expire: `lost the lock: ${expiryTexts[text] ?? 'fencepost ended its lease early'}`,
-    hold: `was held before ${short}`,
+    hold: `was delayed before ${short}`,
     blocked: `waited for ${text}`,
     resume: 'resumed',
   };

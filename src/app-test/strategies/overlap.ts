@@ -102,7 +102,7 @@ function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<StrategyR
   // The process may handle one request at a time, so B need not have sent anything.
   const answered = {
     source: 'trigger',
-    fact: `a second trigger was sent while A was held, and was ${end.B.answered ? '' : 'not '}answered`,
+    fact: `a second trigger was sent while A was delayed, and was ${end.B.answered ? '' : 'not '}answered`,
     proves: 'the requests overlapped',
     holds: end.B.answered,
   };

@@ -61,6 +61,6 @@ export function notInterleaved(
 
 export function ranMeanwhile({ B }: WorldState): NonNullable<StrategyResult['evidence']> {
   const sent = B.requests.filter(({ role }) => role !== 'setup').length;
-  const fact = `B sent ${amount(sent, 'request')} while A was held${sent > 0 ? '' : ` (${B.summary})`}`;
+  const fact = `B sent ${amount(sent, 'request')} while A was delayed${sent > 0 ? '' : ` (${B.summary})`}`;
   return [{ source: 'proxies', fact, proves: 'the instances overlapped', holds: sent > 0 }];
 }

@@ -49,7 +49,7 @@ function queuedRequests(trials: readonly TrialReport[]): readonly string[] {
   const { length } = trials.filter(({ blocked }) => blocked === heldConnection);
   if (length === 0) return [];
   return [
-    `${amount(length, 'trial')} in one process: B used the connection on which A was held, so it could not overtake A.`,
+    `${amount(length, 'trial')} in one process: B used the connection on which A was delayed, so it could not overtake A.`,
   ];
 }
 
@@ -75,7 +75,7 @@ function unreachedWrites(
   ];
   return texts.length > maxSimilarNotes
     ? [
-        `No trial held or interrupted ${amount(texts.length, 'write')}, such as ${texts.slice(0, 2).join(' and ')}.`,
+        `No trial delayed or interrupted ${amount(texts.length, 'write')}, such as ${texts.slice(0, 2).join(' and ')}.`,
       ]
-    : texts.map((write) => `No trial held or interrupted this write: ${write}.`);
+    : texts.map((write) => `No trial delayed or interrupted this write: ${write}.`);
 }

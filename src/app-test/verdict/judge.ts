@@ -187,11 +187,13 @@ function judgeReruns(facts: TrialFacts, reference: Reference): InvariantResult {
     result === undefined || mayRunAgain(reference, { result, oneProcess }, instance) !== 'yes';
   if (repaired === undefined) return {};
   if (!reruns.some(isUnproven))
-    return { warning: `${repaired} held only after an instance that had given up was run again` };
+    return {
+      warning: `${repaired} was satisfied only after an instance that had given up was run again`,
+    };
   return {
     problem: {
       code: 'invariant-unchecked',
-      message: `cannot decide invariant ${repaired}: it held only after an instance was run again, and the server does not show whether that instance had written anything`,
+      message: `cannot decide invariant ${repaired}: it was satisfied only after an instance was run again, and the server does not show whether that instance had written anything`,
       hint: 'This is a lost update unless the instance had skipped its work. Use temporary servers, or an invariant that allows for skipped work.',
     },
   };

@@ -20,7 +20,7 @@ export interface CommandEntry {
 
 const groups = {
   onCall: 'On call:',
-  testing: 'Testing with faults:',
+  testing: 'Testing:',
   gate: 'Before a deployment:',
   setup: 'Setup:',
 };
@@ -71,7 +71,7 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'test',
     group: groups.testing,
-    summary: 'find lock bugs in your own program (start here)',
+    summary: 'find races and lock bugs in your application (start here)',
     load: async () => (await import('./test/command.ts')).registerTest,
   },
   {

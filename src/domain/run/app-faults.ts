@@ -26,7 +26,7 @@ export const appFaultChoices = [...appFaultNames, 'all'] as const;
 
 /** Each is followed by a request. */
 export const faultHeadings: Readonly<Record<AppFaultName, string>> = {
-  overlap: 'B runs while A is held before',
+  overlap: 'B runs while A is delayed before',
   error: 'A received an error for',
   pause: 'A paused before',
   crash: 'A killed',

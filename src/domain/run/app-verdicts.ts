@@ -74,7 +74,7 @@ function nothingChecked([first]: readonly TrialReport[]): AppProblem {
   return {
     code: 'invariant-unchecked',
     message: `no ${fault} trial exercised an invariant`,
-    hint: `Add an invariant that must hold after this fault, or add ${fault} to "under" of the serial invariant.`,
+    hint: `Add an invariant that must be satisfied after this fault, or add ${fault} to "under" of the serial invariant.`,
   };
 }
 

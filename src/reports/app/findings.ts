@@ -64,7 +64,7 @@ function verdictOf(
   { invariant, verdict, trials }: InvariantVerdict,
   findings: readonly Finding[],
 ): TonedText {
-  if (verdict === 'held') return { text: `held in ${amount(trials, 'trial')}`, tone: 'good' };
+  if (verdict === 'held') return { text: `satisfied in ${amount(trials, 'trial')}`, tone: 'good' };
   const own = findings.filter((finding) => finding.invariant === invariant);
   if (own.length === 0) return { text: 'not exercised', tone: 'faint' };
   const [first] = own.filter(isFailure);

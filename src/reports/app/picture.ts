@@ -59,7 +59,7 @@ export function trialPicture(trial: TrialReport): RunPicture {
       bands.push({
         ...until,
         lane,
-        text: `${kind === 'pause' ? 'paused' : 'held'} for ${until.about}`,
+        text: `${kind === 'pause' ? 'paused' : 'delayed'} for ${until.about}`,
       });
     } else if (kind === 'request') {
       const mark = requestMark(event, trial);

@@ -149,7 +149,7 @@ export function resultOf(trials: readonly TrialReport[], { findings }: AppReport
 export function trialTitle(trial: TrialReport): string {
   const { fault, point, timing, variant, pair } = trial;
   const second = fault === 'error' ? 'then A' : 'B';
-  const held = pair && `, ${second} held before ${channelText(pair)} ${pointText(pair)}`;
+  const held = pair && `, ${second} delayed before ${channelText(pair)} ${pointText(pair)}`;
   const heading = fault === 'pause' && timing !== undefined ? 'A paused' : faultHeadings[fault];
   const place = [heading, timing ?? [], channelText(point), pointText(point)].flat().join(' ');
   return `${place}${variant === undefined ? '' : ` (${variantTexts[variant]})`}${held ?? ''}`;

@@ -11,13 +11,13 @@ import type { TonedText } from '../model.ts';
 import { problemText } from '../problem-text.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
-  held: 'held',
+  held: 'satisfied',
   violated: 'VIOLATED',
   'not-exercised': 'not exercised',
   inconclusive: 'inconclusive',
 };
 
-/** `held`, `violated, as expected`, `held, expected violated` … */
+/** `satisfied`, `violated, as expected`, `satisfied, expected violated` … */
 export function verdictText({ verdict, expected, reportOnly }: InvariantReport): string {
   const word = verdictWords[verdict];
   if (reportOnly) return `${word.toLowerCase()} (report only)`;

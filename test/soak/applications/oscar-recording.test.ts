@@ -1,7 +1,7 @@
-/** From a checkout of Oscar in Chromium to its two races, without a hand-written file. */
+/** docs/tutorial.md: from a checkout of Oscar in Chromium to its two races, and a fix. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -14,6 +14,7 @@ import { inShell } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { password, recordCheckout } from '../../applications/oscar-checkout.ts';
 import { installApplication, sourceOf } from '../../applications/catalog.ts';
+import { blocksOf, sectionOf } from '../../helpers/documents.ts';
 
 const postgres = useLab({ system: 'postgres' });
 const server = ['gunicorn', '--threads', '4', 'shop.wsgi', '-b'];
@@ -38,8 +39,22 @@ async function record(cwd: string, PATH: string) {
   }
 }
 
+function applyFix(source: string, folder: string) {
+  // The working directory precedes the installed package.
+  const installed = join(source, 'venv/lib');
+  const packages = join(installed, readdirSync(installed)[0] ?? '', 'site-packages');
+  cpSync(join(packages, 'oscar'), join(folder, 'oscar'), { recursive: true });
+  const session = join(folder, 'oscar/apps/checkout/session.py');
+  const fix = blocksOf(sectionOf('docs/tutorial.md', '6. Fix it'))[0]?.lines.join('\n');
+  writeFileSync(
+    session,
+    readFileSync(session, 'utf8').replace(/^ +messages_list = \[\]/m, `${fix}\n$&`),
+  );
+}
+
 it('finds the double submission, and with a second customer the oversale', async ({ annotate }) => {
-  const { PATH } = (await installApplication('oscar')).env;
+  const installation = await installApplication('oscar');
+  const { PATH } = installation.env;
   const folder = scratchFolder();
   cpSync(sourceOf('oscar'), folder, { recursive: true, filter: (path) => !path.endsWith('.yaml') });
   await record(folder, PATH);
@@ -52,9 +67,9 @@ it('finds the double submission, and with a second customer the oversale', async
     expect(stdout + stderr).not.toContain('tulip');
     return stdout;
   };
-  const test = async (options: string) =>
+  const test = async (options: string, exitCode = 1) =>
     JSON.parse(
-      await run(`TEST_PASSWORD='${password}' fencepost test --lab ${options} -o json`, 1),
+      await run(`TEST_PASSWORD='${password}' fencepost test --lab ${options} -o json`, exitCode),
     ) as AppReport;
 
   await run(
@@ -82,4 +97,7 @@ it('finds the double submission, and with a second customer the oversale', async
   expect(places).toContainEqual(
     expect.objectContaining({ file: 'oscar/apps/partner/abstract_models.py', line: 208 }),
   );
+
+  applyFix(installation.folder, folder);
+  await test(`--only ${oversale.findings[0]?.trial}`, 0);
 });

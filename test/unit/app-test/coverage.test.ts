@@ -43,13 +43,13 @@ function gapsOf(unlocked: readonly string[], maxTrials = Infinity) {
 
 it('lists a write without a trial, but no statement that controls a transaction', () => {
   expect(gapsOf(['BEGIN', 'SAVEPOINT a', ...deletes('a'), 'COMMIT', 'BEGIN', 'ROLLBACK'])).toEqual([
-    'No trial held or interrupted this write: db DELETE FROM a.',
+    'No trial delayed or interrupted this write: db DELETE FROM a.',
   ]);
 });
 
 it('counts more than three in one line', () => {
   expect(gapsOf(deletes('a', 'b', 'c', 'd'))).toEqual([
-    'No trial held or interrupted 4 writes, such as db DELETE FROM a and db DELETE FROM b.',
+    'No trial delayed or interrupted 4 writes, such as db DELETE FROM a and db DELETE FROM b.',
   ]);
 });
 

@@ -14,13 +14,14 @@ const maxJobs = 32;
 const details = `
 Examples:
   fencepost test init --detect -- python3 close_orders.py
+  fencepost test init --detect --setup seed.sql --har session.har -- npm start
   fencepost test --lab
   fencepost test --lab --fault overlap
   fencepost test --lab --fault all
   fencepost test orders.yaml --lab --junit locks.xml --deadline 10m
   fencepost test --context staging --allow-writes db
 
-overlap holds instance A before each of its requests while instance B runs.
+overlap delays instance A before each of its requests while instance B runs.
 Nothing fails, so fix these violations first. pause stops A until its lease ends
 and B has taken over. For the other faults, see docs/app-test-method.md.
 Exit codes: 0 passed, 1 violated, 2 bad input, 3 inconclusive.`;
@@ -69,7 +70,7 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
     .description(
-      'Interleave two instances of your program, inject faults, and check your invariants. To test a lock protocol or server without a program, use `fencepost run`.',
+      'Find race conditions in your application: run two instances, control the order of their requests, inject faults, and check the results. To test a lock protocol or server without a program, use `fencepost run`.',
     )
     .argument('[file]', 'application file', defaultAppFile);
   addTestOptions(command);
@@ -167,7 +168,7 @@ function addRunOptions(command: Command): void {
     )
     .option(
       '--max-pairs <n>',
-      'maximum number of extra trials per fault in which the second program instance is also held at a request; 0 runs none (default: 100, and all distinct ones for overlap)',
+      'maximum number of extra trials per fault in which the second program instance is also delayed at a request; 0 runs none (default: 100, and all distinct ones for overlap)',
       limitValue,
     )
     .option(

@@ -115,7 +115,7 @@ it.each([
 
 it.each([
   [400, undefined],
-  [401, 'A stopped waiting for its held request'],
+  [401, 'A stopped waiting for its delayed request'],
 ])('if A releases %i ms into a hold, the disturbance is: %s', async (afterMs, reason) => {
   const A: ProgramScript = async (program) => {
     await program.tryLock();
