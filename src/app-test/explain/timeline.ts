@@ -8,6 +8,22 @@ const maxRequestsPerInstance = 100;
 const maxRepetitions = 2;
 const maxGrants = 40;
 const maxTextChars = 500;
+/** In all the passed trials of a test. */
+const maxEventsOfPasses = 8000;
+
+/** Keeps the report of a long test small. The record of each trial still has all its requests. */
+export class TimelineBudget {
+  #eventsLeft = maxEventsOfPasses;
+
+  limit(trial: TrialReport): TrialReport {
+    if (trial.outcome !== 'passed') return trial;
+    this.#eventsLeft -= trial.events.length;
+    if (this.#eventsLeft >= 0) return trial;
+    const events = trial.events.filter(({ kind }) => kind !== 'request');
+    const omittedRequests = (trial.omittedRequests ?? 0) + trial.events.length - events.length;
+    return { ...trial, events, omittedRequests };
+  }
+}
 
 export function trialTimeline(
   record: TrialRecord,

@@ -13,6 +13,7 @@ import { coverageGaps } from './coverage.ts';
 import { openPool, restartHints, Sandbox, sharingOf } from './sandbox.ts';
 import { Sweep, type SweepOptions } from './sweep.ts';
 import { idsOf, type TestPart } from './test-plan.ts';
+import type { TimelineBudget } from '../explain/timeline.ts';
 
 export interface PartOptions extends SweepOptions {
   /** Find the points and run no trial. */
@@ -28,6 +29,7 @@ export interface TestServers {
   readonly undoing: Undoing;
   /** The deadline, from `performance.now()`. */
   readonly endsAtMs: number;
+  readonly timelines: TimelineBudget;
 }
 
 /** Its results stay available if `run` is interrupted. */
@@ -117,7 +119,7 @@ export class PartRun {
     }
   }
 
-  async #run({ contextAt, undoing, endsAtMs }: TestServers): Promise<void> {
+  async #run({ contextAt, undoing, endsAtMs, timelines }: TestServers): Promise<void> {
     const context = await contextAt(0);
     const first = openPool(context, undoing);
     this.#pools.push(first);
@@ -134,7 +136,7 @@ export class PartRun {
         return sandbox;
       });
       this.#hints = hints;
-      this.sweep = new Sweep(context, baseline, { ...this.#options, endsAtMs });
+      this.sweep = new Sweep(context, baseline, { ...this.#options, endsAtMs, timelines });
       await this.sweep.run(sandboxes);
     }
     // A later serial run may have shown that all the compared data varies.

@@ -20,6 +20,10 @@ const minTrialsForEstimate = 5;
 /** About this many trials start the program, or are repeated to confirm a violation. */
 const slowTrials = 2;
 
+export function roughDuration(ms: number): string {
+  return formatDuration(Math.ceil(ms / 1000 || 1) * 1000);
+}
+
 export class SweepProgress {
   /** What is happening now. */
   activity = '';
@@ -78,9 +82,7 @@ export class SweepProgress {
         ? amount(done, 'trial')
         : `${done}/${isExact ? '' : '~'}${total} trials`,
       amount(this.#violated.size, 'violation'),
-      ...(done < minTrialsForEstimate
-        ? []
-        : [`about ${formatDuration(Math.ceil(leftMs / 1000 || 1) * 1000)} left`]),
+      ...(done < minTrialsForEstimate ? [] : [`about ${roughDuration(leftMs)} left`]),
     ];
     return [parts.join(', '), this.activity].filter(Boolean).join(' · ');
   }

@@ -13,6 +13,8 @@ import { PartRun, type TestServers } from './part-run.ts';
 import { planTest } from './test-plan.ts';
 import { reportOf } from './test-report.ts';
 import type { TestRequest, TestState } from './test-state.ts';
+import { TimelineBudget } from '../explain/timeline.ts';
+import { roughDuration } from './progress.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {
@@ -36,7 +38,8 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       ...(await (contexts[index] ??= session.openContext())),
       logins,
     });
-    await runParts(request, { contextAt, undoing: session.undoing, endsAtMs }, state);
+    const timelines = new TimelineBudget();
+    await runParts(request, { contextAt, undoing: session.undoing, endsAtMs, timelines }, state);
     locations = await locateFindings(reportOf(request, state), state.runs, first, endsAtMs);
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
@@ -74,13 +77,13 @@ async function runParts(
     ({ selection }) => selection.faults.length > 0 || state.plan?.pairs === undefined,
   );
   state.runs.push(...parts.map((part) => new PartRun(part, request)));
+  const startedMs = performance.now();
   for (const [index, run] of state.runs.entries()) {
     const { pair } = run.part.file;
+    const place = placeText(index, parts.length, performance.now() - startedMs);
     await run.run(
       servers,
-      parts.length === 1
-        ? ''
-        : `${pair ? pairName(pair) : 'one caller'} (${index + 1} of ${parts.length}): `,
+      parts.length === 1 ? '' : `${pair ? pairName(pair) : 'one caller'} (${place}): `,
     );
     if (failFast && failures([...run.trials, ...(run.sweep?.confirmations ?? [])]).length > 0)
       return;
@@ -91,6 +94,15 @@ async function runParts(
 }
 
 /** Rethrows an error that is not a result of the test. */
+/** The sweep of a pair estimates only its own time, so the later pairs are estimated from the earlier ones. */
+function placeText(done: number, total: number, tookMs: number): string {
+  const later = total - done - 1;
+  const place = `${done + 1} of ${total}`;
+  return done < 2 || later === 0
+    ? place
+    : `${place}, then about ${roughDuration((tookMs / done) * later)}`;
+}
+
 function problemOf(
   error: unknown,
   { result: earlyEnd }: EarlyEnd,

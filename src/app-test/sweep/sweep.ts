@@ -32,6 +32,7 @@ import { planTrials, strategies } from '../strategies/registry.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { SweepProgress } from './progress.ts';
 import { TrialQueue } from './trial-queue.ts';
+import type { TimelineBudget } from '../explain/timeline.ts';
 
 export interface SweepOptions extends TrialLimits {
   /** Trial IDs, separated by commas. */
@@ -44,6 +45,7 @@ export interface SweepOptions extends TrialLimits {
 type Options = SweepOptions & {
   /** The deadline, from `performance.now()`. */
   readonly endsAtMs: number;
+  readonly timelines: TimelineBudget;
 };
 
 /** The same problem is likely to recur, and each timeout is expensive. */
@@ -258,10 +260,10 @@ export class Sweep {
       checksBeforeResume: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
     };
     const result = await sandbox.run(plan, options, !shares);
-    const { report } = result;
+    const report = this.#options.timelines.limit(result.report);
     const isShared =
       shares && (this.#sandboxes > 1 || report.instances.some(({ reused }) => reused));
-    return isShared ? { ...result, report: { ...report, shared: true } } : result;
+    return { ...result, report: isShared ? { ...report, shared: true } : report };
   }
 
   #reasonToStop(): string | undefined {
