@@ -105,7 +105,9 @@ const declared: Readonly<Record<string, () => readonly string[]>> = {
   'test .': () => fields('AppReport', 'Sharded'),
   'test .trials[]': () => fields('TrialReport', 'TrialSpec'),
   'test .findings[]': () =>
-    ['Finding', 'Violation'].flatMap((name) => fieldsOf(declarationOf(name, 'app-report.ts'))),
+    ['Finding', 'Violation']
+      .flatMap((name) => fieldsOf(declarationOf(name, 'domain/run/')))
+      .concat('operations'),
   'run .': () => fields('RunReport', 'Sharded'),
   'run .cells[]': () => fields('CellReport'),
   'run .cells[].main': () => fields('ExecutionReport'),

@@ -20,7 +20,7 @@ import {
   serialSettings,
   type SerialModel,
 } from './further-runs.ts';
-import { serialGaps, serialProblem } from '../verdict/serial-coverage.ts';
+import { renamedNames, serialGaps, serialProblem } from '../verdict/serial-coverage.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
@@ -56,6 +56,8 @@ export interface Baseline
   readonly restartsService: boolean;
   /** It connected to a server without a proxy. */
   readonly hasDirectConnections: boolean;
+  /** The columns and fields in which `serial` accepts other generated values. */
+  readonly renamed: readonly string[];
   readonly notCovered: readonly string[];
   /** They prevent a pass, but trials can still find a violation. */
   readonly problems: readonly AppProblem[];
@@ -140,6 +142,7 @@ class BaselineRuns {
       channels: await readChannelFacts(this.#context, model.profile, this.#runs.direct.length > 0),
       restartsService: file.app.trigger !== undefined && warm === undefined,
       hasDirectConnections: this.#runs.direct.length > 0,
+      renamed: renamedNames(reference).map(this.#context.redact),
       notCovered: [
         ...limitsOf(file, a, both, { direct: this.#runs.direct, periodic }),
         ...notCovered,

@@ -1,4 +1,6 @@
 /** Runs the steps of `prepare` or `setup`. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { lacksTable } from '../../domain/missing-table.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import { exactDuration } from '../../domain/duration.ts';
@@ -19,13 +21,15 @@ const hints = {
 
 /** @throws {Inconclusive} */
 export async function runSteps(context: TestContext, section: keyof typeof hints): Promise<void> {
+  // A temporary server has no TLS, which Go's lib/pq requires by default.
+  const env = section === 'prepare' ? { PGSSLMODE: 'disable', ...context.env } : context.env;
   for (const [index, step] of context.file[section].entries()) {
     const defaultMs = Math.max(
       context.file.app.timeout,
       section === 'prepare' ? prepareTimeoutMs : 0,
     );
     const timeoutMs = step.timeout ?? defaultMs;
-    const failure = await runStep(context, step, timeoutMs);
+    const failure = await runStep({ ...context, env }, step, timeoutMs);
     if (failure === undefined) continue;
     const message = `${section} step ${index + 1} failed: ${failure}`;
     throw new Inconclusive('setup-failed', message, hintFor(failure, timeoutMs) ?? hints[section]);
@@ -52,13 +56,17 @@ async function runStep(
       ...context,
       file: { ...file, app: { ...file.app, timeout: timeoutMs } },
     });
-  const { exitCode, summary } = await runCommand(
+  const { exitCode, summary, output } = await runCommand(
     context,
     command,
     environment.variables,
     timeoutMs,
   );
-  return exitCode === 0 ? undefined : summary;
+  if (exitCode === 0) return undefined;
+  if (!output.trim().includes('\n')) return summary;
+  const log = join(context.folder, 'failed-step.log');
+  await writeFile(log, output);
+  return `${summary} (the rest is in ${log})`;
 }
 
 async function runSql(

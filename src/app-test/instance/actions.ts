@@ -22,6 +22,8 @@ export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
   readonly exitCode: number | undefined;
   readonly summary: string;
+  /** The end of both streams, without credentials. */
+  readonly output: string;
   /** It may contain credentials, which `redact` removes. */
   readonly stdout: string;
   readonly redact: TestContext['redact'];
@@ -59,8 +61,8 @@ export async function runToEnd(
   try {
     await untilEvent(() => program.ended !== undefined, timeoutMs, changed);
     await untilEvent(() => program.closed, outputEndMs, changed);
-    const { exitCode, summary, stdout } = program;
-    return { exitCode, summary, stdout, redact: context.redact };
+    const { exitCode, summary, output, stdout } = program;
+    return { exitCode, summary, output, stdout, redact: context.redact };
   } finally {
     await program.kill();
   }

@@ -18,8 +18,16 @@ export function causeLine(output: string): string {
     rootCause(output) ??
     lines.findLast((one) => /^\S*(?:error|exception|fatal|panic)\b/i.test(one)) ??
     lines.find((one) => shellError.test(one)) ??
+    beforeStack(output) ??
     lines.at(-1) ??
     ''
+  );
+}
+
+/** Ruby and Node.js print the message first, and then the indented frames. */
+function beforeStack(output: string): string | undefined {
+  return lastLines(output, maxTraceLines).findLast(
+    (one) => !/^\s*$|^\s+(?:from|at|\.\.\.) /.test(one),
   );
 }
 

@@ -26,7 +26,9 @@ export function acrossPairs<T>(
     }
   }
   return [...groups].map(([text, { item, names }]) => [
-    names.size === runs.length ? text : `${listOf([...names])}: ${text}`,
+    names.size === runs.length || (names.size > 2 && names.size === begun.length)
+      ? text
+      : `${listOf([...names])}: ${text}`,
     item,
   ]);
 }

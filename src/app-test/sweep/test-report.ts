@@ -16,6 +16,7 @@ import { planTrials } from '../strategies/registry.ts';
 import { acrossPairs, pairReports, problemsOfOperations, problemsOfPart } from './pair-results.ts';
 import type { PartRun } from './part-run.ts';
 import type { TestRequest, TestState } from './test-state.ts';
+import { listOf } from '../verdict/serial-findings.ts';
 
 export function reportOf(request: TestRequest, state: TestState): AppReport {
   const { file, runId, tool } = request;
@@ -84,11 +85,15 @@ function textsOf(
 function gapsOf({ only, savedData }: TestRequest, state: TestState): readonly string[] {
   const { plan, runs } = state;
   const left = runs.filter(({ isFinished, baseline }) => !isFinished && baseline === undefined);
+  const renamed = [...new Set(runs.flatMap(({ baseline }) => baseline?.renamed ?? []))];
   const blind = ({ part, blindness }: PartRun): readonly string[] =>
     part.surveyed && blindness ? [`${blindness.message}.`] : [];
   return [
     ...(plan?.notCovered ?? []),
     ...textsOf(state, (run) => [...run.notCovered, ...blind(run)]),
+    ...(renamed.length > 0
+      ? [`serial accepts other generated IDs, random values and times in ${listOf(renamed)}.`]
+      : []),
     ...(only !== undefined && runs.some(({ sweep }) => sweep)
       ? [`--only restricted the test to ${only}.`]
       : []),

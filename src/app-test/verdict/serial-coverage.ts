@@ -65,6 +65,11 @@ export function serialProblem(
   };
 }
 
+/** The columns and fields in which `serial` accepts other generated values. */
+export function renamedNames(reference: Reference): readonly string[] {
+  return reference.baseline.serial.length > 0 ? namesWith(reference, 'renamed') : [];
+}
+
 /** For "Not covered". @param hasKeys the program sends idempotency keys */
 export function serialGaps(
   reference: Reference,
@@ -78,14 +83,11 @@ export function serialGaps(
       ({ channel, role }) => !(channel in compared) && (role === 'data' || role === 'before-lock'),
     )
     .map(({ channel }) => `"${channel}"`);
-  const renamed = namesWith(reference, 'renamed');
   return serial.flatMap((rule) => {
     const unchecked = faults.filter((fault) => !rule.under.some((one) => one === fault));
     const ignored = ignoredText(reference, rule);
     return [
       ignored && `${rule.name} ignores ${ignored}.`,
-      renamed.length > 0 &&
-        `${rule.name} accepts other generated IDs, random values and times in ${listOf(renamed)}.`,
       hasKeys &&
         `${rule.name} counts requests with the same idempotency key once. It assumes that their server does too.`,
       unread.length > 0 &&

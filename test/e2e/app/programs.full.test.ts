@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
@@ -148,6 +149,13 @@ describe('invariants', () => {
     });
     const report = await expectExit(1, spec, '--allow-writes', 'mail', '--fail-fast');
     expect(report.findings).toMatchObject([{ kind: 'http', trial: trialBefore(report, 'POST') }]);
+  });
+
+  it('saves the output of a step that fails', async () => {
+    const prepare = [{ command: 'echo "TLS: $PGSSLMODE"; echo failed; exit 4' }];
+    const { problems } = await expectExit(3, mailer('', { prepare }));
+    const [log = ''] = /\S+failed-step\.log/.exec(problems[0]?.message ?? '') ?? [];
+    expect(readFileSync(log, 'utf8')).toBe('TLS: disable\nfailed\n');
   });
 
   it.each([

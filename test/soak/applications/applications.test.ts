@@ -1,13 +1,17 @@
 /** Tests each public application to the end, and checks its findings with plain requests. `npm run applications` also writes the page. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { applications, installApplication } from '../../applications/catalog.ts';
 import { withResults } from '../../applications/page.ts';
 import { runPlainRaces } from '../../applications/plain-races.ts';
 import { saveResult, testResultOf } from '../../applications/results.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
+
+// Vitest sets these, and applications read them.
+for (const name of ['BASE_URL', 'MODE', 'DEV', 'PROD', 'TEST', 'NODE_ENV'])
+  vi.stubEnv(name, undefined);
 
 describe.each(applications.map((one) => [one.name, one] as const))(
   '%s',

@@ -12,6 +12,11 @@ it.each([
   ['a long Java trace', trace, root],
   ['a trace that Maven follows', `${trace}[ERROR] Failed to execute goal`, root],
   ['a later exception', `${trace}java.io.IOException: full\n\tat A.b`, 'java.io.IOException: full'],
+  [
+    'a Ruby trace',
+    `seed.rb:3: no role (KeyError)\n${'\tfrom a.rb:1\n'.repeat(80)}`,
+    'seed.rb:3: no role (KeyError)',
+  ],
 ])('quotes the cause of %s', (_, output, line) => {
   expect(causeLine(output)).toBe(line);
 });
