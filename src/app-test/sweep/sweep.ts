@@ -33,6 +33,7 @@ import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { SweepProgress } from './progress.ts';
 import { TrialQueue } from './trial-queue.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
+import { KnownCauses } from './known-causes.ts';
 
 export interface SweepOptions extends TrialLimits {
   /** Trial IDs, separated by commas. */
@@ -72,6 +73,7 @@ export class Sweep {
   /** By fault, in the order of their plans. */
   readonly #reports: ReadonlyMap<AppFaultName, TrialReport[]>;
   readonly #confirming = pLimit(1);
+  readonly #causes = new KnownCauses();
   readonly #rankOf: (plan: TrialPlan) => number;
   #sandboxes = 1;
 
@@ -192,6 +194,7 @@ export class Sweep {
         const result = await this.#runOne(plan);
         if (result === undefined) return;
         batch.finish(plan, result);
+        this.#causes.note(result.report);
         reports.splice(first, Infinity, ...batch.finished.map(({ report }) => report));
         const pairs = noun === 'point' ? batch.estimatePairs(this.#baseline.anyPoints) : undefined;
         this.#progress.finish(result, performance.now(), batch.estimate, pairs);
@@ -205,7 +208,7 @@ export class Sweep {
       const { unfinished, skipped } = batch;
       this.equivalent.count += skipped.length;
       this.equivalent.points.push(...skipped.filter(({ pair }) => !pair).map(trialId));
-      const reason = this.#reasonToStop() ?? 'the test ended early';
+      const reason = this.#reasonToStop(fault) ?? 'the test ended early';
       if (unfinished > 0)
         this.notCovered.push(`${amount(unfinished, `${fault} ${noun}`)} not run (${reason}).`);
     }
@@ -217,7 +220,7 @@ export class Sweep {
     const result = await this.#queue.submit(
       { fault, rank: this.#rankOf(plan) },
       async (sandbox) => {
-        if (this.#reasonToStop() !== undefined) return undefined;
+        if (this.#reasonToStop(fault) !== undefined) return undefined;
         this.#show(`${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`);
         return this.#runTrial(sandbox, plan, { shares: true });
       },
@@ -266,11 +269,14 @@ export class Sweep {
     return { ...result, report: isShared ? { ...report, shared: true } : report };
   }
 
-  #reasonToStop(): string | undefined {
+  #reasonToStop(fault: AppFaultName): string | undefined {
     if (this.trials.filter(({ problem }) => problem?.code === 'timeout').length >= maxTimeouts)
       return `${maxTimeouts} trials timed out`;
     const hasFailed = failures([...this.trials, ...this.confirmations]).length > 0;
-    return this.#options.failFast && hasFailed ? '--fail-fast' : undefined;
+    const { failFast, maxPairs, only } = this.#options;
+    if (failFast && hasFailed) return '--fail-fast';
+    const isOneOfMany = this.#context.file.pair !== undefined && (maxPairs ?? only) === undefined;
+    return isOneOfMany && fault === 'overlap' ? this.#causes.reasonToStop : undefined;
   }
 
   async #findPlan(fault: AppFaultName, id: string): Promise<TrialPlan> {

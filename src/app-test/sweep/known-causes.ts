@@ -1,0 +1,26 @@
+/** Ends the search for further bugs in two operations that are already known to race. */
+import type { TrialReport } from '../../domain/run/app-report.ts';
+import { failures } from './confirmations.ts';
+
+const maxFruitlessPairs = 10;
+
+export class KnownCauses {
+  readonly #causes = new Set<string>();
+  #fruitlessPairs = 0;
+
+  /** Set once further `overlap` pairs are unlikely to show another cause. Never set without a violation. */
+  get reasonToStop(): string | undefined {
+    return this.#fruitlessPairs < maxFruitlessPairs
+      ? undefined
+      : `the operations are violated, and ${maxFruitlessPairs} pairs showed no other cause; --max-pairs runs more`;
+  }
+
+  note(trial: TrialReport): void {
+    if (trial.fault !== 'overlap') return;
+    const known = this.#causes.size;
+    for (const { invariant, anomaly, cause } of failures([trial]))
+      this.#causes.add([invariant, anomaly?.id, cause?.code].join());
+    if (this.#causes.size > known) this.#fruitlessPairs = 0;
+    else if (known > 0 && trial.pair !== undefined) this.#fruitlessPairs += 1;
+  }
+}
