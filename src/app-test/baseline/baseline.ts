@@ -21,7 +21,7 @@ import {
   type SerialModel,
 } from './further-runs.ts';
 import { renamedNames, serialGaps, serialProblem } from '../verdict/serial-coverage.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
+import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
 import { requireNoneInSequence } from './serial-violation.ts';
@@ -183,7 +183,7 @@ class BaselineRuns {
     return { a, b, ...runnable };
   }
 
-  /** The runs with which those of a reused process are compared. @throws {Inconclusive} */
+  /** Unless the pool has adopted processes, these are the runs with which a reused one is compared. @throws {Inconclusive} */
   async #withNewProcesses(a: WarmUp, b: WarmUp | undefined): Promise<FirstRuns> {
     const both = b === undefined ? [a] : [a, b];
     const scope = joinScopes(both.map((one) => one.scope));
@@ -202,18 +202,19 @@ class BaselineRuns {
     const profile = profileWith(background, a, [triggeredRun(sequence.instance)]);
     const model = { ...early, profile: { ...lock.profile, ...profile } };
     const slow = await this.#runs.slowRun(model, a.section);
-    if (b?.result !== undefined) {
-      const operation = recordOperation(
-        b.instance.name,
-        b.instance,
-        model,
-        model.serialRuns.encoder,
-      );
-      const result = { ...b.result, order: 'B', operations: { B: operation } } as const;
-      this.#runs.coldRuns.B.push({ exchanges: b.instance.gate.trace.exchanges, result });
-    }
+    if (this.#pool?.isOnProbation === true) this.#addColdRun('A', a, model);
+    if (b !== undefined) this.#addColdRun('B', b, model);
     const usual = await this.#compareRuns(model, { ...a, profile }, sequence, slow, background);
     return { model, sequence, slow, usual, settings };
+  }
+
+  #addColdRun(name: InstanceName, { instance, result }: WarmUp, model: SerialModel): void {
+    if (result === undefined) return;
+    const operation = recordOperation(instance.name, instance, model, model.serialRuns.encoder);
+    this.#runs.coldRuns[name].push({
+      exchanges: instance.gate.trace.exchanges,
+      result: { ...result, order: name, operations: { [name]: operation } },
+    });
   }
 
   /** The requests of A in a process that has run before, if it can be reused. */

@@ -129,16 +129,19 @@ export class PlainRuns {
     // The other name shows whether the content of a request depends on ${instance}.
     const name = this.#context.file.app.b === undefined ? 'B' : 'A';
     if (this.#context.file.app.replicas === 1) await this.#pool?.clear();
+    const pool = this.#pool?.isOnProbation === true ? this.#pool : undefined;
     return executeBaseline(
       this.#context,
       model,
-      { name: 'slow', processes: [name] },
+      { name: 'slow', processes: [name], pool },
       async (execution) => {
         const { encoder } = model.serialRuns;
         const recorder = new SequenceRecorder(this.#context, execution, model, encoder);
         const { gate } = await this.#runAlone(execution, model, name, recorder, delayOf);
         model.serialRuns.add(...recorder.runs);
-        return gate.trace.exchanges;
+        const exchanges = [...gate.trace.exchanges];
+        await execution.stop(pool !== undefined);
+        return exchanges;
       },
     );
   }

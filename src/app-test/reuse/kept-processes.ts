@@ -11,6 +11,7 @@ import { probeMarginMs } from '../environment/timing.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
+import { instanceContext } from '../instance/settings.ts';
 import { reuseObstacle, wantsReuse, writesAtStartup } from '../instance/sharing.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import type { RestoreData } from '../servers/server-data.ts';
@@ -35,6 +36,10 @@ export class ReuseEvidence {
   /** The requests of the first probe that each instance passed. */
   readonly warmRuns = new Map<InstanceName, readonly Exchange[]>();
   readonly #doubted = new Set<string>();
+
+  get showsState(): boolean {
+    return [...this.differences.values()].some((one) => one !== undefined);
+  }
 
   /** Call it when a distinct B has had further cold runs, which may show that its data varies. */
   forgetDifferencesOfB(): void {
@@ -71,6 +76,7 @@ export class KeptProcesses implements ProcessPool {
   readonly #spares = new Map<InstanceName, Spare>();
   #restoreStarted: RestoreData | undefined;
   #probed: InstanceName | undefined;
+  #isOnProbation = false;
 
   constructor(context: TestContext, evidence = new ReuseEvidence()) {
     this.#context = context;
@@ -99,10 +105,35 @@ export class KeptProcesses implements ProcessPool {
     return this.#restoreStarted !== undefined;
   }
 
+  /** Whether it uses adopted processes without a probe, because nothing is known yet to compare them with. */
+  get isOnProbation(): boolean {
+    return this.#isOnProbation;
+  }
+
+  /** Takes over the processes that have run other operations, and have kept no state from them. */
+  async adopt(previous: KeptProcesses): Promise<void> {
+    if (!this.#names.every((name) => previous.#isUsable(name))) return;
+    for (const [name, { process }] of previous.#spares) {
+      const { file } = await instanceContext(this.#context, name);
+      const own = { ...process, context: { ...process.context, file }, callers: new Map() };
+      this.#spares.set(name, { process: own, path: undefined });
+      previous.#spares.delete(name);
+    }
+    this.#isOnProbation = true;
+  }
+
+  /** @returns whether the adopted processes still act like new ones */
+  async endProbation(): Promise<boolean> {
+    this.#isOnProbation = false;
+    await this.prepare();
+    const { restarts, warmRuns } = this.evidence;
+    return restarts.size === 0 && this.#names.every((name) => warmRuns.has(name));
+  }
+
   /** Call it before a run that may reuse processes. */
   async prepare(): Promise<void> {
     const cold = this.#cold;
-    if (cold === undefined) return;
+    if (cold === undefined || this.#isOnProbation) return;
     for (const name of this.#names) {
       for (let probes = 0; probes < maxProbes && this.#isUnproven(name); probes += 1)
         await this.#probe(name, cold);
@@ -169,7 +200,8 @@ export class KeptProcesses implements ProcessPool {
   #isUsable(name: InstanceName): boolean {
     const { path = '', process } = this.#spares.get(name) ?? {};
     const isClean = !this.#isUnproven(name) && this.evidence.differences.get(path) === undefined;
-    return process !== undefined && process.program.ended === undefined && isClean;
+    const isRunning = process !== undefined && process.program.ended === undefined;
+    return isRunning && (isClean || this.#isOnProbation);
   }
 
   async #discard(name: InstanceName): Promise<void> {

@@ -1,7 +1,7 @@
 /** Runs one part of a test: its baselines, and then its trials. */
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
-import { findBaseline, type Baseline } from '../baseline/baseline.ts';
+import type { Baseline } from '../baseline/baseline.ts';
 import type { TestContext } from '../environment/context.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import type { RequestObserver } from '../instance/instance.ts';
@@ -14,6 +14,7 @@ import { openPool, restartHints, Sandbox, sharingOf } from './sandbox.ts';
 import { Sweep, type SweepOptions } from './sweep.ts';
 import { idsOf, type TestPart } from './test-plan.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
+import type { Handover } from './handover.ts';
 
 export interface PartOptions extends SweepOptions {
   /** Find the points and run no trial. */
@@ -30,6 +31,7 @@ export interface TestServers {
   /** The deadline, from `performance.now()`. */
   readonly endsAtMs: number;
   readonly timelines: TimelineBudget;
+  readonly handover: Handover;
 }
 
 /** Its results stay available if `run` is interrupted. */
@@ -98,7 +100,8 @@ export class PartRun {
       this.#failure = error.problem;
     }
     this.isFinished = true;
-    await Promise.all(this.#pools.map((pool) => pool.clear()));
+    const own = this.#pools.filter((pool) => !servers.handover.has(pool));
+    await Promise.all(own.map((pool) => pool.clear()));
   }
 
   /** Runs a trial again with new processes, and discards its result. */
@@ -119,11 +122,12 @@ export class PartRun {
     }
   }
 
-  async #run({ contextAt, undoing, endsAtMs, timelines }: TestServers): Promise<void> {
+  async #run({ contextAt, undoing, endsAtMs, timelines, handover }: TestServers): Promise<void> {
     const context = await contextAt(0);
-    const first = openPool(context, undoing);
-    this.#pools.push(first);
-    const baseline = await findBaseline(context, this.part.selection, first, this.part.surveyed);
+    const { baseline, pool: first } = await handover.findBaseline(context, this.part, () => {
+      // Only the last pool is used.
+      return (this.#pools[0] = openPool(context, undoing));
+    });
     this.baseline = baseline;
     if (!this.#options.listOnly) {
       const { jobs, hints } = sharingOf(context, baseline, this.#options.jobs ?? 1);
@@ -142,5 +146,6 @@ export class PartRun {
     // A later serial run may have shown that all the compared data varies.
     if (baseline.problems.length === 0)
       this.blindness = serialProblem(baseline.serialRuns.basis.reference, baseline.faults);
+    await handover.offer(this.part, first);
   }
 }

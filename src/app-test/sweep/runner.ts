@@ -15,6 +15,7 @@ import { reportOf } from './test-report.ts';
 import type { TestRequest, TestState } from './test-state.ts';
 import { TimelineBudget } from '../explain/timeline.ts';
 import { roughDuration } from './progress.ts';
+import { Handover } from './handover.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {
@@ -38,8 +39,9 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       ...(await (contexts[index] ??= session.openContext())),
       logins,
     });
-    const timelines = new TimelineBudget();
-    await runParts(request, { contextAt, undoing: session.undoing, endsAtMs, timelines }, state);
+    const shared = { timelines: new TimelineBudget(), handover: new Handover() };
+    await runParts(request, { contextAt, undoing: session.undoing, endsAtMs, ...shared }, state);
+    await shared.handover.clear();
     locations = await locateFindings(reportOf(request, state), state.runs, first, endsAtMs);
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
@@ -93,7 +95,6 @@ async function runParts(
   }
 }
 
-/** Rethrows an error that is not a result of the test. */
 /** The sweep of a pair estimates only its own time, so the later pairs are estimated from the earlier ones. */
 function placeText(done: number, total: number, tookMs: number): string {
   const later = total - done - 1;
@@ -103,6 +104,7 @@ function placeText(done: number, total: number, tookMs: number): string {
     : `${place}, then about ${roughDuration((tookMs / done) * later)}`;
 }
 
+/** Rethrows an error that is not a result of the test. */
 function problemOf(
   error: unknown,
   { result: earlyEnd }: EarlyEnd,

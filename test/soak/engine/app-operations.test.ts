@@ -162,6 +162,24 @@ describe('operations', () => {
     expect(report.findings).toHaveLength(3);
   });
 
+  it.each([
+    ['', true],
+    ['cache', false],
+  ])(
+    'keeps its processes from pair to pair, unless they keep state (%s)',
+    async (variants, keeps) => {
+      const starts = join(scratchFolder(), 'starts');
+      const command = ['sh', '-c', `echo >> ${starts}; exec "$@"`, 'sh', ...shopCommand(variants)];
+      const operations = { sell: 'POST /sell', again: 'POST /sell/again', look: 'GET /stock' };
+      const spec = shop('', { command, operations }, 5);
+      const report = await expectExit(0, spec, '--max-pairs', '0');
+      expect(Object.keys(tested(report))).toHaveLength(8);
+      // Each operation starts it once, and each pair with new processes three times.
+      const { length } = readFileSync(starts);
+      expect(length <= 3 + 3 * 3, `${length} starts`).toBe(keeps);
+    },
+  );
+
   it('accepts an operation that works only after another', async () => {
     const operations = { buy: 'POST /buy', reopen: 'POST /reopen' };
     const report = await expectExit(0, shop('', { ...login, operations }, 5), '--max-pairs', '0');
