@@ -2,7 +2,7 @@
 import type { AnomalyCode } from '../../domain/run/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
-import type { Access } from './accesses.ts';
+import { accessesOf, type Access } from './accesses.ts';
 import type { ConflictGraph, Cycle } from './cycles.ts';
 import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
 import type { Focus } from './focus.ts';
@@ -65,6 +65,37 @@ export function diagnoseCache(
     anomaly: anomalyOf('stale-cache', [stale.first], [read]),
     stepsMs: [read.atMs, write.atMs, write.committedMs],
   };
+}
+
+/** An operation that ends in an error has usually had its last write refused, as by a foreign key. */
+export function diagnoseRefusal(
+  cycles: readonly Cycle[],
+  trial: TrialConflicts,
+): Diagnosis | undefined {
+  const { record, graph } = trial;
+  if (record.violations.some(({ kind }) => kind !== 'no-errors')) return undefined;
+  const own = (['A', 'B'] as const)
+    .flatMap((name) => accessesOf(record, name).findLast(({ writes }) => writes) ?? [])
+    .find(({ request }) => refusalOf(request, record) === request);
+  if (own === undefined) return undefined;
+  const cycle = cycles.find(({ back }) => back.second.request === own.request);
+  if (cycle !== undefined) return diagnoseCycle(cycle, trial);
+  // The check and the write use different tables, so they form no cycle.
+  const [check] = graph.conflicts
+    .filter(
+      ({ kind, first, second }) =>
+        kind === 'missed' &&
+        first.request.instance === own.request.instance &&
+        first.request.atMs < own.request.atMs &&
+        second.use !== 'update',
+    )
+    .sort(
+      (a, b) =>
+        Number(a.bySnapshot) - Number(b.bySnapshot) || b.first.request.atMs - a.first.request.atMs,
+    );
+  const back =
+    check && ({ ...check, kind: 'overwritten', first: check.second, second: own } as const);
+  return back && diagnoseCycle({ out: check, back, rank: 0 }, trial);
 }
 
 function fillsCache({ out, back }: Cycle, { focus, graph }: TrialConflicts): boolean {

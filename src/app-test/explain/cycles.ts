@@ -127,6 +127,13 @@ export class ConflictGraph {
     );
   }
 
+  /** Such a read is bookkeeping, as in a history table, rather than a check. */
+  #followsOwnInsert({ object, request }: Access): boolean {
+    return this.#accesses[request.instance].some(
+      (one) => one.use === 'insert' && one.object === object && one.request.atMs < request.atMs,
+    );
+  }
+
   #rankOf(out: OrderConflict, back: OrderConflict): number {
     const { first: read, second: theirs } = out;
     const own = back.second;
@@ -141,6 +148,8 @@ export class ConflictGraph {
       out.kind === 'missed' ? 0 : distances.unrelated,
       isReadAgain ? 1.5 : 0,
       this.meet(read, own) ? 0 : 1,
+      this.#followsOwnInsert(read) ? 2 * distances.unrelated : 0,
+      back.kind === 'seen' && mayBeHidden(back) ? distances.unrelated : 0,
       back.first === theirs || back.kind === 'missed' ? 0 : 0.25,
       visibleMs(own.request) > visibleMs(theirs.request) ? 0 : 0.25,
     ];
@@ -159,6 +168,12 @@ function areMixed(out: OrderConflict, back: OrderConflict): boolean {
     ({ use, relative }) => use !== 'insert' && relative !== true,
   );
   return back.kind === 'overwritten' && areTwo && areBlind;
+}
+
+/** Whether the read has a snapshot from before the write. */
+function mayBeHidden({ first, second: { request, locks } }: OrderConflict): boolean {
+  const isOlder = (request.snapshotMs ?? Infinity) < visibleMs(first.request);
+  return isOlder && locks === undefined && request.readsLatest === false;
 }
 
 /** A setting of the server can make a transaction keep its snapshot, although no request shows that. */

@@ -19,7 +19,7 @@ export class KnownCauses {
     if (trial.fault !== 'overlap') return;
     const known = this.#causes.size;
     for (const { invariant, anomaly, cause } of failures([trial]))
-      this.#causes.add([invariant, anomaly?.id, cause?.code].join());
+      this.#causes.add([invariant, anomaly?.code, cause?.code].join());
     if (this.#causes.size > known) this.#fruitlessPairs = 0;
     else if (known > 0 && trial.pair !== undefined) this.#fruitlessPairs += 1;
   }

@@ -8,7 +8,7 @@ function stopsAfter(results: string) {
   for (const id of results) {
     const violation = {
       invariant: 'serial',
-      anomaly: { id },
+      anomaly: { code: id },
       tolerated: id === '?' ? 'why' : undefined,
     };
     const violations = id === '.' ? [] : [violation];

@@ -81,3 +81,11 @@ it('names no write skew if both operations write the same row', () => {
   const codes = exhibits('applications/star-ratings/locked').map(({ main }) => main.anomaly?.code);
   expect(codes).toEqual(['inconsistent-read']);
 });
+
+it.each([
+  ['deleted-parent', ['person', 'bill']],
+  ['history-table', ['person']],
+])('finds the check behind ihatemoney/%s', (name, objects) => {
+  const anomalies = exhibits(`applications/ihatemoney/${name}`).map(({ main }) => main.anomaly);
+  expect(anomalies).toMatchObject([{ code: 'check-then-act', objects }]);
+});
