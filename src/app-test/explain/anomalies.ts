@@ -67,11 +67,17 @@ export function diagnoseCache(
   };
 }
 
-/** An operation that ends in an error has usually had its last write refused, as by a foreign key. */
-export function diagnoseRefusal(
+/** @param cycles the likeliest first */
+export function diagnoseRace(
   cycles: readonly Cycle[],
   trial: TrialConflicts,
 ): Diagnosis | undefined {
+  const [cycle] = cycles;
+  return diagnoseRefusal(cycles, trial) ?? (cycle && diagnoseCycle(cycle, trial));
+}
+
+/** An operation that ends in an error has usually had its last write refused, as by a foreign key. */
+function diagnoseRefusal(cycles: readonly Cycle[], trial: TrialConflicts): Diagnosis | undefined {
   const { record, graph } = trial;
   if (record.violations.some(({ kind }) => kind !== 'no-errors')) return undefined;
   const own = (['A', 'B'] as const)

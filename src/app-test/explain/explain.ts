@@ -4,7 +4,7 @@ import type { ScheduleStep } from '../../domain/run/app-report.ts';
 import type { Anomaly, Violation } from '../../domain/run/violation.ts';
 import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
-import { diagnoseCache, diagnoseCycle, diagnoseRefusal, type TrialConflicts } from './anomalies.ts';
+import { diagnoseCache, diagnoseCycle, diagnoseRace, type TrialConflicts } from './anomalies.ts';
 import { diagnoseLock } from './causes.ts';
 import { ConflictGraph } from './cycles.ts';
 import { diagnoseDeadlock } from './deadlocks.ts';
@@ -90,8 +90,7 @@ function diagnoseData(
       ...ofLock,
       anomaly: race?.cycle ? diagnoseCycle(race.cycle, trial).anomaly : anomalyOfData(trial),
     };
-  const [cycle] = cycles;
-  return special ?? diagnoseRefusal(cycles, trial) ?? (cycle && diagnoseCycle(cycle, trial));
+  return special ?? diagnoseRace(cycles, trial);
 }
 
 /** Only its name says that an apparent lock is one, so the anomaly may lie in its own rows. */

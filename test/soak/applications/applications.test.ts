@@ -1,5 +1,5 @@
 /** Tests each public application to the end, and checks its findings with plain requests. `npm run applications` also writes the page. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { createWriteStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
@@ -23,8 +23,10 @@ describe.each(applications.map((one) => [one.name, one] as const))(
       const { folder, env } = await installApplication(name);
       const out = join(folder, 'fencepost-runs');
       const args = ['test', join(folder, file), '--lab', '--out', out];
-      const { code, stdout, stderr } = await startFencepost(args, env).ended;
-      writeFileSync(join(folder, 'output.txt'), stderr + stdout);
+      const { child, ended } = startFencepost(args, env);
+      const log = createWriteStream(join(folder, 'output.txt'));
+      for (const stream of [child.stdout, child.stderr]) stream?.pipe(log, { end: false });
+      const { code, stderr } = await ended.finally(() => log.end());
       expect(code, stderr.slice(-2000)).toBeOneOf([0, 1, 3]);
       const result = testResultOf(
         JSON.parse(readFileSync(join(out, 'latest/run.json'), 'utf8')) as AppReport,
