@@ -8,24 +8,34 @@ import { isTransactionControl } from '../traffic/transactions.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { executeBaseline } from './further-runs.ts';
 import type { WarmUp } from './warm-up.ts';
+import type { Execution } from '../engine/execution.ts';
 
 export interface Background {
   /** The requests of a run without a trigger. Empty if none was needed. */
   readonly untriggered: readonly Exchange[];
+  /** How long that run lasted, if it went on until the service was silent. */
+  readonly watchedMs?: number | undefined;
   readonly housekeeping: Housekeeping | undefined;
   /** The signatures that were repeated without a trigger. */
   readonly recurring: ReadonlySet<string>;
 }
 
+type UntriggeredRun = Pick<Background, 'untriggered' | 'watchedMs'>;
+
 export function triggeredRun({ gate, triggered }: WarmUp['instance']): TriggeredRun {
   return { exchanges: [...gate.trace.exchanges], answeredMs: triggered?.atMs ?? Infinity };
 }
 
-/** Runs the service without a trigger, if its start-up does not explain what it sent after its answer. @throws {Inconclusive} */
+/**
+ * Runs the service without a trigger, if its start-up does not explain what it sent after its answer.
+ * @param earlier those of its other operations, whose runs may be enough
+ * @throws {Inconclusive}
+ */
 export async function findBackground(
   context: TestContext,
   { instance, profile, startup }: WarmUp,
   scope: LockScope,
+  earlier: readonly Background[] = [],
 ): Promise<Background> {
   if (context.file.app.trigger === undefined)
     return { untriggered: [], housekeeping: undefined, recurring: new Set() };
@@ -46,36 +56,53 @@ export async function findBackground(
       .filter((one) => isNovel(one) && unexplained.has(one.signature))
       .map(({ arrivedMs }) => arrivedMs - instance.startedMs),
   );
-  const untriggered =
+  const explains = (run: readonly Exchange[]): boolean => showsAll(run, unexplained, blocking);
+  const watch = async (execution: Execution): Promise<UntriggeredRun> => {
+    const { gate, startedMs } = await execution.start('A', { untriggered: true });
+    await execution.waitFor(() => {
+      const fromMs = Math.max(gate.trace.progressMs, startedMs + profile.startupMs);
+      const endMs = Math.max(fromMs + idleMs, startedMs + lastMs + drainMs);
+      return explains(gate.trace.exchanges) || performance.now() > endMs;
+    });
+    const isComplete = !explains(gate.trace.exchanges);
+    const watchedMs = isComplete ? performance.now() - startedMs : undefined;
+    return { untriggered: gate.trace.exchanges, watchedMs };
+  };
+  const { untriggered, watchedMs }: UntriggeredRun =
     unexplained.size === 0
-      ? []
-      : await executeBaseline(
+      ? { untriggered: [] }
+      : (earlier.find(
+          (one) => explains(one.untriggered) || (one.watchedMs ?? 0) > lastMs + drainMs,
+        ) ??
+        (await executeBaseline(
           context,
           { scope, profile },
           { name: 'idle', processes: [] },
-          async (execution) => {
-            const { gate, startedMs } = await execution.start('A', { untriggered: true });
-            await execution.waitFor(() => {
-              const known = housekeepingIn(gate.trace.exchanges);
-              const fromMs = Math.max(gate.trace.progressMs, startedMs + profile.startupMs);
-              return (
-                ([...unexplained].every((signature) => known.has(signature)) &&
-                  blocking.every(({ signature }) => known.get(signature)?.size)) ||
-                performance.now() > Math.max(fromMs + idleMs, startedMs + lastMs + drainMs)
-              );
-            });
-            return gate.trace.exchanges;
-          },
-        );
+          watch,
+        )));
   const repeated = [
     ...untriggered.filter(({ repetition }) => repetition > 1),
     ...late.filter(({ repetition }) => repetition > 1),
   ];
   return {
     untriggered,
+    watchedMs,
     housekeeping: new Map([...atStartup, ...housekeepingIn(untriggered)]),
     recurring: new Set(repeated.map(({ signature }) => signature)),
   };
+}
+
+/** Whether a run without a trigger has sent these requests too, and the blocking ones have timed out. */
+function showsAll(
+  run: readonly Exchange[],
+  signatures: ReadonlySet<string>,
+  blocking: readonly Exchange[],
+): boolean {
+  const known = housekeepingIn(run);
+  return (
+    [...signatures].every((signature) => known.has(signature)) &&
+    blocking.every(({ signature }) => known.get(signature)?.size)
+  );
 }
 
 /** @param runs of this instance. Each further one tells more housekeeping from work. */

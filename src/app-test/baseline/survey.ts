@@ -105,7 +105,8 @@ export class Survey {
       (this.#isPassive || this.#done.size === 0) &&
       context.file.app.companions === undefined &&
       !exchanges.some(isUnprompted);
-    const background = await findBackground(context, run, run.scope);
+    const earlier = isOtherProgram(context.file.app) ? [] : [...this.backgrounds.values()];
+    const background = await findBackground(context, run, run.scope, earlier);
     this.backgrounds.set(run, background);
     const { housekeeping = new Map() } = profileWith(background, run, []);
     return {

@@ -120,7 +120,13 @@ function comparesEqual(a: Access, b: Access): boolean | undefined {
     (column) => column in b.equal && ![a, b].some(({ sets }) => sets?.includes(column)),
   );
   if (columns.length === 0) return undefined;
-  return columns.every((column) => a.equal[column]?.some((one) => b.equal[column]?.includes(one)));
+  const isEqual = (column: string): boolean =>
+    a.equal[column]?.some((one) => b.equal[column]?.includes(one)) ?? false;
+  // A unique key refuses a row that differs in other columns.
+  const collide =
+    [a, b].every(({ use }) => use === 'insert') &&
+    [a, b].some(({ request }) => request.reply?.status === 'rejected');
+  return collide ? columns.some(isEqual) : columns.every(isEqual);
 }
 
 function historiesIn(table: TableChange): readonly RowHistory[] {

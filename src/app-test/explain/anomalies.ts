@@ -3,7 +3,7 @@ import type { AnomalyCode } from '../../domain/run/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { accessesOf, type Access } from './accesses.ts';
-import type { ConflictGraph, Cycle } from './cycles.ts';
+import { isRefusedDuplicate, type ConflictGraph, type Cycle } from './cycles.ts';
 import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
 import type { Focus } from './focus.ts';
 
@@ -72,7 +72,7 @@ export function diagnoseRace(
   cycles: readonly Cycle[],
   trial: TrialConflicts,
 ): Diagnosis | undefined {
-  const [cycle] = cycles;
+  const cycle = cycles.find(isRefusedDuplicate) ?? cycles[0];
   return diagnoseRefusal(cycles, trial) ?? (cycle && diagnoseCycle(cycle, trial));
 }
 

@@ -122,16 +122,19 @@ export class ConflictGraph {
     if (back.kind !== 'seen' && back.second.request.atMs < out.first.request.atMs) return false;
     return (
       focus.isOpen ||
-      focus.has(out.second) ||
-      this.writesAfter(out.first).some((one) => focus.has(one))
+      [out.second, ...this.writesAfter(out.first)].some((one) => focus.has(one)) ||
+      isRefusedDuplicate({ out, back })
     );
   }
 
-  /** Such a read is bookkeeping, as in a history table, rather than a check. */
-  #followsOwnInsert({ object, request }: Access): boolean {
-    return this.#accesses[request.instance].some(
+  #rankOfRead({ object, request }: Access, own: Access): number {
+    // A read after its own insert is bookkeeping, as in a history table, rather than a check.
+    const followsInsert = this.#accesses[request.instance].some(
       (one) => one.use === 'insert' && one.object === object && one.request.atMs < request.atMs,
     );
+    // An update cannot take its old values from a read that found no row.
+    const isEmpty = own.use === 'update' && request.reply?.status === 'rejected';
+    return (followsInsert ? 2 * distances.unrelated : 0) + (isEmpty ? 1 : 0);
   }
 
   #rankOf(out: OrderConflict, back: OrderConflict): number {
@@ -148,7 +151,7 @@ export class ConflictGraph {
       out.kind === 'missed' ? 0 : distances.unrelated,
       isReadAgain ? 1.5 : 0,
       this.meet(read, own) ? 0 : 1,
-      this.#followsOwnInsert(read) ? 2 * distances.unrelated : 0,
+      this.#rankOfRead(read, own),
       back.kind === 'seen' && mayBeHidden(back) ? distances.unrelated : 0,
       back.first === theirs || back.kind === 'missed' ? 0 : 0.25,
       visibleMs(own.request) > visibleMs(theirs.request) ? 0 : 0.25,
@@ -168,6 +171,17 @@ function areMixed(out: OrderConflict, back: OrderConflict): boolean {
     ({ use, relative }) => use !== 'insert' && relative !== true,
   );
   return back.kind === 'overwritten' && areTwo && areBlind;
+}
+
+/** Both inserted the row that one had searched for. The refusal changes the path of that operation. */
+export function isRefusedDuplicate({
+  out,
+  back: { second: own },
+}: Pick<Cycle, 'out' | 'back'>): boolean {
+  const areInserts = [out.second, own].every(
+    ({ use, object }) => use === 'insert' && object === out.first.object,
+  );
+  return out.kind === 'missed' && areInserts && own.request.reply?.status === 'rejected';
 }
 
 /** Whether the read has a snapshot from before the write. */

@@ -71,7 +71,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
 
 const anomalyFixes: Readonly<Record<AnomalyCode, string>> = {
   'lost-update':
-    'Let the server compute the new value, as in SET n = n + ?. Or read with FOR UPDATE, and write in the same transaction',
+    'Let the server compute the new value, as in SET n = n + ?, and write only the columns that change. Or read with FOR UPDATE, and write in the same transaction',
   'check-then-insert':
     'Add a unique constraint, and handle its error. For a limit on the number of rows, lock a parent row with FOR UPDATE before the check',
   'check-then-act':

@@ -157,6 +157,7 @@ function columnsIn(
 
 /** A long value begins shortly before its first difference from the other. */
 function excerpt(text: string | null, other: string | null): string | null {
+  if (text === '') return "''";
   if (text === null || text.length <= maxExcerptChars) return text;
   const common = Array.from(text).findIndex((_, at) => text[at] !== other?.[at]);
   const from = Math.max(0, common - 10);

@@ -35,6 +35,11 @@ it.each([
     'A SELECT job_lock, B SELECT job_lock, B UPDATE job_lock, A UPDATE job_lock',
   ],
   [
+    'applications/miniflux/duplicate-icon',
+    'check-then-insert',
+    'A SELECT icons, B INSERT icons, B COMMIT, A INSERT icons',
+  ],
+  [
     'reports/wrong-conflict/faulty',
     'lost-update',
     'A SELECT account, B UPDATE account, B COMMIT, A UPDATE account',
@@ -88,4 +93,9 @@ it.each([
 ])('finds the check behind ihatemoney/%s', (name, objects) => {
   const anomalies = exhibits(`applications/ihatemoney/${name}`).map(({ main }) => main.anomaly);
   expect(anomalies).toMatchObject([{ code: 'check-then-act', objects }]);
+});
+
+it('marks a read that found a row as the source of a lost update', () => {
+  const steps = exhibits('applications/miniflux/whole-row')[0]?.main.steps;
+  expect(steps?.find(({ conflict }) => conflict)?.text).toMatch(/^db: SELECT feeds .*\(1 row\)$/);
 });
