@@ -75,8 +75,8 @@ function waiterOf(
       ? repliedMs === Infinity
       : sentMs < victim.atMs && repliedMs > (victim.sentMs ?? 0);
   const own = statements.filter(({ instance }) => instance === name);
-  const longest = own.filter(waited).toSorted((x, y) => durationMs(y) - durationMs(x))[0];
-  const request = victim?.instance === name ? victim : longest;
+  const last = own.filter(waited).toSorted((x, y) => endMsOf(y) - endMsOf(x))[0];
+  const request = victim?.instance === name ? victim : last;
   if (request === undefined || request.sessionLock !== undefined) return undefined;
   const accesses = accessesIn(request);
   const wanted = accesses.find(({ writes }) => writes) ?? accesses[0];
@@ -90,8 +90,8 @@ function waiterOf(
   return wanted && { wanted, earlier: earlier.flatMap(accessesIn) };
 }
 
-function durationMs({ sentMs = 0, repliedMs = sentMs }: RecordedRequest): number {
-  return repliedMs - sentMs;
+function endMsOf({ repliedMs = Number.MAX_VALUE }: RecordedRequest): number {
+  return repliedMs;
 }
 
 /** A statement that finds no row locks only a gap, which others can lock too. */

@@ -6,7 +6,7 @@ import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { diagnoseCache, diagnoseCycle, diagnoseRace, type TrialConflicts } from './anomalies.ts';
 import { diagnoseLock } from './causes.ts';
-import { ConflictGraph } from './cycles.ts';
+import { ConflictGraph, type Cycle } from './cycles.ts';
 import { diagnoseDeadlock } from './deadlocks.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { diagnoseEarlyEffect } from './early-effects.ts';
@@ -88,13 +88,23 @@ function diagnoseData(
   if ('cause' in ofLock && (ofLock.cause.code !== 'no-lock' || hasLock) && deadlock === undefined)
     return {
       ...ofLock,
-      anomaly: race?.cycle ? diagnoseCycle(race.cycle, trial).anomaly : anomalyOfData(trial),
+      anomaly: anomalyIn(race?.cycle, trial),
     };
-  return special ?? diagnoseRace(cycles, trial);
+  return special ?? diagnoseRace(cycles, trial) ?? diagnoseAnswer(trial);
+}
+
+/** A wrong answer may come from rows that are named like a lock. */
+function diagnoseAnswer(trial: TrialConflicts): Diagnosis | undefined {
+  const isWrong = trial.record.violations.some(({ values }) => values?.some(({ on }) => on === ''));
+  return isWrong ? withoutApparentLocks(trial) : undefined;
+}
+
+function anomalyIn(cycle: Cycle | undefined, trial: TrialConflicts): Anomaly | undefined {
+  return (cycle ? diagnoseCycle(cycle, trial) : withoutApparentLocks(trial))?.anomaly;
 }
 
 /** Only its name says that an apparent lock is one, so the anomaly may lie in its own rows. */
-function anomalyOfData(trial: TrialConflicts): Anomaly | undefined {
+function withoutApparentLocks(trial: TrialConflicts): Diagnosis | undefined {
   const { requests } = trial.record;
   if (requests.every(({ apparentLock }) => apparentLock === undefined)) return undefined;
   const record = {
@@ -102,8 +112,7 @@ function anomalyOfData(trial: TrialConflicts): Anomaly | undefined {
     requests: requests.map((one) => ({ ...one, apparentLock: undefined })),
   };
   const graph = new ConflictGraph(record, trial.focus);
-  const [cycle] = graph.cycles();
-  return cycle && diagnoseCycle(cycle, { ...trial, record, graph }).anomaly;
+  return diagnoseRace(graph.cycles(), { ...trial, record, graph });
 }
 
 function lockDiagnosis(violation: RecordedViolation, record: TrialRecord): Diagnosis | undefined {

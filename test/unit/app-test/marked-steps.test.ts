@@ -40,6 +40,11 @@ it.each([
     'A SELECT icons, B INSERT icons, B COMMIT, A INSERT icons',
   ],
   [
+    'applications/generated/reads-of-leases',
+    'inconsistent-read',
+    'B SELECT leases, A UPDATE leases, A UPDATE leases, A COMMIT, B SELECT leases',
+  ],
+  [
     'reports/wrong-conflict/faulty',
     'lost-update',
     'A SELECT account, B UPDATE account, B COMMIT, A UPDATE account',
@@ -98,4 +103,9 @@ it.each([
 it('marks a read that found a row as the source of a lost update', () => {
   const steps = exhibits('applications/miniflux/whole-row')[0]?.main.steps;
   expect(steps?.find(({ conflict }) => conflict)?.text).toMatch(/^db: SELECT feeds .*\(1 row\)$/);
+});
+
+it('takes the last statement before a deadlock for the one that waits', () => {
+  const [exhibit] = exhibits('applications/ihatemoney/deadlock');
+  expect(exhibit?.main.anomaly?.objects).toEqual(['billowers', 'bill']);
 });
