@@ -25,6 +25,8 @@ export interface TimingProfile {
   readonly workMs: number;
   /** From the first release, or the later answer to the trigger, to the last request that may have an effect. */
   readonly tailMs: number;
+  /** The last request of the work, if it came long after the answer to the trigger. */
+  readonly lateRequest?: { readonly text: string; readonly afterMs: number } | undefined;
   readonly leaseMs: number | undefined;
   readonly ends?: AppReport['lock']['ends'];
   /** Request signatures. */
@@ -91,6 +93,7 @@ export function profileOf(
     sectionMs: endMs - acquiredMs,
     workMs: endMs - firstMs,
     tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - doneMs(instance, releasesMs)),
+    lateRequest: lateRequestIn(novel, instance),
     takesLock: grants.length > 0,
     ...lockUse(grants, effectsMs),
     renewals: [
@@ -105,6 +108,15 @@ export function profileOf(
     requests: new Map(work.map(({ signature, ordinal }) => [signature, ordinal])),
     ...(housekeeping && { housekeeping, blocksWhenIdle: blocksWhenIdle(all, housekeeping) }),
   };
+}
+
+function lateRequestIn(
+  work: readonly Exchange[],
+  { triggered }: Instance,
+): TimingProfile['lateRequest'] {
+  const last = work.at(-1);
+  const afterMs = (last?.arrivedMs ?? 0) - (triggered?.atMs ?? Infinity);
+  return last && afterMs > idleMs ? { text: last.request.text, afterMs } : undefined;
 }
 
 function blocksWhenIdle(exchanges: readonly Exchange[], housekeeping: Housekeeping): boolean {

@@ -10,7 +10,7 @@ import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { coverageGaps } from './coverage.ts';
-import { openPool, restartHints, Sandbox, sharingOf } from './sandbox.ts';
+import { lateRequestHints, openPool, restartHints, Sandbox, sharingOf } from './sandbox.ts';
 import { Sweep, type SweepOptions } from './sweep.ts';
 import { idsOf, type TestPart } from './test-plan.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
@@ -79,6 +79,7 @@ export class PartRun {
   get speedHints(): readonly string[] {
     return [
       ...this.#hints,
+      ...(this.baseline ? lateRequestHints(this.baseline) : []),
       ...this.#pools.slice(0, 1).flatMap(({ evidence }) => restartHints(evidence)),
     ];
   }

@@ -13,6 +13,8 @@ import {
 import type { RequestObserver } from '../instance/instance.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { runTrial, type TrialOptions } from './trial.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import { shortRequest } from '../../domain/run/short-request.ts';
 
 const [minRestarts, maxRestartHints] = [2, 3];
 
@@ -44,6 +46,14 @@ export function restartHints({ restarts }: ReuseEvidence): readonly string[] {
       ([reason, count]) =>
         `The service was restarted ${count} times, because a process that had run before ${reason}. If it caches data in memory, such as sessions, turn that off for the test.`,
     );
+}
+
+export function lateRequestHints({ profile }: Baseline): readonly string[] {
+  const { text, afterMs } = profile.lateRequest ?? profile.b?.lateRequest ?? {};
+  if (text === undefined || afterMs === undefined) return [];
+  return [
+    `Every run waited, because the first one sent ${shortRequest(text)} ${formatDuration(afterMs)} after its answer. If a timer sends that, switch the timer off for the test.`,
+  ];
 }
 
 export function openPool(
