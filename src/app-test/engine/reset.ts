@@ -41,6 +41,7 @@ async function runPrepare(context: TestContext): Promise<void> {
   const mayReachThem = context.file.prepare.some(({ sql }) => sql === undefined);
   if (mayReachThem) await renewProcessServers(context);
   await runWithServers(context, 'prepare');
+  context.onProgress('the data is prepared');
   if (mayReachThem) for (const server of processServers(context)) await server.stop();
 }
 

@@ -29,6 +29,7 @@ export async function runSteps(context: TestContext, section: keyof typeof hints
       section === 'prepare' ? prepareTimeoutMs : 0,
     );
     const timeoutMs = step.timeout ?? defaultMs;
+    if (section === 'prepare') context.onProgress(`prepare step ${index + 1}`);
     const failure = await runStep({ ...context, env }, step, timeoutMs);
     if (failure === undefined) continue;
     const message = `${section} step ${index + 1} failed: ${failure}`;
