@@ -15,7 +15,10 @@ export function contestedFirst(
 ): readonly ValueDifference[] {
   const isContested = (one: ValueDifference): number =>
     Number(anomaly?.objects.some((name) => isValueOf(one, name)) ?? false);
-  return values.toSorted((a, b) => isContested(b) - isContested(a)).slice(0, maxValues);
+  // Two generated values are both shown as "(generated)", which tells the reader nothing.
+  const rankOf = (one: ValueDifference): number =>
+    isContested(one) + 2 * Number(one.serial !== one.concurrent);
+  return values.toSorted((a, b) => rankOf(b) - rankOf(a)).slice(0, maxValues);
 }
 
 export function summaryOf(

@@ -8,8 +8,8 @@ const maxFrames = 6;
 /** Drivers, ORMs, servers, frameworks and tracers. Any other installed package may be the application. */
 const pythonLibraries = `
   _?psycopg\\w* pg8000 pymysql MySQLdb mysql mariadb redis valkey django_redis pymemcache etcd3 kazoo
-  requests urllib3 httpx httpcore grpc django rest_framework ninja sqlalchemy sqlmodel peewee flask\\w*
-  werkzeug fastapi starlette anyio asgiref pyramid tornado gunicorn uvicorn waitress gevent eventlet
+  requests urllib3 httpx httpcore grpc django rest_framework ninja sqlalchemy\\w* sqlmodel peewee flask\\w*
+  wtforms werkzeug fastapi starlette anyio asgiref pyramid tornado gunicorn uvicorn waitress gevent eventlet
   celery billiard kombu rq dramatiq apscheduler click whitenoise tenacity wrapt sentry_sdk ddtrace
   newrelic opentelemetry google/cloud/sqlcommenter`;
 const pythonInfrastructure = new RegExp(
