@@ -13,7 +13,13 @@ import { amount } from '../../domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
 import { invariantsOf, serialRules } from '../file/schema.ts';
 import { planTrials } from '../strategies/registry.ts';
-import { acrossPairs, pairReports, problemsOfOperations, problemsOfPart } from './pair-results.ts';
+import {
+  acrossPairs,
+  commonTableHints,
+  pairReports,
+  problemsOfOperations,
+  problemsOfPart,
+} from './pair-results.ts';
 import type { PartRun } from './part-run.ts';
 import type { TestRequest, TestState } from './test-state.ts';
 import { listOf } from '../verdict/serial-findings.ts';
@@ -52,6 +58,7 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
     notCovered: gapsOf(request, state),
     speedHints: [
       ...state.speedHints,
+      ...commonTableHints(state.plan?.pairs ?? []),
       ...textsOf(state, (run) => run.speedHints),
       ...(request.savedData?.speedHints ?? []),
     ],
