@@ -13,7 +13,7 @@ function table(headings: readonly string[], lines: readonly (readonly (string | 
 }
 
 function summaryLine({ name, title, version, purpose, language, database, findings }: Application) {
-  const { operations, raced, undecided, trials, tookMs } = savedResult(name, 'test');
+  const { operations, raced, undecided, problems, trials, tookMs } = savedResult(name, 'test');
   const countOf = (kind: string) => findings.filter((one) => one.kind === kind).length;
   return [
     `${title} ${version}`,
@@ -21,7 +21,7 @@ function summaryLine({ name, title, version, purpose, language, database, findin
     operations,
     undecided.length > 0 ? `${raced.length} (${undecided.length} inconclusive)` : raced.length,
     trials,
-    `${Math.max(1, Math.round(tookMs / 60_000))} min`,
+    `${Math.max(1, Math.round(tookMs / 60_000))} min${problems.some((one) => one.startsWith('not-finished')) ? ', interrupted' : ''}`,
     ...Object.keys(kindTexts).map(countOf),
   ];
 }

@@ -1,0 +1,1 @@
+SCARF_ANALYTICS=false npm install --no-audit
