@@ -1,6 +1,6 @@
 /** Runs the steps of `prepare` or `setup`. */
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { lacksTable } from '../../domain/missing-table.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import { exactDuration } from '../../domain/duration.ts';
@@ -65,9 +65,9 @@ async function runStep(
   );
   if (exitCode === 0) return undefined;
   if (!output.trim().includes('\n')) return summary;
-  const log = join(context.folder, 'failed-step.log');
-  await writeFile(log, output);
-  return `${summary} (the rest is in ${log})`;
+  const log = 'failed-step.log';
+  writeRunFile(context.folder, log, output);
+  return `${summary} (the rest is in ${join(context.folder, log)})`;
 }
 
 async function runSql(

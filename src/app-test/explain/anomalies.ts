@@ -2,7 +2,7 @@
 import type { AnomalyCode } from '../../domain/run/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
-import { accessesOf, type Access } from './accesses.ts';
+import type { Access } from './accesses.ts';
 import { isRefusedDuplicate, type ConflictGraph, type Cycle } from './cycles.ts';
 import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
 import type { Focus } from './focus.ts';
@@ -81,7 +81,7 @@ function diagnoseRefusal(cycles: readonly Cycle[], trial: TrialConflicts): Diagn
   const { record, graph } = trial;
   if (record.violations.some(({ kind }) => kind !== 'no-errors')) return undefined;
   const own = (['A', 'B'] as const)
-    .flatMap((name) => accessesOf(record, name).findLast(({ writes }) => writes) ?? [])
+    .flatMap((name) => graph.lastWriteOf(name) ?? [])
     .find(({ request }) => refusalOf(request, record) === request);
   if (own === undefined) return undefined;
   const cycle = cycles.find(({ back }) => back.second.request === own.request);

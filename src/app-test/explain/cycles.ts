@@ -81,6 +81,10 @@ export class ConflictGraph {
     );
   }
 
+  lastWriteOf(name: InstanceName): Access | undefined {
+    return this.#accesses[name].findLast(({ writes }) => writes);
+  }
+
   /** The read directly before a write, if it missed a write of the other operation. */
   staleReadBefore({ request }: Access): Access | undefined {
     const last = this.#accesses[request.instance].findLast(
