@@ -21,8 +21,6 @@ const hints = {
 
 /** @throws {Inconclusive} */
 export async function runSteps(context: TestContext, section: keyof typeof hints): Promise<void> {
-  // A temporary server has no TLS, which Go's lib/pq requires by default.
-  const env = section === 'prepare' ? { PGSSLMODE: 'disable', ...context.env } : context.env;
   for (const [index, step] of context.file[section].entries()) {
     const defaultMs = Math.max(
       context.file.app.timeout,
@@ -30,7 +28,7 @@ export async function runSteps(context: TestContext, section: keyof typeof hints
     );
     const timeoutMs = step.timeout ?? defaultMs;
     if (section === 'prepare') context.onProgress(`prepare step ${index + 1}`);
-    const failure = await runStep({ ...context, env }, step, timeoutMs);
+    const failure = await runStep(context, step, timeoutMs);
     if (failure === undefined) continue;
     const message = `${section} step ${index + 1} failed: ${failure}`;
     throw new Inconclusive('setup-failed', message, hintFor(failure, timeoutMs) ?? hints[section]);
@@ -40,6 +38,8 @@ export async function runSteps(context: TestContext, section: keyof typeof hints
 function hintFor(failure: string, timeoutMs: number): string | undefined {
   if (failure.startsWith('still running'))
     return `Its limit was ${exactDuration(timeoutMs)}. If it needs more time, set "timeout: ${exactDuration(4 * timeoutMs)}" in that step.`;
+  if (failure.includes('SSL is not enabled'))
+    return 'A temporary server has no TLS. Add "PGSSLMODE: disable" to app.env or, for detection, export PGSSLMODE=disable.';
   if (!lacksTable(failure)) return undefined;
   return 'Create the tables in an earlier step. If the service creates them when it starts, add the step "- start: app".';
 }

@@ -152,10 +152,11 @@ describe('invariants', () => {
   });
 
   it('saves the output of a step that fails', async () => {
-    const prepare = [{ command: 'echo "TLS: $PGSSLMODE"; echo failed; exit 4' }];
+    const prepare = [{ command: 'echo "TLS: $PGSSLMODE"; echo SSL is not enabled; exit 4' }];
     const { problems } = await expectExit(3, mailer('', { prepare }));
     const [log = ''] = /\S+failed-step\.log/.exec(problems[0]?.message ?? '') ?? [];
-    expect(readFileSync(log, 'utf8')).toBe('TLS: disable\nfailed\n');
+    expect(readFileSync(log, 'utf8')).toBe('TLS: \nSSL is not enabled\n');
+    expect(problems[0]?.hint).toContain('PGSSLMODE');
   });
 
   it.each([
