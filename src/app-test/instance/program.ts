@@ -16,6 +16,7 @@ import {
 } from '../../platform/processes/pause-evidence.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
 import {
+  allProcesses,
   sendSignal,
   signalTagged,
   taggedProcesses,
@@ -45,6 +46,8 @@ export class Program {
   /** The first process and its companions, until their output is closed. Each leads a process group. */
   readonly #open = new Set<ChildProcess>();
   readonly #journalEntries: Promise<number | undefined>[] = [];
+  /** The processes that are older than it, and still running. */
+  #older = new Set(allProcesses());
   #isTerminated = false;
   #killed: Promise<void> | undefined;
   #output = '';
@@ -53,7 +56,6 @@ export class Program {
   #asleepMs: number | undefined;
 
   /** Starts the command, with `app.env` added to its environment. */
-
   constructor(
     context: TestContext,
     command: CommandLine,
@@ -176,7 +178,12 @@ export class Program {
   }
 
   pids(): readonly number[] {
-    return taggedProcesses(this.#tag);
+    const all = allProcesses();
+    this.#older = new Set(all.filter((pid) => this.#older.has(pid)));
+    return taggedProcesses(
+      this.#tag,
+      all.filter((pid) => !this.#older.has(pid)),
+    );
   }
 
   /** Unlike `pids`, it includes the processes that overwrite their environment to set their title. */

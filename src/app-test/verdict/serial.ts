@@ -59,6 +59,8 @@ export function judgeSerial(
   reference: Reference,
 ): SerialVerdict {
   const check = new SerialCheck(rule, trial, reference);
+  // Most trials equal a run of both operations, and then need no other comparison.
+  if (check.equalsRunOfBoth()) return { result: 'held', assumesSkip: false };
   const strict = check.compareAll(true);
   const closest = closestOf(strict);
   if (closest === undefined) throw new Error('a test with a serial invariant has serial runs');
@@ -132,6 +134,10 @@ class SerialCheck {
     this.#reference = reference;
     this.#covers = notIgnored(ignore);
     this.#participation = participationIn(reference, trial, ignore);
+  }
+
+  equalsRunOfBoth(): boolean {
+    return (['BA', 'AB'] as const).some((order) => this.compare(order, true).some(settles));
   }
 
   /** @param bodies compares the bodies of operations that write, too */

@@ -7,10 +7,14 @@ import { systemCode } from '../../domain/errors.ts';
 
 export const tagVariable = 'FENCEPOST_PROCESS_TAG';
 
+export function allProcesses(): readonly number[] {
+  return process.platform === 'linux'
+    ? readdirSync('/proc').map(Number).filter(Number.isInteger)
+    : [];
+}
+
 /** The processes whose tag begins with `prefix`. */
-export function taggedProcesses(prefix: string): readonly number[] {
-  if (process.platform !== 'linux') return [];
-  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+export function taggedProcesses(prefix: string, pids = allProcesses()): readonly number[] {
   return pids.filter((pid) => {
     try {
       return readFileSync(`/proc/${pid}/environ`).includes(`${tagVariable}=${prefix}`);

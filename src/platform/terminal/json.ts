@@ -9,8 +9,11 @@ export function toJsonLine(value: unknown): string {
 }
 
 /** JSON indented by two spaces. */
-export function toJsonText(value: unknown): string {
-  return JSON.stringify(value, decimalStrings, 2);
+export function toJsonText(
+  value: unknown,
+  replace = (_key: string, one: unknown): unknown => one,
+): string {
+  return JSON.stringify(value, (key, one: unknown) => decimalStrings(key, replace(key, one)), 2);
 }
 
 function decimalStrings(_key: string, value: unknown): unknown {
