@@ -25,6 +25,7 @@ import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
 import { requireNoneInSequence } from './serial-violation.ts';
+import { chooseSecondStart } from './second-start.ts';
 import { limitsOf } from './limits.ts';
 import {
   idleSignatures,
@@ -198,6 +199,13 @@ class BaselineRuns {
     const settings = serialSettings(this.#context.file, lock, both);
     const early = { ...lock, serialRuns: new SerialRuns(this.#context, settings) };
     this.#shareEvidence({ ...early, idle: new Set(), background: new Map() });
+    if (this.#pool?.isOnProbation !== true)
+      this.#runs.further.secondStart = await chooseSecondStart(
+        this.#context,
+        lock.profile,
+        both,
+        background.recurring,
+      );
     const sequence = await this.#runs.inSequence(early, 'A');
     const profile = profileWith(background, a, [triggeredRun(sequence.instance)]);
     const model = { ...early, profile: { ...lock.profile, ...profile } };
@@ -317,7 +325,7 @@ class BaselineRuns {
       under.some((one) => faults.includes(one)),
     );
     if (!symmetric && (compares || (file.app.b !== undefined && (overlaps || wantsReuse(file))))) {
-      await this.#pool?.prepare();
+      await this.#runs.further.prepareBoth(this.#pool);
       const { violations } = await this.#runs.inSequence(model, 'B', usual);
       // Otherwise an invariant that depends on the order would look like a race.
       if (overlaps)

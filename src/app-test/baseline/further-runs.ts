@@ -20,6 +20,7 @@ import {
   readCounters,
   SequenceRecorder,
 } from './serial-sequences.ts';
+import type { SecondStart } from './second-start.ts';
 import type { WarmUp } from './warm-up.ts';
 import { slowStartMs } from '../environment/timing.ts';
 
@@ -86,6 +87,7 @@ export function serialSettings(
 }
 
 export class FurtherRuns {
+  secondStart: SecondStart = 'on-demand';
   readonly #context: TestContext;
   /** The counters from which the first runs have drawn, by their names as JSON. */
   readonly #counters = new Map<string, readonly [string, string]>();
@@ -94,6 +96,11 @@ export class FurtherRuns {
 
   constructor(context: TestContext) {
     this.#context = context;
+  }
+
+  /** Call it before a serial run in two processes. */
+  async prepareBoth(pool: KeptProcesses | undefined): Promise<void> {
+    await (this.secondStart === 'anew' ? pool?.clear() : pool?.prepare());
   }
 
   /** Call it before the first run in an order, and its result afterwards. */
@@ -180,7 +187,7 @@ export class FurtherRuns {
       );
       return recorder.runs.map((run) => ({ ...run, advanced: counters.length > 0 }));
     };
-    await pool?.prepare();
+    await (kind === 'again' ? this.prepareBoth(pool) : pool?.prepare());
     const name = `${kind}${first === 'B' ? '-b' : ''}`;
     const processes = kind === 'again' ? [first, second] : [first];
     return executeBaseline(context, model, { name, processes, pool }, work);

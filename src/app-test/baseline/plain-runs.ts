@@ -74,6 +74,7 @@ export class PlainRuns {
       );
       const noteRun = await this.further.watch();
       if (this.#pool?.hasStarted !== true) await recorder.record('');
+      if (this.further.secondStart === 'at-once') await execution.launchAll([name, other]);
       const instance = await this.#runAlone(execution, model, name, recorder);
       const first = [...instance.gate.trace.exchanges];
       if (execution.tracker.heldBy(name).length === 0) {
