@@ -63,3 +63,11 @@ export interface RowScope {
   readonly relative?: boolean | undefined;
   readonly locks?: 'shared' | 'exclusive' | undefined;
 }
+
+/** A query with its values, and the rows that it returned. */
+export interface ReadContent {
+  /** Without the times in them. */
+  readonly digest: string;
+  /** Those times in ISO 8601, read as UTC, and separated by commas. */
+  readonly times: string;
+}

@@ -3,6 +3,7 @@
  * that it can drop exactly one, and counts bytes to prove its faults. tcp-proxy.ts implements this
  * for byte streams split by a `Framing`.
  */
+import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Endpoint } from '../domain/target.ts';
 import type { Tap, TapOutput } from './tap.ts';
@@ -94,6 +95,8 @@ export interface TcpProxyOptions {
   readonly tls: ConnectionOptions | undefined;
   /** TLS to the worker. Undefined means plaintext on loopback. */
   readonly workerTls?: Pick<WorkerTls, 'cert' | 'key'> | undefined;
+  /** For a protocol that starts TLS itself. Returns the socket on which the traffic is not encrypted. */
+  readonly acceptClient?: ((client: Socket) => Promise<Socket>) | undefined;
   readonly framing: Framing;
   /** Decodes and gates the frames of a connection that no fault dropped. */
   readonly tap?: (output: TapOutput) => Tap;

@@ -6,6 +6,7 @@ import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { listenOnLoopback } from './listen.ts';
 import { rawFraming } from './framing.ts';
+import { ignoreErrors } from './relay.ts';
 import { Tap } from './tap.ts';
 import type { WireCodec, OpenWireProxy, ProxyRoutes } from './wire.ts';
 import { ProxyConnection } from './proxy-connection.ts';
@@ -20,23 +21,33 @@ export async function startTcpProxy(
 ): Promise<WorkerProxy> {
   const connections = new Set<ProxyConnection>();
   const take = (worker: Socket): void => {
+    // It may have closed during its handshake.
+    if (worker.destroyed) return;
     const connection = new ProxyConnection(worker, options, faults);
     connections.add(connection);
     connection.onClosed(() => connections.delete(connection));
   };
-  const { workerTls } = options;
+  const { workerTls, acceptClient } = options;
+  const accept = (worker: Socket): void => {
+    if (acceptClient === undefined) take(worker);
+    else acceptClient(ignoreErrors(worker.setNoDelay())).then(take, () => worker.destroy());
+  };
   const server =
-    workerTls === undefined ? createServer(take) : createTlsServer({ ...workerTls }, take);
+    workerTls === undefined ? createServer(accept) : createTlsServer({ ...workerTls }, accept);
   return workerProxy(options, await listenOnLoopback(server), faults, connections);
 }
 
 /** The wire proxy of a TCP protocol. Each connection gets a new codec. */
-export function tcpWireProxy(newCodec: (routes?: ProxyRoutes) => WireCodec): OpenWireProxy {
+export function tcpWireProxy(
+  newCodec: (routes?: ProxyRoutes) => WireCodec,
+  acceptClient?: TcpProxyOptions['acceptClient'],
+): OpenWireProxy {
   return ({ endpoint, tls }, gate, routes) =>
     startTcpProxy({
       name: 'application',
       upstream: endpoint,
       tls,
+      acceptClient,
       framing: rawFraming,
       requestAction: () => undefined,
       tap: (output) => new Tap(newCodec(routes), gate, output),

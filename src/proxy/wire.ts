@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Listener } from './listen.ts';
 import type { Endpoint } from '../domain/target.ts';
-import type { DataAccess, RowScope, SqlRequestFacts, WriteEffect } from './facts.ts';
+import type { DataAccess, ReadContent, RowScope, SqlRequestFacts, WriteEffect } from './facts.ts';
 
 /**
  * - `read`: known not to change data
@@ -25,6 +25,8 @@ export interface WireRequest {
   readonly meetsUncommitted?: boolean;
   /** Database: reads the rows that it addresses, with their values. Never stored. */
   readonly rows?: (() => readonly RowScope[]) | undefined;
+  /** Database: if it is one UPDATE, reads the value that this column has in all its rows. Never stored. */
+  readonly updatedKey?: ((column: string) => string | undefined) | undefined;
   /** Database: its statements as they were sent, with their comments. Never stored. */
   readonly statements?: readonly string[];
   /** Its reply may not show whether it wrote anything. */
@@ -94,12 +96,16 @@ export interface WireReply {
   readonly status: 'accepted' | 'rejected' | 'resend';
   /** Database: it is rejected only because it matched no row. */
   readonly isEmpty?: boolean;
+  /** Database: set if the request only read, and left nothing in the session. Never stored. */
+  readonly content?: ReadContent | undefined;
   /** Before any rollback. By default, a write that was accepted `wrote`, and all else `wrote-nothing`. */
   readonly effect?: WriteEffect;
   /** Database: set if it committed a transaction. It has the requests whose writes became durable. */
   readonly committed?: readonly WireRequest[] | undefined;
   /** Database: the error means that a lock was busy, or that the server ended a deadlock. */
   readonly refusal?: 'lock' | 'deadlock' | undefined;
+  /** Database: the error means that the transaction had no place in a serial order. */
+  readonly failsToSerialize?: boolean;
   /** Database: the connection is still in a transaction. */
   readonly uncommitted?: boolean;
   /** It is the error that the gate asked for with `fails`. The request was not executed. */

@@ -286,7 +286,7 @@ export class Completion {
   }
 }
 
-function answeredWork({ gate, triggers }: Instance, actor?: InstanceName): AnsweredWork {
+export function answeredWork({ gate, triggers }: Instance, actor?: InstanceName): AnsweredWork {
   const isSelected = (name: InstanceName): boolean => name === (actor ?? name);
   return {
     exchanges: gate.trace.exchanges.filter((one) => isSelected(one.actor)),

@@ -63,7 +63,7 @@ export class Execution {
   readonly #standbySuspends: Suspension;
   readonly #failure = new AbortController();
   readonly #stopped: Promise<InstanceReport>[] = [];
-  /** Those that have served `before`, and whose run has not begun. */
+  /** Those that have started up or served `before`, and whose run has not begun. */
   readonly #waiting = new Map<InstanceName, Instance>();
   readonly #delays = new Map<InstanceName, GateRules['delayMs']>();
   #dataBeforeAfter: DataState | undefined;
@@ -103,6 +103,13 @@ export class Execution {
     if (other !== undefined && this.callers.areLocal) await this.#launchEarly(other);
     await this.callers.logIn((one) => this.#waiting.get(one) ?? first);
     for (const { gate } of this.#waiting.values()) gate.suspend(this.#standbySuspends);
+  }
+
+  /** Starts the processes of a service side by side. Each waits for `start`. @throws {Inconclusive} */
+  async launchAll(names: readonly InstanceName[]): Promise<void> {
+    for (const name of names)
+      if (!this.#waiting.has(name)) this.#waiting.set(name, await this.#launch(name));
+    for (const instance of this.#waiting.values()) await this.untilReady(instance);
   }
 
   /** Sends `after`. What it changes is not part of the data of the run. @throws {Inconclusive} */

@@ -1,8 +1,9 @@
 /** Describes an `overlap` trial as a schedule of four parts, if its record shows that it was one. */
 import { withoutTimers } from '../traffic/housekeeping.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import { footprintsOf, type ChannelFacts } from '../traffic/footprints.ts';
+import { footprintsOf, isPlainRead, type ChannelFacts } from '../traffic/footprints.ts';
 import { Interleaving, type InterleavedRequest } from '../traffic/interleaving.ts';
+import { readResults } from '../traffic/read-results.ts';
 import { anyPointOf, type Exchange } from '../traffic/trace.ts';
 import type { Scene } from './scene.ts';
 
@@ -18,9 +19,37 @@ export function interleavingOf(scene: Scene, channels: ChannelFacts): Interleavi
   const beganMs = b.find(({ ordinal }) => ordinal > 0)?.sentMs ?? 0;
   if (prefixOfA.some(({ repliedMs = Infinity, ordinal }) => ordinal > 0 && repliedMs > beganMs))
     return undefined;
-  if (sentBefore(b, holdOfB?.toMs ?? resumedMs).length > prefixOfB.length) return undefined;
-  const [stepsOfA = [], stepsOfB = []] = [a, b].map((run) => stepsOf(run, channels));
-  return new Interleaving(stepsOfA, stepsOfB, prefixOfA.length, prefixOfB.length);
+  const lastSwitchMs = holdOfB?.toMs ?? resumedMs;
+  if (sentBefore(b, lastSwitchMs).length > prefixOfB.length) return undefined;
+  const results = comparableResults([a, b], scene, [resumedMs, lastSwitchMs]);
+  return new Interleaving(stepsOf(a, channels, results), stepsOf(b, channels, results), {
+    a: prefixOfA.length,
+    b: prefixOfB.length,
+    blocked: sentUntilBlocked(a, holdOfB?.toMs),
+  });
+}
+
+/** Whether a request was waiting in the server at that time. */
+function spans({ sentMs = 0, repliedMs = Infinity }: Exchange, atMs: number): boolean {
+  return sentMs < atMs && atMs < repliedMs;
+}
+
+/** Undefined unless its last request before that time was still waiting. */
+function sentUntilBlocked(run: readonly Exchange[], atMs = 0): number | undefined {
+  const sent = run.filter(({ sentMs = 0 }) => sentMs < atMs);
+  return sent.slice(-1).some((last) => spans(last, atMs)) ? sent.length : undefined;
+}
+
+/** None if a read may have done more than it shows: wait for a lock, or make a serializable transaction fail. */
+function comparableResults(
+  runs: readonly (readonly Exchange[])[],
+  scene: Scene,
+  switchesMs: readonly number[],
+): ReadonlyMap<Exchange, string> {
+  const isSuspect = (one: Exchange): boolean =>
+    one.reply?.failsToSerialize === true ||
+    (one.request.effect === 'read' && switchesMs.some((atMs) => spans(one, atMs)));
+  return runs.flat().some(isSuspect) ? new Map() : readResults(runs, scene.instance('A').startedMs);
 }
 
 /** Without its start-up, and without what its timers send. */
@@ -31,12 +60,20 @@ function sentBy(scene: Scene, name: InstanceName): readonly Exchange[] {
     .toSorted((one, other) => (one.sentMs ?? 0) - (other.sentMs ?? 0));
 }
 
-function stepsOf(run: readonly Exchange[], channels: ChannelFacts): readonly InterleavedRequest[] {
+function stepsOf(
+  run: readonly Exchange[],
+  channels: ChannelFacts,
+  results: ReadonlyMap<Exchange, string>,
+): readonly InterleavedRequest[] {
   const footprints = footprintsOf(run, channels);
-  return run.map((exchange, at) => ({
-    id: exchange.ordinal > 0 ? anyPointOf(exchange).id : undefined,
-    footprint: footprints[at] ?? new Map(),
-    arrivedMs: exchange.arrivedMs,
-    repliedMs: exchange.repliedMs ?? Infinity,
-  }));
+  return run.map((exchange, at) => {
+    const footprint = footprints[at] ?? new Map();
+    return {
+      id: exchange.ordinal > 0 ? anyPointOf(exchange).id : undefined,
+      footprint,
+      result: isPlainRead(footprint) ? results.get(exchange) : undefined,
+      arrivedMs: exchange.arrivedMs,
+      repliedMs: exchange.repliedMs ?? Infinity,
+    };
+  });
 }

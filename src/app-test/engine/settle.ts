@@ -3,6 +3,7 @@ import { isLedAgain } from '../verdict/interruptions.ts';
 import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import type { Action, Condition } from '../record/action.ts';
 import { DeadlockWatch } from './deadlock.ts';
+import type { TurnEnds } from './turn-ends.ts';
 import type { Scene } from './scene.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { Waiting } from './waiting.ts';
@@ -22,6 +23,7 @@ const leaseReserve = 1 / 4;
 export class Settler {
   readonly deadlock: DeadlockWatch;
   readonly #scene: Scene;
+  readonly #turns: TurnEnds;
   readonly #waiting: Waiting;
   #refreshedMs = 0;
 
@@ -30,7 +32,8 @@ export class Settler {
     point: ({ instance }) => this.#hasStopped(instance) && !this.#mayTakeTask(instance),
     stuck: ({ instance }) => this.#hasStopped(instance) || this.#obstacle(instance, false),
     turn: async ({ instance }) =>
-      this.#hasStopped(instance) ||
+      this.#scene.isHeld(instance) ||
+      this.#turns.hasEnded(instance) ||
       ((await this.#waiting.obstacleOf(instance, true)) ?? this.#leaseEnd(instance)),
     'gives-up': ({ instance }) => this.#hasStopped(instance) || this.#hasGivenUp(instance),
     quiet: ({ instance, quietMs = 0 }) => {
@@ -58,7 +61,8 @@ export class Settler {
     end: () => this.#hasEnded(),
   };
 
-  constructor(scene: Scene) {
+  constructor(scene: Scene, turns: TurnEnds) {
+    this.#turns = turns;
     this.#scene = scene;
     this.#waiting = new Waiting(scene);
     this.deadlock = new DeadlockWatch(scene, this.#waiting);

@@ -11,6 +11,10 @@ export interface TableLinks {
   readonly children: Map<string, boolean>;
   /** The columns to which they refer. `*` stands for one that the server may change on its own. */
   readonly referredColumns: Set<string>;
+  /** Its primary key, if that is one column in which different values never compare as equal. */
+  keyColumn: string | undefined;
+  /** The columns whose values constrain other rows. `*` stands for any, as in an index on an expression. */
+  readonly uniqueColumns: Set<string>;
 }
 
 export interface SchemaLinks {
@@ -19,4 +23,6 @@ export interface SchemaLinks {
   readonly isStateful: (name: string) => boolean;
   /** An uncommitted write can neither be seen by a plain read, nor block it, unless a client asks for that. */
   readonly isolatesWrites: boolean;
+  /** The check of a foreign key does not wait for an update that keeps the keys of the parent row. */
+  readonly locksOnlyKeys?: boolean;
 }

@@ -1,20 +1,14 @@
 /** Hands out the trials of one batch, most promising first, without those that equal a trial which ran. */
 import { limitByRank, priority } from '../strategies/points.ts';
-import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import { TrialForecast } from './trial-forecast.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
-import type { Holds, Interleaving } from '../traffic/interleaving.ts';
+import type { Interleaving } from '../traffic/interleaving.ts';
 
-function holdsOf({ point, pair }: TrialPlan): Holds {
-  return { a: point.id, b: pair?.id };
-}
-
-/** A single trial also stands for the pairs and the follow-ups of those that it replaces. */
-function isEquivalent(plan: TrialPlan, { report, outcome, interleaving }: FinishedTrial): boolean {
-  if (interleaving === undefined || plan.variant !== undefined) return false;
-  const hasFollowUps = report.pair === undefined && report.point.begins !== true;
-  if (plan.pair === undefined && (!hasFollowUps || outcome.busy === 'waited')) return false;
-  return interleaving.covers(holdsOf(plan));
-}
+/**
+ * After these, pairs run in the order of their points. A witness can move a read only into a
+ * prefix, so the earliest of several equivalent pairs stands for the most.
+ */
+const rankedPairs = 10;
 
 export class DistinctTrials {
   /** Those that are equivalent to one that ran. */
@@ -27,13 +21,16 @@ export class DistinctTrials {
   readonly #skips: boolean;
   readonly #started = new Set<TrialPlan>();
   readonly #results = new Map<TrialPlan, FinishedTrial>();
-  /** The trial from which the estimates are made. */
-  #model: Interleaving | undefined;
+  readonly #forecast = new TrialForecast();
+  /** The single trials, by their point. */
+  readonly #witnesses = new Map<string, Interleaving>();
 
   /** @param earlier the finished trials of this fault */
   constructor(plans: readonly TrialPlan[], earlier: readonly FinishedTrial[], skips = true) {
     this.pending = this.#plans = plans;
     this.#skips = skips;
+    for (const { report, interleaving } of earlier)
+      if (interleaving && !report.pair) this.#witnesses.set(report.point.id, interleaving);
     for (const trial of earlier) this.#skipEquivalents(trial);
   }
 
@@ -42,40 +39,14 @@ export class DistinctTrials {
     return this.#plans.flatMap((plan) => this.#results.get(plan) ?? []);
   }
 
-  /** How many of the pending trials will run, if they send the requests of those that have. */
+  /** How many of the pending trials will run. */
   get estimate(): number {
-    return this.#distinct(this.pending).length;
+    return this.#forecast.count(this.pending);
   }
 
-  /**
-   * How many pairs its single trials will lead to. Undefined unless equivalent ones are skipped.
-   * @param usual the points of a pair whose single trial has not run yet
-   */
-  estimatePairs(usual: readonly PausePoint[]): number | undefined {
-    if (this.#model === undefined) return undefined;
-    const count = (singles: readonly (readonly [TrialSpec, readonly PausePoint[]])[]): number =>
-      this.#distinct(
-        singles
-          .filter(([{ variant }]) => variant === undefined)
-          .flatMap(([{ fault, point }, pairs]) => pairs.map((pair) => ({ fault, point, pair }))),
-      ).length;
-    const reports = this.finished.map(({ report }) => report);
-    const [ofFinished = 0, ofAll = 0] = [
-      reports,
-      [...reports, ...this.#distinct(this.pending)],
-    ].map((singles) => count(singles.map((single) => [single, usual])));
-    // B is often blocked before it reaches all its points.
-    const reached = count(
-      this.finished.map(({ report, outcome }) => [report, outcome.pairs ?? []]),
-    );
-    return Math.round((ofAll * reached) / Math.max(1, ofFinished));
-  }
-
-  /** One of each class. */
-  #distinct(plans: readonly TrialPlan[]): readonly TrialPlan[] {
-    const classOf = (plan: TrialPlan): string | undefined =>
-      plan.variant === undefined ? this.#model?.classOf(holdsOf(plan)) : undefined;
-    return [...new Map(plans.map((plan) => [classOf(plan) ?? plan, plan])).values()];
+  /** How many pairs its single trials will lead to. Undefined unless equivalent ones are skipped. */
+  get pairEstimate(): number | undefined {
+    return this.#forecast.countPairs(this.#plans);
   }
 
   limit(maxPlans: number): void {
@@ -89,27 +60,43 @@ export class DistinctTrials {
   }
 
   next(rankOf: (plan: TrialPlan) => number): TrialPlan | undefined {
+    const isRanked = this.#witnesses.size === 0 || this.#started.size < rankedPairs;
     let best: TrialPlan | undefined;
     for (const plan of this.pending)
-      if (!this.#started.has(plan) && (best === undefined || rankOf(plan) < rankOf(best)))
+      if (
+        !this.#started.has(plan) &&
+        (best === undefined || (isRanked && rankOf(plan) < rankOf(best)))
+      )
         best = plan;
     if (best !== undefined) this.#started.add(best);
     return best;
   }
 
   finish(plan: TrialPlan, trial: FinishedTrial): void {
-    this.#results.set(plan, trial);
+    // No later batch needs the schedule of a pair.
+    this.#results.set(plan, plan.pair ? { ...trial, interleaving: undefined } : trial);
     this.pending = this.pending.filter((one) => one !== plan);
     this.#skipEquivalents(trial);
   }
 
   #skipEquivalents(trial: FinishedTrial): void {
-    const { interleaving } = trial;
+    const { report, outcome, interleaving } = trial;
     if (interleaving === undefined || !this.#skips) return;
-    this.#model ??= interleaving;
+    this.#forecast.add(trial);
+    // A single trial also stands for the pairs and the follow-ups of those that it replaces.
+    const replacesSingles =
+      !report.pair && report.point.begins !== true && outcome.busy !== 'waited';
+    const tests = new Map<string, (pair?: string) => boolean>();
+    const isEquivalent = ({ point: { id }, pair, variant }: TrialPlan): boolean => {
+      if (variant !== undefined) return false;
+      if (pair === undefined) return replacesSingles && interleaving.coverageAt(id)();
+      const covers = tests.get(id) ?? interleaving.coverageAt(id, this.#witnesses.get(id));
+      tests.set(id, covers);
+      return covers(pair.id);
+    };
     const pending: TrialPlan[] = [];
     for (const plan of this.pending)
-      (!this.#started.has(plan) && isEquivalent(plan, trial) ? this.skipped : pending).push(plan);
+      (!this.#started.has(plan) && isEquivalent(plan) ? this.skipped : pending).push(plan);
     this.pending = pending;
   }
 }

@@ -23,6 +23,7 @@ import {
   whyNotRepeat,
 } from './confirmations.ts';
 import type { TestContext } from '../environment/context.ts';
+import { KnownEnds } from '../environment/known-ends.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import { Inconclusive } from '../servers/inconclusive.ts';
 import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
@@ -68,6 +69,7 @@ export class Sweep {
   readonly #baseline: Baseline;
   readonly #options: Options;
   readonly #takeovers = new TakeoverTimes();
+  readonly #turnEnds = new KnownEnds();
   readonly #queue: TrialQueue<Sandbox>;
   readonly #progress: SweepProgress;
   /** By fault, in the order of their plans. */
@@ -196,7 +198,7 @@ export class Sweep {
         batch.finish(plan, result);
         this.#causes.note(result.report);
         reports.splice(first, Infinity, ...batch.finished.map(({ report }) => report));
-        const pairs = noun === 'point' ? batch.estimatePairs(this.#baseline.anyPoints) : undefined;
+        const pairs = noun === 'point' ? batch.pairEstimate : undefined;
         this.#progress.finish(result, performance.now(), batch.estimate, pairs);
         if (this.#options.failFast) await this.#confirming(() => this.#confirm(fault));
       }
@@ -257,7 +259,10 @@ export class Sweep {
       violations.some(({ cause }) => cause?.code === 'lease-too-long'),
     );
     const leftMs = this.#options.endsAtMs - performance.now();
+    const { channels, profile } = this.#baseline;
+    const followsRequests = plan.fault === 'overlap' && channels && !profile.outlivesLease;
     const options = {
+      turnEnds: shares && followsRequests ? this.#turnEnds : undefined,
       naturalExpiry,
       maxLeaseMs: isReported ? undefined : this.#context.file.lock.maxLease,
       takeovers: this.#takeovers,

@@ -89,7 +89,7 @@ export async function runTrial(
         ? interleavingOf(scene, baseline.channels)
         : undefined;
     const mirrored = mirroredPoint(baseline);
-    const isMirrored = mirrored !== undefined && interleaving?.covers({ a: mirrored.id }) === true;
+    const isMirrored = mirrored !== undefined && interleaving?.coverageAt(mirrored.id)() === true;
     return {
       report: withDetails(report, context, execution.exchanges),
       outcome: isMirrored ? { ...outcome, pairs: [] } : outcome,
@@ -217,8 +217,7 @@ function saveRecord(
   });
   const times = /^(?:at|from|to|arrived|sent|replied|committed|snapshot)Ms$/;
   const whole = { schemaVersion: 1, id, outcome, verdicts, ...record, violations };
-  const relative: unknown = JSON.parse(toJsonText(whole), (key, value: unknown) =>
-    typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value,
-  );
-  writeRunFile(folder, name, `${toJsonText(secrets.hideInNames(relative))}\n`);
+  const relative = (key: string, value: unknown): unknown =>
+    typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value;
+  writeRunFile(folder, name, `${toJsonText(secrets.hideInNames(whole), relative)}\n`);
 }

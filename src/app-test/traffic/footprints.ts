@@ -12,7 +12,7 @@ import type { WrittenObject } from '../../proxy/facts.ts';
  */
 type Mode = 'read' | 'share' | 'lock' | 'publish';
 
-/** The strongest mode for each table or key. Two channels may lead to one server, so names have no channel. */
+/** The strongest mode for each table, row or key. Two channels may lead to one server, so names have no channel. */
 export type Footprint = ReadonlyMap<string, Mode>;
 
 /** By channel: the schema of a database, or `stub` for a server whose replies never change. */
@@ -22,6 +22,12 @@ type Use = readonly [name: string, mode: Mode];
 
 /** Stands for every object. No table or masked key has this name. */
 const everything = '\0';
+/** Separates a table from a part of it: the key of one row, or `keys` for what foreign keys refer to. */
+const partMark = '\u0001';
+/** Marks a request that may fix what the later reads of its transaction see. */
+const takesSnapshot: Use = [everything.repeat(2), 'read'];
+/** The later updates of a loop count for the whole table, which bounds the size of a footprint. */
+const maxRowsPerStatement = 20;
 const unknown: readonly Use[] = [[everything, 'publish']];
 const strength: Readonly<Record<Mode, number>> = { read: 0, share: 1, lock: 2, publish: 3 };
 
@@ -30,13 +36,23 @@ function modesConflict(a: Mode, b: Mode | undefined): boolean {
 }
 
 export function conflicts(a: Footprint, b: Footprint): boolean {
-  const [smaller, larger] = a.size <= b.size ? [a, b] : [b, a];
-  for (const [name, mode] of smaller) {
-    const others =
-      name === everything ? [...larger.values()] : [larger.get(name), larger.get(everything)];
-    if (others.some((other) => modesConflict(mode, other))) return true;
+  return isReachedBy(a, b) || isReachedBy(b, a);
+}
+
+/** Whether `other` has a conflicting use of one of these objects, or of something that contains it. */
+function isReachedBy(own: Footprint, other: Footprint): boolean {
+  const ofEverything = other.get(everything);
+  for (const [name, mode] of own) {
+    if (modesConflict(mode, ofEverything) || modesConflict(mode, other.get(name))) return true;
+    const end = name.indexOf(partMark);
+    if (end !== -1 && modesConflict(mode, other.get(name.slice(0, end)))) return true;
   }
   return false;
+}
+
+/** Whether its place in a schedule can change nothing but its own reply. */
+export function isPlainRead(footprint: Footprint): boolean {
+  return !footprint.has(takesSnapshot[0]) && [...footprint].every(isRead);
 }
 
 /**
@@ -116,12 +132,13 @@ function transactionFootprints(
   transaction: readonly Exchange[],
   facts: SchemaLinks | 'stub' | undefined,
 ): readonly (readonly [Exchange, Footprint])[] {
-  const own = transaction.map((exchange) => usesOf(exchange, facts));
+  const own = transaction.map((exchange) => narrowed(usesOf(exchange, facts), exchange, facts));
   // The isolation level is unknown, so any statement up to the first plain read may take the snapshot.
   const firstRead = transaction.some(({ request }) => request.meetsUncommitted)
     ? Infinity
     : own.findIndex((uses) => uses.length > 0 && uses.every(isRead));
   const snapshot = [...footprintOf(own.flat()).keys()].map((name): Use => [name, 'read']);
+  if (transaction.length > 1) snapshot.push(takesSnapshot);
   const hidesWrites = typeof facts === 'object' && facts.isolatesWrites;
   let held: Footprint = new Map();
   let hasBegun = false;
@@ -180,6 +197,36 @@ function usesOf(
       withLinks([written.name, 'publish'], facts, mayChangeKeys(written, facts)),
     ),
   ];
+}
+
+/** Confines an update by primary key to its row, and the check of a foreign key to the parent's keys. */
+function narrowed(
+  uses: readonly Use[],
+  exchange: Exchange,
+  facts: SchemaLinks | 'stub' | undefined,
+): readonly Use[] {
+  const [written, other] = exchange.request.access?.writes ?? [];
+  if (typeof facts !== 'object' || !facts.isolatesWrites) return uses;
+  if (written === undefined || other !== undefined || mayChangeKeys(written, facts)) return uses;
+  const key = updatedKeyOf(exchange, written, facts);
+  return uses.map(([name, mode]): Use => {
+    if (mode === 'share') return [facts.locksOnlyKeys ? `${name}${partMark}keys` : name, mode];
+    return [name === written.name && key !== undefined ? `${name}${partMark}${key}` : name, mode];
+  });
+}
+
+/** Undefined if the write may depend on another row, as it does through a unique index. */
+function updatedKeyOf(
+  { request, ordinal }: Exchange,
+  { name, columns }: WrittenObject,
+  schema: SchemaLinks,
+): string | undefined {
+  const links = schema.tables.get(name);
+  if (links?.keyColumn === undefined || columns === undefined) return undefined;
+  const isUnique = ['*', ...columns].some((column) => links.uniqueColumns.has(column));
+  return isUnique || ordinal > maxRowsPerStatement
+    ? undefined
+    : request.updatedKey?.(links.keyColumn);
 }
 
 function usesNoData({ setup, sql }: Exchange['request']): boolean {

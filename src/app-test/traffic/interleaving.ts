@@ -2,6 +2,9 @@
  * One schedule that ran: a prefix of A, a prefix of B, the rest of A, and the rest of B. Another
  * schedule is equivalent to it if B overtakes A in the same pairs of conflicting requests. Every request
  * then gets the same reply, so the instances send the same requests, and leave the same data.
+ *
+ * A plain read may also change sides, if a trial has shown that it gets the same reply there. That
+ * trial is the witness: it held A at the same point, so it began with the same two prefixes.
  */
 import { conflicts, type Footprint } from './footprints.ts';
 
@@ -9,87 +12,139 @@ export interface InterleavedRequest {
   /** The ID of its point, if it is part of the work. */
   readonly id: string | undefined;
   readonly footprint: Footprint;
+  /** Set for a plain read. It is equal where the same query returned the same rows. */
+  readonly result?: string | undefined;
   readonly arrivedMs: number;
   readonly repliedMs: number;
 }
 
-/** The numbers of requests that may have been sent while an instance is held at a point. */
-type Cuts = ReadonlyMap<string, readonly [fewest: number, most: number]>;
+type Range = readonly [fewest: number, most: number];
 
-/** Where A and B are held. Without `b`, B goes as far as it can. */
-export interface Holds {
-  readonly a: string;
-  readonly b?: string | undefined;
+/** The numbers of requests that may have been sent while an instance is held at a point. */
+type Cuts = ReadonlyMap<string, Range>;
+
+/** How many requests had been sent at each switch. */
+export interface Switches {
+  /** By A, before its hold. */
+  readonly a: number;
+  /** By B, before A resumed. */
+  readonly b: number;
+  /** By A, if it then waited for a lock of B. The rest of B came before its other requests. */
+  readonly blocked?: number | undefined;
 }
 
-export class Interleaving {
-  readonly #cutsOfA: Cuts;
-  readonly #cutsOfB: Cuts;
-  /** For each request of A, the first of B that conflicts with it. */
-  readonly #firstRival: readonly number[];
-  /** For each request of B, the last of A that conflicts with it. */
-  readonly #lastRival: readonly number[];
-  readonly #sentByB: number;
-  readonly #ownClass: string;
+type Step = Pick<InterleavedRequest, 'id' | 'result'>;
+type Sides<T> = Readonly<Record<'a' | 'b', T>>;
 
-  /** @param sentByA before its hold @param sentByB before A resumed */
+export class Interleaving {
+  readonly #steps: Sides<readonly Step[]>;
+  readonly #cuts: Sides<Cuts>;
+  /** The results of the reads in its two prefixes, by ID. */
+  readonly #witnessed: Sides<ReadonlyMap<string | undefined, string | undefined>>;
+  /** For each request of B, the positions of those of A that conflict with it. Equal footprints share a list. */
+  readonly #rivals: readonly (readonly number[])[];
+  readonly #switches: Switches;
+
   constructor(
     a: readonly InterleavedRequest[],
     b: readonly InterleavedRequest[],
-    sentByA: number,
-    sentByB: number,
+    switches: Switches,
   ) {
-    this.#cutsOfA = cutsOf(a);
-    this.#cutsOfB = cutsOf(b);
-    this.#firstRival = mapFootprints(a, (own) => {
-      const at = b.findIndex(({ footprint }) => conflicts(own, footprint));
-      return at === -1 ? Infinity : at;
-    });
-    this.#lastRival = mapFootprints(b, (own) =>
-      a.findLastIndex(({ footprint }) => conflicts(own, footprint)),
-    );
-    this.#sentByB = sentByB;
-    this.#ownClass = this.#classAt(sentByA, sentByB);
-  }
-
-  /** Whether the schedule with these holds is equivalent to this one. */
-  covers(holds: Holds): boolean {
-    return this.classOf(holds) === this.#ownClass;
+    const stepOf = ({ id, result }: Step): Step => ({ id, result });
+    const resultsIn = (prefix: readonly Step[]): Map<string | undefined, string | undefined> =>
+      new Map(prefix.map(({ id, result }) => [id, id && result]));
+    this.#steps = { a: a.map(stepOf), b: b.map(stepOf) };
+    this.#cuts = { a: cutsOf(a), b: cutsOf(b) };
+    this.#witnessed = {
+      a: resultsIn(a.slice(0, switches.a)),
+      b: resultsIn(b.slice(0, switches.b)),
+    };
+    this.#rivals = rivalsOf(b, a.slice(0, switches.blocked));
+    this.#switches = switches;
   }
 
   /**
-   * Equal for schedules that are equivalent if they send the requests of this one.
-   * @returns undefined if this one has no such points, or does not show what runs before them
+   * Tells which of the schedules that hold A at one point are equivalent to this one.
+   * @param witness held A at that point, and did not hold B
+   * @returns a test for the point at which B is held. Without one, B goes as far as it can.
    */
-  classOf({ a, b }: Holds): string | undefined {
-    const cutsOfA = this.#cutsOfA.get(a);
-    const cutsOfB = b === undefined ? [this.#sentByB, this.#sentByB] : this.#cutsOfB.get(b);
-    if (cutsOfA === undefined || cutsOfB === undefined) return undefined;
-    const [fewestOfB = 0, mostOfB = 0] = cutsOfB;
-    const narrowest = this.#classAt(cutsOfA[1], fewestOfB);
-    return narrowest === this.#classAt(cutsOfA[0], mostOfB) ? narrowest : undefined;
+  coverageAt(pointOfA: string, witness?: Interleaving): (pointOfB?: string) => boolean {
+    const cutsOfA = this.#cuts.a.get(pointOfA);
+    const { b, blocked = Infinity } = this.#switches;
+    if (cutsOfA === undefined || cutsOfA[1] >= blocked) return () => false;
+    const ranges = [...new Set(cutsOfA)].map((sentByA) => this.#rangeOfB(sentByA, witness));
+    return (pointOfB) => {
+      const cuts: Range | undefined = pointOfB === undefined ? [b, b] : this.#cuts.b.get(pointOfB);
+      return cuts !== undefined && ranges.every(([min, max]) => min <= cuts[0] && cuts[1] <= max);
+    };
   }
 
-  /** The first request of A that is overtaken, and the last of B that overtakes, determine all the others. */
-  #classAt(sentByA: number, sentByB: number): string {
-    let [first, last] = [sentByA, sentByB - 1];
-    while ((this.#firstRival[first] ?? -1) >= sentByB) first += 1;
-    while ((this.#lastRival[last] ?? Infinity) < sentByA) last -= 1;
-    return last < 0 ? 'serial' : `${first} ${last}`;
+  /**
+   * Names the schedules that hold A at one point, as if they sent the requests of this one. The first
+   * request of A that is overtaken, and the last of B that overtakes, determine all the others.
+   * @param countsReads otherwise, every plain read is assumed to have a witness
+   */
+  classesAt(pointOfA: string, countsReads: boolean): (pointOfB?: string) => string | undefined {
+    const { a, b } = this.#steps;
+    const [sentByA] = this.#cuts.a.get(pointOfA) ?? [];
+    if (sentByA === undefined) return () => undefined;
+    const counts = (step?: Step): boolean => countsReads || step?.result === undefined;
+    const firstOf = (rivals: readonly number[]): number | undefined =>
+      rivals.find((at) => at >= sentByA && counts(a[at]));
+    const firsts = new Map([...new Set(this.#rivals)].map((one) => [one, firstOf(one)]));
+    let [first, name] = [Infinity, 'serial'];
+    const names = [name];
+    for (const [at, rivals] of this.#rivals.entries()) {
+      const rival = counts(b[at]) ? firsts.get(rivals) : undefined;
+      first = Math.min(first, rival ?? first);
+      if (rival !== undefined) name = [a[first]?.id, b[at]?.id].join();
+      names.push(name);
+    }
+    return (pointOfB) =>
+      names[pointOfB === undefined ? this.#switches.b : (this.#cuts.b.get(pointOfB)?.[0] ?? -1)];
+  }
+
+  /** The lengths of the prefix of B that give an equivalent schedule after this prefix of A. */
+  #rangeOfB(sentByA: number, witness: Interleaving | undefined): Range {
+    const own = this.#switches;
+    const isWitnessed = (side: 'a' | 'b', at: number): boolean => {
+      const { id, result } = this.#steps[side][at] ?? {};
+      return (
+        result !== undefined && witness !== undefined && witness.#witnessed[side].get(id) === result
+      );
+    };
+    // Those of A that only one of the two schedules has in its prefix.
+    const changesSides = (at: number): boolean =>
+      at < sentByA ? at >= own.a && !isWitnessed('a', at) : at < own.a;
+    const disturbed = new Set([...new Set(this.#rivals)].filter((one) => one.some(changesSides)));
+    let [fewest, most] = [0, Infinity];
+    this.#rivals.forEach((rivals, at) => {
+      const last = rivals.at(-1) ?? -1;
+      const isEarly = at < own.b;
+      const isDisturbed = disturbed.has(rivals);
+      // Whether it meets A as it does here, if it is in the prefix of B and if it is not.
+      const fitsEarly = (isEarly ? !isDisturbed : last < sentByA) || isWitnessed('b', at);
+      const fitsLate = !isEarly || last < own.a || (last < sentByA && !isDisturbed);
+      if (!fitsEarly) most = Math.min(most, at);
+      if (!fitsLate) fewest = at + 1;
+    });
+    return [fewest, most];
   }
 }
 
 /** A long run repeats few footprints, so each is evaluated once. */
-function mapFootprints(
+function rivalsOf(
   steps: readonly InterleavedRequest[],
-  valueOf: (own: Footprint) => number,
-): number[] {
-  const values = new Map<string, number>();
+  others: readonly InterleavedRequest[],
+): readonly (readonly number[])[] {
+  const known = new Map<string, readonly number[]>();
   return steps.map(({ footprint }) => {
     const key = [...footprint].join();
-    const value = values.get(key) ?? valueOf(footprint);
-    values.set(key, value);
-    return value;
+    const rivals =
+      known.get(key) ??
+      others.flatMap((other, at) => (conflicts(footprint, other.footprint) ? at : []));
+    known.set(key, rivals);
+    return rivals;
   });
 }
 
@@ -98,7 +153,7 @@ function cutsOf(steps: readonly InterleavedRequest[]): Cuts {
   const arrivalsMs = steps.map(({ arrivedMs }) => arrivedMs);
   for (let at = steps.length - 2; at >= 0; at -= 1)
     arrivalsMs[at] = Math.min(arrivalsMs[at] ?? 0, arrivalsMs[at + 1] ?? 0);
-  const cuts = new Map<string, readonly [number, number]>();
+  const cuts = new Map<string, Range>();
   let [start, busyUntilMs] = [0, 0];
   steps.forEach(({ repliedMs }, at) => {
     busyUntilMs = Math.max(busyUntilMs, repliedMs);

@@ -1,6 +1,7 @@
 /** Describes the request that carries some SQL statements. */
 import type { SessionLockCall, SqlRequestFacts } from '../../proxy/facts.ts';
 import type { WireRequest } from '../../proxy/wire.ts';
+import { memoize } from './memoize.ts';
 import { isSetup } from './session-setup.ts';
 import { isUnreported, type StatementFacts, type StatementKind } from './statement-facts.ts';
 import { isReadOnly, isTransactional } from './statement.ts';
@@ -12,6 +13,18 @@ const lastResult = /^select (?:found_rows|row_count|last_insert_id) ?\(\)(?: as 
 const workKinds: readonly StatementKind[] = ['query', 'write', 'schema', 'program'];
 const privateKinds: readonly StatementKind[] = ['begin', 'savepoint', 'release'];
 
+function classifier(
+  isPure: boolean,
+): (text: string) => Record<'readsOnly' | 'transactional' | 'setup', boolean> {
+  return memoize((text) => ({
+    readsOnly: isReadOnly(text, isPure),
+    transactional: isTransactional(text, isPure),
+    setup: isSetup(text),
+  }));
+}
+
+const [classifyPure, classify] = [classifier(true), classifier(false)];
+
 /** @param texts normalized; none for a control request */
 export function describeStatements(
   texts: readonly string[],
@@ -21,11 +34,12 @@ export function describeStatements(
   if (text === '') return { text, effect: 'control' };
   const calls = [...new Set(statements.flatMap((one) => one.calls))];
   const isPure = statements.length > 0 && statements.every(callsOnlyPure);
+  const classes = texts.map(isPure ? classifyPure : classify);
   return {
     text,
-    effect: texts.every((one) => isReadOnly(one, isPure)) ? 'read' : 'write',
-    transactional: texts.every((one) => isTransactional(one, isPure)),
-    setup: isSetup(text),
+    effect: classes.every(({ readsOnly }) => readsOnly) ? 'read' : 'write',
+    transactional: classes.every(({ transactional }) => transactional),
+    setup: classes.every(({ setup }) => setup),
     access: {
       reads: [...new Set(statements.flatMap(({ reads }) => reads))],
       writes: statements.flatMap(({ writes }) => writes),

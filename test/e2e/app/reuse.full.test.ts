@@ -1,5 +1,6 @@
 /** test/soak/engine/app-reuse.test.ts has more kinds of state, and the other servers. */
 import { expect, it } from 'vitest';
+import { carts, sawBothTouches } from './carts.ts';
 import { expectExit } from './harness.ts';
 import { lastTen, slots, wallet } from './wallet.ts';
 
@@ -61,4 +62,11 @@ it('finds a race in work that follows the answer, and then keeps its processes',
     'UPDATE slot SET taken = taken + ?': 'violated',
   });
   expect(trials.filter(({ shared }) => shared).length).toBeGreaterThan(trials.length / 2);
+});
+
+it('skips pairs whose reads return the same, but not one that reads a later time', async () => {
+  const spec = carts('postgres', 'peeks', sawBothTouches);
+  const { findings, trials, equivalent } = await expectExit(1, spec);
+  expect(findings[0]?.trial).toContain('+');
+  expect(equivalent?.count).toBeGreaterThan(trials.filter(({ pair }) => pair).length);
 });

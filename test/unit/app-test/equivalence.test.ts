@@ -5,11 +5,13 @@ import type { SchemaLinks } from '../../../src/app-test/servers/schema-links.ts'
 import {
   conflicts,
   footprintsOf,
+  isPlainRead,
   type Footprint,
 } from '../../../src/app-test/traffic/footprints.ts';
 import { Interleaving } from '../../../src/app-test/traffic/interleaving.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { RedisCodec } from '../../../src/systems/redis/wire.ts';
+import { updatedKeyOf } from '../../../src/systems/sql/app/updated-row.ts';
 import { tableLinksOf } from '../../../src/systems/sql/app/table-links.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
 import { describeStatements } from '../../../src/systems/sql/request.ts';
@@ -21,6 +23,8 @@ import {
 const schema: SchemaLinks = {
   tables: tableLinksOf([
     ...['stock', 'site', 'cart', 'line', 'note'].map((name) => ({ name, fact: 'plain' })),
+    { name: 'cart', referred: 'id', fact: 'key' },
+    { name: 'cart', referred: 'code', fact: 'unique' },
     { name: 'vacancy', fact: 'reads-more' },
     { name: 'audited', fact: 'writes-more' },
     { name: 'line', parent: 'cart', referred: 'id', fact: 'cascades' },
@@ -41,7 +45,17 @@ function sql(script: string, links = schema, meetsUncommitted = false): Footprin
       parseStatements(text, () => false),
     );
     uncommitted = text === 'BEGIN' || (uncommitted && text !== 'COMMIT');
-    const exchange = trace.add('A', 'db', { ...request, backendId: 1, meetsUncommitted }, false);
+    const exchange = trace.add(
+      'A',
+      'db',
+      {
+        ...request,
+        backendId: 1,
+        meetsUncommitted,
+        updatedKey: (column) => updatedKeyOf(text, 'postgres', [], column),
+      },
+      false,
+    );
     const isEmpty = text.includes('WHERE false');
     const status = isEmpty || text.includes('1 / 0') ? 'rejected' : 'accepted';
     exchange.reply = { text: 'ok', status, isEmpty, uncommitted };
@@ -109,6 +123,41 @@ describe('SQL statements', () => {
     expect(conflicts(sql(other), sql(one))).toBe(expected);
   });
 
+  it.each([
+    ['UPDATE cart SET total = 3 WHERE id = 2', false],
+    ['BEGIN; UPDATE cart SET total = 3 WHERE id = 2; > COMMIT', false],
+    ['UPDATE cart SET total = 3 WHERE id = 1', true],
+    ['UPDATE cart SET total = 3 WHERE code = 2', true],
+    ['UPDATE cart SET code = 3 WHERE id = 2', true],
+    ['UPDATE cart SET id = 1 WHERE id = 2', true],
+    ['SELECT total FROM cart WHERE id = 2', true],
+    ['INSERT INTO cart VALUES (2)', true],
+    ['INSERT INTO line VALUES (2)', true],
+  ])('%s conflicts with an update of cart 1: %s', (other, expected) => {
+    expect(conflicts(sql('UPDATE cart SET total = 2 WHERE id = 1'), sql(other))).toBe(expected);
+  });
+
+  it.each([
+    ['UPDATE cart SET total = 2 WHERE id = 1', false],
+    ['UPDATE cart SET code = 2 WHERE id = 1', true],
+    ['SELECT total FROM cart WHERE id = 1 FOR UPDATE', true],
+    ['DELETE FROM cart WHERE id = 1', true],
+    ['INSERT INTO cart VALUES (1)', true],
+  ])('%s conflicts with a foreign key that locks only keys: %s', (other, expected) => {
+    const links = { ...schema, locksOnlyKeys: true };
+    expect(conflicts(sql('INSERT INTO line VALUES (1)', links), sql(other, links))).toBe(expected);
+  });
+
+  it.each([
+    [read, true],
+    [`BEGIN; SELECT a FROM site; > ${read}; COMMIT`, true],
+    [`BEGIN; > SELECT a FROM site; ${read}; COMMIT`, false],
+    [`${read} FOR UPDATE`, false],
+    ['SELECT balance_of(a) FROM site', false],
+  ])('%s is a plain read: %s', (script, expected) => {
+    expect(isPlainRead(sql(script))).toBe(expected);
+  });
+
   it('conflict with an uncommitted write where a read may see it', () => {
     const links = { ...schema, isolatesWrites: false };
     expect(conflicts(sql(read, links), sql(uncommittedUpdate, links))).toBe(true);
@@ -154,6 +203,48 @@ it.each([
 ])('on MySQL, %s is a %s, and private: %s', (text, effect, isPrivate) => {
   const statements = parseMysql(text, 'mysql', () => false);
   expect(describeStatements([text], statements)).toMatchObject({ effect, sql: { isPrivate } });
+});
+
+it.each([
+  ['WHERE id = 7', '7'],
+  [`WHERE ("cart"."id" = '7' AND version = 3 AND gone IS NULL) RETURNING n`, '7'],
+  ['WHERE ( id IN ($1) ) AND n >= 2;', '42'],
+  ["WHERE id = 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11'::uuid", 'a0eebc999c0b4ef8bb6d6bb9bd380a11'],
+  ["WHERE id = 'anna'", 'anna'],
+  ...[
+    '',
+    'WHERE id = 7 OR n = 1',
+    'WHERE id = 7 AND n = 1 OR n = 2',
+    'WHERE NOT (n = 1 AND id = 7)',
+    'WHERE n BETWEEN 1 AND id = 7',
+    'WHERE (n = 1 AND id = 7) IS FALSE',
+    'WHERE (id = 7 AND flag) = false',
+    'WHERE (id = 7 AND flag) IS NULL',
+    'WHERE n + id = 7',
+    'WHERE id = 7 + 1',
+    'WHERE id = -7',
+    'WHERE id >= 7',
+    'WHERE abs(id) = 7',
+    'WHERE id IN (7, 8)',
+    "WHERE id = '07'",
+    "WHERE id = '0x7'",
+    'WHERE id = 7.0',
+    'FROM line WHERE line.id = 7',
+    ', m = (SELECT max(n) FROM cart) WHERE id = 7',
+    '; UPDATE cart SET n = 2 WHERE id = 7',
+  ].map((rest) => [rest, undefined]),
+])('UPDATE cart SET n = 1 %s has the key %s', (rest, key) => {
+  expect(updatedKeyOf(`UPDATE cart SET n = 1 ${rest}`, 'postgres', ['42'], 'id')).toBe(key);
+});
+
+it.each([
+  ['UPDATE `cart` SET n = ? WHERE `cart`.`id` = ?', '42'],
+  ['UPDATE cart, line SET n = 1 WHERE line.id = 7', undefined],
+  ['UPDATE cart SET n = 1 WHERE id = 7 || n = 2', undefined],
+  ["UPDATE cart SET n = 1 WHERE id = '7th'", undefined],
+  ["UPDATE cart SET n = 1 WHERE id = '7aeebc999c0b4ef8bb6d6bb9bd380a11'", undefined],
+])('on MySQL, %s has the key %s', (text, key) => {
+  expect(updatedKeyOf(text, 'mysql', ['1', '42'], 'id')).toBe(key);
 });
 
 /** The footprint of the last command. */
@@ -208,10 +299,10 @@ it('covers exactly the schedules in which the same conflicting requests are over
           )
           .join();
       const [ownA, ownB] = [first % a.length, second % (b.length + 1)];
-      const interleaving = new Interleaving(steps(a), steps(b), ownA, ownB);
+      const interleaving = new Interleaving(steps(a), steps(b), { a: ownA, b: ownB });
       for (const i of a.keys())
         for (const j of b.keys())
-          expect(interleaving.covers({ a: String(i), b: String(j) })).toBe(
+          expect(interleaving.coverageAt(String(i))(String(j))).toBe(
             overtaken(i, j) === overtaken(ownA, ownB),
           );
     }),
@@ -223,6 +314,6 @@ it('does not cover a point that runs in parallel with a conflicting request', ()
   const inTurn = steps([other, reads, writes]);
   const parallel = inTurn.map((step, at) => (at === 1 ? { ...step, arrivedMs: 1 } : step));
   const covers = (a: typeof inTurn) =>
-    new Interleaving(a, steps([writes]), 1, 1).covers({ a: '0' });
+    new Interleaving(a, steps([writes]), { a: 1, b: 1 }).coverageAt('0')();
   expect([covers(inTurn), covers(parallel)]).toEqual([true, false]);
 });

@@ -1,4 +1,4 @@
-/** A database proxy has three stages: the program's handshake, the decoder, and TLS to the server. */
+/** A database proxy has two stages: the decoder, and TLS to the server. */
 import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { startRelay } from '../../../proxy/relay.ts';
@@ -18,8 +18,6 @@ export interface FunctionCatalog {
 }
 
 interface ProxyStages {
-  /** Returns the socket on which the program's traffic is not encrypted. */
-  readonly acceptClient: (client: Socket, server: Socket) => Promise<Socket>;
   readonly openDecoder: (functions: FunctionCatalog) => OpenWireProxy;
   /** Returns the TLS socket to the server. */
   readonly connectServer: (
@@ -44,14 +42,10 @@ export function databaseProxy(stages: ProxyStages): OpenWireProxy {
       { endpoint: back?.endpoint ?? endpoint },
       gate,
     );
-    const front = await startRelay(decoder.endpoint, async (client, server) => [
-      await stages.acceptClient(client, server),
-      server,
-    ]);
     return {
-      ...front,
+      endpoint: decoder.endpoint,
       async close() {
-        await Promise.all([front.close(), decoder.close(), back?.close()]);
+        await Promise.all([decoder.close(), back?.close()]);
       },
     };
   };

@@ -1,5 +1,7 @@
 /** Decodes a MySQL client's connection. One request is a query, or a prepared statement's execution. */
 import { rowScopesOf, type BoundValue } from '../app/row-scopes.ts';
+import { updatedKeyOf } from '../app/updated-row.ts';
+import { ReadDigest } from '../read-digest.ts';
 import { amount } from '../../../domain/amount.ts';
 import { splitterBy } from '../../../proxy/framing.ts';
 import { injectedMessage } from '../../../proxy/injected-error.ts';
@@ -30,6 +32,7 @@ import {
   packetOf,
   parseGreeting,
   protocolVersion,
+  restrictGreeting,
   skipAttributes,
 } from './app/packets.ts';
 import { mayUnhideWrites, parseStatements } from './app/parse.ts';
@@ -77,6 +80,7 @@ interface Pending {
   readonly parser: ResponseParser;
   /** Those whose results are still expected. */
   readonly statements: StatementFacts[];
+  readonly digest: ReadDigest | undefined;
   /** The packet that the client receives instead of the response. */
   injectedError?: Buffer;
 }
@@ -226,9 +230,12 @@ export class MysqlCodec implements WireCodec {
       payloads: boundedPayloads(payloads),
       statements: [sql],
       rows: () => rowScopesOf(sql.slice(0, maxKeptBytes), syntax, values?.() ?? []),
+      updatedKey: (column) =>
+        sql.length > maxKeptBytes ? undefined : updatedKeyOf(sql, syntax, values?.() ?? [], column),
     };
     parser.next();
-    const pending = { request, parser, statements };
+    const digest = ReadDigest.of(request)?.add(...payloads.slice(1));
+    const pending = { request, parser, statements, digest };
     this.#pending.push(pending);
     return pending;
   }
@@ -260,15 +267,20 @@ export class MysqlCodec implements WireCodec {
     if (this.#greeting === undefined && !failed) {
       if (payload[0] !== protocolVersion) throw new Error('the server is not MySQL');
       this.#greeting = parseGreeting(payload);
+      restrictGreeting(payload);
       return [];
     }
     const [current] = this.#pending;
     if (current === undefined) return [];
-    const { request, parser } = current;
+    const { request, parser, digest } = current;
+    digest?.add(payload);
     const reply = failed
       ? this.#error(current, payload.readUInt16LE(1))
       : replyOf(request, parser.next(payload));
-    return reply === undefined ? [] : [[request, this.#complete(request, reply)]];
+    if (reply === undefined) return [];
+    const hasAllRows = !failed && (this.#responses.status & serverStatus.cursorExists) === 0;
+    const content = hasAllRows ? digest?.content() : undefined;
+    return [[request, this.#complete(request, { ...reply, content })]];
   }
 
   #complete(request: WireRequest, reply: WireReply): WireReply {

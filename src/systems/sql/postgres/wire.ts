@@ -4,6 +4,8 @@
  * @see https://www.postgresql.org/docs/current/protocol-flow.html
  */
 import { rowScopesOf } from '../app/row-scopes.ts';
+import { updatedKeyOf } from '../app/updated-row.ts';
+import { ReadDigest } from '../read-digest.ts';
 import { serialize } from 'pg-protocol';
 import { splitterBy } from '../../../proxy/framing.ts';
 import { injectedMessage } from '../../../proxy/injected-error.ts';
@@ -16,6 +18,7 @@ import {
   type WireCodec,
   type WireRequest,
 } from '../../../proxy/wire.ts';
+import { memoize } from '../memoize.ts';
 import { commitBySync, describeStatements } from '../request.ts';
 import { statementOfKind, type MayWrite, type StatementFacts } from '../statement-facts.ts';
 import { endsTransaction, keepsSnapshotAfter, normalizeStatement } from '../statement.ts';
@@ -68,6 +71,10 @@ function rowReader(queries: readonly Query[]): WireRequest['rows'] {
     queries.flatMap(({ sql = '', bind }) =>
       rowScopesOf(sql, 'postgres', bind === undefined ? [] : boundValues(bind)),
     );
+}
+
+function keyReader({ sql = '', bind }: Query): WireRequest['updatedKey'] {
+  return (column) => updatedKeyOf(sql, 'postgres', bind ? boundValues(bind, true) : [], column);
 }
 
 /** Drivers send these in the same request as the program's statement. */
@@ -150,15 +157,18 @@ export class PostgresCodec implements WireCodec {
     const statements = queries.flatMap((query) => query.statements);
     const texts = queries.map(({ text }) => text);
     for (const text of texts) this.#keepsSnapshot = keepsSnapshotAfter(text, this.#keepsSnapshot);
-    const request: WireRequest = {
-      ...this.#describe(texts, statements, syncs),
+    const only = queries.length === 1 ? queries[0] : undefined;
+    const request: WireRequest = Object.assign(this.#describe(texts, statements, syncs), {
       backendId: this.#replies.backendId,
       payloads: boundedPayloads(batch.flatMap(valuesIn)),
       readsLatest: !this.#keepsSnapshot,
       rows: rowReader(queries.slice(0, maxScopedQueries)),
+      updatedKey: only && keyReader(only),
       statements: queries.slice(0, maxScopedQueries).flatMap(({ sql }) => sql ?? []),
-    };
+    });
     const pending = this.#replies.expect(request, syncs ? Infinity : queries.length, statements);
+    const binds = batch.filter((message) => typeOf(message.bytes) === 'B');
+    pending.digest = only && ReadDigest.of(request)?.add(...binds.flatMap(valuesIn));
     return {
       bytes: this.#withRollback(bytes, pending),
       request,
@@ -176,7 +186,9 @@ export class PostgresCodec implements WireCodec {
     const ended = syncs || endsTransaction(texts.at(-1) ?? '');
     this.#syncCommits = !ended && (this.#syncCommits || request.transactional === false);
     if (!commits) return request;
-    return request.text === '' ? commitBySync : { ...request, effect: 'write', setup: false };
+    return request.text === ''
+      ? { ...commitBySync }
+      : { ...request, effect: 'write', setup: false };
   }
 
   /**
@@ -206,16 +218,7 @@ export class PostgresCodec implements WireCodec {
   }
 }
 
-/** Every trial sends the same statements again. */
-const parsedQueries = new Map<string, Query>();
-const [maxParsedQueries, maxCachedChars] = [1000, 16_384];
-
-function parsedQuery(sql: string): Query {
-  const query = parsedQueries.get(sql) ?? {
-    text: normalizeStatement(sql),
-    statements: parseStatements(sql, () => false),
-  };
-  if (parsedQueries.size >= maxParsedQueries) parsedQueries.clear();
-  if (sql.length <= maxCachedChars) parsedQueries.set(sql, query);
-  return query;
-}
+const parsedQuery = memoize((sql): Query => ({
+  text: normalizeStatement(sql),
+  statements: parseStatements(sql, () => false),
+}));

@@ -15,6 +15,11 @@ const queries = [
     FROM information_schema.REFERENTIAL_CONSTRAINTS r JOIN information_schema.KEY_COLUMN_USAGE k
       USING (CONSTRAINT_SCHEMA, CONSTRAINT_NAME, TABLE_NAME)
     WHERE ${isOwn('r.CONSTRAINT_SCHEMA')} AND k.REFERENCED_COLUMN_NAME IS NOT NULL`,
+  `SELECT TABLE_NAME AS name, COLUMN_NAME AS referred, 'unique' AS fact FROM information_schema.STATISTICS
+    WHERE ${isOwn('TABLE_SCHEMA')} AND NON_UNIQUE = 0`,
+  `SELECT TABLE_NAME AS name, MIN(COLUMN_NAME) AS referred, 'key' AS fact ${ownColumns} AND COLUMN_KEY = 'PRI'
+    GROUP BY TABLE_SCHEMA, TABLE_NAME
+    HAVING COUNT(*) = 1 AND MIN(DATA_TYPE) IN ('smallint', 'mediumint', 'int', 'bigint')`,
 ];
 const derivedColumns = `SELECT LOWER(TABLE_NAME) AS name, LOWER(COLUMN_NAME) AS derived ${ownColumns}
   AND (LOWER(EXTRA) LIKE '%generated%' OR LOWER(EXTRA) LIKE '%on update%')`;
@@ -30,8 +35,9 @@ export async function readMysqlLinks(query: SqlAccess['query']): Promise<SchemaL
   const functions = new Set((await query(routines)).map(({ name }) => name));
   const tables = tableLinksOf(rows);
   for (const { name, derived } of await query(derivedColumns)) {
-    const columns = tables.get(name ?? '')?.referredColumns;
-    if (columns?.has(derived ?? '') === true) columns.add('*');
+    const { referredColumns, uniqueColumns } = tables.get(name ?? '') ?? {};
+    for (const columns of [referredColumns, uniqueColumns])
+      if (columns?.has(derived ?? '') === true) columns.add('*');
   }
   return {
     tables,

@@ -27,6 +27,15 @@ const tableFacts = `
     JOIN pg_class c ON c.oid IN (a.adrelid, k.conrelid)
     WHERE ${mayUseData} AND l.lanname <> 'c'
   UNION ALL
+  SELECT c.relname::text, '',
+      CASE WHEN a.attgenerated = '' AND i.indpred IS NULL THEN a.attname::text ELSE '*' END,
+      CASE WHEN i.indisprimary AND i.indnatts = 1 AND a.atttypid = ANY ('{int2,int4,int8,uuid,text,varchar}'::regtype[])
+        AND a.attcollation NOT IN (SELECT oid FROM pg_collation WHERE NOT collisdeterministic)
+        THEN 'key' ELSE 'unique' END
+    FROM pg_index i JOIN pg_class c ON c.oid = i.indrelid CROSS JOIN unnest(i.indkey::int2[]) AS part (attnum)
+    LEFT JOIN pg_attribute a ON (a.attrelid, a.attnum) = (c.oid, part.attnum)
+    WHERE ${isOwn('c.oid')} AND c.relkind = 'r' AND (i.indisunique OR i.indisexclusion)
+  UNION ALL
   SELECT p.proname::text, '', '', 'function' FROM pg_proc p WHERE ${mayUseData}`;
 
 const statefulBuiltIn =
@@ -39,5 +48,6 @@ export async function readPostgresLinks(use: UseDatabase): Promise<SchemaLinks> 
     tables: tableLinksOf(rows.filter(({ fact }) => fact !== 'function')),
     isStateful: (name) => functions.has(name) || statefulBuiltIn.test(name),
     isolatesWrites: true,
+    locksOnlyKeys: true,
   };
 }

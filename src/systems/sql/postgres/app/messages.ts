@@ -46,8 +46,11 @@ export function stringsOf(message: Buffer, count = Infinity): readonly string[] 
   return strings;
 }
 
-/** The parameters of a Bind message. Their types are not known here, so a binary one is read by its size. */
-export function boundValues(message: Buffer): readonly (string | undefined)[] {
+/**
+ * The parameters of a Bind message. Their types are not known here, so a binary one is read by its size.
+ * @param onlyCertain leaves out a binary one that may be either text or a number
+ */
+export function boundValues(message: Buffer, onlyCertain = false): readonly (string | undefined)[] {
   const formatsAt = message.indexOf(0, message.indexOf(0, headerBytes) + 1) + 1;
   const formats = message.readUInt16BE(formatsAt);
   let offset = formatsAt + 2 * formats + 4;
@@ -57,9 +60,10 @@ export function boundValues(message: Buffer): readonly (string | undefined)[] {
     const format =
       formats && message.readUInt16BE(formatsAt + 2 + 2 * Math.min(index, formats - 1));
     if (length < 0) return undefined;
-    return format === 0 || /^[ -~]+$/.test(value.toString('latin1'))
-      ? value.toString()
-      : binaryText(value);
+    if (format === 0) return value.toString();
+    if (/^[ -~]+$/.test(value.toString('latin1')))
+      return onlyCertain ? undefined : value.toString();
+    return binaryText(value);
   });
 }
 

@@ -6,7 +6,7 @@ import { PostgresCodec } from '../wire.ts';
 import { acceptClient, connectServer } from '../client/handshake.ts';
 
 export const openProxy: OpenWireProxy = databaseProxy({
-  acceptClient,
-  openDecoder: ({ mayWrite, isPure }) => tcpWireProxy(() => new PostgresCodec(mayWrite, isPure)),
+  openDecoder: ({ mayWrite, isPure }) =>
+    tcpWireProxy(() => new PostgresCodec(mayWrite, isPure), acceptClient),
   connectServer,
 });

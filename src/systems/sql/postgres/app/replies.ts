@@ -2,6 +2,7 @@
 import { amount } from '../../../../domain/amount.ts';
 import { injectedMessage } from '../../../../proxy/injected-error.ts';
 import type { ServerFrame, WireReply, WireRequest } from '../../../../proxy/wire.ts';
+import type { ReadDigest } from '../../read-digest.ts';
 import type { StatementFacts } from '../../statement-facts.ts';
 import { TransactionLog } from '../../transaction-log.ts';
 import { errorResponse, headerBytes, stringsOf, typeOf } from './messages.ts';
@@ -14,14 +15,15 @@ export interface PendingReply {
   resultsLeft: number;
   reply: WireReply;
   rows: number;
+  digest?: ReadDigest | undefined;
   /** The client receives the injected error instead of the server's. */
   failed?: boolean;
   /** The proxy sent a ROLLBACK after the request. The client must not see its response. */
   rollback?: 'sent' | 'running';
 }
 
-/** serialization_failure */
-const injectedError = errorResponse('40001', injectedMessage);
+const serializationFailure = '40001';
+const injectedError = errorResponse(serializationFailure, injectedMessage);
 /** By SQLSTATE. */
 const refusals: Readonly<Record<string, WireReply['refusal']>> = {
   '40P01': 'deadlock',
@@ -58,7 +60,7 @@ export class Replies {
 
   take(message: Buffer): ServerFrame {
     const type = typeOf(message);
-    if (type === 'K') this.backendId = message.readInt32BE(headerBytes);
+    this.#note(type, message);
     const last = this.#pending.find(({ resultsLeft }) => resultsLeft === Infinity);
     if (last?.rollback === 'sent' && type === 'Z') {
       last.rollback = 'running';
@@ -70,6 +72,11 @@ export class Replies {
       bytes: type === 'E' && this.#pending[0]?.failed === true ? injectedError : message,
       completed: type === 'Z' ? this.#ready(message, last) : this.#result(type, message),
     };
+  }
+
+  #note(type: string, message: Buffer): void {
+    if (type === 'K') this.backendId = message.readInt32BE(headerBytes);
+    if (type === 'D') this.#pending[0]?.digest?.add(message.subarray(headerBytes));
   }
 
   #result(type: string, message: Buffer): ServerFrame['completed'] {
@@ -91,7 +98,12 @@ export class Replies {
       stringsOf(message)
         .find((field) => /^C\w{5}$/.test(field))
         ?.slice(1) ?? '';
-    pending.reply = { text: `error ${code}`, status: 'rejected', refusal: refusals[code] };
+    pending.reply = {
+      text: `error ${code}`,
+      status: 'rejected',
+      refusal: refusals[code],
+      ...(code === serializationFailure && { failsToSerialize: true }),
+    };
     this.#skipping = true;
     if (pending.failed !== true) this.#log.failed(pending.request, statement);
   }
@@ -153,6 +165,7 @@ function addResult(pending: PendingReply, tag: string): void {
     text: amount(pending.rows, 'row'),
     status: pending.rows > 0 ? 'accepted' : 'rejected',
     ...(pending.rows === 0 && { isEmpty: true }),
+    content: pending.digest?.content(),
   };
 }
 

@@ -4,7 +4,13 @@
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { connect, TLSSocket, type ConnectionOptions } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  type SecureContext,
+  TLSSocket,
+  type ConnectionOptions,
+} from 'node:tls';
 import { serialize } from 'pg-protocol';
 import sasl from 'pg/lib/crypto/sasl.js';
 import { proxyCertificate } from '../../../../proxy/certificate.ts';
@@ -12,6 +18,9 @@ import { ignoreErrors, readBytes } from '../../../../proxy/relay.ts';
 
 const sslRequest = 80877103;
 const gssRequest = 80877104;
+
+/** A program may connect for each of its requests. */
+let secureContext: SecureContext | undefined;
 const authentication = { sasl: 10, saslContinue: 11, saslFinal: 12 };
 const passwordRequest = Buffer.from('R\0\0\0\x08\0\0\0\x03');
 const maxMessageBytes = 65_536;
@@ -29,8 +38,9 @@ export async function acceptClient(client: Socket): Promise<Socket> {
     return client;
   }
   const { cert, key } = await proxyCertificate();
+  secureContext ??= createSecureContext({ cert, key });
   client.write('S');
-  return ignoreErrors(new TLSSocket(client, { isServer: true, cert, key }));
+  return ignoreErrors(new TLSSocket(client, { isServer: true, secureContext }));
 }
 
 /** Starts TLS with the server, and begins the client's login. */

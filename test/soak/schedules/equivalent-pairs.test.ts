@@ -1,0 +1,35 @@
+/** What is skipped or cut short to save time must hide no violation. */
+import { describe, expect, it } from 'vitest';
+import { carts, sawBothTouches } from '../../e2e/app/carts.ts';
+import { expectExit } from '../../e2e/app/harness.ts';
+
+describe.each([
+  ['postgres', ''],
+  ['postgres', 'binds'],
+  ['mysql', ''],
+  ['mysql', 'binds'],
+] as const)('%s %s', (type, variant) => {
+  it('skips the pairs of two customers who use only their own rows', async () => {
+    const { trials, equivalent } = await expectExit(0, carts(type, variant));
+    const pairs = trials.filter(({ pair }) => pair).length;
+    expect(pairs).toBeLessThan(5);
+    expect(equivalent?.count).toBeGreaterThan(3 * pairs);
+  });
+
+  it('runs the pair in which a read differs only by a time', async () => {
+    const { findings } = await expectExit(1, carts(type, `peeks ${variant}`, sawBothTouches));
+    expect(findings[0]?.trial).toContain('+');
+  });
+});
+
+it('sees a late write that only a value in a reply causes', async () => {
+  const { trials } = await expectExit(1, carts('postgres', 'reports-late', 'SELECT 1 FROM seen'));
+  const singles = trials.filter(({ pair, variant }) => !pair && !variant);
+  const between = singles.filter(({ point }) => point.request.includes(' AS '));
+  expect(new Set(between.map(({ outcome }) => outcome))).toEqual(new Set(['violated']));
+});
+
+it('starts the processes of a serial run in turn, if they load what the work writes', async () => {
+  const { findings } = await expectExit(1, carts('postgres', 'loads'), '--fail-fast');
+  expect(findings.map(({ invariant }) => invariant)).toEqual(['same-as-serial']);
+});
