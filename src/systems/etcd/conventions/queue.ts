@@ -23,6 +23,9 @@ const minDigits = 12;
 /** A number as the last path segment, or a long one after a label: `lock-7587848943834334258`. */
 const idSuffix = /\/(?:0x)?([\da-f]{1,20})$|[-_:.](?:0x)?([\da-f]{12,20})$/i;
 
+/** It begins with two bytes of the member's ID, which may have leading zeros. A UUID ends in 12 digits. */
+const assignedId = /(?:\b|_|0x)(?:[\da-f]{15,20}|(?!\d+$)[\da-f]{13,14})$/i;
+
 type NamedKey = Pick<EtcdKey, 'key' | 'lease'> & Partial<Pick<EtcdKey, 'value'>>;
 
 /**
@@ -60,7 +63,7 @@ export function isOnOwnLease({ key, lease }: NamedKey): boolean {
 
 /** An operator's hold on a key that may be named after a server-assigned lease id. */
 function isHeldContender({ key, value }: NamedKey): boolean {
-  return value?.startsWith(operatorHoldPrefix) === true && /(?:\b|_|0x)[\da-f]{15,20}$/i.test(key);
+  return value?.startsWith(operatorHoldPrefix) === true && assignedId.test(key);
 }
 
 /** Orders by create revision, then by name. */

@@ -112,13 +112,14 @@ describe('lease ids in key names', () => {
   const listed = async (): Promise<string[]> =>
     (await collect(backend.list(everyLock, forever).locks)).map(({ ref }) => ref.name);
 
-  test.each<[string, (lease: string) => string]>([
+  test.each<[string, (lease: string) => string, bigint[]?]>([
     ['decimal', (lease) => lease],
     ['padded decimal', (lease) => lease.padStart(20, '0')],
     ['upper-case hex', (lease) => `0x${hex(lease).toUpperCase()}`],
     ['labeled', (lease) => `session-${hex(lease)}`],
-  ])('%s ids form one queue, through a hold and a release', async (_, spell) => {
-    const leases = [await grantLease(raw, 60), await grantLease(raw, 60)];
+    ['short labeled', (lease) => `session-${hex(lease)}`, [0x7a2e4c91b3d05n, 0x7a2e4c91b3d07n]],
+  ])('%s ids form one queue, through a hold and a release', async (_, spell, ids = [0n, 0n]) => {
+    const leases = await Promise.all(ids.map((id) => grantLease(raw, 60, String(id))));
     for (const [at, lease] of leases.entries())
       await put(`/shard/${spell(lease)}`, `w${at}`, lease);
     expect(await listed()).toEqual(['/shard']);
