@@ -217,12 +217,14 @@ function narrowed(
 
 /** Undefined if the write may depend on another row, as it does through a unique index. */
 function updatedKeyOf(
-  { request, ordinal }: Exchange,
+  { request, ordinal, reply }: Exchange,
   { name, columns }: WrittenObject,
   schema: SchemaLinks,
 ): string | undefined {
   const links = schema.tables.get(name);
   if (links?.keyColumn === undefined || columns === undefined) return undefined;
+  // After an error, its parameters may be malformed.
+  if (reply?.status !== 'accepted' && reply?.isEmpty !== true) return undefined;
   const isUnique = ['*', ...columns].some((column) => links.uniqueColumns.has(column));
   return isUnique || ordinal > maxRowsPerStatement
     ? undefined

@@ -32,7 +32,6 @@ import {
   packetOf,
   parseGreeting,
   protocolVersion,
-  restrictGreeting,
   skipAttributes,
 } from './app/packets.ts';
 import { mayUnhideWrites, parseStatements } from './app/parse.ts';
@@ -97,10 +96,14 @@ export class MysqlCodec implements WireCodec {
   #capabilities: number | undefined;
   #keepsSnapshot = true;
   #meetsUncommitted = false;
+  /** A parameter was sent apart from its execution, so the positions of the others are unknown. */
+  #sendsLongData = false;
   readonly #log = new TransactionLog();
   readonly #mayWrite: MayWrite;
+  readonly #editGreeting: ((payload: Buffer) => void) | undefined;
 
-  constructor(mayWrite: MayWrite = () => true) {
+  constructor(mayWrite: MayWrite = () => true, editGreeting?: (payload: Buffer) => void) {
+    this.#editGreeting = editGreeting;
     this.#mayWrite = mayWrite;
   }
 
@@ -192,6 +195,7 @@ export class MysqlCodec implements WireCodec {
       );
     }
     if ([command.execute, command.bulkExecute].includes(code)) return this.#execute(packet);
+    this.#sendsLongData ||= code === command.longData;
     if (code === command.close) this.#statements.delete(payload.readUInt32LE(1));
     if ([command.close, command.longData, command.quit].includes(code)) return undefined;
     if ([command.fetch, command.fieldList].includes(code)) return this.#expect(responses.rows());
@@ -231,7 +235,9 @@ export class MysqlCodec implements WireCodec {
       statements: [sql],
       rows: () => rowScopesOf(sql.slice(0, maxKeptBytes), syntax, values?.() ?? []),
       updatedKey: (column) =>
-        sql.length > maxKeptBytes ? undefined : updatedKeyOf(sql, syntax, values?.() ?? [], column),
+        this.#sendsLongData || sql.length > maxKeptBytes
+          ? undefined
+          : updatedKeyOf(sql, syntax, values?.() ?? [], column),
     };
     parser.next();
     const digest = ReadDigest.of(request)?.add(...payloads.slice(1));
@@ -267,7 +273,7 @@ export class MysqlCodec implements WireCodec {
     if (this.#greeting === undefined && !failed) {
       if (payload[0] !== protocolVersion) throw new Error('the server is not MySQL');
       this.#greeting = parseGreeting(payload);
-      restrictGreeting(payload);
+      this.#editGreeting?.(payload);
       return [];
     }
     const [current] = this.#pending;

@@ -3,9 +3,10 @@ import { tcpWireProxy } from '../../../../proxy/tcp-proxy.ts';
 import type { OpenWireProxy } from '../../../../proxy/wire.ts';
 import { databaseProxy } from '../../app/proxy.ts';
 import { MysqlCodec } from '../wire.ts';
+import { restrictGreeting } from './packets.ts';
 import { logInOverTls } from './server-tls.ts';
 
 export const openProxy: OpenWireProxy = databaseProxy({
-  openDecoder: ({ mayWrite }) => tcpWireProxy(() => new MysqlCodec(mayWrite)),
+  openDecoder: ({ mayWrite }) => tcpWireProxy(() => new MysqlCodec(mayWrite, restrictGreeting)),
   connectServer: logInOverTls,
 });
