@@ -82,8 +82,6 @@ export async function warmUp(
   const execution: Execution = new Execution(context, model, `baselines/${label}`);
   try {
     await execution.setUp([name]);
-    // The steps of `prepare` have replaced the line.
-    onProgress(`baseline: ${label}`);
     requireNone(await checkInvariants(context, 'before'), 'before the program started');
     const instance = await startWatched(execution, name, direct, { untriggered: true });
     const startup = await trigger(execution, instance);

@@ -25,6 +25,7 @@ export async function resetServers(context: TestContext): Promise<void> {
       prepared.first = undefined;
       await (first?.({ run, erase }) ?? run());
       prepared.restore = await takeSnapshot(context);
+      context.onProgress('the data is prepared; running the program');
     }
   }
   await renewProcessServers(context);

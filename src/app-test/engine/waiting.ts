@@ -153,7 +153,7 @@ export class Waiting {
   /** Its latest requests are more than it sends when it runs alone, and are not new. */
   #isPolling(name: InstanceName): boolean {
     const { requests } = profileFor(this.#scene.baseline.profile, name);
-    const latest = this.#work(name).slice(0, attemptsOfWaiter - 1);
+    const latest = possibleRetries(this.#work(name));
     // The ordinals of a second trigger to one process include the requests of the first.
     const own = this.#scene.exchangesOf(name).filter(({ ordinal }) => ordinal > 0);
     const counted = latest.map(({ signature, ordinal }) => ({
@@ -177,4 +177,15 @@ export class Waiting {
       .filter((one) => one.lockEffect !== 'renew' && !background.has(one.signature))
       .reverse();
   }
+}
+
+/**
+ * A page may repeat a query a few times on its way, so queries show a wait only once it has lasted.
+ * @param work newest first
+ */
+function possibleRetries(work: readonly Exchange[]): readonly Exchange[] {
+  const latest = work.slice(0, attemptsOfWaiter - 1);
+  if (!latest.every(({ request }) => request.sql && request.effect === 'read')) return latest;
+  const fromMs = (work[0]?.arrivedMs ?? 0) - lockWaitMs;
+  return work.slice(0, work.filter(({ arrivedMs }) => arrivedMs > fromMs).length + 1);
 }

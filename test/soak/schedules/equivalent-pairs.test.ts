@@ -33,3 +33,8 @@ it('starts the processes of a serial run in turn, if they load what the work wri
   const { findings } = await expectExit(1, carts('postgres', 'loads'), '--fail-fast');
   expect(findings.map(({ invariant }) => invariant)).toEqual(['same-as-serial']);
 });
+
+it('does not end the turn of a request that repeats a query a few times', async () => {
+  const { trials } = await expectExit(0, carts('postgres', 'rereads'), '--max-pairs', '0');
+  expect(new Set(trials.map(({ blocked }) => blocked))).toEqual(new Set([undefined]));
+});
