@@ -39,7 +39,8 @@ beforeAll(async () => {
   }
   const admin = await openPostgresService(urlWith(''));
   await admin.sql?.execute('CREATE DATABASE plain');
-  await admin.sql?.execute('SELECT pg_reload_conf()');
+  // A script would connect once more afterwards, which the new rules refuse.
+  await admin.sql?.query('SELECT pg_reload_conf()');
   await admin.close();
   // The server refuses connections without TLS as soon as it has read the new files.
   await until('TLS is on', () =>
