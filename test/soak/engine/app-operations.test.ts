@@ -159,7 +159,8 @@ describe('operations', () => {
         'lead/title': 'violated',
       },
     });
-    expect(report.findings).toHaveLength(3);
+    // Each role of the mixed pair loses another column.
+    expect(report.findings).toHaveLength(4);
   });
 
   it.each([
