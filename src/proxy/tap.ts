@@ -35,6 +35,8 @@ export class Tap {
   #onIdle: (() => void) | undefined;
   #serverClosed = false;
   #dropping = false;
+  /** Once it is set, it takes the requests in place of the server. */
+  #queue: ((request: WireRequest) => void) | undefined;
 
   constructor(codec: WireCodec, gate: RequestGate, output: TapOutput) {
     this.#codec = codec;
@@ -45,9 +47,10 @@ export class Tap {
 
   async fromClient(chunk: Buffer): Promise<void> {
     for (const frame of this.#decode('request', chunk, () => this.#codec.fromClient(chunk))) {
-      const bytes = await this.#admit(frame);
+      if (frame.request !== undefined) this.#queue?.(frame.request);
+      const bytes = this.#queue === undefined ? await this.#admit(frame) : undefined;
       if (this.#dropping) return;
-      this.#output.toServer(bytes);
+      if (bytes !== undefined) this.#output.toServer(bytes);
     }
   }
 
@@ -68,7 +71,7 @@ export class Tap {
   }
 
   /** @returns the bytes to forward */
-  async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer> {
+  async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer | undefined> {
     if (subscribes === true) this.#gate.subscribed?.();
     if (request === undefined) return bytes;
     if (this.#codec.serial && this.#inFlight.size > 0) {
@@ -79,14 +82,19 @@ export class Tap {
       this.#codec.serial ? this.#output.client : undefined,
     );
     if (complete === undefined) {
-      this.#dropping = true;
-      return bytes;
+      this.#drop(request);
+      return undefined;
     }
     this.#inFlight.set(request, complete);
     const fails = this.#gate.fails?.(request) === true;
     if (this.#serverClosed) await this.#complete(request, undefined);
     else if (fails) return (await this.#fail(request, fail)) ?? bytes;
     return bytes;
+  }
+
+  #drop(request: WireRequest): void {
+    this.#queue = this.#gate.queueBehind?.(request);
+    this.#dropping ||= this.#queue === undefined;
   }
 
   /** @returns the bytes to forward instead, if there are any */

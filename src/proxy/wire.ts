@@ -185,6 +185,11 @@ export interface RequestGate {
    * can fail a control request. The other proxies execute it, and its reply is not `injected`.
    */
   fails?(request: WireRequest): boolean;
+  /**
+   * Called for a dropped request that was admitted with its connection.
+   * @returns a function that is told of the later requests there, none of which is forwarded
+   */
+  queueBehind?(request: WireRequest): ((later: WireRequest) => void) | undefined;
   /** Resolves when the client may receive what the server has sent, or learn that it has closed. */
   untilReachable?(): Promise<void>;
   /** Reports a connection of the client, possibly more than once. */

@@ -28,6 +28,7 @@ export class GateSwitch {
           ? Promise.resolve(ignoreReply)
           : this.#next.promise.then(admit);
       },
+      queueBehind: (request) => current().queueBehind?.(request),
       fails: (request) => current().fails?.(request) === true,
       untilReachable: async () => current().untilReachable?.(),
       connected: (client) => {

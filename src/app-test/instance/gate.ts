@@ -1,5 +1,5 @@
 /** Records the requests of one process on all its proxies, and holds them when a trial requires it. */
-import { drainMs } from '../environment/timing.ts';
+import { ParkedRequests } from './parked-requests.ts';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lockChannel, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
@@ -48,6 +48,7 @@ const maxRequests = 20_000;
 
 export class InstanceGate {
   readonly trace = new Trace();
+  readonly parkedRequests = new ParkedRequests(this.trace);
   readonly partition = new Partition();
   /** On whose behalf the process works. It differs from its name for a second trigger. */
   actor: InstanceName;
@@ -77,8 +78,6 @@ export class InstanceGate {
   /** The connection of the held request, and what it had received when a second trigger was sent. */
   #heldConnection: Socket | undefined;
   #heldBytes = Infinity;
-  /** For each request that was parked amid other work: whether more has arrived on its connection. */
-  readonly #parkedQueues: (() => boolean)[] = [];
 
   constructor(name: InstanceName, tracker: LockTracker, rules: GateRules) {
     this.#name = name;
@@ -97,6 +96,7 @@ export class InstanceGate {
           ? this.#admit(channel, request, connection)
           : Promise.resolve(this.aside.record(this.#name, channel, request));
       },
+      queueBehind: (request) => this.parkedRequests.queueBehind(request),
       fails: (request) => request === this.#failing,
       untilReachable: async () => {
         // The tracker is waiting for the replies to requests from before the partition.
@@ -144,11 +144,6 @@ export class InstanceGate {
   /** Whether a second trigger has led to a request that must wait for the held one. */
   get isQueuedBehindHold(): boolean {
     return this.isHolding && (this.#heldConnection?.bytesRead ?? 0) > this.#heldBytes;
-  }
-
-  /** Whether a parked request keeps other work of the process from going on, as they share a connection. */
-  get hasParkedWork(): boolean {
-    return this.#parkedQueues.some((hasGrown) => hasGrown());
   }
 
   /** Whether the breakpoint is at this request or at its reply. */
@@ -266,12 +261,7 @@ export class InstanceGate {
     const holdsLock = this.#tracker.heldBy(this.#name).length > 0;
     const exchange = this.trace.add(this.#name, channel, request, holdsLock);
     exchange.actor = this.actor;
-    if (this.#rules.exceedsBound(exchange, this.trace)) {
-      this.parked = true;
-      this.#watchParked(connection);
-      exchange.occurrence = exchange.ordinal = 0;
-      await this.#closed.promise;
-    }
+    if (this.#rules.exceedsBound(exchange, this.trace)) return this.#park(exchange, connection);
     while (this.#isSuspended(exchange)) await this.#untilResumed();
     const observing = this.#rules.observe?.(exchange);
     if (observing !== undefined) await observing;
@@ -284,6 +274,13 @@ export class InstanceGate {
     return this.#open ? this.#forward(exchange, connection) : undefined;
   }
 
+  async #park(exchange: Exchange, connection: Socket | undefined): Promise<undefined> {
+    this.parked = true;
+    exchange.occurrence = exchange.ordinal = 0;
+    if (connection === undefined) await this.#closed.promise;
+    else this.parkedRequests.add(exchange);
+  }
+
   #exceed(limit: string): void {
     this.#rules.onError(
       new Inconclusive(
@@ -292,26 +289,6 @@ export class InstanceGate {
         'Give the program less data in "setup".',
       ),
     );
-  }
-
-  #watchParked(connection: Socket | undefined): void {
-    const { bytesRead = Infinity } = connection ?? {};
-    const isOtherWork = ({
-      ordinal,
-      occurrence,
-      lockEffect,
-      request,
-      sentMs,
-      repliedMs,
-    }: Exchange): boolean =>
-      ordinal > 0 &&
-      occurrence === 0 &&
-      lockEffect === undefined &&
-      request.blocking !== true &&
-      sentMs !== undefined &&
-      performance.now() - (repliedMs ?? Infinity) < drainMs;
-    if (this.trace.exchanges.some(isOtherWork))
-      this.#parkedQueues.push(() => (connection?.bytesRead ?? 0) > bytesRead);
   }
 
   #watchHeld(connection: Socket | undefined): void {

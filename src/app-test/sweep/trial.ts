@@ -129,10 +129,13 @@ async function play(world: World, scene: Scene, plan: TrialPlan): Promise<Strate
 
 /** fencepost stops the loops of a service after some rounds. What it then fails to do is no result. */
 function interferenceIn(
-  { execution, events, baseline: { leaderWork } }: Scene,
+  { execution, events, baseline: { leaderWork, faultFree, idle } }: Scene,
   outcome: StrategyResult['outcome'],
 ): StrategyResult | undefined {
-  const stopped = execution.instances.find(({ gate }) => gate.hasParkedWork);
+  const steps = faultFree.filter(
+    (one) => one.ordinal > 0 && !one.lockEffect && !idle.has(one.signature),
+  );
+  const stopped = execution.instances.find(({ gate }) => gate.parkedRequests.holdsUp(steps));
   if (stopped !== undefined) {
     const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;
     return { ...notReached(note), disturbed: true };

@@ -64,12 +64,12 @@ it.each([
   [undefined, false],
 ])('knows whether a parked request holds up the work after %s', async (before, expected) => {
   const gate = openGate(({ request }) => request.text === 'SET lock');
-  const connection = { bytesRead: 10 };
   const admit = (text: string) =>
-    gate.forChannel('cache').admit({ text, effect: 'write' }, connection as Socket);
+    gate.forChannel('cache').admit({ text, effect: 'write' }, {} as Socket);
   if (before) await (await admit(before))?.({ text: 'ok', status: 'accepted' });
-  void admit('SET lock');
-  expect(gate.hasParkedWork).toBe(false);
-  connection.bytesRead += 10;
-  expect(gate.hasParkedWork).toBe(expected);
+  await admit('SET lock');
+  const { request } = gate.trace.exchanges.at(-1) ?? expect.unreachable();
+  expect(gate.parkedRequests.holdsUp([])).toBe(false);
+  gate.forChannel('cache').queueBehind?.(request)?.({ text: 'HSET job', effect: 'write' });
+  expect(gate.parkedRequests.holdsUp([])).toBe(expected);
 });

@@ -1,0 +1,55 @@
+/** A loop is stopped by never forwarding its next request. That also stops all else on its connection. */
+import type { WireRequest } from '../../proxy/wire.ts';
+import { drainMs } from '../environment/timing.ts';
+import type { Exchange, Trace } from '../traffic/trace.ts';
+
+interface Queue {
+  readonly parked: Exchange;
+  readonly wasAtWork: boolean;
+  /** The texts of the other requests that have arrived behind it. */
+  readonly texts: Set<string>;
+}
+
+export class ParkedRequests {
+  readonly #trace: Trace;
+  readonly #queues = new Map<WireRequest, Queue>();
+
+  constructor(trace: Trace) {
+    this.#trace = trace;
+  }
+
+  add(parked: Exchange): void {
+    const wasAtWork = this.#trace.exchanges.some(isUnderWay);
+    this.#queues.set(parked.request, { parked, wasAtWork, texts: new Set() });
+  }
+
+  /** @returns undefined unless the request is parked */
+  queueBehind(request: WireRequest): ((later: WireRequest) => void) | undefined {
+    const { texts } = this.#queues.get(request) ?? {};
+    if (texts === undefined) return undefined;
+    return ({ text, effect, setup }) => {
+      if (effect !== 'control' && setup !== true && text !== request.text) texts.add(text);
+    };
+  }
+
+  /**
+   * Whether more than a timer is stuck: a step that the process has yet to do, or anything amid other work.
+   * @param steps the requests of its work in a run without a fault
+   */
+  holdsUp(steps: readonly Exchange[]): boolean {
+    const missing = steps.filter(({ signature }) => !this.#trace.hasSent(signature));
+    return [...this.#queues.values()].some(
+      ({ parked, wasAtWork, texts }) =>
+        (wasAtWork && texts.size > 0) ||
+        missing.some(
+          ({ channel, request }) => channel === parked.channel && texts.has(request.text),
+        ),
+    );
+  }
+}
+
+/** Work outside the lock that is delayed, in flight, or only just answered. */
+function isUnderWay({ ordinal, occurrence, lockEffect, request, repliedMs }: Exchange): boolean {
+  const isOtherWork = ordinal > 0 && occurrence === 0 && !lockEffect && request.blocking !== true;
+  return isOtherWork && performance.now() - (repliedMs ?? Infinity) < drainMs;
+}
