@@ -1,7 +1,7 @@
 /** Benchmarks the default test of two public shops, beside the shops without fencepost. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import type { AppReport } from '../../src/domain/run/app-report.ts';
 import { openPostgresService } from '../../src/systems/sql/postgres/app/app-service.ts';
 import { installApplication, type Installation } from '../applications/catalog.ts';
@@ -93,7 +93,7 @@ async function benchShop(
   ];
   const file = parse(readFileSync(join(folder, fileName), 'utf8')) as ShopFile;
   const command = ['sh', '-c', 'echo >> starts.log; exec "$@"', 'sh', ...file.app.command];
-  writeFileSync(counted, stringify({ ...file, app: { ...file.app, command } }));
+  writeFileSync(counted, JSON.stringify({ ...file, app: { ...file.app, command } }));
   const test = (build: BenchOptions['build'], ...args: string[]): Promise<Sample> => {
     writeFileSync(starts, '');
     return measure({ ...fencepost(build, ['test', counted, '--lab', '--out', out, ...args]), env });
