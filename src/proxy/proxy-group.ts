@@ -68,6 +68,7 @@ function broadcastGates(gate: RequestGate): () => RequestGate {
     return {
       ...gate,
       fails: (request) => gate.fails?.(copies.get(request) ?? request) === true,
+      queueBehind: (request) => gate.queueBehind?.(copies.get(request) ?? request),
       async admit(request, ...rest) {
         if (request.effect === 'control') return gate.admit(request, ...rest);
         const content = JSON.stringify([request.text, request.records, request.tokens]);
