@@ -1,7 +1,7 @@
 /** Brings a process to a state in which a reset of the servers neither disturbs it nor waits for it. */
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { Execution } from '../engine/execution.ts';
-import { idleMs, promptReplyMs } from '../environment/timing.ts';
+import { idleMs, reactionMs } from '../environment/timing.ts';
 import type { Instance } from '../instance/instance.ts';
 import { connectionOf, type Exchange } from '../traffic/trace.ts';
 
@@ -41,7 +41,7 @@ export async function bringToRest(
 ): Promise<string | undefined> {
   const { gate, process } = instance;
   if (gate.trace.housekeeping.size > 0)
-    await execution.waitFor(() => onlyBlocks(instance), promptReplyMs);
+    await execution.waitFor(() => onlyBlocks(instance), reactionMs);
   process.gates.detach();
   await execution.waitFor(() => !gate.awaitsTimeout, idleMs);
   const [open] = unfinishedRequests(instance);

@@ -33,10 +33,21 @@ export function emptyTransactions(exchanges: readonly Exchange[]): ReadonlySet<E
   return new Set(transactionsOf(answered).filter(isEmpty).flat());
 }
 
-/** Without start-up, session setup and empty transactions. */
+/**
+ * Without start-up, session setup and empty transactions. A run may end just after the BEGIN of a
+ * loop, so a transaction that has only begun is empty too.
+ */
 export function workOf(run: readonly Exchange[]): readonly Exchange[] {
   const empty = emptyTransactions(run);
-  return run.filter((one) => one.ordinal > 0 && !empty.has(one));
+  const isOpening = ({ request }: Exchange): boolean =>
+    request.setup === true || request.sql?.control === 'begin';
+  const lastStatements = new Map(
+    run.flatMap((one, at) => (isOpening(one) ? [] : [[connectionOf(one), at] as const])),
+  );
+  return run.filter(
+    (one, at) =>
+      one.ordinal > 0 && !empty.has(one) && at <= (lastStatements.get(connectionOf(one)) ?? -1),
+  );
 }
 
 /** What a request did to the data, before any rollback. */
