@@ -105,16 +105,38 @@ function showsAll(
   );
 }
 
-/** @param runs of this instance. Each further one tells more housekeeping from work. */
+/**
+ * The signatures of the timers that count as work only because of when they were sent. One that found
+ * work is not among them, because the handler may have woken it.
+ */
+export function doubtfulTimers(
+  background: Background,
+  warmUp: WarmUp,
+  runs: readonly TriggeredRun[],
+): readonly string[] {
+  const recurring = [...background.recurring];
+  const least = profileWith(background, warmUp, runs).housekeeping;
+  const most = profileWith(background, warmUp, runs, recurring).housekeeping;
+  const working = [triggeredRun(warmUp.instance), ...runs]
+    .flatMap(({ exchanges }) => exchanges)
+    .flatMap((one) => (most && findsWork(one, most) ? one.signature : []));
+  return recurring.filter((one) => most?.has(one) && !least?.has(one) && !working.includes(one));
+}
+
+/**
+ * @param runs of this instance. Each further one tells more housekeeping from work.
+ * @param timers the signatures that its handler is known not to send
+ */
 export function profileWith(
   { untriggered, housekeeping: possible, recurring }: Background,
   { instance, grants, profile: first }: WarmUp,
   runs?: readonly TriggeredRun[],
+  timers?: readonly string[],
 ): TimingProfile {
   if (possible === undefined) return first;
   const own = triggeredRun(instance);
   const housekeeping = runs
-    ? withoutWork(possible, recurring, [own, ...runs], untriggered)
+    ? withoutWork(possible, recurring, [own, ...runs], untriggered, timers)
     : possible;
   const profile = profileOf(instance, grants, housekeeping);
   const polls = profile.takesLock

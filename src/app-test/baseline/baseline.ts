@@ -7,7 +7,16 @@ import { readChannelFacts } from './channel-facts.ts';
 import type { ChannelFacts } from '../traffic/footprints.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import type { ColdBehavior } from '../reuse/kept-state.ts';
-import { findBackground, profileWith, triggeredRun, type Background } from './background.ts';
+import { confirmTimers } from './held-timers.ts';
+import type { TimingProfile } from '../instance/profile.ts';
+import type { TriggeredRun } from '../traffic/housekeeping.ts';
+import {
+  doubtfulTimers,
+  findBackground,
+  profileWith,
+  triggeredRun,
+  type Background,
+} from './background.ts';
 import { recordOperation } from '../engine/operations.ts';
 import { workOf } from '../traffic/transactions.ts';
 import type { UsualBehavior } from '../engine/scene.ts';
@@ -194,7 +203,10 @@ class BaselineRuns {
     const lock = {
       scope,
       lockNames: [...new Set(both.flatMap((one) => one.lockNames))],
-      profile: { ...profileWith(background, a), ...(b && { b: profileWith(background, b, []) }) },
+      profile: {
+        ...profileWith(background, a),
+        ...(b && { b: await this.#profileOf('B', b, background, []) }),
+      },
     };
     const settings = serialSettings(this.#context.file, lock, both);
     const early = { ...lock, serialRuns: new SerialRuns(this.#context, settings) };
@@ -207,13 +219,26 @@ class BaselineRuns {
         background.recurring,
       );
     const sequence = await this.#runs.inSequence(early, 'A');
-    const profile = profileWith(background, a, [triggeredRun(sequence.instance)]);
+    const profile = await this.#profileOf('A', a, background, [triggeredRun(sequence.instance)]);
     const model = { ...early, profile: { ...lock.profile, ...profile } };
     const slow = await this.#runs.slowRun(model, a.section);
     if (this.#pool?.isOnProbation === true) this.#addColdRun('A', a, model);
     if (b !== undefined) this.#addColdRun('B', b, model);
     const usual = await this.#compareRuns(model, { ...a, profile }, sequence, slow, background);
     return { model, sequence, slow, usual, settings };
+  }
+
+  /** @param runs those after the warm-up @throws {Inconclusive} */
+  async #profileOf(
+    name: InstanceName,
+    first: WarmUp,
+    background: Background,
+    runs: readonly TriggeredRun[],
+  ): Promise<TimingProfile> {
+    const doubtful = doubtfulTimers(background, first, runs);
+    if (doubtful.length > 0 && this.#context.file.app.replicas === 1) await this.#pool?.clear();
+    const timers = await confirmTimers(this.#context, name, first, doubtful);
+    return profileWith(background, first, runs, timers);
   }
 
   #addColdRun(name: InstanceName, { instance, result }: WarmUp, model: SerialModel): void {

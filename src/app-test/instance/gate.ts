@@ -65,6 +65,8 @@ export class InstanceGate {
   subscribedMs = 0;
   /** While it is set, it receives the requests in place of `trace`, and they are no points. */
   aside: Trace | undefined;
+  /** Called for each request, which waits for the result. */
+  holdBack: ((exchange: Exchange) => Promise<unknown> | undefined) | undefined;
   readonly #name: InstanceName;
   readonly #tracker: LockTracker;
   readonly #rules: GateRules;
@@ -262,6 +264,7 @@ export class InstanceGate {
     const exchange = this.trace.add(this.#name, channel, request, holdsLock);
     exchange.actor = this.actor;
     if (this.#rules.exceedsBound(exchange, this.trace)) return this.#park(exchange, connection);
+    if (this.holdBack !== undefined) await this.holdBack(exchange);
     while (this.#isSuspended(exchange)) await this.#untilResumed();
     const observing = this.#rules.observe?.(exchange);
     if (observing !== undefined) await observing;

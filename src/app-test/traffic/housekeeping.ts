@@ -48,14 +48,18 @@ export function housekeepingMatcher(
  * the same place, whereas a timer that fires during the work lands anywhere. During a slow trigger,
  * a timer reaches the same place too, but it keeps its period.
  * @param recurring the signatures that were repeated without a trigger
+ * @param confirmed those of them that the handler is known not to send
  */
 export function withoutWork(
   housekeeping: Housekeeping,
   recurring: ReadonlySet<string>,
   runs: readonly TriggeredRun[],
   untriggered: readonly Exchange[],
+  confirmed: readonly string[] = [],
 ): Housekeeping {
-  const timed = new Set([...recurring].filter((one) => isOnlyTimed(one, runs, untriggered)));
+  const timed = new Set(
+    [...recurring].filter((one) => confirmed.includes(one) || isOnlyTimed(one, runs, untriggered)),
+  );
   const [first = new Set<string>(), ...others] = runs.map(({ exchanges, answeredMs }) => {
     const isIdle = housekeepingMatcher(exchanges, housekeeping);
     const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));

@@ -6,6 +6,7 @@ import {
   withoutWork,
 } from '../../../src/app-test/traffic/housekeeping.ts';
 import { Trace, type Housekeeping } from '../../../src/app-test/traffic/trace.ts';
+import { workOf } from '../../../src/app-test/traffic/transactions.ts';
 import { describeStatements } from '../../../src/systems/sql/request.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
 
@@ -55,6 +56,24 @@ it('counts a poll as work once it finds a task, and skips the transactions of th
 });
 
 it.each([
+  [[take, 'BEGIN'], [take]],
+  [
+    ['BEGIN', take],
+    ['BEGIN', take],
+  ],
+  [
+    ['BEGIN', take, 'COMMIT', 'BEGIN'],
+    ['BEGIN', take, 'COMMIT'],
+  ],
+])('takes no transaction for work that has only begun when a run ends: %j', (sent, expected) => {
+  const exchanges = run(sent);
+  const work = () => workOf(exchanges).map((one) => sent[exchanges.indexOf(one)]);
+  expect(work()).toEqual(expected);
+  for (const last of exchanges.slice(-1)) last.reply = undefined;
+  expect(work()).toEqual(expected);
+});
+
+it.each([
   ['at one place of both runs', [check, take, poll, beat], [check, poll, take, beat], 9, [poll]],
   ['after the answer', [take, check, poll], [take, check, poll], 0, [poll, check]],
   ['in only one run', [check, take], [take], 9, [poll, check]],
@@ -65,6 +84,21 @@ it.each([
   expect(textsOf(withoutWork(housekeepingIn(untriggered), recurring, runs, untriggered))).toEqual(
     expected,
   );
+});
+
+it('keeps a confirmed timer as housekeeping wherever it fires, unless it takes the lock', () => {
+  const untriggered = run([poll, check, poll, check]);
+  const timers = [...new Set(untriggered.map(({ signature }) => signature))];
+  const exchanges = run([poll, check, take]).map((one, at) =>
+    at === 1 ? { ...one, lockEffect: 'acquire' as const } : one,
+  );
+  const runs = [{ exchanges, answeredMs: 9 }];
+  const idleWith = (confirmed: readonly string[]) =>
+    textsOf(
+      withoutWork(housekeepingIn(untriggered), new Set(timers), runs, untriggered, confirmed),
+    );
+  expect(idleWith([])).toEqual([]);
+  expect(idleWith(timers)).toEqual([poll]);
 });
 
 /** A service that polls as it starts, is triggered after 100 ms, works after 700 ms and answers after 750 ms. */

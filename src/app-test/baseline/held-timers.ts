@@ -1,0 +1,75 @@
+/**
+ * On a busy machine, a timer loses its period, and may fire at the same step of each run. It then looks
+ * like a request of the handler. A run in which the timer is held shows whether the handler sends it too.
+ */
+import { deferred } from '../../domain/deferred.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Execution } from '../engine/execution.ts';
+import type { TestContext } from '../environment/context.ts';
+import { drainMs, firstIdleMs, idleMs } from '../environment/timing.ts';
+import type { Instance } from '../instance/instance.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { executeBaseline } from './further-runs.ts';
+import type { WarmUp } from './warm-up.ts';
+
+/** An operation is part of several pairs. By signature: whether only a timer sends the request. */
+const results = new WeakMap<WarmUp, Map<string, boolean>>();
+
+/**
+ * @param doubtful the signatures of timers that the trigger of `name` seems to send too
+ * @returns those that it is shown not to send
+ * @throws {Inconclusive}
+ */
+export async function confirmTimers(
+  context: TestContext,
+  name: InstanceName,
+  warmUp: WarmUp,
+  doubtful: readonly string[],
+): Promise<readonly string[]> {
+  const known = results.get(warmUp) ?? new Map<string, boolean>();
+  results.set(warmUp, known);
+  if (doubtful.some((signature) => !known.has(signature))) {
+    const timers = await executeBaseline(
+      context,
+      { scope: warmUp.scope, profile: warmUp.profile },
+      { name: name === 'A' ? 'timers' : 'timers-b', processes: [name] },
+      (execution) => runWithout(doubtful, execution, name, warmUp.instance),
+    );
+    for (const signature of doubtful) known.set(signature, timers.includes(signature));
+  }
+  return doubtful.filter((signature) => known.get(signature));
+}
+
+/** @returns none if the handler waits for a held timer, as it does on a shared connection */
+async function runWithout(
+  timers: readonly string[],
+  execution: Execution,
+  name: InstanceName,
+  usual: Instance,
+): Promise<readonly string[]> {
+  const instance = await execution.start(name, { untriggered: true });
+  const { gate } = instance;
+  await execution.untilReady(instance);
+  const held: Exchange[] = [];
+  const isHeld = (signature: string): boolean => held.some((one) => one.signature === signature);
+  const released = deferred<undefined>();
+  gate.holdBack = (exchange) => {
+    if (!gate.trace.startingUp || !timers.includes(exchange.signature)) return undefined;
+    held.push(exchange);
+    return released.promise;
+  };
+  try {
+    await execution.waitFor(() => timers.every(isHeld), firstIdleMs);
+    instance.allowTrigger();
+    const usualMs = (usual.triggered?.atMs ?? usual.startedMs) - usual.startedMs;
+    await execution.waitFor(() => instance.triggered !== undefined, usualMs + idleMs);
+    if (instance.triggered?.text !== usual.triggered?.text) return [];
+  } finally {
+    released.resolve(undefined);
+  }
+  // A request that the handler did not await may be queued behind a held one.
+  const endMs = (): number => Math.max(...held.map((one) => one.repliedMs ?? Infinity)) + drainMs;
+  const hasDrained = (): boolean => performance.now() > endMs() && instance.program.isAsleep();
+  if (!(await execution.waitFor(hasDrained, idleMs))) return [];
+  return timers.filter((signature) => isHeld(signature) && !gate.trace.hasSent(signature));
+}
