@@ -83,6 +83,8 @@ interface FirstRuns {
 
 type Usual = Pick<Baseline, 'idle' | 'timers' | 'periodic'> & {
   readonly recurring: readonly string[] | undefined;
+  /** The signatures that the handler sends as well as a timer. */
+  readonly shared: readonly string[];
 };
 
 /** Two of several operations. What concerns the application as a whole has been checked. */
@@ -128,7 +130,7 @@ class BaselineRuns {
     const { first, instance, faultFree } = sequence;
     const { idle, timers, recurring, periodic } = usual;
     const { scope, lockNames } = model;
-    const cold = pointsOf([first, slow], idle, recurring);
+    const cold = pointsOf([first, slow], idle, recurring, usual.shared);
     this.#shareEvidence({ ...model, idle, background: cold.background });
     await this.#inOtherOrders(model, faults, { faultFree, periodic }, settings.symmetric);
     const warm = await this.#warmRun();
@@ -278,7 +280,7 @@ class BaselineRuns {
     { profile, section, scope }: WarmUp,
     { first, second, faultFree, violations }: Sequence,
     slow: readonly Exchange[],
-    { untriggered, recurring: timers }: Background,
+    { untriggered, housekeeping, recurring: timers }: Background,
   ): Promise<Usual> {
     const loops = this.#facts().kind === 'looping';
     const foundNoWork = loops && profile.takesLock && !second.some((one) => one.lockEffect);
@@ -303,7 +305,8 @@ class BaselineRuns {
     const periodic = this.#context.file.invariants.flatMap(({ 'at-most-once': spec }) =>
       spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
     );
-    return { idle, timers, recurring, periodic };
+    const shared = [...timers].filter((one) => housekeeping?.has(one) && !idle.has(one));
+    return { idle, timers, recurring, periodic, shared };
   }
 
   #hasKeys(exchanges: readonly Exchange[]): boolean {

@@ -54,14 +54,24 @@ export function startupSignatures(
   return [...counts.keys()];
 }
 
-/** @param recurring signatures whose number depends on the time */
+/**
+ * @param recurring signatures whose number depends on the time
+ * @param shared those that a handler sends as well as a timer
+ */
 export function pointsOf(
   runs: readonly (readonly Exchange[])[],
   idle: ReadonlySet<string>,
   recurring: readonly string[] = [],
+  shared: readonly string[] = [],
 ): Points & { readonly notCovered: readonly string[] } {
-  const underLock = selectPoints(runs.map((run) => run.map(pointOf)));
-  const anywhere = selectPoints(runs.map((run) => run.map(anyPointOf)));
+  const underLock = selectPoints(
+    runs.map((run) => run.map(pointOf)),
+    shared,
+  );
+  const anywhere = selectPoints(
+    runs.map((run) => run.map(anyPointOf)),
+    shared,
+  );
   const work = new Set(
     runs
       .flat()

@@ -20,8 +20,12 @@ export interface PointSelection {
  * So a repeated read whose count varies is background traffic. A write is always kept. Of a loop,
  * the first two occurrences and the last are kept.
  * @param runs each request as a point. Those with occurrence 0 are not candidates.
+ * @param shared the signatures that a handler sends as well as a timer. They are kept too.
  */
-export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSelection {
+export function selectPoints(
+  runs: readonly (readonly PausePoint[])[],
+  shared: readonly string[] = [],
+): PointSelection {
   const sections = runs.map((run) => run.filter(({ occurrence }) => occurrence > 0));
   const counts = sections.map(
     (run) => new Map(run.map((one) => [signatureOf(one), one.occurrence])),
@@ -33,13 +37,15 @@ export function selectPoints(runs: readonly (readonly PausePoint[])[]): PointSel
   const stable: PausePoint[] = [];
   const background = new Map<string, string>();
   const skipped = new Map<string, string>();
+  const mayBeTimer = (point: PausePoint): boolean =>
+    !point.writes && !shared.includes(signatureOf(point));
   for (const point of sections.flat()) {
     const { occurrence, request, lockEffect } = point;
     const signature = signatureOf(point);
     const perRun = counts.map((run) => run.get(signature) ?? 0);
     const [min, max] = [Math.min(...perRun), Math.max(...perRun)];
     const kept = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
-    if (min < max && max > 1 && !point.writes)
+    if (min < max && max > 1 && mayBeTimer(point))
       background.set(signature, `${point.channel} ${request}`);
     else if (!kept.includes(occurrence)) {
       const tested = [...new Set(kept)]

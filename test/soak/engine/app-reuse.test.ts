@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import {
   expectExit,
   fixture,
@@ -10,6 +11,7 @@ import {
   pointId,
   scratchFolder,
   service,
+  startTest,
 } from '../../e2e/app/harness.ts';
 import { lastTen, slots, wallet } from '../../e2e/app/wallet.ts';
 
@@ -102,6 +104,20 @@ it('sees that a second request waits on the connection of the first', async () =
     outcome: 'passed',
     blocked: expect.stringContaining('connection') as string,
   });
+});
+
+it.each([
+  ['jitter', 'DELETE FROM task', false],
+  ['jitter awaits-cleanup', 'DELETE FROM task', true],
+  ['jitter queues-cleanup', 'DELETE FROM task', true],
+  ['racy sweeps', 'SELECT free FROM vacancy', true],
+])('holds the timer of "%s" to see whether %s is work: %s', async (variants, text, isWork) => {
+  const { code, stdout, stderr } = await startTest(slots(variants).spec, '--list', '-o', 'json')
+    .ended;
+  expect(code, stdout + stderr).toBe(0);
+  const { planned } = JSON.parse(stdout) as AppReport;
+  const isPoint = (start: string) => planned.some(({ point }) => point.request.startsWith(start));
+  expect([isPoint('UPDATE slot'), isPoint(text)]).toEqual([true, isWork]);
 });
 
 it.each(['racy', 'racy loops late-loop', 'racy sweeps'])(

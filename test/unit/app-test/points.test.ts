@@ -73,3 +73,10 @@ test('more than three repeated requests have one note', () => {
     '4 requests are sent more often than they are tested. For example, lock SET a is sent up to 5 times. Only these occurrences are tested: #1, #2, #5.',
   ]);
 });
+
+test('a read whose count varies remains a point if the handler is known to send it', () => {
+  const runs = [run('GET stock'), run('GET stock', 'GET stock')].map((one) => one.map(pointOf));
+  const shared = run('GET stock').map(({ signature }) => signature);
+  expect(selectPoints(runs).points).toEqual([]);
+  expect(selectPoints(runs, shared).points).toMatchObject([{ request: 'GET stock' }]);
+});
