@@ -110,17 +110,18 @@ function showsAll(
  * work is not among them, because the handler may have woken it.
  */
 export function doubtfulTimers(
-  background: Background,
-  warmUp: WarmUp,
+  { untriggered, housekeeping, recurring }: Background,
+  { instance }: WarmUp,
   runs: readonly TriggeredRun[],
 ): readonly string[] {
-  const recurring = [...background.recurring];
-  const least = profileWith(background, warmUp, runs).housekeeping;
-  const most = profileWith(background, warmUp, runs, recurring).housekeeping;
-  const working = [triggeredRun(warmUp.instance), ...runs]
+  if (housekeeping === undefined || recurring.size === 0) return [];
+  const all = [triggeredRun(instance), ...runs];
+  const least = withoutWork(housekeeping, recurring, all, untriggered);
+  const most = withoutWork(housekeeping, recurring, all, untriggered, [...recurring]);
+  const working = all
     .flatMap(({ exchanges }) => exchanges)
-    .flatMap((one) => (most && findsWork(one, most) ? one.signature : []));
-  return recurring.filter((one) => most?.has(one) && !least?.has(one) && !working.includes(one));
+    .flatMap((one) => (findsWork(one, most) ? one.signature : []));
+  return [...recurring].filter((one) => most.has(one) && !least.has(one) && !working.includes(one));
 }
 
 /**
