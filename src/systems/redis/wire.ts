@@ -278,6 +278,8 @@ function replyOf(frame: Buffer, { request: { text }, setOptions }: Pending): Wir
 }
 
 function countReply(head: string, text: string): WireReply {
+  // The number of subscribers depends on how many processes run, and not on the data.
+  if (/^S?PUBLISH\b/.test(text)) return { text: 'ok', status: 'accepted' };
   const [, flag] = /^:([01])\r/.exec(head) ?? [];
   const rejected = flag === '0' && /^(?:[HM]?SETNX|DEL|P?EXPIRE) /.test(text);
   return {

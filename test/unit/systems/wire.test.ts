@@ -101,3 +101,10 @@ it.each([
 ])('masks %s', (name, masked) => {
   expect(maskName(name)).toBe(masked);
 });
+
+it.each([0, 1, 2])('describes a PUBLISH to %i subscribers like any other', (subscribers) => {
+  const codec = new RedisCodec();
+  codec.fromClient(Buffer.from('PUBLISH heartbeat 1\r\n'));
+  const [frame] = codec.fromServer(Buffer.from(`:${subscribers}\r\n`));
+  expect(frame?.completed).toMatchObject([[{}, { text: 'ok', status: 'accepted' }]]);
+});
