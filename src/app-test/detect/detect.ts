@@ -18,6 +18,7 @@ import { channelsOf, type AppFileDraft } from './draft.ts';
 import { probe, type ProbeResult } from './probe.ts';
 import { withTestbed } from './session.ts';
 import type { TestbedRequest } from '../testbed/servers.ts';
+import type { Exchange } from '../traffic/trace.ts';
 
 export type RequestFor = (draft: AppFileDraft) => TestbedRequest;
 
@@ -82,18 +83,9 @@ export async function observeProgram(
   );
   // Only the first run shows how long the setup takes. The others load its saved data.
   const seen = { ...probed, setupMs: Math.max(probed.setupMs, earlierSetupMs) };
-  const channels = channelsOf(draft);
   // The user can correct the response of a stub only in the file, so that must be written.
   if (seen.failure !== undefined && stubsUsed(draft, seen).length === 0) throw seen.failure;
-  const mayLock = (server: string): boolean =>
-    seen.work.some(
-      ({ channel, request }) =>
-        channel === channels.get(server) &&
-        (request.effect === 'write' || /lock/i.test(request.text)),
-    );
-  const next = draft.servers.find(
-    (one) => [...lockServers, ...databases].includes(one) && !tried.includes(one) && mayLock(one),
-  );
+  const next = possibleLockServers(draft, seen.work).find((one) => !tried.includes(one));
   if (seen.lockNames.length > 0 || next === undefined) {
     if (seen.failure === undefined) {
       requireWork(seen);
@@ -104,6 +96,22 @@ export async function observeProgram(
   const servers = draft.servers.filter((one) => !onlyLock.test(one));
   const nextDraft = { ...draft, servers, lockSystem: next };
   return observeProgram(nextDraft, requestFor, [...tried, next], seen.setupMs);
+}
+
+/** The servers in which these requests may have taken a lock. */
+export function possibleLockServers(
+  draft: AppFileDraft,
+  work: readonly Exchange[],
+): readonly string[] {
+  const used = work
+    .filter(
+      ({ request: { effect, text } }) =>
+        (effect === 'write' && text !== 'PUBLISH') || /lock/i.test(text),
+    )
+    .map(({ channel }) => channel);
+  return [...channelsOf(draft)].flatMap(([server, channel]) =>
+    [...lockServers, ...databases].includes(server) && used.includes(channel) ? server : [],
+  );
 }
 
 function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[] {

@@ -2,7 +2,7 @@
 import type { Testbed } from '../../testbed/testbed.ts';
 import { inheritedEnv } from '../../file/read.ts';
 import { Inconclusive } from '../../../services/inconclusive.ts';
-import { withTables, type RequestFor, onlyLock } from '../detect.ts';
+import { withTables, type RequestFor, onlyLock, possibleLockServers } from '../detect.ts';
 import {
   channelsOf,
   namedOperations,
@@ -83,7 +83,10 @@ export function learnSession(
           session,
           await choosePlan(testbed, session, replay, (plan) => {
             const early = learned(session, plan);
-            onFirstReplay({ ...early, draft: withUsedServers(early.draft, plan) });
+            onFirstReplay({
+              ...early,
+              draft: withUsedServers({ ...early.draft, lockSystem: draft.lockSystem }, plan),
+            });
           }),
         );
       // Only a program that remembers the first replay needs a new process for each further one.
@@ -105,8 +108,15 @@ function withPlan(draft: AppFileDraft, plan: SessionPlan, session: ReplayedSessi
     ([name, { written: text }]) => (text === undefined ? [] : [[name, text] as const]),
   );
   const channels = plan.before.flatMap(({ outcome }) => outcome.channels);
+  // Each server that is tried as the lock service costs a start, so the likeliest comes first.
+  const likely = possibleLockServers(
+    draft,
+    plan.operations.flat().flatMap(({ outcome }) => outcome.writes),
+  );
   return {
     ...draft,
+    ...(draft.lockSystem === 'redis' &&
+      !likely.includes('redis') && { lockSystem: likely[0] ?? 'redis' }),
     vars: Object.fromEntries(vars),
     before: written(plan.before),
     operations: namedOperations(plan.operations.map(written)),
