@@ -169,5 +169,5 @@ export function profileWith(
   const polls = profile.takesLock
     ? untriggered.some(({ repetition, request }) => repetition > 1 || request.blocking)
     : own.exchanges.some((one) => findsWork(one, housekeeping));
-  return { ...profile, consumesQueue: polls && !profile.triggerWaits };
+  return { ...first, ...profile, consumesQueue: polls && !profile.triggerWaits };
 }

@@ -1,4 +1,5 @@
 /** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
+import { isDeepStrictEqual } from 'node:util';
 import { resultText } from '../instance/actions.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import { wantsReuse } from '../instance/sharing.ts';
@@ -83,8 +84,7 @@ export async function warmUp(
   try {
     await executor.setUp([name]);
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
-    const instance = await startWatched(executor, name, direct, { untriggered: true });
-    const startup = await trigger(executor, instance);
+    const { instance, startup, startupLeavesData } = await begin(executor, name, direct);
     const { exchanges } = instance.gate.trace;
     const ending = await untilFinished(testbed, executor, instance, direct);
     await requireNoBypass([...direct, ...directConnections(instance)], testbed);
@@ -96,7 +96,7 @@ export async function warmUp(
     if (!mayBeIdle) requireCaptures(instance, testbed);
     ending.require((work.length === 0 && !mayBeIdle) || hasCrashed(instance) ? noLock : undefined);
     return {
-      profile: profileOf(instance, grants),
+      profile: { ...profileOf(instance, grants), startupLeavesData },
       ...{ instance, scope, grants, startup },
       result: wantsReuse(file) ? await resultOf(executor) : undefined,
       lockNames: discovery.namesOf(grants),
@@ -150,16 +150,36 @@ function isLocked({ arrivedMs }: Exchange, grants: readonly InstanceGrant[]): bo
   return grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs);
 }
 
-/** @returns the requests that a service sent before its trigger */
-async function trigger(executor: Executor, instance: Instance): Promise<readonly Exchange[]> {
+/** Starts an instance. A service is triggered when it has started up. */
+async function begin(
+  executor: Executor,
+  name: InstanceName,
+  direct: Endpoint[],
+): Promise<Pick<WarmUp, 'instance' | 'startup'> & { readonly startupLeavesData: boolean }> {
+  const { file, services, temporary } = executor.testbed;
+  // A process that has served `before` has already started up.
+  const before =
+    wantsReuse(file) && !executor.callers.needLogin && (await executor.readData(false));
+  const instance = await startWatched(executor, name, direct, { untriggered: true });
+  if (instance.process.testbed.file.app.trigger === undefined)
+    return { instance, startup: [], startupLeavesData: true };
   const { trace } = instance.gate;
-  if (instance.process.testbed.file.app.trigger === undefined) return [];
   await untilSettled(executor, instance);
+  const after = before && (await executor.readData(false));
   const startup = [...trace.exchanges];
+  // A statement may change a schema or a sequence, which are not part of the data.
+  const isVisible = ({ channel, request }: Exchange): boolean =>
+    request.effect !== 'write' ||
+    request.setup === true ||
+    request.transactional === true ||
+    (request.sql === undefined &&
+      temporary.some((one) => one === services.get(channel) && one.data?.read));
+  const isUnchanged =
+    Boolean(before) && startup.every(isVisible) && isDeepStrictEqual(before, after);
   // Until the housekeeping is known, no repetition of a request without effect prolongs the run.
   instance.onAnswer = () => (trace.housekeeping = housekeepingIn(trace.exchanges));
   instance.allowTrigger();
-  return startup;
+  return { instance, startup, startupLeavesData: !isUnchanged };
 }
 
 /**

@@ -40,6 +40,8 @@ export interface TimingProfile {
   readonly outlivesLease: boolean;
   /** It writes before it is triggered, so two instances must not start up together. */
   readonly writesAtStartup: boolean;
+  /** False if the servers had the same data after those writes, as after a PUBLISH or a released lock. */
+  readonly startupLeavesData?: boolean;
   /** It creates or alters tables, so what it reads from the catalog depends on the other instance. */
   readonly changesSchema: boolean;
   /** The trigger returns only after the release. */

@@ -19,6 +19,12 @@ export function writesAtStartup(profile: TimingProfile): boolean {
   return profile.writesAtStartup || profile.b?.writesAtStartup === true;
 }
 
+export function leavesStartupData(profile: TimingProfile): boolean {
+  return [profile, profile.b].some(
+    (one) => one?.writesAtStartup && one.startupLeavesData !== false,
+  );
+}
+
 /** Why a service with a trigger must be started for every trial. */
 export function reuseObstacle(file: AppFile, profile: TimingProfile): string | undefined {
   const [restarted] =
@@ -29,7 +35,7 @@ export function reuseObstacle(file: AppFile, profile: TimingProfile): string | u
   if (restarted !== undefined) return `"${restarted}" is restarted too. Give it a "reset" command.`;
   if (startsCompanionsLate(file))
     return 'a companion that kept running could take the task of the other instance.';
-  if (writesAtStartup(profile) && file.setup.length > 0)
+  if (leavesStartupData(profile) && file.setup.length > 0)
     return `it writes at start-up, and a step would undo that. ${moveToPrepare}`;
   // A process could go on writing to a file that has been deleted.
   if (mayResetFiles(file) && mayCheckFiles(file))

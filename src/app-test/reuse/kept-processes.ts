@@ -9,13 +9,21 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
 import { instanceTestbed } from '../instance/settings.ts';
-import { reuseObstacle, wantsReuse, writesAtStartup } from '../instance/sharing.ts';
+import {
+  reuseObstacle,
+  wantsReuse,
+  writesAtStartup,
+  leavesStartupData,
+} from '../instance/sharing.ts';
 import type { RestoreData } from '../../services/server-data.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { codePathOf, type ColdBehavior } from './kept-state.ts';
 import { bringToRest, isIntact, onlyBlocks } from './rest.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { probe } from './probe.ts';
+
+/** If this many trials could reuse no process, further probes would only make the others slower. */
+const maxFailedTrials = 5;
 
 /** What the probes have shown. All the pools of a test share it. */
 export class ReuseEvidence {
@@ -28,6 +36,20 @@ export class ReuseEvidence {
   /** The requests of the first probe that each instance passed. */
   readonly warmRuns = new Map<InstanceName, readonly Exchange[]>();
   readonly #doubted = new Set<string>();
+  #failedTrials = 0;
+  #hasReused = false;
+
+  get isFutile(): boolean {
+    return !this.#hasReused && this.#failedTrials >= maxFailedTrials;
+  }
+
+  /** Call it after a trial that was allowed to reuse processes. */
+  noteTrial(isReused: boolean, difference: string | undefined): void {
+    const reason = this.isFutile ? [...this.restarts.keys()].at(-1) : difference;
+    if (reason !== undefined) this.noteRestart(reason);
+    if (isReused && difference === undefined) this.#hasReused = true;
+    else if (this.restarts.size > 0) this.#failedTrials += 1;
+  }
 
   get showsState(): boolean {
     return [...this.differences.values()].some((one) => one !== undefined);
@@ -79,8 +101,10 @@ export class KeptProcesses implements ProcessPool {
   /** Undefined if no process may be kept. */
   get #cold(): ColdBehavior | undefined {
     const { file } = this.testbed;
-    const { cold } = this.evidence;
-    return cold && wantsReuse(file) && !reuseObstacle(file, cold.profile) ? cold : undefined;
+    const { cold, isFutile } = this.evidence;
+    return cold && !isFutile && wantsReuse(file) && !reuseObstacle(file, cold.profile)
+      ? cold
+      : undefined;
   }
 
   /** The instances whose processes it keeps. */
@@ -90,7 +114,7 @@ export class KeptProcesses implements ProcessPool {
 
   /** Both processes must start together, because the servers hold what they wrote then. */
   get #startsAsPair(): boolean {
-    return this.#cold !== undefined && writesAtStartup(this.#cold.profile);
+    return this.#cold !== undefined && leavesStartupData(this.#cold.profile);
   }
 
   /** Whether a reset leaves what its processes wrote when they started. */
@@ -127,13 +151,14 @@ export class KeptProcesses implements ProcessPool {
   beginsFault(fault: AppFaultName): boolean {
     const isFirst = !this.#faults.has(fault);
     this.#faults.add(fault);
-    return isFirst && this.#startsAsPair;
+    return isFirst && this.#cold !== undefined && writesAtStartup(this.#cold.profile);
   }
 
   /** Call it before a run that may reuse processes. */
   async prepare(): Promise<void> {
     const cold = this.#cold;
-    if (cold === undefined || this.#isOnProbation) return;
+    if (cold === undefined) return this.clear();
+    if (this.#isOnProbation) return;
     for (const name of this.#names) {
       for (let probes = 0; probes < maxProbes && this.#isUnproven(name); probes += 1)
         await this.#probe(name, cold);

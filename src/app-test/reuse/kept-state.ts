@@ -36,6 +36,8 @@ export interface ColdBehavior
   readonly coldAfter: readonly Exchange[];
   /** The reads of changed data that an instance has skipped without effect, as `INSTANCE SIGNATURE`. */
   readonly cacheFills: Set<string>;
+  /** The declarations that the process under a probe has skipped. `serial` leaves them out only if it passes. */
+  readonly declared?: readonly string[];
 }
 
 /** Without the requests of timers. */
@@ -152,14 +154,17 @@ export function skippedDeclarations(
 
 function comparedMatcher({
   serialRuns,
-}: Pick<ColdBehavior, 'serialRuns'>): (table: TableName) => boolean {
-  const rules = serialRuns.basis.reference.baseline.serial.map(({ ignore }) => notIgnored(ignore));
-  return (table) => rules.length === 0 || rules.some((covers) => covers(table));
+  declared = [],
+}: Pick<ColdBehavior, 'serialRuns' | 'declared'>): Covers {
+  const rules = serialRuns.basis.reference.baseline.serial.map(({ ignore }) =>
+    notIgnored([...ignore, ...declared]),
+  );
+  return (table, column) => rules.length === 0 || rules.some((covers) => covers(table, column));
 }
 
 /** Whether a request writes only what `serial` ignores. */
 export function ignoredWriteMatcher(
-  model: Pick<ColdBehavior, 'serialRuns'>,
+  model: Pick<ColdBehavior, 'serialRuns' | 'declared'>,
 ): (exchange: Exchange) => boolean {
   const matters = comparedMatcher(model);
   return ({ channel, lockEffect, request: { access } }) =>
@@ -226,6 +231,7 @@ export function resultDifference(
 ): string | undefined {
   const { serialRuns } = cold;
   const isOwn = startupDataMatcher(cold);
+  const matters = comparedMatcher(cold);
   const { basis } = serialRuns;
   const { serial } = basis.reference.baseline;
   const encode = ({ state, ...rest }: ObservedRun): SerialRun => ({
@@ -234,9 +240,8 @@ export function resultDifference(
   });
   const isCompared: Covers = (table, column) =>
     !isOwn(table) &&
-    !(isResponse(table) && table.name === afterName) &&
-    (serial.some(({ ignore }) => notIgnored(ignore)(table, column)) ||
-      (serial.length === 0 && !isResponse(table)));
+    !(isResponse(table) && (table.name === afterName || serial.length === 0)) &&
+    matters(table, column);
   const tablesIn = (one: SerialRun): RunTables => tablesOf(one, Object.values(one.operations));
   const differing = (one: SerialRun, other: SerialRun): readonly TableName[] =>
     one.changes && other.changes
@@ -265,10 +270,16 @@ function answerOf({ operations }: SerialRun): string {
     .join();
 }
 
-/** Whether A left the path of the baseline before its first hold, or a process worked before its trigger. */
-export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBehavior): boolean {
+/**
+ * A may have left the path of the baseline before its first hold, or a process may have worked before its trigger.
+ * @returns what it did, completing "a process that had run before"
+ */
+export function trialDifference(
+  { instances, events }: TrialExecutor,
+  cold: ColdBehavior,
+): string | undefined {
   const reused = instances.filter(({ isReused }) => isReused);
-  if (reused.length === 0) return false;
+  if (reused.length === 0) return undefined;
   const writes = new Set(
     cold.coldRuns.A.flatMap(({ exchanges }) => workOf(exchanges)).flatMap(
       ({ signature, request }) =>
@@ -282,12 +293,13 @@ export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBeh
     reply?.status === 'accepted' &&
     writes.has(signature) &&
     !cold.idle.has(signature);
-  if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate))) return true;
+  if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate)))
+    return 'wrote before it was triggered';
   const [a] = instances;
-  if (a?.isReused !== true) return false;
+  if (a?.isReused !== true) return undefined;
   const untilMs = a.gate.hold
     ? Math.min(a.gate.hold.fromMs, events[0]?.atMs ?? Infinity)
     : Infinity;
   const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
-  return requestDifference('A', before, cold, true) !== undefined;
+  return requestDifference('A', before, cold, true);
 }

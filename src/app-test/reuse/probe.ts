@@ -35,14 +35,17 @@ export async function probe(
 ): Promise<ProbeResult> {
   const { difference, exchanges } = await runInOrder(pool, name, cold);
   if (exchanges.length === 0 && difference !== undefined) return { difference, exchanges };
-  const skipped = requestDifference(name, exchanges, cold);
-  const cacheFills = new Set(skippedReads(name, exchanges, cold));
+  const declared = skippedDeclarations(name, exchanges, cold);
+  const lenient = { ...cold, declared };
+  const skipped = requestDifference(name, exchanges, lenient);
+  if ((skipped ?? difference) === undefined) cold.serialRuns.leaveOut(declared);
+  const cacheFills = new Set(skippedReads(name, exchanges, lenient));
   const canTest =
     cold.coldSeconds[name].length > 0 &&
-    requestDifference(name, exchanges, { ...cold, cacheFills }) === undefined;
+    requestDifference(name, exchanges, { ...lenient, cacheFills }) === undefined;
   if (skipped === undefined || difference !== undefined || !canTest)
     return { difference: skipped ?? difference, exchanges };
-  const second = await runInOrder(pool, name === 'A' ? 'BA' : 'AB', cold);
+  const second = await runInOrder(pool, name === 'A' ? 'BA' : 'AB', lenient);
   if (second.difference !== undefined) return { difference: skipped, exchanges };
   for (const one of cacheFills) cold.cacheFills.add(one);
   return probe(pool, name, cold);
@@ -95,7 +98,7 @@ async function compare(
   );
 
   await executor.sendAfter();
-  if (order === name) cold.serialRuns.leaveOut(skippedDeclarations(name, exchanges, cold));
+  const declared = cold.declared ?? skippedDeclarations(name, exchanges, cold);
   const run = {
     order,
     operations,
@@ -106,6 +109,7 @@ async function compare(
   const usual = order === name ? cold.coldRuns : cold.coldSeconds;
   return {
     exchanges,
-    difference: afterDifference(instance, cold) ?? resultDifference(usual[name], run, cold),
+    difference:
+      afterDifference(instance, cold) ?? resultDifference(usual[name], run, { ...cold, declared }),
   };
 }

@@ -3,7 +3,7 @@ import { findBaseline, type Baseline } from '../baseline/baseline.ts';
 import { profileWith } from '../baseline/background.ts';
 import type { WarmUp } from '../baseline/warm-up.ts';
 import { isOtherProgram } from '../file/schema.ts';
-import { writesAtStartup } from '../instance/sharing.ts';
+import { leavesStartupData } from '../instance/sharing.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { TestPart } from './test-plan.ts';
@@ -67,7 +67,7 @@ function canCarryOver(part: TestPart): boolean {
   const isQuiet = (one: WarmUp): boolean => {
     const background = part.surveyed?.backgrounds.get(one);
     const profile = background && profileWith(background, one, []);
-    return profile !== undefined && profile.consumesQueue !== true && !writesAtStartup(profile);
+    return profile !== undefined && profile.consumesQueue !== true && !leavesStartupData(profile);
   };
   return (
     part.surveyed !== undefined &&

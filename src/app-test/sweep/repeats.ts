@@ -8,7 +8,7 @@ export function needsRepeat(
   { report, outcome, keptState, skippedWait, foundLateWork }: FinishedTrial,
   earlier: readonly TrialReport[],
 ): boolean {
-  if (keptState === true || outcome.disturbed === true) return true;
+  if (keptState !== undefined || outcome.disturbed === true) return true;
   // A turn may have ended before that work.
   if (report.outcome === 'passed') return foundLateWork === true;
   if (report.outcome === 'violated' && skippedWait === true && isBestEvidence(report, earlier))
@@ -24,7 +24,7 @@ export function afterRepeat(first: FinishedTrial, second: FinishedTrial): Finish
     report.violations.find(({ tolerated }) => tolerated === undefined),
   );
   const wasCutShort = first.skippedWait === true && second.foundLateWork === true;
-  if (lost === undefined || kept !== undefined || first.keptState === true || wasCutShort)
+  if (lost === undefined || kept !== undefined || first.keptState !== undefined || wasCutShort)
     return second;
   const problem = {
     code: 'not-repeated',
@@ -33,6 +33,12 @@ export function afterRepeat(first: FinishedTrial, second: FinishedTrial): Finish
   } as const;
   const report = { ...second.report, outcome: 'inconclusive', problem } as const;
   return { ...second, report, interleaving: undefined };
+}
+
+/** Once more values are known to vary, the comparison with the serial runs is void. The other violations stand. */
+export function withoutSerial(trial: FinishedTrial): FinishedTrial {
+  const violations = trial.report.violations.filter(({ kind }) => kind !== 'serial');
+  return { ...trial, report: { ...trial.report, violations } };
 }
 
 /** Whether the report would show one of its violations, in place of those of the earlier trials. */

@@ -27,8 +27,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
-import { afterRepeat, isBestEvidence, needsRepeat } from './repeats.ts';
-
+import { afterRepeat, isBestEvidence, needsRepeat, withoutSerial } from './repeats.ts';
 import { planTrials, strategies } from '../strategies/registry.ts';
 import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
 import { TrialProgress } from './progress.ts';
@@ -256,10 +255,11 @@ export class Scheduler {
         this.#runTrial(pool, { ...plan, standby: false });
       const variesMore = async (trial: FinishedTrial): Promise<boolean> =>
         needsSerialRun(trial) && this.#baseline.furtherRuns.repeat(pool, this.#baseline);
-      if (await variesMore(result)) return repeat();
+      if (await variesMore(result)) return afterRepeat(withoutSerial(result), await repeat());
       const second = isOpen() ? afterRepeat(result, await repeat()) : result;
-      const isChecked = needsSerialRun(result) && result.keptState !== true;
-      return !isChecked && (await variesMore(second)) ? repeat() : second;
+      const isChecked = needsSerialRun(result) && result.keptState === undefined;
+      if (isChecked || !(await variesMore(second))) return second;
+      return afterRepeat(withoutSerial(second), await repeat());
     });
   }
 

@@ -228,3 +228,17 @@ it('prints a finding before the report, whose headline names it', async () => {
   expect(headline).toContain('Both callers got status 200');
   expect(headline).not.toContain('tested');
 });
+
+it.each([
+  ['announces', true],
+  ['registers', false],
+])('keeps the process that "%s" at start-up across a setup step: %s', async (variants, isKept) => {
+  const { trials } = await expectExit(0, wallet(variants, lastTen).spec, '--max-pairs', '0');
+  expect(trials.some(({ shared }) => shared)).toBe(isKept);
+});
+
+it('compares the declarations of a process that fails its probe', async () => {
+  const { notCovered, speedHints } = await expectExit(0, slots('declares tires').spec);
+  expect(speedHints).toContainEqual(expect.stringContaining('also sent'));
+  expect(notCovered.join()).not.toContain('ignores queue');
+});

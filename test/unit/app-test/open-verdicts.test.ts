@@ -1,7 +1,7 @@
 /** Differences and violations that must not end in a pass. */
 import { expect, it } from 'vitest';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
-import { afterRepeat } from '../../../src/app-test/sweep/repeats.ts';
+import { afterRepeat, withoutSerial } from '../../../src/app-test/sweep/repeats.ts';
 import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { tester, type Program } from './serial-tester.ts';
@@ -51,10 +51,19 @@ it.each([
   [{}, {}, 'not-repeated'],
   [{ skippedWait: true }, {}, 'not-repeated'],
   [{ skippedWait: true }, { foundLateWork: true }, undefined],
-  [{ keptState: true }, {}, undefined],
+  [{ keptState: 'did not send GET k' }, {}, undefined],
 ])('after a violation with %j and a pass with %j, the problem is %s', (first, second, code) => {
   const trial = (facts: object, violations: object[]) =>
     ({ ...facts, report: { violations } }) as unknown as FinishedTrial;
   const { report } = afterRepeat(trial(first, [{ invariant: 'serial' }]), trial(second, []));
   expect(report.problem?.code).toBe(code);
+});
+
+it.each([
+  [['serial'], undefined],
+  [['serial', 'sql'], 'not-repeated'],
+])('after violations of %j, newly found variation and a pass, the problem is %s', (kinds, code) => {
+  const trial = (violations: object[]) => ({ report: { violations } }) as unknown as FinishedTrial;
+  const first = withoutSerial(trial(kinds.map((kind) => ({ kind }))));
+  expect(afterRepeat(first, trial([])).report.problem?.code).toBe(code);
 });
