@@ -1,4 +1,5 @@
 /** Identifies the lock among the records that a program wrote, by how the program used them. */
+import { groupBy } from '../../domain/group-by.ts';
 import { globMatcher, isWholeName } from '../../domain/glob.ts';
 import { parseText, stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
@@ -74,8 +75,10 @@ export class LockDiscovery {
 
   /** The grants so far that rank highest. This excludes a fencing counter even if it matches the glob. */
   choose(all: readonly InstanceGrant[]): Choice {
+    const unreleased = groupBy(all, ({ record, releasedBy }) => (releasedBy ? undefined : record));
     const candidates = all.filter(
-      (grant) => this.#matches(grant.record) && this.#isCandidate(grant, all),
+      (grant) =>
+        this.#matches(grant.record) && this.#isCandidate(grant, unreleased.get(grant.record)),
     );
     const best = candidates.reduce((max, grant) => Math.max(max, this.#rank(grant)), -Infinity);
     const first = candidates.filter((grant) => this.#rank(grant) === best);
@@ -117,12 +120,13 @@ export class LockDiscovery {
     return [...new Set(grants.map(({ record }) => this.#store.nameOf(record)))].slice(0, 10);
   }
 
-  #isCandidate(grant: InstanceGrant, all: readonly InstanceGrant[]): boolean {
+  /** @param unreleased the grants of its record that no request ended */
+  #isCandidate(grant: InstanceGrant, unreleased: readonly InstanceGrant[] = []): boolean {
     if (this.#pattern !== undefined) return true;
     const certainty = this.#certainty(grant);
     if (certainty !== 'guess' || grant.releasedBy !== undefined) return certainty !== 'none';
     // A key that is left to expire, and is then written again, only throttles a timer.
-    return !all.some((one) => one !== grant && one.record === grant.record && !one.releasedBy);
+    return unreleased.every((one) => one === grant);
   }
 
   /** By certainty, then by whether the work happens under it, then by the number of signs. */
