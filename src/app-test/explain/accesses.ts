@@ -1,4 +1,5 @@
 /** Which rows or keys the requests of a trial use, and whether two of them use the same. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { namesInSql } from '../../domain/sql/tokens.ts';
 import type { RowScope } from '../../proxy/facts.ts';
@@ -81,8 +82,7 @@ export class Overlaps {
   /** Whether a statement names a column that an update assigns. */
   #usesColumns({ request: { text }, use }: Access, { sets }: Access): boolean {
     if (sets === undefined || (use !== 'read' && use !== 'join')) return true;
-    const names = this.#names.get(text) ?? namesInSql(text);
-    this.#names.set(text, names);
+    const names = getOrInsert(this.#names, text, () => namesInSql(text));
     return names.has('*') || sets.some((column) => names.has(column));
   }
 
@@ -106,19 +106,17 @@ export class Overlaps {
       conditions.every(([column, values]) =>
         values.some((one) => row.get(column)?.has(one) ?? true),
       );
-    const rows =
-      this.#matches.get(access) ??
-      new Set(conditions.length === 0 ? [] : this.#historiesOf(access.object).filter(fits));
-    this.#matches.set(access, rows);
-    return rows;
+    return getOrInsert(
+      this.#matches,
+      access,
+      () => new Set(conditions.length === 0 ? [] : this.#historiesOf(access.object).filter(fits)),
+    );
   }
 
   #historiesOf(object: string): readonly RowHistory[] {
-    const histories =
-      this.#histories.get(object) ??
-      this.#changes.filter((table) => objectName(table) === object).flatMap(historiesIn);
-    this.#histories.set(object, histories);
-    return histories;
+    return getOrInsert(this.#histories, object, () =>
+      this.#changes.filter((table) => objectName(table) === object).flatMap(historiesIn),
+    );
   }
 }
 
@@ -149,13 +147,9 @@ export function rowId(table: TableChange, row: EncodedRow): string {
 function historiesIn(table: TableChange): readonly RowHistory[] {
   const histories = new Map<string, Map<string, Set<string>>>();
   for (const row of [table.removed, table.added].flatMap((rows) => rows.slice(0, maxChangedRows))) {
-    const id = rowId(table, row);
-    const history = histories.get(id) ?? new Map<string, Set<string>>();
-    histories.set(id, history);
-    for (const [column, cell] of Object.entries(row)) {
-      const name = column.toLowerCase();
-      history.set(name, (history.get(name) ?? new Set<string>()).add(digestOf(cell)));
-    }
+    const history = getOrInsert(histories, rowId(table, row), () => new Map());
+    for (const [column, cell] of Object.entries(row))
+      getOrInsert(history, column.toLowerCase(), () => new Set()).add(digestOf(cell));
   }
   return [...histories.values()];
 }

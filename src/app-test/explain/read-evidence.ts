@@ -1,4 +1,5 @@
 /** What a trial and the serial runs show about whether a write changes the result of a read. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
 import type { TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
@@ -22,8 +23,7 @@ export class ReadEvidence {
     const { instance, anyPoint: { id = '' } = {} } = read.request;
     const rows = this.#result?.operations[instance]?.reads?.[id];
     const usual = rows === undefined ? [] : (this.#reference?.usual(instance) ?? []);
-    const changes = this.#changes.get(write) ?? this.#changesValues(write);
-    this.#changes.set(write, changes);
+    const changes = getOrInsert(this.#changes, write, () => this.#changesValues(write));
     return !changes || usual.some((one) => one.position === position && one.reads?.[id] === rows);
   }
 

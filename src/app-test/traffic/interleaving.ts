@@ -6,6 +6,7 @@
  * A plain read may also change sides, if a trial has shown that it gets the same reply there. That
  * trial is the witness: it held A at the same point, so it began with the same two prefixes.
  */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { conflicts, type Footprint } from './footprints.ts';
 
 export interface InterleavedRequest {
@@ -138,14 +139,11 @@ function rivalsOf(
   others: readonly InterleavedRequest[],
 ): readonly (readonly number[])[] {
   const known = new Map<string, readonly number[]>();
-  return steps.map(({ footprint }) => {
-    const key = [...footprint].join();
-    const rivals =
-      known.get(key) ??
-      others.flatMap((other, at) => (conflicts(footprint, other.footprint) ? at : []));
-    known.set(key, rivals);
-    return rivals;
-  });
+  return steps.map(({ footprint }) =>
+    getOrInsert(known, [...footprint].join(), () =>
+      others.flatMap((other, at) => (conflicts(footprint, other.footprint) ? at : [])),
+    ),
+  );
 }
 
 /** Requests that overlap in time come from parallel code, where holding one lets the others pass. */

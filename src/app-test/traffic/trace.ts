@@ -1,4 +1,5 @@
 /** The requests of one instance. All times are from `performance.now()`. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { WriteEffect } from '../../proxy/facts.ts';
 import { createHash } from 'node:crypto';
 import type { InstanceName, LockEffect, PausePoint } from '../../domain/run/app-report.ts';
@@ -125,7 +126,10 @@ export class Trace {
   #unreleased = 0;
 
   add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
-    const signature = `${channel}:${this.#digestOf(request.text)}`;
+    const digest = getOrInsert(this.#digests, request.text, () =>
+      createHash('sha256').update(request.text).digest('hex').slice(0, 6),
+    );
+    const signature = `${channel}:${digest}`;
     const original =
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
     const isWork = original === undefined && !this.startingUp && request.setup !== true;
@@ -214,13 +218,6 @@ export class Trace {
   /** How often any of these requests was sent since the instance started or resumed. */
   repetitions(signatures: readonly string[]): number {
     return signatures.reduce((sum, signature) => sum + (this.#repetitions.get(signature) ?? 0), 0);
-  }
-
-  #digestOf(text: string): string {
-    const digest =
-      this.#digests.get(text) ?? createHash('sha256').update(text).digest('hex').slice(0, 6);
-    this.#digests.set(text, digest);
-    return digest;
   }
 
   #touch(exchange: Exchange): void {

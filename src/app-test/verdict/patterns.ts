@@ -1,4 +1,5 @@
 /** Turns the rows of a serial run into patterns, in which each generated value is a variable. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
 import { tableId, type EncodedCell, type EncodedRow, type TableChange } from '../record/result.ts';
 import { idOf, type RunTables } from './tables.ts';
@@ -105,8 +106,9 @@ export class TablePatterns {
     if (origin === undefined || place.part !== 1) return undefined;
     const id = tableId(this.#table.channel, origin.table);
     const slot = slotOf(id, origin.column, 0, 1);
-    const keys = this.#newKeys.get(slot) ?? newTokens(this.#serial.tables.get(id), slot);
-    this.#newKeys.set(slot, keys);
+    const keys = getOrInsert(this.#newKeys, slot, () =>
+      newTokens(this.#serial.tables.get(id), slot),
+    );
     if (!keys.has(token)) return undefined;
     const accepts = (other: string): boolean => (origin.drawn ? other !== '' : keys.has(other));
     return { ...place, variable: `${slot} ${token}`, accepts };

@@ -1,4 +1,5 @@
 /** Searches for one renaming of the generated values under which every pattern has a row of its own. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import type { EncodedRow } from '../record/result.ts';
 import { tokenAt, type RowPattern, type Term } from './patterns.ts';
@@ -81,11 +82,9 @@ class CandidateIndex {
   readonly #groups = new Map<readonly EncodedRow[], Map<string, Map<string, EncodedRow[]>>>();
 
   withToken(candidates: readonly EncodedRow[], term: Term, token: string): readonly EncodedRow[] {
-    const places = this.#groups.get(candidates) ?? new Map<string, Map<string, EncodedRow[]>>();
-    this.#groups.set(candidates, places);
+    const places = getOrInsert(this.#groups, candidates, () => new Map());
     const place = `${term.slot} ${term.part ?? ''}`;
-    const rows = places.get(place) ?? groupBy(candidates, (row) => tokenAt(row, term));
-    places.set(place, rows);
+    const rows = getOrInsert(places, place, () => groupBy(candidates, (row) => tokenAt(row, term)));
     return rows.get(token) ?? [];
   }
 }

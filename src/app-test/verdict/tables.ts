@@ -1,4 +1,5 @@
 /** The data and the responses of a run as tables, and the parts of them that a comparison covers. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { parseText } from '../../domain/text.ts';
 import {
@@ -106,9 +107,6 @@ export function notIgnored(patterns: readonly string[]): Covers {
   const known = new Map<string, boolean>();
   return ({ channel, name }, column) => {
     const path = column === undefined ? name : `${name}.${column}`;
-    const id = tableId(channel, path);
-    const isCovered = known.get(id) ?? !isIgnored(channel, path);
-    known.set(id, isCovered);
-    return isCovered;
+    return getOrInsert(known, tableId(channel, path), () => !isIgnored(channel, path));
   };
 }

@@ -2,6 +2,7 @@
  * Learns from runs in the same order which values are generated: IDs, random values and times. A slot is
  * the place of a token in a column, such as the first number in the second word of `orders.note`.
  */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { without } from '../../domain/multiset.ts';
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
@@ -39,11 +40,7 @@ export function tokensIn(id: string, rows: readonly EncodedRow[]): ReadonlyMap<s
   for (const [column, cell] of rows.flatMap((row) => Object.entries(row))) {
     wordsOf(cell).forEach((word, index) => {
       word.forEach((token, part) => {
-        const slot = slotOf(id, column, index, part);
-        slots
-          .set(slot, slots.get(slot) ?? [])
-          .get(slot)
-          ?.push(token);
+        getOrInsert(slots, slotOf(id, column, index, part), () => []).push(token);
       });
     });
   }

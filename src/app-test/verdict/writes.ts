@@ -1,4 +1,5 @@
 /** Tells the work of an operation from its other writes, by what the runs show about their targets. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { WrittenObject } from '../../proxy/facts.ts';
 import { without } from '../../domain/multiset.ts';
 import { timeMsOf, wordsOf } from '../record/cells.ts';
@@ -74,16 +75,10 @@ export class WriteKinds {
       // A view or a partitioned table changes rows under another name.
       const isTable =
         tables === 'all' || tables.some((name) => isTarget(target, { channel, name }));
-      return isTable ? this.#targetKind(target) : 'work';
+      if (!isTable) return 'work';
+      return getOrInsert(this.#kinds, JSON.stringify(target), () => this.#changesIn(target));
     });
     return strongest(kinds);
-  }
-
-  #targetKind(target: Target): WriteKind {
-    const key = JSON.stringify(target);
-    const kind = this.#kinds.get(key) ?? this.#changesIn(target);
-    this.#kinds.set(key, kind);
-    return kind;
   }
 
   #changesIn(target: Target): WriteKind {
