@@ -14,7 +14,7 @@ import { codeText, isError } from './outcomes.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
 import { listOf, responseFields, serialViolation, undecidedProblem } from './serial-findings.ts';
-import { judgeSerial } from './serial.ts';
+import { judgeSerial, SerialCheck } from './serial.ts';
 
 export interface TrialVerdict extends Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'need'> {
   readonly violations: readonly RecordedViolation[];
@@ -89,16 +89,12 @@ function judgementsOf(
   reference: Reference,
   reveal: Reveal,
 ): readonly InvariantResult[] {
-  const [own, builtIn] = [false, true].map((isLock) =>
-    facts.observed
-      .filter(({ kind }) => (kind === 'lock') === isLock)
-      .map((violation) => ({ violation })),
-  );
+  const observed = facts.observed.map((violation) => ({ violation }));
   return [
-    ...(own ?? []),
+    ...observed.filter(({ violation }) => violation.kind !== 'lock'),
     ...reference.baseline.serial.map((rule) => judgeRule(rule, facts, reference, reveal)),
     ...judgeErrors(facts, reference),
-    ...(builtIn ?? []),
+    ...observed.filter(({ violation }) => violation.kind === 'lock'),
     judgeReruns(facts, reference),
     facts.ending.outcome !== 'passed' || isLedAgain(facts, reference.baseline.leaderWork)
       ? {}
@@ -121,12 +117,8 @@ function judgeRule(
   const { result, oneProcess, fault } = facts;
   const applies = rule.under.includes(endedWritingSession(facts) ? 'crash' : fault);
   if (result?.changes === undefined || !applies || !reference.seesWork(rule.ignore)) return {};
-  const trial = {
-    result,
-    oneProcess,
-    hasFault: fault !== 'overlap' || facts.ending.need !== undefined,
-  };
-  const verdict = judgeSerial(rule, trial, reference);
+  const check = new SerialCheck(rule, { result, oneProcess, hasFault: hasFault(facts) }, reference);
+  const verdict = judgeSerial(check);
   const checked = rule.name;
   if (verdict.result === 'held') {
     const warning = `a job exited 0 without doing its work, and ${rule.name} took that for a deliberate skip. If the job ignores a write that matched no row, its update was lost`;
@@ -138,7 +130,7 @@ function judgeRule(
     const warning = `${listOf(responseFields(closest))} differed from every serial run. To make that a violation, add "bodies: true" to ${rule.name}`;
     return { checked, warning };
   }
-  const violation = serialViolation(rule, closest, { trial, reference, reveal });
+  const violation = serialViolation(check, closest, reveal);
   const requestsMs = facts.requests
     .filter(({ channel, text }) =>
       closest.rows.some(({ table }) => table.channel === channel && table.name === text),
@@ -147,12 +139,14 @@ function judgeRule(
   return { checked, violation: { ...violation, requestsMs } };
 }
 
+function hasFault({ fault, ending }: TrialFacts): boolean {
+  return fault !== 'overlap' || ending.need !== undefined;
+}
+
 /** After a fault, an error may be the right answer. */
-function judgeErrors(
-  { result, fault, ending }: TrialFacts,
-  reference: Reference,
-): readonly InvariantResult[] {
-  if (result === undefined || fault !== 'overlap' || ending.need !== undefined) return [];
+function judgeErrors(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
+  const { result } = facts;
+  if (result === undefined || hasFault(facts)) return [];
   const errors = (['A', 'B'] as const).flatMap((name) => {
     const { outcome, crashed = false, refusedLock } = result.operations[name] ?? {};
     if (outcome === undefined || refusedLock === true || !(crashed || isError(outcome))) return [];

@@ -128,21 +128,6 @@ function count(writes: readonly RecordedWrite[], signature: string): number {
   return writes.reduce((sum, one) => sum + (one.signature === signature ? one.count : 0), 0);
 }
 
-/** For `serial`, a write to what it ignores is no work. */
-export function participationIn(
-  reference: Reference,
-  trial: JudgedTrial,
-  ignore: readonly string[],
-): Participation {
-  const covers = notIgnored(ignore);
-  return new Participation(
-    reference,
-    trial,
-    covers,
-    new WriteKinds(reference, trial.result, covers, 'nothing'),
-  );
-}
-
 /** Whether the caller of an instance would run it again. The user's own invariants may read anything. */
 export function mayRunAgain(reference: Reference, trial: JudgedTrial, name: InstanceName): Proof {
   const unread = reference.baseline.serial.flatMap(({ ignore }) => [

@@ -1,7 +1,7 @@
 /** Words the result of a `serial` invariant. */
 import { isHttpWrite, shownRow, valueDifferences, type Reveal } from './differences.ts';
 import { amount } from '../../domain/amount.ts';
-import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
+import { type AppProblem, type InstanceName, otherInstance } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { mailText } from '../../domain/run/mail-text.ts';
 import { without } from '../../domain/multiset.ts';
@@ -9,9 +9,7 @@ import type { RecordedViolation } from '../record/trial.ts';
 import type { SerialRule } from '../record/result.ts';
 import { wholeRows } from '../record/rows.ts';
 import type { DifferentRow } from './comparison.ts';
-import { participationIn } from './participation.ts';
-import type { Reference } from './reference.ts';
-import { compareWithout, judgeSerial, type OrderComparison, type SerialTrial } from './serial.ts';
+import { closestOf, judgeSerial, type OrderComparison, SerialCheck } from './serial.ts';
 import { afterName, callerColumn, columnsOf, isResponse, responseName } from './tables.ts';
 import { writtenBy } from './writes.ts';
 
@@ -25,16 +23,15 @@ export function listOf(all: readonly string[]): string {
 }
 
 export function serialViolation(
-  rule: SerialRule,
+  check: SerialCheck,
   closestOrder: OrderComparison,
-  { trial, reference, reveal }: { trial: SerialTrial; reference: Reference; reveal: Reveal },
+  reveal: Reveal,
 ): RecordedViolation {
-  const isEnough = (names: readonly string[]): boolean =>
-    holdsWithout(names, rule, trial, reference);
+  const isEnough = (names: readonly string[]): boolean => holdsWithout(names, check);
   const fields = responseFields(closestOrder);
   const isFields =
     !(fields.includes(responseName) && closestOrder.codes.length > 0) && isEnough(fields);
-  const left = isFields ? undefined : leftBehind(rule, trial, reference, closestOrder);
+  const left = isFields ? undefined : leftBehind(check, closestOrder);
   const closest = left?.comparison ?? closestOrder;
   const intro =
     left === undefined
@@ -52,11 +49,11 @@ export function serialViolation(
   ];
   const more = rows.length > maxRows ? ` (${maxRows} of ${amount(rows.length, 'row')} shown)` : '';
   return {
-    invariant: rule.name,
+    invariant: check.rule.name,
     kind: 'serial',
     detail: `${intro} ${stringToText(listOf(changes))}${more}`,
     differences,
-    values: valueDifferences(closest, trial.result, reveal),
+    values: valueDifferences(closest, check.trial.result, reveal),
     ignore: isFields ? fields : left?.options.find(isEnough),
   };
 }
@@ -105,17 +102,12 @@ interface Leftover {
   readonly options: readonly (readonly string[])[];
 }
 
-function leftBehind(
-  rule: SerialRule,
-  trial: SerialTrial,
-  reference: Reference,
-  closestOrder: OrderComparison,
-): Leftover | undefined {
-  const participation = participationIn(reference, trial, rule.ignore);
+function leftBehind(check: SerialCheck, closestOrder: OrderComparison): Leftover | undefined {
+  const { rule, trial, participation } = check;
   const [first] = (['A', 'B'] as const).flatMap((name) => {
     if (!participation.stoppedEarly(name)) return [];
     const writes = trial.result.operations[name]?.writes ?? [];
-    const comparison = compareWithout(name, rule, trial, reference);
+    const comparison = closestOf(check.compare(otherInstance(name), rule.bodies));
     const tables = [...new Set(comparison?.rows.map(({ table }) => table))];
     const isOwn = writtenBy(writes);
     if (comparison?.codes.length !== 0 || tables.length === 0) return [];
@@ -131,15 +123,10 @@ function leftBehind(
 }
 
 /** Whether the trial holds if these names are ignored too, and some work is still compared. */
-function holdsWithout(
-  names: readonly string[],
-  rule: SerialRule,
-  trial: SerialTrial,
-  reference: Reference,
-): boolean {
+function holdsWithout(names: readonly string[], { rule, trial, reference }: SerialCheck): boolean {
   const ignore = [...rule.ignore, ...names];
   if (names.length === 0 || names.length > maxNames || !reference.seesWork(ignore)) return false;
-  const { result } = judgeSerial({ ...rule, ignore }, trial, reference);
+  const { result } = judgeSerial(new SerialCheck({ ...rule, ignore }, trial, reference));
   return result === 'held' || result === 'only-bodies';
 }
 

@@ -9,7 +9,7 @@ import {
 } from '../record/result.ts';
 import { isEqual, type TableComparison } from './comparison.ts';
 import { codeText, isError, type Proof } from './outcomes.ts';
-import { participationIn, type JudgedTrial, type Participation } from './participation.ts';
+import { type JudgedTrial, Participation } from './participation.ts';
 import type { Reference } from './reference.ts';
 import {
   callersOf,
@@ -20,7 +20,7 @@ import {
   withCommonAfter,
   type Covers,
 } from './tables.ts';
-import { writtenBy } from './writes.ts';
+import { WriteKinds, writtenBy } from './writes.ts';
 
 export interface SerialTrial extends JudgedTrial {
   /** fencepost did something that can make a correct operation fail after its work. */
@@ -53,12 +53,8 @@ export type SerialVerdict =
 
 const orders = ['AB', 'BA', 'A', 'B', ''] as const;
 
-export function judgeSerial(
-  rule: SerialRule,
-  trial: SerialTrial,
-  reference: Reference,
-): SerialVerdict {
-  const check = new SerialCheck(rule, trial, reference);
+export function judgeSerial(check: SerialCheck): SerialVerdict {
+  const { rule } = check;
   // Most trials equal a run of both operations, and then need no other comparison.
   if (check.equalsRunOfBoth()) return { result: 'held', assumesSkip: false };
   const strict = check.compareAll(true);
@@ -67,7 +63,7 @@ export function judgeSerial(
   const equal = strict.filter(settles);
   const [first] = equal;
   if (first !== undefined) {
-    const assumesSkip = equal.every(({ order }) => omitsUnawareJob(order, trial, reference));
+    const assumesSkip = equal.every(({ order }) => omitsUnawareJob(order, check));
     return assumesSkip && rule.bodies && check.comparesCodes
       ? { result: 'undecided', closest: { ...first, doubt: 'unnoticed' } }
       : { result: 'held', assumesSkip };
@@ -80,19 +76,8 @@ export function judgeSerial(
   return { result: 'violated', closest: closestOf(lenient) ?? closest };
 }
 
-/** The comparison with the closest serial run that lacks one operation, whether or not it may be left out. */
-export function compareWithout(
-  name: InstanceName,
-  rule: SerialRule,
-  trial: SerialTrial,
-  reference: Reference,
-): OrderComparison | undefined {
-  const check = new SerialCheck(rule, trial, reference);
-  return closestOf(check.compare(name === 'A' ? 'B' : 'A', rule.bodies));
-}
-
 /** An order that lacks an operation which may have done its work explains least. */
-function closestOf(all: readonly OrderComparison[]): OrderComparison | undefined {
+export function closestOf(all: readonly OrderComparison[]): OrderComparison | undefined {
   const isUnproven = ({ doubt }: OrderComparison): number => Number(doubt === 'unknown-effect');
   return all.toSorted((a, b) => isUnproven(a) - isUnproven(b) || distance(a) - distance(b))[0];
 }
@@ -102,16 +87,12 @@ function absentFrom(order: SerialOrder): readonly InstanceName[] {
 }
 
 /** A job that notices a conflict leaves out a request, or adds one. Otherwise it may not know of it. */
-function omitsUnawareJob(
-  order: SerialOrder,
-  { result, hasFault }: SerialTrial,
-  reference: Reference,
-): boolean {
+function omitsUnawareJob(order: SerialOrder, { trial, reference }: SerialCheck): boolean {
   return absentFrom(order).some((name) => {
-    const { outcome, refusedLock, path } = result.operations[name] ?? {};
+    const { outcome, refusedLock, path } = trial.result.operations[name] ?? {};
     const isSuccess = outcome?.kind === 'exit' && outcome.code === 0;
     const isUsual = reference.alone(name).some((alone) => alone.path === path);
-    return isSuccess && isUsual && refusedLock === false && !hasFault;
+    return isSuccess && isUsual && refusedLock === false && !trial.hasFault;
   });
 }
 
@@ -123,17 +104,22 @@ function distance({ rows, codes, byReference }: OrderComparison): number {
   return (byReference === true ? 1 : rows.length) + codes.length;
 }
 
-class SerialCheck {
-  readonly #trial: SerialTrial;
-  readonly #reference: Reference;
+/** Compares one trial with the serial runs, under one rule. */
+export class SerialCheck {
+  readonly rule: SerialRule;
+  readonly trial: SerialTrial;
+  readonly reference: Reference;
+  readonly participation: Participation;
   readonly #covers: Covers;
-  readonly #participation: Participation;
 
-  constructor({ ignore }: SerialRule, trial: SerialTrial, reference: Reference) {
-    this.#trial = trial;
-    this.#reference = reference;
-    this.#covers = notIgnored(ignore);
-    this.#participation = participationIn(reference, trial, ignore);
+  constructor(rule: SerialRule, trial: SerialTrial, reference: Reference) {
+    this.rule = rule;
+    this.trial = trial;
+    this.reference = reference;
+    this.#covers = notIgnored(rule.ignore);
+    // A write to what the rule ignores is no work.
+    const kinds = new WriteKinds(reference, trial.result, this.#covers, 'nothing');
+    this.participation = new Participation(reference, trial, this.#covers, kinds);
   }
 
   equalsRunOfBoth(): boolean {
@@ -157,25 +143,25 @@ class SerialCheck {
     bodies: boolean,
     unproven?: InstanceName,
   ): readonly OrderComparison[] {
-    return this.#reference.runsOf(order, this.#trial.oneProcess).map((run) => ({
+    return this.reference.runsOf(order, this.trial.oneProcess).map((run) => ({
       order,
-      ...this.#compareData(order, run, absentFrom(order), bodies),
+      ...this.#compareData(order, run, bodies),
       codes: this.#codeDifferences(order, run),
       doubt: this.#doubtAbout(unproven, order, run),
     }));
   }
 
   #mayBeLeftOut(name: InstanceName): Proof {
-    const participation = this.#participation;
+    const { participation } = this;
     if (!participation.hasFailed(name)) {
       const proof = participation.gaveUp(name);
       return proof === 'no' && participation.mayHaveUndone(name) ? 'maybe' : proof;
     }
     // Only its caller knows whether work that was reported as failed may be lost.
-    const { result, oneProcess } = this.#trial;
+    const { result, oneProcess } = this.trial;
     const isLost =
       participation.isComplete(name) &&
-      !this.#reference.hasData(result, ['AB', 'BA'], this.#covers, oneProcess);
+      !this.reference.hasData(result, ['AB', 'BA'], this.#covers, oneProcess);
     return isLost ? 'maybe' : 'yes';
   }
 
@@ -185,12 +171,12 @@ class SerialCheck {
     run: SerialRun,
   ): OrderComparison['doubt'] {
     if (unproven !== undefined)
-      return this.#participation.hasFailed(unproven) ? 'failed-after-work' : 'unknown-effect';
+      return this.participation.hasFailed(unproven) ? 'failed-after-work' : 'unknown-effect';
     const failedLate = instancesOf(order).some(
       (name, position) =>
-        this.#isExempt(name, callersOf(run)[position]) && this.#participation.isComplete(name),
+        this.#isExempt(name, callersOf(run)[position]) && this.participation.isComplete(name),
     );
-    return failedLate && !this.#trial.hasFault && this.comparesCodes
+    return failedLate && !this.trial.hasFault && this.comparesCodes
       ? 'failed-after-work'
       : undefined;
   }
@@ -201,14 +187,14 @@ class SerialCheck {
 
   /** An error that the serial run lacks leaves it open whether the work was done. `no-errors` reports it. */
   #isExempt(name: InstanceName, usual: OperationRecord | undefined): boolean {
-    const { outcome } = this.#trial.result.operations[name] ?? {};
+    const { outcome } = this.trial.result.operations[name] ?? {};
     if (outcome === undefined || usual === undefined) return true;
     return isError(outcome) && codeText(outcome) !== codeText(usual.outcome);
   }
 
   #codeDifferences(order: SerialOrder, run: SerialRun): OrderComparison['codes'] {
     return instancesOf(this.comparesCodes ? order : '').flatMap((name, position) => {
-      const [usual, own] = [callersOf(run)[position], this.#trial.result.operations[name]];
+      const [usual, own] = [callersOf(run)[position], this.trial.result.operations[name]];
       if (usual === undefined || own === undefined || this.#isExempt(name, usual)) return [];
       const [serial, actual] = [codeText(usual.outcome), codeText(own.outcome)];
       return serial === actual || own.outcome.kind === 'none' ? [] : { name, serial, actual };
@@ -218,16 +204,16 @@ class SerialCheck {
   #compareData(
     order: SerialOrder,
     run: SerialRun,
-    absent: readonly InstanceName[],
+
     bodies: boolean,
   ): TableComparison {
-    const { result } = this.#trial;
+    const { result } = this.trial;
     const shown = (operations: readonly (OperationRecord | undefined)[]) =>
       instancesOf(order).map((name, position) => {
         const operation = operations[position];
         if (operation === undefined || this.#isExempt(name, callersOf(run)[position]))
           return undefined;
-        const hasBody = bodies || !this.#participation.writes(name);
+        const hasBody = bodies || !this.participation.writes(name);
         return hasBody ? operation : { ...operation, outcome: { ...operation.outcome, body: [] } };
       });
     const [usual, own] = [
@@ -236,13 +222,13 @@ class SerialCheck {
     ];
     const serial = tablesOf(run, withCommonAfter(usual, own));
     const actual = tablesOf(result, withCommonAfter(own, usual));
-    const whole = this.#reference.compare(serial, actual, this.#covers);
-    const side = absent.flatMap((name) => this.#participation.sideWrites(name));
-    if (isEqual(whole) || side.length === 0 || !this.#participation.tookEffect(side)) return whole;
+    const whole = this.reference.compare(serial, actual, this.#covers);
+    const side = absentFrom(order).flatMap((name) => this.participation.sideWrites(name));
+    if (isEqual(whole) || side.length === 0 || !this.participation.tookEffect(side)) return whole;
     const isSide = writtenBy(side);
     const rest: Covers = (table, column) =>
       this.#covers(table, column) &&
       (column === undefined || isResponse(table) || !isSide(table, column));
-    return this.#reference.compare(serial, actual, rest);
+    return this.reference.compare(serial, actual, rest);
   }
 }
