@@ -1,4 +1,5 @@
 /** Shows how a trial differs from a serial run, without credentials. */
+import { groupBy } from '../../domain/group-by.ts';
 import { amount } from '../../domain/amount.ts';
 import type { RowDifference, ValueDifference } from '../../domain/run/violation.ts';
 import { mailText } from '../../domain/run/mail-text.ts';
@@ -36,11 +37,10 @@ export function valueDifferences(
   result: RunResult,
   reveal: Reveal,
 ): readonly ValueDifference[] {
-  const tables = [...new Set(comparison.rows.map(({ table }) => table))].map((table) => {
-    const [serial = [], concurrent = []] = (['serial', 'concurrent'] as const).map((run) =>
-      comparison.rows.filter((one) => one.table === table && one.run === run),
-    );
-    const whole = wholeRows([...serial, ...concurrent], ({ row }) => row);
+  const tables = [...groupBy(comparison.rows, ({ table }) => table)].map(([table, rows]) => {
+    const serial = rows.filter(({ run }) => run === 'serial');
+    const concurrent = rows.filter(({ run }) => run === 'concurrent');
+    const whole = wholeRows(rows, ({ row }) => row);
     const excess = 2 * whole.filter(({ run }) => run === 'concurrent').length - whole.length;
     return { table, pairs: pairsOf(serial, concurrent), excess };
   });

@@ -7,7 +7,7 @@ import type { EncodedCell, RecordedWrite, SerialRun, TableChange } from '../reco
 import type { Reference } from './reference.ts';
 import { listOf } from './serial-findings.ts';
 import { columnsOf, idOf, notIgnored, tablesOf } from './tables.ts';
-import { isMasked, remainders } from './variation.ts';
+import { remainders } from './variation.ts';
 import { writtenBy } from './writes.ts';
 
 type Runs = Reference['repeats'][number];
@@ -59,7 +59,7 @@ function maskedWork(
 
     // A time inside a binary value would hide a lost update of a number beside it.
     if (isRewritten(table, column) && without(left, right).some(isBinaryCell)) return true;
-    if (!isSameWork(column)) return numbers.length > 0 || isMasked(variation, table, column);
+    if (!isSameWork(column)) return numbers.length > 0 || variation.isMasked(table, column);
     const mayBeId = runs[0].advanced === true && numbers.some(isLongToken);
     const isUpdated = table.removed.some((row) => isAmount(row[column]));
     return numbers.length > 0 && isUpdated && !mayBeId && writeCount(runs[0], table, column) > 0;

@@ -19,12 +19,10 @@ import {
   type RunTables,
   type TableName,
 } from './tables.ts';
-import { isMasked, Variation } from './variation.ts';
+import { Variation } from './variation.ts';
 
 /** Its value depends on the number of grants. */
 const fencingColumn = /(?:^|[_.])fenc(?:e|ing)(?:$|[_.]?token)/i;
-
-export const dataOnly: Covers = (table) => !isResponse(table);
 
 export class Reference {
   readonly baseline: BaselineRecord;
@@ -85,7 +83,7 @@ export class Reference {
   compare(serial: RunTables, actual: RunTables, covers: Covers): TableComparison {
     const isCompared: Covers = (table, column) =>
       !this.isLock(table, column) &&
-      !isMasked(this.variation, table, column) &&
+      !this.variation.isMasked(table, column) &&
       covers(table, column);
     return compareTables(serial, actual, this.variation, isCompared);
   }
@@ -97,7 +95,7 @@ export class Reference {
     covers: Covers,
     oneProcess = false,
   ): boolean {
-    const isData: Covers = (table, column) => dataOnly(table) && covers(table, column);
+    const isData: Covers = (table, column) => !isResponse(table) && covers(table, column);
     return orders
       .flatMap((order) => this.runsOf(order, oneProcess))
       .some((run) => isEqual(this.compare(tablesOf(run), tablesOf(result), isData)));

@@ -5,7 +5,6 @@ import type { SerialRule } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { listOf } from './serial-findings.ts';
 import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
-import { isMasked } from './variation.ts';
 
 type Treatment = 'masked' | 'lock' | 'renamed';
 
@@ -15,11 +14,11 @@ export function treatments(reference: Reference): ReadonlyMap<string, Treatment>
   const tables = baseline.runs.flatMap((run) => [...tablesOf(run, callersOf(run)).tables.values()]);
   const entries = tables.flatMap((table): (readonly [string, Treatment])[] => {
     if (reference.isLock(table)) return [[table.name, 'lock']];
-    if (isMasked(variation, table)) return [[table.name, 'masked']];
+    if (variation.isMasked(table)) return [[table.name, 'masked']];
     return columnsOf(table.added).flatMap((column): (readonly [string, Treatment])[] => {
       const name = `${table.name}.${column}`;
       if (reference.isLock(table, column)) return [[name, 'lock']];
-      if (isMasked(variation, table, column)) return [[name, 'masked']];
+      if (variation.isMasked(table, column)) return [[name, 'masked']];
       const isNewKey =
         table.keys?.[column]?.table === table.name && table.added.length > table.removed.length;
       return isNewKey || variation.columns.has(`${idOf(table)}.${column}`)

@@ -1,4 +1,5 @@
 /** Words the result of a `serial` invariant. */
+import { groupBy } from '../../domain/group-by.ts';
 import { isHttpWrite, shownRow, valueDifferences, type Reveal } from './differences.ts';
 import { amount } from '../../domain/amount.ts';
 import { type AppProblem, type InstanceName, otherInstance } from '../../domain/run/app-report.ts';
@@ -158,13 +159,10 @@ export function undecidedProblem({ name }: SerialRule, { doubt }: OrderCompariso
 
 /** One phrase for each table, such as `1 more row in ledger`. */
 function changesIn(rows: readonly DifferentRow[]): readonly string[] {
-  return [...new Set(rows.map(({ table }) => table))].map((table) => {
+  return [...groupBy(rows, ({ table }) => table)].map(([table, all]) => {
     if (isResponse(table))
       return `a different response${table.name === afterName ? ' to a request under "after"' : ''}`;
-    const own = wholeRows(
-      rows.filter((one) => one.table === table),
-      ({ row }) => row,
-    );
+    const own = wholeRows(all, ({ row }) => row);
     const found = own.filter(({ run }) => run === 'concurrent').length;
     const excess = 2 * found - own.length;
     const word = excess === 0 ? 'different' : excess > 0 ? 'extra' : 'missing';

@@ -55,7 +55,7 @@ export function withCommonAfter(callers: RunCallers, others: RunCallers): RunCal
 /** @param callers in the serial order. The response of a missing one is left out. */
 export function tablesOf(
   { fromEpochMs, toEpochMs, changes = [] }: RunResult,
-  callers: readonly (OperationRecord | undefined)[] = [],
+  callers: RunCallers = [],
 ): RunTables {
   const tableOf = (
     name: string,
@@ -77,10 +77,7 @@ export function tablesOf(
   return { fromEpochMs, toEpochMs, tables: new Map(all.map((table) => [idOf(table), table])) };
 }
 
-export function callersOf({
-  order,
-  operations,
-}: SerialRun): readonly (OperationRecord | undefined)[] {
+export function callersOf({ order, operations }: SerialRun): RunCallers {
   return instancesOf(order).map((name) => operations[name]);
 }
 

@@ -6,7 +6,7 @@ import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { without } from '../../domain/multiset.ts';
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
-import { columnsOf, idOf, type RunTables } from './tables.ts';
+import { columnsOf, idOf, type RunTables, type TableName } from './tables.ts';
 
 /**
  * - `renamed`: it may have any value, but the same wherever it occurs
@@ -86,6 +86,11 @@ export class Variation {
     }
   }
 
+  isMasked(table: TableName, column?: string): boolean {
+    const id = idOf(table);
+    return this.masked.has(id) || (column !== undefined && this.masked.has(`${id}.${column}`));
+  }
+
   roleOf(slot: string, token: string, run: RunTimes): TokenRole {
     const atMs = timeMsOf(token);
     const isNow = atMs >= run.fromEpochMs - toleranceMs && atMs <= run.toEpochMs + toleranceMs;
@@ -141,14 +146,4 @@ function formsOf(rows: readonly EncodedRow[], column: string): string {
     .map(({ [column]: cell }) => (typeof cell === 'string' ? wordsOf(cell).length : String(cell)))
     .sort()
     .join();
-}
-
-export function isMasked(
-  { masked }: Variation,
-  table: Pick<TableChange, 'channel' | 'name'>,
-  column?: string,
-): boolean {
-  return (
-    masked.has(idOf(table)) || (column !== undefined && masked.has(`${idOf(table)}.${column}`))
-  );
 }

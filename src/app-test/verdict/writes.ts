@@ -13,7 +13,7 @@ import type {
 import { keyColumn } from '../record/rows.ts';
 import type { Reference } from './reference.ts';
 import { columnsOf, idOf, type Covers, type TableName } from './tables.ts';
-import { isMasked, slotOf } from './variation.ts';
+import { slotOf } from './variation.ts';
 
 /**
  * - `nothing`: no run leaves its target changed, as with a lock that is released again
@@ -101,7 +101,7 @@ export class WriteKinds {
     const added = without(cellsOf(table.added), cellsOf(table.removed));
     const isDeleted = table.added.length < table.removed.length;
     if (added.length === 0 && !isDeleted) return 'nothing';
-    if (isMasked(reference.variation, table, column) || !this.#covers(table, column))
+    if (reference.variation.isMasked(table, column) || !this.#covers(table, column))
       return this.#uncovered;
     const isStamp = (cell: string | null): boolean =>
       wordsOf(cell).length === 1 &&
