@@ -1,9 +1,8 @@
 /** Compares the tables of a run with those of a serial run, up to the names of generated values. */
 import { groupBy } from '../../domain/group-by.ts';
 import { without } from '../../domain/multiset.ts';
-import { wordsOf } from '../record/cells.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
-import { TablePatterns, tokenAt, type RowPattern } from './patterns.ts';
+import { fits, TablePatterns } from './patterns.ts';
 import { unmetGoals, type Goal } from './renaming.ts';
 import { callerColumn, columnsOf, type Covers, type RunTables, type TableName } from './tables.ts';
 import { remainders, type Variation } from './variation.ts';
@@ -85,11 +84,7 @@ function goalsOf(
   const groups = groupBy(found, shapeOf);
   const goals = made
     .filter(({ open, row }) => open.size > 0 || missing.has(row))
-    .map((pattern): Goal => ({
-      pattern,
-      candidates: groups.get(shapeOf(pattern.row)) ?? [],
-      fits: (row) => fits(pattern, row),
-    }));
+    .map((pattern): Goal => ({ ...pattern, candidates: groups.get(shapeOf(pattern.row)) ?? [] }));
   return { table, generated, goals, found };
 }
 
@@ -99,21 +94,11 @@ function project(row: EncodedRow, columns: readonly string[]): EncodedRow {
   );
 }
 
-function fits({ row: expected, open, terms }: RowPattern, row: EncodedRow): boolean {
-  return (
-    Object.entries(expected).every(([column, cell]) =>
-      open.has(column)
-        ? wordsOf(cell).length === wordsOf(row[column]).length
-        : cell === row[column],
-    ) && terms.every((term) => term.accepts(tokenAt(row, term)))
-  );
-}
-
 /** The rows that remain when each pattern has taken the first row that fits it. */
 function unpairedRows({ table, generated, goals, found }: TableGoals): readonly DifferentRow[] {
   const taken = new Set<EncodedRow>();
-  const missing = goals.filter(({ candidates, fits }) => {
-    const row = candidates.find((one) => !taken.has(one) && fits(one));
+  const missing = goals.filter((goal) => {
+    const row = goal.candidates.find((one) => !taken.has(one) && fits(goal, one));
     if (row !== undefined) taken.add(row);
     return row === undefined;
   });
@@ -133,7 +118,7 @@ function differentRows(
   rows: readonly EncodedRow[],
 ): readonly DifferentRow[] {
   return [
-    ...goals.map(({ pattern: { row } }) => ({ table, generated, run: 'serial', row }) as const),
+    ...goals.map(({ row }) => ({ table, generated, run: 'serial', row }) as const),
     ...rows.map((row) => ({ table, generated, run: 'concurrent', row }) as const),
   ];
 }

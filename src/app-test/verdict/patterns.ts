@@ -31,6 +31,17 @@ export function tokenAt(row: EncodedRow, { column, word, part }: Place): string 
   return part === undefined ? tokens.join(':') : (tokens[part] ?? '');
 }
 
+/** Whether a row has the constants and times of a pattern. */
+export function fits({ row: expected, open, terms }: RowPattern, row: EncodedRow): boolean {
+  return (
+    Object.entries(expected).every(([column, cell]) =>
+      open.has(column)
+        ? wordsOf(cell).length === wordsOf(row[column]).length
+        : cell === row[column],
+    ) && terms.every((term) => term.accepts(tokenAt(row, term)))
+  );
+}
+
 /** Makes the patterns of one table. */
 export class TablePatterns {
   readonly #id: string;

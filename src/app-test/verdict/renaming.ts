@@ -2,18 +2,17 @@
 import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import type { EncodedRow } from '../record/result.ts';
-import { tokenAt, type RowPattern, type Term } from './patterns.ts';
+import { fits, type RowPattern, type Term, tokenAt } from './patterns.ts';
 
-export interface Goal {
-  readonly pattern: RowPattern;
+export interface Goal extends RowPattern {
   /** Equal for goals that compete for the same rows. */
   readonly candidates: readonly EncodedRow[];
-  /** Whether a row has its constants and times. */
-  readonly fits: (row: EncodedRow) => boolean;
 }
 
 /** `undecided`: the search was too long. Otherwise, the goals that cannot be met together. */
 export type Unmet = readonly Goal[] | 'undecided';
+
+type Links = ReadonlyMap<Goal, readonly Term[]>;
 
 /** The choices that a search may take back. */
 const maxRetreats = 20_000;
@@ -34,9 +33,9 @@ export function unmetGoals(goals: readonly Goal[]): Unmet {
 }
 
 /** The terms that constrain the renaming. A value that is only repeated in one slot may be a thread's ID. */
-function linksOf(goals: readonly Goal[]): ReadonlyMap<Goal, readonly Term[]> {
+function linksOf(goals: readonly Goal[]): Links {
   const uses = groupBy(
-    goals.flatMap(({ pattern }) => pattern.terms),
+    goals.flatMap(({ terms }) => terms),
     ({ variable }) => variable,
   );
   const linking = new Set(
@@ -45,18 +44,12 @@ function linksOf(goals: readonly Goal[]): ReadonlyMap<Goal, readonly Term[]> {
     ),
   );
   return new Map(
-    goals.map((goal) => [
-      goal,
-      goal.pattern.terms.filter(({ variable = '' }) => linking.has(variable)),
-    ]),
+    goals.map((goal) => [goal, goal.terms.filter(({ variable = '' }) => linking.has(variable))]),
   );
 }
 
 /** Groups the goals that share variables, each after one that binds a variable of it. */
-function componentsOf(
-  goals: readonly Goal[],
-  links: ReadonlyMap<Goal, readonly Term[]>,
-): readonly (readonly Goal[])[] {
+function componentsOf(goals: readonly Goal[], links: Links): readonly (readonly Goal[])[] {
   const sorted = goals.toSorted((a, b) => a.candidates.length - b.candidates.length);
   const users = groupBy(
     sorted.flatMap((goal) => (links.get(goal) ?? []).map(({ variable }) => ({ variable, goal }))),
@@ -91,13 +84,13 @@ class CandidateIndex {
 
 /** Backtracks without recursion, because a batch may have thousands of rows. */
 class Search {
-  readonly #links: ReadonlyMap<Goal, readonly Term[]>;
+  readonly #links: Links;
   readonly #index: CandidateIndex;
   readonly #used = new Set<EncodedRow>();
   /** The value of each variable, and the variable of each value in a slot. */
   readonly #bindings = new Map<string, string>();
 
-  constructor(links: ReadonlyMap<Goal, readonly Term[]>, index: CandidateIndex) {
+  constructor(links: Links, index: CandidateIndex) {
     this.#links = links;
     this.#index = index;
   }
@@ -119,14 +112,14 @@ class Search {
 
   /** Each choice is in force until the next one is asked for. */
   *#choices(goal: Goal): Generator<undefined> {
-    const bound = this.#links.get(goal)?.find(({ variable = '' }) => this.#bindings.has(variable));
+    const links = this.#links.get(goal) ?? [];
+    const bound = links.find(({ variable = '' }) => this.#bindings.has(variable));
     const token = this.#bindings.get(bound?.variable ?? '') ?? '';
-    for (const row of bound
-      ? this.#index.withToken(goal.candidates, bound, token)
-      : goal.candidates) {
-      if (this.#used.has(row) || !goal.fits(row)) continue;
+    const rows = bound ? this.#index.withToken(goal.candidates, bound, token) : goal.candidates;
+    for (const row of rows) {
+      if (this.#used.has(row) || !fits(goal, row)) continue;
       const added: string[] = [];
-      const isConsistent = (this.#links.get(goal) ?? []).every((term) => {
+      const isConsistent = links.every((term) => {
         const [variable, token] = [term.variable ?? '', tokenAt(row, term)];
         return (
           this.#bind(variable, token, added) && this.#bind(`${term.slot}=${token}`, variable, added)
