@@ -1,5 +1,5 @@
 /** Whether a violation needed a request that A sent after its lease had been shortened. */
-import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
+import { isCommittedData, type RecordedViolation, type TrialRecord } from '../record/trial.ts';
 
 /** If it did not, no check of the clock in A could have prevented it. */
 export function wasAlreadySent(
@@ -17,10 +17,7 @@ export function wasAlreadySent(
   const isLater = (timeMs = Infinity): boolean =>
     later.some(({ sentMs = 0, repliedMs = Infinity }) => sentMs <= timeMs && timeMs <= repliedMs);
   if (times !== undefined) return !times.some(isLater);
-  const writes = requests.filter(
-    ({ instance, role, writes, committedMs }) =>
-      instance === 'A' && role === 'data' && writes && committedMs !== undefined,
-  );
+  const writes = requests.filter((one) => one.instance === 'A' && isCommittedData(one));
   const changedData = later.some((one) =>
     writes.some((write) => write === one || write.committedMs === one.atMs),
   );

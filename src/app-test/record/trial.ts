@@ -80,6 +80,10 @@ export interface RecordedRequest {
   readonly rerun?: boolean;
 }
 
+export function isCommittedData({ role, writes, committedMs }: RecordedRequest): boolean {
+  return role === 'data' && writes && committedMs !== undefined;
+}
+
 export interface RecordedGrant {
   readonly instance: InstanceName;
   readonly name: string;

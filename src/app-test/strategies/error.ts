@@ -1,7 +1,7 @@
 /** `error`: one request of A fails without effect. B runs afterwards, or between A's later writes. */
 import { formatDuration } from '../../domain/duration.ts';
 import { pointText } from '../../domain/run/app-report.ts';
-import type { RecordedRequest } from '../record/trial.ts';
+import { isCommittedData, type RecordedRequest } from '../record/trial.ts';
 import type { HeldLock, InstanceState, TrialState } from './state.ts';
 import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
@@ -112,8 +112,6 @@ function isFailure({ reply }: RecordedRequest): boolean {
 /** The writes to data that A made after the error, and the requests that committed them. */
 function laterWrites({ requests }: InstanceState): readonly RecordedRequest[] {
   const later = requests.slice(requests.findIndex(isFailure) + 1);
-  const isWrite = ({ role, writes, committedMs }: RecordedRequest): boolean =>
-    role === 'data' && writes && committedMs !== undefined;
-  const commitsMs = new Set(later.filter(isWrite).map(({ committedMs }) => committedMs));
-  return later.filter((one) => isWrite(one) || commitsMs.has(one.atMs));
+  const commitsMs = new Set(later.filter(isCommittedData).map(({ committedMs }) => committedMs));
+  return later.filter((one) => isCommittedData(one) || commitsMs.has(one.atMs));
 }

@@ -1,13 +1,9 @@
 /** What the record shows about the consequences of a fault. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { RecordedRequest, TrialFacts } from '../record/trial.ts';
+import { isCommittedData, type RecordedRequest, type TrialFacts } from '../record/trial.ts';
 
 /** After these, A may leave a lock behind. */
 const interruptingFaults: readonly AppFaultName[] = ['error', 'crash', 'stop', 'lose-reply'];
-
-function isCommittedData({ role, writes, committedMs }: RecordedRequest): boolean {
-  return role === 'data' && writes && committedMs !== undefined;
-}
 
 /** Whether fencepost ended a session that carried all the writes of A. It could not go on, as after a crash. */
 export function endedWritingSession({ events, requests }: TrialFacts): boolean {
@@ -42,19 +38,12 @@ export function isLedAgain(
 export function isShutOut({ fault, requests }: TrialFacts): boolean {
   const again = requests.filter(({ rerun }) => rerun === true);
   const last = again.length > 0 ? again : requests.filter(({ instance }) => instance === 'B');
-  const isRefused = ({
-    role,
-    writes,
-    apparentLock,
-    effect,
-    sql,
-    reply,
-  }: RecordedRequest): boolean =>
-    role === 'data' &&
-    writes &&
-    apparentLock === 'use' &&
-    effect === 'wrote-nothing' &&
-    (sql === undefined || reply?.status === 'rejected');
+  const isRefused = (one: RecordedRequest): boolean =>
+    one.role === 'data' &&
+    one.writes &&
+    one.apparentLock === 'use' &&
+    one.effect === 'wrote-nothing' &&
+    (one.sql === undefined || one.reply?.status === 'rejected');
   const isWork = (one: RecordedRequest): boolean =>
     isCommittedData(one) && one.apparentLock === undefined;
   const tookOver = last.some((one) => one.apparentLock === 'use' && one.effect === 'wrote');
