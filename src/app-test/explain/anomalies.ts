@@ -35,7 +35,7 @@ export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
   return {
     cause: { code: 'no-lock', text: textOf(code, cycle) + notes },
     anomaly: code && {
-      ...anomalyOf(code, accesses, [own.request]),
+      ...anomalyOf(code, accesses, [own]),
       read: read.request.signature,
       form: formOf(read, own, trial.graph),
       ...(refusal && { refused: true }),
@@ -66,7 +66,7 @@ export function diagnoseCache(
   const text = `${read.instance} read ${nameOf(stale.first)} before ${write.instance} changed it. The stored data is right, but a later request got another answer, so a process has kept the old value.`;
   return {
     cause: { code: 'no-lock', text },
-    anomaly: anomalyOf('stale-cache', [stale.first], [read]),
+    anomaly: anomalyOf('stale-cache', [stale.first]),
     stepsMs: [read.atMs, write.atMs, write.committedMs],
   };
 }
@@ -103,9 +103,9 @@ function diagnoseRefusal(cycles: readonly Cycle[], trial: TrialConflicts): Diagn
       (a, b) =>
         Number(a.bySnapshot) - Number(b.bySnapshot) || b.first.request.atMs - a.first.request.atMs,
     );
-  const back =
-    check && ({ ...check, kind: 'overwritten', first: check.second, second: own } as const);
-  return back && diagnoseCycle({ out: check, back, rank: 0 }, trial);
+  if (check === undefined) return undefined;
+  const back = { ...check, kind: 'overwritten', first: check.second, second: own } as const;
+  return diagnoseCycle({ out: check, back, rank: 0 }, trial);
 }
 
 /** Or it has repeated a check on its way to the write, and did not expect another answer. */
@@ -131,7 +131,7 @@ function diagnoseRepeatedCheck({ graph }: TrialConflicts): Diagnosis | undefined
       graph.writesAfter(again).every(({ request }) => request.committedMs === undefined);
     if (kind !== 'missed' || !isLast || !graph.writesShared(check)) continue;
     const text = `${instance} checked ${nameOf(check)} before ${write.instance} changed it. It then repeated the check, got another answer, and stopped.`;
-    const anomaly = anomalyOf('check-then-act', [check], [again.request]);
+    const anomaly = anomalyOf('check-then-act', [check], [again]);
     return {
       cause: { code: 'no-lock', text },
       anomaly: { ...anomaly, read: signature, form: formOf(check, again, graph) },

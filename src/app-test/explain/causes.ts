@@ -11,16 +11,16 @@ import {
   whyNotExcluded,
   type Section,
 } from './sections.ts';
+import type { TrialConflicts } from './anomalies.ts';
 
 interface Case {
   readonly record: TrialRecord;
   readonly race: Race;
-  readonly sameProcess: boolean;
   /** The signatures of the requests that renew the lock. */
   readonly renewals: readonly string[];
 }
 
-type WriteRule = (write: Write, sections: readonly Section[], found: Case) => Diagnosis | undefined;
+type WriteRule = (write: Write, found: Case) => Diagnosis | undefined;
 type Rule = (found: Case) => Diagnosis | undefined;
 
 /** The more specific come first. */
@@ -35,25 +35,25 @@ const rules: readonly Rule[] = [
   heldTogether,
 ];
 
-/** @param races the likeliest first @returns the cause, and the race that shows it */
+/** @param races the likeliest first @returns the cause, and the cycle that shows it */
 export function diagnoseLock(
-  record: TrialRecord,
   races: readonly Race[],
-  renewals: readonly string[] = [],
-): (Diagnosis & { readonly race?: Race }) | undefined {
-  const [check, ...others] = checkThenSet(record);
-  if (check !== undefined) {
+  { record, reference }: TrialConflicts,
+): (Diagnosis & Pick<Race, 'cycle'>) | undefined {
+  const renewals = reference?.baseline.renewals ?? [];
+  const steps = checkThenSet(record);
+  if (steps.length > 0) {
     const text = 'The acquire is not atomic: both instances read the lock before either wrote it.';
-    return found('acquire-not-atomic', text, ...[check, ...others].map(({ atMs }) => atMs));
+    return found('acquire-not-atomic', text, ...steps.map(({ atMs }) => atMs));
   }
   for (const rank of new Set(races.map((race) => race.rank))) {
     for (const rule of rules) {
       for (const race of races.filter((one) => one.rank === rank)) {
-        const diagnosis = rule({ record, race, renewals, sameProcess: record.oneProcess });
+        const diagnosis = rule({ record, race, renewals });
         if (diagnosis === undefined) continue;
-        const { read, theirs, own } = race;
+        const { read, theirs, own, cycle } = race;
         const stepsMs = [read?.atMs, theirs.atMs, theirs.committedMs, own.atMs];
-        return { ...diagnosis, race, stepsMs: [...stepsMs, ...diagnosis.stepsMs] };
+        return { ...diagnosis, cycle, stepsMs: [...stepsMs, ...diagnosis.stepsMs] };
       }
     }
   }
@@ -65,18 +65,12 @@ function found(code: CauseCode, text: string, ...stepsMs: (number | undefined)[]
 }
 
 function eitherWrite(rule: WriteRule): Rule {
-  return (one) =>
-    [one.race.own, one.race.theirs]
-      .map((write) => rule(write, sectionsOf(one.record, write.instance), one))
-      .find((diagnosis) => diagnosis !== undefined);
+  return (one) => rule(one.race.own, one) ?? rule(one.race.theirs, one);
 }
 
-function afterLease(
-  write: Write,
-  sections: readonly Section[],
-  { record, renewals }: Case,
-): Diagnosis | undefined {
+function afterLease(write: Write, { record, renewals }: Case): Diagnosis | undefined {
   const { instance, sentMs, committedMs } = write;
+  const sections = sectionsOf(record, instance);
   const lost = sections.findLast(({ end, toMs = 0 }) => end === 'expired' && toMs < committedMs);
   if (
     lost === undefined ||
@@ -161,9 +155,9 @@ function brokenLock({ record, race }: Case): Diagnosis | undefined {
 }
 
 function commitAfterRelease({ record, race }: Case): Diagnosis | undefined {
-  const { instance, sentMs, committedMs } = race.theirs;
+  const { instance, committedMs } = race.theirs;
   const readMs = readMsOf(race) ?? Infinity;
-  const released = heldAt(sectionsOf(record, instance), sentMs).find(
+  const released = locksOf(record, race.theirs).find(
     ({ end, toMs = Infinity }) => end === 'released' && toMs < committedMs && toMs < readMs,
   );
   if (released === undefined) return undefined;
@@ -172,11 +166,7 @@ function commitAfterRelease({ record, race }: Case): Diagnosis | undefined {
 }
 
 /** The instance asked for the lock, did not get it, and wrote anyway. */
-function afterRefusal(
-  { instance, sentMs }: Write,
-  sections: readonly Section[],
-  { record, sameProcess }: Case,
-): Diagnosis | undefined {
+function afterRefusal({ instance, sentMs }: Write, { record }: Case): Diagnosis | undefined {
   const attempt = record.requests.findLast(
     (one) =>
       one.instance === instance &&
@@ -188,12 +178,12 @@ function afterRefusal(
   const { busyLock, reply, atMs } = attempt;
   const isObtained = ({ name, fromMs }: Section): boolean =>
     fromMs < sentMs && (busyLock === undefined || (name === busyLock && fromMs > atMs));
-  if (sections.some(isObtained)) return undefined;
+  if (sectionsOf(record, instance).some(isObtained)) return undefined;
   if (reply === undefined || reply.injected === true) {
     const text = `${instance} wrote without the lock: it continued after its acquire ended in an error.`;
     return found('continued-after-error', text, atMs);
   }
-  if (sameProcess && busyLock !== undefined) {
+  if (record.oneProcess && busyLock !== undefined) {
     const text = `A second request to the process entered ${busyLock} while the first held it. The lock does not tell them apart.`;
     return found('shared-owner', text, atMs);
   }
@@ -231,12 +221,9 @@ function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
   return found('read-before-acquire', text, readMs, lock.fromMs);
 }
 
-function withoutLock(
-  write: Write,
-  sections: readonly Section[],
-  { record }: Case,
-): Diagnosis | undefined {
+function withoutLock(write: Write, { record }: Case): Diagnosis | undefined {
   const { instance, sentMs, snapshotMs = sentMs } = write;
+  const sections = sectionsOf(record, instance);
   if (heldAt(sections, sentMs).length > 0) return undefined;
   const earlier = sections.findLast(({ fromMs }) => fromMs < sentMs);
   const [first] = sections;
@@ -261,7 +248,7 @@ function withoutLock(
   );
 }
 
-function heldTogether({ record, race, sameProcess }: Case): Diagnosis | undefined {
+function heldTogether({ record, race }: Case): Diagnosis | undefined {
   const others = sectionsOf(record, race.theirs.instance);
   const overlaps = (a: Section, b: Section): boolean =>
     a.name === b.name && a.fromMs < (b.toMs ?? Infinity) && b.fromMs < (a.toMs ?? Infinity);
@@ -271,7 +258,7 @@ function heldTogether({ record, race, sameProcess }: Case): Diagnosis | undefine
     const cause: ViolationCause =
       lock.apparent === undefined || other.apparent === undefined
         ? { code: 'acquire-not-atomic', text: `A and B held ${lock.name} at the same time.` }
-        : whyNotExcluded(lock.apparent, other.apparent, sameProcess);
+        : whyNotExcluded(lock.apparent, other.apparent, record.oneProcess);
     return { cause, stepsMs: [lock.fromMs, other.fromMs] };
   }
   return undefined;

@@ -51,11 +51,7 @@ function found(
   const name = code === 'lock-order' ? 'deadlock-by-order' : 'deadlock-by-upgrade';
   return {
     cause: { code, text },
-    anomaly: anomalyOf(
-      name,
-      wanted,
-      wanted.map(({ request }) => request),
-    ),
+    anomaly: anomalyOf(name, wanted),
     stepsMs: [...holders, ...wanted].map((one) => one?.request.atMs),
   };
 }

@@ -1,7 +1,6 @@
 /** The result of every rule that explains a violation. */
 import { createHash } from 'node:crypto';
 import type { Anomaly, AnomalyCode, ViolationCause } from '../../domain/run/violation.ts';
-import type { RecordedRequest } from '../record/trial.ts';
 import type { Access } from './accesses.ts';
 
 export interface Diagnosis {
@@ -18,13 +17,13 @@ export function nameOf({ object, request }: Access): string {
   return object || (request.sql === undefined ? request.text : 'the database');
 }
 
-/** @param acts the requests that do the damage. Other schedules of the same bug have them too. */
+/** @param acts the accesses that do the damage. Other schedules of the same bug have them too. */
 export function anomalyOf(
   code: AnomalyCode,
   accesses: readonly Access[],
-  acts: readonly RecordedRequest[],
+  acts: readonly Access[] = accesses,
 ): Anomaly {
-  const signatures = [...new Set(acts.map(({ signature }) => signature))].sort();
+  const signatures = [...new Set(acts.map(({ request }) => request.signature))].sort();
   const digest = createHash('sha256').update(signatures.join()).digest('hex').slice(0, 6);
   const named = accesses.filter(
     ({ object, request }) => object !== '' || request.sql === undefined,

@@ -106,7 +106,7 @@ function whatOf({ object, request }: Access): string {
 function found(effect: Access, text: string, stepsMs: Diagnosis['stepsMs']): Diagnosis {
   return {
     cause: { code: 'no-lock', text },
-    anomaly: anomalyOf('effect-before-commit', [effect], [effect.request]),
+    anomaly: anomalyOf('effect-before-commit', [effect]),
     stepsMs: [effect.request.atMs, ...stepsMs],
   };
 }

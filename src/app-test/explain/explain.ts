@@ -1,13 +1,13 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
 import { accessesIn } from './accesses.ts';
 import type { ScheduleStep } from '../../domain/run/app-report.ts';
-import type { Anomaly, Violation } from '../../domain/run/violation.ts';
+import type { Violation } from '../../domain/run/violation.ts';
 import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { diagnoseCache, diagnoseCycle, diagnoseRace, type TrialConflicts } from './anomalies.ts';
 import { diagnoseMissingEntry } from './caches.ts';
 import { diagnoseLock } from './causes.ts';
-import { ConflictGraph, type Cycle } from './cycles.ts';
+import { ConflictGraph } from './cycles.ts';
 import { diagnoseDeadlock } from './deadlocks.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { diagnoseEarlyEffect } from './early-effects.ts';
@@ -31,22 +31,15 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
   const deadlock = stalled && diagnoseDeadlock(record, stalled.atMs);
   const concernsData = record.violations.some(({ kind }) => kind !== 'lock');
   const ofData = concernsData ? diagnoseData(record, reference, deadlock) : undefined;
-  const explained = record.violations.map((one) => {
+  const conflictsMs = new Set<number | undefined>();
+  const violations = record.violations.map((one) => {
     const ofLock = (one === stalled ? deadlock : undefined) ?? lockDiagnosis(one, record);
     const diagnosis = one.kind === 'lock' ? ofLock : ofData;
-    const stepsMs = [
-      ...(diagnosis?.stepsMs ?? []),
-      ...(one.requestsMs ?? []).slice(0, maxDuplicates),
-    ];
-    return { stepsMs, violation: reported(one, diagnosis, record) };
+    const duplicatesMs = one.requestsMs?.slice(0, maxDuplicates) ?? [];
+    for (const atMs of [...(diagnosis?.stepsMs ?? []), ...duplicatesMs]) conflictsMs.add(atMs);
+    return reported(one, diagnosis, record);
   });
-  const conflictsMs = explained.flatMap(({ stepsMs }) =>
-    stepsMs.filter((atMs) => atMs !== undefined),
-  );
-  return {
-    violations: explained.map(({ violation }) => violation),
-    steps: stepsOf(record, new Set(conflictsMs)),
-  };
+  return { violations, steps: stepsOf(record, conflictsMs) };
 }
 
 function reported(
@@ -89,21 +82,15 @@ function diagnoseConflicts(
   trial: TrialConflicts,
   deadlock: Diagnosis | undefined,
 ): Diagnosis | undefined {
-  const { record, graph, focus } = trial;
+  const { record, graph } = trial;
   const cycles = graph.cycles();
-  const special = diagnoseCache(cycles, trial) ?? diagnoseEarlyEffect(trial) ?? deadlock;
-  const { race, ...ofLock } =
-    diagnoseLock(
-      record,
-      racesIn(record, graph, cycles, focus),
-      trial.reference?.baseline.renewals,
-    ) ?? {};
+  const ofLock = diagnoseLock(racesIn(cycles, trial), trial);
   const hasLock = (['A', 'B'] as const).some((name) => sectionsOf(record, name).length > 0);
-  if ('cause' in ofLock && (ofLock.cause.code !== 'no-lock' || hasLock) && deadlock === undefined)
-    return {
-      ...ofLock,
-      anomaly: anomalyIn(race?.cycle, trial),
-    };
+  if (ofLock && (ofLock.cause.code !== 'no-lock' || hasLock) && deadlock === undefined) {
+    const ofData = ofLock.cycle ? diagnoseCycle(ofLock.cycle, trial) : withoutApparentLocks(trial);
+    return { ...ofLock, anomaly: ofData?.anomaly };
+  }
+  const special = diagnoseCache(cycles, trial) ?? diagnoseEarlyEffect(trial) ?? deadlock;
   return special ?? diagnoseRace(cycles, trial) ?? diagnoseAnswer(trial);
 }
 
@@ -111,10 +98,6 @@ function diagnoseConflicts(
 function diagnoseAnswer(trial: TrialConflicts): Diagnosis | undefined {
   const isWrong = trial.record.violations.some(({ values }) => values?.some(({ on }) => on === ''));
   return isWrong ? withoutApparentLocks(trial) : undefined;
-}
-
-function anomalyIn(cycle: Cycle | undefined, trial: TrialConflicts): Anomaly | undefined {
-  return (cycle ? diagnoseCycle(cycle, trial) : withoutApparentLocks(trial))?.anomaly;
 }
 
 /** Only its name says that an apparent lock is one, so the anomaly may lie in its own rows. */

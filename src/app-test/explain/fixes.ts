@@ -123,7 +123,7 @@ const noFix = 'None is suggested, because the requests do not show which one app
 export function fixFor(
   violation: Violation,
   fault: AppFaultName,
-  reads: readonly string[] = [],
+  reads: readonly string[],
 ): string {
   const { anomaly } = violation;
   const code = violation.cause?.code ?? '';

@@ -1,8 +1,8 @@
 /** The two writes of a race, for the rules that compare them with the lock. */
-import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+import type { RecordedRequest } from '../record/trial.ts';
 import type { Access } from './accesses.ts';
-import type { OrderConflict, ConflictGraph, Cycle } from './cycles.ts';
-import type { Focus } from './focus.ts';
+import type { OrderConflict, Cycle } from './cycles.ts';
+import type { TrialConflicts } from './anomalies.ts';
 
 export type Write = RecordedRequest & { readonly sentMs: number; readonly committedMs: number };
 
@@ -14,7 +14,7 @@ export interface Race {
   readonly bySnapshot: boolean;
   readonly theirs: Write;
   readonly own: Write;
-  readonly cycle?: Cycle;
+  readonly cycle?: Cycle | undefined;
   /** Lower is more likely to have caused a violation. */
   readonly rank: number;
 }
@@ -27,12 +27,8 @@ const halfRank = 100;
  * A broken lock also shows without a cycle, as when both instances send the same payment.
  * @returns the likeliest first
  */
-export function racesIn(
-  { requests }: TrialRecord,
-  graph: ConflictGraph,
-  cycles: readonly Cycle[],
-  focus: Focus,
-): readonly Race[] {
+export function racesIn(cycles: readonly Cycle[], trial: TrialConflicts): readonly Race[] {
+  const { record, graph, focus } = trial;
   const raceOf = (
     { kind, first, second, bySnapshot }: OrderConflict,
     own: readonly Access[],
@@ -57,7 +53,7 @@ export function racesIn(
         .filter((one) => matters(one) && (one.request.committedMs ?? 0) > endMs);
       return raceOf(conflict, later, halfRank + rank);
     }
-    const overlaps = requests.some(
+    const overlaps = record.requests.some(
       ({ instance, role, arrivedMs }) =>
         instance === second.request.instance && role === 'data' && arrivedMs < endMs,
     );

@@ -69,7 +69,8 @@ export function whyNotExcluded(
   b: RecordedRequest,
   sameProcess: boolean,
 ): ViolationCause {
-  const isComparable = a.signature === b.signature && !changesRows(a);
+  const changesRows = a.sql !== undefined && a.sql.verbs.length > 0;
+  const isComparable = a.signature === b.signature && !changesRows;
   if (isComparable && a.values !== b.values) {
     const text =
       'The instances held different locks: they sent the same acquire with different keys.';
@@ -88,8 +89,4 @@ export function whyNotExcluded(
   const text =
     'Both asked for a lock whose holder fencepost cannot see, and it did not keep them apart.';
   return { code: 'not-excluded', text };
-}
-
-function changesRows({ sql }: RecordedRequest): boolean {
-  return sql !== undefined && sql.verbs.length > 0;
 }

@@ -23,7 +23,7 @@ const expiryTexts: Readonly<Record<string, string>> = {
 /** @param conflictsMs the times of the steps to mark */
 export function stepsOf(
   record: TrialRecord,
-  conflictsMs: ReadonlySet<number>,
+  conflictsMs: ReadonlySet<number | undefined>,
 ): readonly ScheduleStep[] {
   const requests = record.requests.filter(
     (one) => conflictsMs.has(one.atMs) || (one.sentMs !== undefined && isOwnStep(one, record)),
@@ -35,26 +35,18 @@ export function stepsOf(
     ...record.grants
       .toSorted((a, b) => a.fromMs - b.fromMs)
       .flatMap(({ instance, name, fromMs, toMs = 0, end }, index) => {
-        const line = { instance, matters: index < maxGrants };
-        const pointOf = (effect: LockEffect, atMs: number): string | undefined =>
-          record.requests.findLast(
-            (one) =>
-              one.instance === instance &&
-              one.lockEffect === effect &&
-              (one.sentMs ?? Infinity) <= atMs,
-          )?.anyPoint?.id;
-        const marked = (effect: LockEffect, atMs: number): string | undefined =>
-          conflictsMs.has(atMs) ? pointOf(effect, atMs) : undefined;
-        const release = {
-          ...line,
-          atMs: toMs,
-          text: `released ${name}`,
-          point: marked('release', toMs),
+        const lineOf = (effect: LockEffect, atMs: number, text: string): Line => {
+          const isCause = (one: RecordedRequest): boolean =>
+            one.instance === instance &&
+            one.lockEffect === effect &&
+            (one.sentMs ?? Infinity) <= atMs;
+          const request = conflictsMs.has(atMs) ? record.requests.findLast(isCause) : undefined;
+          return { instance, atMs, text, point: request?.anyPoint?.id, matters: index < maxGrants };
         };
-        return [
-          { ...line, atMs: fromMs, text: `acquired ${name}`, point: marked('acquire', fromMs) },
-          end === 'released' ? release : [],
-        ].flat();
+        const acquire = lineOf('acquire', fromMs, `acquired ${name}`);
+        return end === 'released'
+          ? [acquire, lineOf('release', toMs, `released ${name}`)]
+          : acquire;
       }),
     ...record.events.map((event) => ({ ...event, text: phrase(event), matters: true })),
   ];
