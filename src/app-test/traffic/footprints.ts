@@ -18,6 +18,7 @@ export type Footprint = ReadonlyMap<string, Mode>;
 /** By channel: the schema of a database, or `stub` for a server whose replies never change. */
 export type ChannelFacts = ReadonlyMap<string, SchemaLinks | 'stub'>;
 
+type ServerFacts = SchemaLinks | 'stub' | undefined;
 type Use = readonly [name: string, mode: Mode];
 
 /** Stands for every object. No table or masked key has this name. */
@@ -66,48 +67,29 @@ export function contestedObjects(
   channels: ChannelFacts,
 ): readonly string[] {
   // The order of the calls to a stub changes no reply.
-  const [ofA = [], ofB = []] = [a, b].map((run) =>
-    run
-      .filter(
-        ({ channel, request }) =>
-          channels.get(channel) !== 'stub' && request.sql?.followsCursor !== true,
-      )
-      .map((one) => ({
-        request: one.request,
-        footprint: footprintOf(usesOf(one, channels.get(one.channel))),
-      })),
-  );
-  const [allOfA = new Map(), allOfB = new Map()] = [ofA, ofB].map((steps) =>
-    footprintOf(steps.flatMap(({ footprint }) => [...footprint])),
-  );
+  const isOrdered = ({ channel, request }: Exchange): boolean =>
+    channels.get(channel) !== 'stub' && request.sql?.followsCursor !== true;
+  const reachOf = (run: readonly Exchange[]): Footprint =>
+    footprintOf(run.flatMap((one) => usesOf(one, channels.get(one.channel))));
+  const [ofA, ofB] = [a.filter(isOrdered), b.filter(isOrdered)];
+  const [allOfA, allOfB] = [reachOf(ofA), reachOf(ofB)];
+  if (!conflicts(allOfA, allOfB)) return [];
   const rivals = [
-    ofA.filter(({ footprint }) => conflicts(footprint, allOfB)),
-    ofB.filter(({ footprint }) => conflicts(footprint, allOfA)),
+    ofA.filter((one) => conflicts(reachOf([one]), allOfB)),
+    ofB.filter((one) => conflicts(reachOf([one]), allOfA)),
   ];
-  if (rivals.every(([first, second]) => first && !second && isBlindInsert(first))) return [];
+  if (rivals.every(([first, second]) => first && !second && isBlindInsert(first, reachOf([first]))))
+    return [];
   const names = (own: Footprint, other: Footprint): readonly string[] =>
-    [...own].flatMap(([name, mode]) =>
-      name === everything
-        ? other.size > 0
-          ? ''
-          : []
-        : modesConflict(mode, other.get(name))
-          ? name
-          : [],
-    );
-  return conflicts(allOfA, allOfB)
-    ? [...new Set([...names(allOfA, allOfB), ...names(allOfB, allOfA)])]
-    : [];
+    [...own].flatMap(([name, mode]) => {
+      if (name === everything) return other.size > 0 ? '' : [];
+      return modesConflict(mode, other.get(name)) ? name : [];
+    });
+  return [...new Set([...names(allOfA, allOfB), ...names(allOfB, allOfA)])];
 }
 
 /** Whichever of two such inserts comes first, as into a log, the result is that of a serial order. */
-function isBlindInsert({
-  request: { sql, access },
-  footprint,
-}: {
-  readonly request: Exchange['request'];
-  readonly footprint: Footprint;
-}): boolean {
+function isBlindInsert({ request: { sql, access } }: Exchange, footprint: Footprint): boolean {
   return (
     sql?.verbs.join().toUpperCase() === 'INSERT' &&
     access?.reads.length === 0 &&
@@ -130,7 +112,7 @@ export function footprintsOf(
 
 function transactionFootprints(
   transaction: readonly Exchange[],
-  facts: SchemaLinks | 'stub' | undefined,
+  facts: ServerFacts,
 ): readonly (readonly [Exchange, Footprint])[] {
   const own = transaction.map((exchange) => narrowed(usesOf(exchange, facts), exchange, facts));
   // The isolation level is unknown, so any statement up to the first plain read may take the snapshot.
@@ -178,10 +160,7 @@ function footprintOf(uses: readonly Use[]): Footprint {
 }
 
 /** What one request does, if it were committed at once. */
-function usesOf(
-  { channel, request }: Exchange,
-  facts: SchemaLinks | 'stub' | undefined,
-): readonly Use[] {
+function usesOf({ channel, request }: Exchange, facts: ServerFacts): readonly Use[] {
   const { access, sql } = request;
   if (facts === 'stub') return [[`${everything}${channel}`, 'publish']];
   if (usesNoData(request)) return [];
@@ -200,11 +179,7 @@ function usesOf(
 }
 
 /** Confines an update by primary key to its row, and the check of a foreign key to the parent's keys. */
-function narrowed(
-  uses: readonly Use[],
-  exchange: Exchange,
-  facts: SchemaLinks | 'stub' | undefined,
-): readonly Use[] {
+function narrowed(uses: readonly Use[], exchange: Exchange, facts: ServerFacts): readonly Use[] {
   const [written, other] = exchange.request.access?.writes ?? [];
   if (typeof facts !== 'object' || !facts.isolatesWrites) return uses;
   if (written === undefined || other !== undefined || mayChangeKeys(written, facts)) return uses;
