@@ -293,11 +293,8 @@ export class LockTracker {
     );
     for (const record of records) {
       const before = this.#records.get(record)?.entries ?? [];
-      for (const step of commitStepsOf(
-        { before, after: rows.get(record) ?? [] },
-        commits,
-        statements,
-      ))
+      const after = rows.get(record) ?? [];
+      for (const step of commitStepsOf({ before, after }, commits, statements))
         this.#apply({ record, ...step }, readMs);
     }
     return records;

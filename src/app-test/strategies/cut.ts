@@ -2,7 +2,7 @@
  * `cut`: A loses the lock service at a request and keeps running. The reply to that request is
  * delayed, so that A is still in its critical section when its lease ends and B takes over.
  */
-import { lockChannel } from '../../domain/run/app-report.ts';
+import { lockChannel, pointText } from '../../domain/run/app-report.ts';
 import {
   neverExpires,
   noTakeover,
@@ -12,7 +12,7 @@ import {
   undelivered,
 } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
-import { delayedReply, expireBeforeB, finish, runTo, takeOver } from './steps.ts';
+import { expireBeforeB, finish, runTo, takeOver } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
 import { cutOffSilenceMs, maxNaturalLeaseMs } from '../testbed/timing.ts';
 
@@ -36,7 +36,8 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'deliver', instance: 'A' };
   if (point.channel !== lockChannel) {
-    yield delayedReply(point);
+    const text = `received the delayed reply to ${pointText(point)}`;
+    yield { type: 'note', instance: 'A', kind: 'fault', text };
     const quietMs = cutOffSilenceMs + sectionMs;
     yield { type: 'wait', instance: 'A', until: 'quiet', quietMs, withinMs: program.timeoutMs };
   }

@@ -1,5 +1,5 @@
 /** The parts of a schedule that strategies share. */
-import { pointText, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
+import type { InstanceName, PausePoint } from '../../domain/run/app-report.ts';
 import type { Action, Breakpoint, Condition } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
@@ -107,9 +107,4 @@ export function requireProof(
     `cannot confirm that the fault ${fault} took effect: ${missing?.fact ?? 'there is no evidence'}`,
     hint,
   );
-}
-
-export function delayedReply(point: PausePoint): Action {
-  const text = `received the delayed reply to ${pointText(point)}`;
-  return { type: 'note', instance: 'A', kind: 'fault', text };
 }
