@@ -1,4 +1,5 @@
 /** The serial runs of a test, with what they show about the values that the program generates. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type {
   BaselineRecord,
@@ -103,20 +104,14 @@ export class Reference {
 
   /** Whether a serial run changes anything that is not ignored. */
   seesWork(ignore: readonly string[]): boolean {
-    const key = JSON.stringify(ignore);
-    const sees = this.#seesWork.get(key) ?? this.#changesData(notIgnored(ignore));
-    this.#seesWork.set(key, sees);
-    return sees;
-  }
-
-  #changesData(covers: Covers): boolean {
-    const [initial] = this.runsOf('');
-    return (
-      initial !== undefined &&
-      (['A', 'B', 'AB', 'BA'] as const).some(
+    return getOrInsert(this.#seesWork, JSON.stringify(ignore), () => {
+      const [initial] = this.runsOf('');
+      if (initial === undefined) return false;
+      const covers = notIgnored(ignore);
+      return (['A', 'B', 'AB', 'BA'] as const).some(
         (order) => this.runsOf(order).length > 0 && !this.hasData(initial, [order], covers),
-      )
-    );
+      );
+    });
   }
 
   #alike(order: SerialOrder, oneProcess = false): readonly SerialRun[] {
