@@ -1,4 +1,5 @@
 /** Turns the rows of a serial run into patterns, in which each generated value is a variable. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
 import { tableId, type EncodedCell, type EncodedRow, type TableChange } from '../record/result.ts';
 import { idOf, type RunTables } from './tables.ts';
@@ -28,6 +29,17 @@ type Place = Pick<Term, 'column' | 'word' | 'part' | 'slot'>;
 export function tokenAt(row: EncodedRow, { column, word, part }: Place): string {
   const tokens = wordsOf(row[column])[word] ?? [];
   return part === undefined ? tokens.join(':') : (tokens[part] ?? '');
+}
+
+/** Whether a row has the constants and times of a pattern. */
+export function fits({ row: expected, open, terms }: RowPattern, row: EncodedRow): boolean {
+  return (
+    Object.entries(expected).every(([column, cell]) =>
+      open.has(column)
+        ? wordsOf(cell).length === wordsOf(row[column]).length
+        : cell === row[column],
+    ) && terms.every((term) => term.accepts(tokenAt(row, term)))
+  );
 }
 
 /** Makes the patterns of one table. */
@@ -105,8 +117,9 @@ export class TablePatterns {
     if (origin === undefined || place.part !== 1) return undefined;
     const id = tableId(this.#table.channel, origin.table);
     const slot = slotOf(id, origin.column, 0, 1);
-    const keys = this.#newKeys.get(slot) ?? newTokens(this.#serial.tables.get(id), slot);
-    this.#newKeys.set(slot, keys);
+    const keys = getOrInsert(this.#newKeys, slot, () =>
+      newTokens(this.#serial.tables.get(id), slot),
+    );
     if (!keys.has(token)) return undefined;
     const accepts = (other: string): boolean => (origin.drawn ? other !== '' : keys.has(other));
     return { ...place, variable: `${slot} ${token}`, accepts };

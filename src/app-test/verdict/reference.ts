@@ -1,4 +1,5 @@
 /** The serial runs of a test, with what they show about the values that the program generates. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type {
   BaselineRecord,
@@ -19,12 +20,10 @@ import {
   type RunTables,
   type TableName,
 } from './tables.ts';
-import { isMasked, Variation } from './variation.ts';
+import { Variation } from './variation.ts';
 
 /** Its value depends on the number of grants. */
 const fencingColumn = /(?:^|[_.])fenc(?:e|ing)(?:$|[_.]?token)/i;
-
-export const dataOnly: Covers = (table) => !isResponse(table);
 
 export class Reference {
   readonly baseline: BaselineRecord;
@@ -85,7 +84,7 @@ export class Reference {
   compare(serial: RunTables, actual: RunTables, covers: Covers): TableComparison {
     const isCompared: Covers = (table, column) =>
       !this.isLock(table, column) &&
-      !isMasked(this.variation, table, column) &&
+      !this.variation.isMasked(table, column) &&
       covers(table, column);
     return compareTables(serial, actual, this.variation, isCompared);
   }
@@ -97,7 +96,7 @@ export class Reference {
     covers: Covers,
     oneProcess = false,
   ): boolean {
-    const isData: Covers = (table, column) => dataOnly(table) && covers(table, column);
+    const isData: Covers = (table, column) => !isResponse(table) && covers(table, column);
     return orders
       .flatMap((order) => this.runsOf(order, oneProcess))
       .some((run) => isEqual(this.compare(tablesOf(run), tablesOf(result), isData)));
@@ -105,20 +104,14 @@ export class Reference {
 
   /** Whether a serial run changes anything that is not ignored. */
   seesWork(ignore: readonly string[]): boolean {
-    const key = JSON.stringify(ignore);
-    const sees = this.#seesWork.get(key) ?? this.#changesData(notIgnored(ignore));
-    this.#seesWork.set(key, sees);
-    return sees;
-  }
-
-  #changesData(covers: Covers): boolean {
-    const [initial] = this.runsOf('');
-    return (
-      initial !== undefined &&
-      (['A', 'B', 'AB', 'BA'] as const).some(
+    return getOrInsert(this.#seesWork, JSON.stringify(ignore), () => {
+      const [initial] = this.runsOf('');
+      if (initial === undefined) return false;
+      const covers = notIgnored(ignore);
+      return (['A', 'B', 'AB', 'BA'] as const).some(
         (order) => this.runsOf(order).length > 0 && !this.hasData(initial, [order], covers),
-      )
-    );
+      );
+    });
   }
 
   #alike(order: SerialOrder, oneProcess = false): readonly SerialRun[] {

@@ -1,4 +1,5 @@
 /** The data and the responses of a run as tables, and the parts of them that a comparison covers. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { parseText } from '../../domain/text.ts';
 import {
@@ -54,7 +55,7 @@ export function withCommonAfter(callers: RunCallers, others: RunCallers): RunCal
 /** @param callers in the serial order. The response of a missing one is left out. */
 export function tablesOf(
   { fromEpochMs, toEpochMs, changes = [] }: RunResult,
-  callers: readonly (OperationRecord | undefined)[] = [],
+  callers: RunCallers = [],
 ): RunTables {
   const tableOf = (
     name: string,
@@ -76,10 +77,7 @@ export function tablesOf(
   return { fromEpochMs, toEpochMs, tables: new Map(all.map((table) => [idOf(table), table])) };
 }
 
-export function callersOf({
-  order,
-  operations,
-}: SerialRun): readonly (OperationRecord | undefined)[] {
+export function callersOf({ order, operations }: SerialRun): RunCallers {
   return instancesOf(order).map((name) => operations[name]);
 }
 
@@ -106,9 +104,6 @@ export function notIgnored(patterns: readonly string[]): Covers {
   const known = new Map<string, boolean>();
   return ({ channel, name }, column) => {
     const path = column === undefined ? name : `${name}.${column}`;
-    const id = tableId(channel, path);
-    const isCovered = known.get(id) ?? !isIgnored(channel, path);
-    known.set(id, isCovered);
-    return isCovered;
+    return getOrInsert(known, tableId(channel, path), () => !isIgnored(channel, path));
   };
 }

@@ -2,10 +2,11 @@
  * Learns from runs in the same order which values are generated: IDs, random values and times. A slot is
  * the place of a token in a column, such as the first number in the second word of `orders.note`.
  */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { without } from '../../domain/multiset.ts';
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
-import { columnsOf, idOf, type RunTables } from './tables.ts';
+import { columnsOf, idOf, type RunTables, type TableName } from './tables.ts';
 
 /**
  * - `renamed`: it may have any value, but the same wherever it occurs
@@ -39,11 +40,7 @@ export function tokensIn(id: string, rows: readonly EncodedRow[]): ReadonlyMap<s
   for (const [column, cell] of rows.flatMap((row) => Object.entries(row))) {
     wordsOf(cell).forEach((word, index) => {
       word.forEach((token, part) => {
-        const slot = slotOf(id, column, index, part);
-        slots
-          .set(slot, slots.get(slot) ?? [])
-          .get(slot)
-          ?.push(token);
+        getOrInsert(slots, slotOf(id, column, index, part), () => []).push(token);
       });
     });
   }
@@ -87,6 +84,11 @@ export class Variation {
       for (const slot of new Set([...ours.keys(), ...theirs.keys()]))
         this.#learnSlot(slot, [ours.get(slot) ?? [], theirs.get(slot) ?? []], [one, other]);
     }
+  }
+
+  isMasked(table: TableName, column?: string): boolean {
+    const id = idOf(table);
+    return this.masked.has(id) || (column !== undefined && this.masked.has(`${id}.${column}`));
   }
 
   roleOf(slot: string, token: string, run: RunTimes): TokenRole {
@@ -144,14 +146,4 @@ function formsOf(rows: readonly EncodedRow[], column: string): string {
     .map(({ [column]: cell }) => (typeof cell === 'string' ? wordsOf(cell).length : String(cell)))
     .sort()
     .join();
-}
-
-export function isMasked(
-  { masked }: Variation,
-  table: Pick<TableChange, 'channel' | 'name'>,
-  column?: string,
-): boolean {
-  return (
-    masked.has(idOf(table)) || (column !== undefined && masked.has(`${idOf(table)}.${column}`))
-  );
 }

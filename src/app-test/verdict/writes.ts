@@ -1,4 +1,5 @@
 /** Tells the work of an operation from its other writes, by what the runs show about their targets. */
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { WrittenObject } from '../../proxy/facts.ts';
 import { without } from '../../domain/multiset.ts';
 import { timeMsOf, wordsOf } from '../record/cells.ts';
@@ -12,7 +13,7 @@ import type {
 import { keyColumn } from '../record/rows.ts';
 import type { Reference } from './reference.ts';
 import { columnsOf, idOf, type Covers, type TableName } from './tables.ts';
-import { isMasked, slotOf } from './variation.ts';
+import { slotOf } from './variation.ts';
 
 /**
  * - `nothing`: no run leaves its target changed, as with a lock that is released again
@@ -74,16 +75,10 @@ export class WriteKinds {
       // A view or a partitioned table changes rows under another name.
       const isTable =
         tables === 'all' || tables.some((name) => isTarget(target, { channel, name }));
-      return isTable ? this.#targetKind(target) : 'work';
+      if (!isTable) return 'work';
+      return getOrInsert(this.#kinds, JSON.stringify(target), () => this.#changesIn(target));
     });
     return strongest(kinds);
-  }
-
-  #targetKind(target: Target): WriteKind {
-    const key = JSON.stringify(target);
-    const kind = this.#kinds.get(key) ?? this.#changesIn(target);
-    this.#kinds.set(key, kind);
-    return kind;
   }
 
   #changesIn(target: Target): WriteKind {
@@ -106,7 +101,7 @@ export class WriteKinds {
     const added = without(cellsOf(table.added), cellsOf(table.removed));
     const isDeleted = table.added.length < table.removed.length;
     if (added.length === 0 && !isDeleted) return 'nothing';
-    if (isMasked(reference.variation, table, column) || !this.#covers(table, column))
+    if (reference.variation.isMasked(table, column) || !this.#covers(table, column))
       return this.#uncovered;
     const isStamp = (cell: string | null): boolean =>
       wordsOf(cell).length === 1 &&
