@@ -5,9 +5,9 @@ import { effectOf } from '../traffic/transactions.ts';
 import type { LockStore } from '../../services/services.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 
-/** What a gate is told about the leases of its instance. */
+/** The data that a gate uses to recognize a request that may renew a lease. */
 export interface LeaseRules {
-  /** That of the server which has them. */
+  /** The channel of the server that stores the leases. */
   readonly channel: string;
   readonly tables?: LockStore['tables'];
   /** The signatures that the baseline showed. Undefined in the first run. */
