@@ -1,6 +1,6 @@
 /** Runs the `ready` and `trigger` actions of a service, and other short commands. */
 import { stringToText } from '../../domain/text.ts';
-import { firstRequest } from '../file/actions.ts';
+import { firstRequest, type AppAction } from '../file/actions.ts';
 import { requestOf, type ActionRequest } from './http-request.ts';
 import { within } from '../../domain/deferred.ts';
 import type { Endpoint } from '../../domain/target.ts';
@@ -12,15 +12,15 @@ import { systemCode } from '../../domain/errors.ts';
 import { timeoutSignal, Wakeable } from '../../domain/waiting.ts';
 import { untilEvent, untilTrue } from '../../platform/until-true.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import type { AppAction } from '../file/actions.ts';
 import type { CommandLine } from '../file/shapes.ts';
-import { expand, type Variables } from '../file/templates.ts';
+import { expand, variablesUnder, type Variables } from '../file/templates.ts';
 import { endpointOf } from '../../services/services.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { reactionMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
-import type { Container } from './container.ts';
-import { openStepWorkspace } from './step-workspace.ts';
+import type { Listener } from '../../proxy/listen.ts';
+import { Container } from './container.ts';
+import { openWorkspace, type Workspace } from './workspace.ts';
 
 export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
@@ -44,12 +44,7 @@ export async function runCommand(
   try {
     // The command is not an instance, so `app.env` gives it neither a name nor the main port.
     const own = { ...workspace.variables, instance: undefined, port: undefined };
-    return await runToEnd(
-      { ...workspace.testbed, container: workspace.container },
-      command,
-      own,
-      timeoutMs,
-    );
+    return await runToEnd(workspace.testbed, command, own, timeoutMs, workspace.container);
   } finally {
     await workspace.remove();
   }
@@ -57,12 +52,13 @@ export async function runCommand(
 
 /** Kills whatever the command left running. */
 export async function runToEnd(
-  testbed: Testbed & { readonly container?: Container | undefined },
+  testbed: Testbed,
   command: CommandLine,
   variables: Variables,
   timeoutMs: number,
+  container?: Container,
 ): Promise<CommandResult> {
-  const program = new Program(testbed, command, variables, testbed.container);
+  const program = new Program(testbed, command, variables, container);
   const changed = new Wakeable(testbed.signal);
   program.onChange = () => {
     changed.up();
@@ -85,15 +81,13 @@ export async function startAndStop(shared: Testbed): Promise<string | undefined>
   const { command, ready, timeout } = testbed.file.app;
   const program = new Program(testbed, command, variables, workspace.container);
   const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout)]);
-  const isReady = async (): Promise<boolean> =>
-    (
-      await (ready
-        ? runAction({ ...testbed, signal }, ready, variables)
-        : canConnect(firstRequest(testbed.file.app), variables))
-    ).ok;
+  const checkReady = (): Promise<ActionResult> =>
+    ready
+      ? runAction({ ...testbed, signal }, ready, variables)
+      : canConnect(firstRequest(testbed.file.app), variables);
   try {
     const settled = await untilTrue(
-      async () => program.closed || isReady(),
+      async () => program.closed || (await checkReady()).ok,
       timeout,
       testbed.signal,
       readyPollMs,
@@ -105,6 +99,41 @@ export async function startAndStop(shared: Testbed): Promise<string | undefined>
   } finally {
     await program.kill();
     await workspace.remove();
+  }
+}
+
+const startsContainer = /\b(?:docker|podman|nerdctl)\b.*\brun\b/s;
+
+/** A command that names `${container}` runs in one, which is stopped like that of an instance. */
+async function openStepWorkspace(
+  testbed: Testbed,
+  command: CommandLine,
+  variables: Variables,
+): Promise<Workspace & { readonly container: Container | undefined }> {
+  const spec = testbed.file.app.container;
+  const isContained = variablesUnder(command).includes('container');
+  // Such a command may also use the host's network, where `proxyHost` may not resolve.
+  const mayUseBridge =
+    spec?.proxyHost === undefined && startsContainer.test([command].flat().join(' '));
+  const container =
+    spec && (isContained || mayUseBridge) ? new Container(testbed, spec) : undefined;
+  const relays: Listener[] = [];
+  const closeRelays = (): Promise<unknown> => Promise.all(relays.map((relay) => relay.close()));
+  try {
+    const workspace = await openWorkspace(testbed, {
+      ...variables,
+      ...(await container?.exposeServers(relays)),
+      instance: 'setup',
+    });
+    if (isContained) await container?.announce(workspace.variables);
+    return {
+      ...workspace,
+      container: isContained ? container : undefined,
+      remove: () => workspace.remove().finally(closeRelays),
+    };
+  } catch (error) {
+    await closeRelays();
+    throw error;
   }
 }
 
