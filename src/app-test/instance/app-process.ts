@@ -38,13 +38,12 @@ export async function startProcess(
   const own = await instanceTestbed(shared, name);
   const { app } = own.file;
   const container = app.container && new Container(own, app.container);
-  const { services, variables: direct } = own;
-  const addresses = { ...direct, instance: name, container: container?.name };
+  const addresses = { ...own.variables, instance: name, container: container?.name };
   const gates = new GateSwitch(gate);
   const proxies: Listener[] = [];
   const closeProxies = (): Promise<unknown> => Promise.all(proxies.map((proxy) => proxy.close()));
   const stubs: Pick<StubClient, 'channel' | 'direct' | 'proxy'>[] = [];
-  for (const [channel, service] of services) {
+  for (const [channel, service] of own.services) {
     const dependency = own.file.dependencies[channel];
     const { seeds, listeners } = await openProxyGroup(
       topologyOfConnection(service),

@@ -53,26 +53,25 @@ export async function requireNoBypass(
   connections: readonly Endpoint[],
   { services }: Servers,
 ): Promise<void> {
-  const servers = [...services].flatMap(([name, service]) =>
-    [...serversOf(topologyOfConnection(service)), ...(service.relays ?? [])].map((endpoint) => ({
-      name,
-      endpoint,
-    })),
-  );
-  for (const { name, endpoint } of servers) {
-    const samePort = connections.filter(({ port }) => port === endpoint.port);
-    if (samePort.length === 0) continue;
-    // Nothing can have connected to a name that does not resolve.
-    const addresses = await lookup(endpoint.host, { all: true }).catch(() => []);
-    const isService = (remote: Endpoint): boolean =>
-      (isLoopback(remote) && isLoopback(endpoint)) ||
-      addresses.some(({ address }) => address === remote.host);
-    if (!samePort.some(isService)) continue;
-    throw new Inconclusive(
-      'proxy-bypassed',
-      `the program bypasses the proxy of "${name}": it connects directly to ${displayEndpoint(endpoint)}`,
-      `Make every connection use \${${name}.url} or \${${name}.hosts}.`,
-    );
+  for (const [name, service] of services) {
+    for (const endpoint of [
+      ...serversOf(topologyOfConnection(service)),
+      ...(service.relays ?? []),
+    ]) {
+      const samePort = connections.filter(({ port }) => port === endpoint.port);
+      if (samePort.length === 0) continue;
+      // Nothing can have connected to a name that does not resolve.
+      const addresses = await lookup(endpoint.host, { all: true }).catch(() => []);
+      const isService = (remote: Endpoint): boolean =>
+        (isLoopback(remote) && isLoopback(endpoint)) ||
+        addresses.some(({ address }) => address === remote.host);
+      if (!samePort.some(isService)) continue;
+      throw new Inconclusive(
+        'proxy-bypassed',
+        `the program bypasses the proxy of "${name}": it connects directly to ${displayEndpoint(endpoint)}`,
+        `Make every connection use \${${name}.url} or \${${name}.hosts}.`,
+      );
+    }
   }
 }
 

@@ -16,19 +16,17 @@ export function captured(
   cookies: ReadonlyMap<string, string>,
 ): CallerVariable | undefined {
   if (json !== undefined) return fromJson(body, json);
-  const text =
-    regex === undefined
-      ? cookie === undefined
-        ? headers[header?.toLowerCase() ?? '']?.toString()
-        : cookies.get(cookie)
-      : matched(regex, body, headers['content-type']?.includes('html') === true);
+  let text: string | undefined;
+  if (regex !== undefined) text = matched(regex, body, headers['content-type']);
+  else if (cookie !== undefined) text = cookies.get(cookie);
+  else text = headers[header?.toLowerCase() ?? '']?.toString();
   return text === undefined ? undefined : { text, isJson: false };
 }
 
 /** A browser would decode the character references in a page. */
-function matched(regex: string, body: string, isHtml: boolean): string | undefined {
+function matched(regex: string, body: string, contentType = ''): string | undefined {
   const [whole, text = whole] = new RegExp(regex).exec(body) ?? [];
-  return isHtml && text !== undefined ? decodeHTMLAttribute(text) : text;
+  return contentType.includes('html') && text !== undefined ? decodeHTMLAttribute(text) : text;
 }
 
 export function fromJson(source: string, path = '$'): CallerVariable | undefined {

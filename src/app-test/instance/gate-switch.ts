@@ -1,7 +1,7 @@
 /** Connects the proxies of a process to the gate of its current run. Between runs, its requests wait. */
 import type { Socket } from 'node:net';
 import type { CompleteRequest, RequestGate } from '../../proxy/wire.ts';
-import { deferred } from '../../domain/deferred.ts';
+import { deferred, type Deferred } from '../../domain/deferred.ts';
 import type { Inconclusive } from '../../services/inconclusive.ts';
 import type { InstanceGate } from './gate.ts';
 
@@ -9,7 +9,7 @@ const ignoreReply: CompleteRequest = () => Promise.resolve(undefined);
 
 export class GateSwitch {
   #gate: InstanceGate;
-  #next: ReturnType<typeof deferred<undefined>> | undefined;
+  #next: Deferred<undefined> | undefined;
   readonly #connections = new Set<Socket>();
 
   constructor(gate: InstanceGate) {

@@ -40,25 +40,19 @@ export async function openWorkspace(testbed: Testbed, given: Variables): Promise
     ...Object.fromEntries(names.map((name, index) => [name, String(ports[index])])),
   };
   const needsFolder = used.includes('dir') || Object.keys(app.files ?? {}).length > 0;
-  const release = (): void => {
+  let folder: Workspace | undefined;
+  const remove = async (): Promise<void> => {
     for (const port of ports) assignedPorts.delete(port);
     releasePorts(ports.splice(0));
+    await folder?.remove();
   };
-  const folder = needsFolder
-    ? await openFolder(testbed, variables).catch((error: unknown) => {
-        release();
-        throw error;
-      })
-    : undefined;
-  return {
-    testbed,
-    variables,
-    ...folder,
-    async remove() {
-      release();
-      await folder?.remove();
-    },
-  };
+  try {
+    if (needsFolder) folder = await openFolder(testbed, variables);
+    return { testbed, variables, ...folder, remove };
+  } catch (error) {
+    await remove();
+    throw error;
+  }
 }
 
 /** A port stays free until its program listens. A proxy that took it would get the program's requests. */
