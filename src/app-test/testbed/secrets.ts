@@ -1,5 +1,6 @@
 /** The credentials that a test learns while it runs: captured values, cookies and fields of requests. */
 import { maskName } from '../../proxy/mask.ts';
+import { escapeRegExp } from '../../domain/glob.ts';
 import { blot } from '../../domain/redact.ts';
 
 /** Replacing a shorter value would damage ordinary text. */
@@ -55,7 +56,7 @@ export class Secrets {
       const hidden = rest.replaceAll(value, blot);
       const prefix = value.slice(0, prefixChars);
       if (!hidden.includes(prefix) || prefix === value) return hidden;
-      return hidden.replace(new RegExp(`${prefix.replace(/\W/g, '\\$&')}\\S*`, 'g'), blot);
+      return hidden.replace(new RegExp(`${escapeRegExp(prefix)}\\S*`, 'g'), blot);
     }, text);
   }
 }

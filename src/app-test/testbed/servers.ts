@@ -18,9 +18,9 @@ import {
   lockVariables,
   type Variables,
 } from '../file/templates.ts';
-import { httpServer } from './http-service.ts';
+import { allSteps } from '../file/schema.ts';
 import { reservePlaces, type ProcessPlace } from './process-places.ts';
-import { openStub } from './stubs.ts';
+import { httpServer, openStub } from './http-and-smtp.ts';
 import type { RestoreData } from '../../services/server-data.ts';
 import type {
   LockService,
@@ -242,7 +242,7 @@ async function temporaryUrl(
   const url = labs.get(channel)?.target ?? request.copied?.get(channel)?.secretUrl;
   if (url === undefined) return undefined;
   const { file, systems } = request;
-  const scripts = [...file.prepare, ...file.setup].flatMap(({ sql }) =>
+  const scripts = allSteps(file).flatMap(({ sql }) =>
     sql?.on === channel ? (sql.query ?? []) : [],
   );
   const system = systems.get(temporaryServersFor(request).get(channel) ?? '');

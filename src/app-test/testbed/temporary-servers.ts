@@ -1,5 +1,6 @@
 /** Decides which servers a test starts, and starts those that come from the lab. */
 import { lockChannel } from '../../domain/run/app-report.ts';
+import { allEnded } from '../../domain/deferred.ts';
 import { UsageError } from '../../domain/errors.ts';
 import type { Target } from '../../domain/target.ts';
 import { installServers } from '../../lab/install/install.ts';
@@ -105,6 +106,5 @@ export async function startLabs(
     async (entry) => [entry[0], await startLabFor(request, entry, undoing)] as const,
   );
   // If one fails, the others must still be registered for cleanup.
-  await Promise.allSettled(starts);
-  return new Map(await Promise.all(starts));
+  return new Map(await allEnded(starts));
 }

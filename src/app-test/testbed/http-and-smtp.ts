@@ -1,10 +1,10 @@
-/** The dependencies that fencepost answers itself: HTTP and SMTP stubs. */
+/** The HTTP and SMTP dependencies: stubs that fencepost answers itself, and the user's HTTP servers. */
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { startHttpProxy } from '../../proxy/http-proxy.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import type { RequestGate } from '../../proxy/wire.ts';
 import type { Dependency } from '../file/dependencies.ts';
-import type { Service } from '../../services/services.ts';
+import { endpointOf, type Service } from '../../services/services.ts';
 import { openStubAddress } from './stub-address.ts';
 
 const nothing = (): Promise<undefined> => Promise.resolve(undefined);
@@ -38,4 +38,20 @@ async function startStub({ type, respond }: Dependency, gate: RequestGate): Prom
   const headers = { 'content-type': 'application/json', ...respond?.headers };
   const upstream = { status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' };
   return startHttpProxy({ upstream, gate });
+}
+
+/** An HTTP dependency that is the user's own server. */
+export function httpServer(url: string): Service {
+  const upstream = new URL(url);
+  return {
+    endpoint: endpointOf(upstream, upstream.protocol === 'https:' ? 443 : 80),
+    // Edited as text: URL would add a trailing slash, and programs append their own.
+    url: (proxy?: Endpoint) =>
+      proxy === undefined
+        ? url
+        : url.replace(/^https?:\/\/([^/?#]*@)?[^/?#]*/i, `http://$1${displayEndpoint(proxy)}`),
+    openProxy: (gate) => startHttpProxy({ upstream, gate }),
+    erase: nothing,
+    close: nothing,
+  };
 }
