@@ -143,6 +143,8 @@ const setupStep = z.strictObject({
     .optional(),
 });
 
+const steps = z.array(oneOf(setupStep, 'sql', 'command', 'start')).default([]);
+
 const baseShape = z.strictObject({
   version: z.literal([1, '1']),
   name,
@@ -249,10 +251,9 @@ const baseShape = z.strictObject({
     .default([])
     .describe('Accepted risks. They are reported with their reason, and do not fail the test.'),
   dependencies: z.record(text, dependency).default({}),
-  prepare: z
-    .array(oneOf(setupStep, 'sql', 'command', 'start'))
-    .default([])
-    .describe('Runs once. Every trial starts from a snapshot of the temporary servers.'),
+  prepare: steps.describe(
+    'Runs once. Every trial starts from a snapshot of the temporary servers.',
+  ),
   prepareInputs: z
     .array(text)
     .min(1)
@@ -260,10 +261,7 @@ const baseShape = z.strictObject({
     .describe(
       'The files, folders or globs that "prepare" depends on. Its data is reused until one changes.',
     ),
-  setup: z
-    .array(oneOf(setupStep, 'sql', 'command', 'start'))
-    .default([])
-    .describe('Runs before every trial.'),
+  setup: steps.describe('Runs before every trial.'),
   invariants: z
     .array(oneOf(invariant, 'sql', 'command', 'http', 'at-most-once', 'serial', 'no-errors'))
     .default([]),
@@ -314,13 +312,7 @@ export function invariantsOf({
 export function appJsonSchema(systems: AppSystems): object {
   const one = { $ref: '#/definitions/action' };
   const { $schema, ...fields } = z.toJSONSchema(action, { io: 'input', target: 'draft-7' });
-  const override = ({
-    zodSchema,
-    jsonSchema,
-  }: {
-    zodSchema: unknown;
-    jsonSchema: z.core.JSONSchema.BaseSchema;
-  }): void => {
+  const override: z.core.ToJSONSchemaParams['override'] = ({ zodSchema, jsonSchema }) => {
     if (zodSchema !== actions && zodSchema !== action) return;
     for (const key of Object.keys(jsonSchema)) Reflect.deleteProperty(jsonSchema, key);
     jsonSchema.anyOf =

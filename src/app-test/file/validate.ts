@@ -51,12 +51,8 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
     .flatMap((section) => [...templateProblems(spec[section], [section], shared, env)])
     .map((problem) => withAppVariable(problem, spec));
   for (const [name, dependency] of Object.entries(spec.dependencies)) {
-    yield* dependencyProblems(
-      name,
-      dependency,
-      env,
-      systems.get(dependency.type)?.dependency?.urlPattern,
-    );
+    const urlPattern = systems.get(dependency.type)?.dependency?.urlPattern;
+    yield* dependencyProblems(name, dependency, env, urlPattern);
     yield* processProblems(name, dependency, addresses, env);
   }
   if (spec.app.after !== undefined && serialRules(spec).length === 0) {
