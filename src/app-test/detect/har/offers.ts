@@ -20,19 +20,19 @@ const tagPattern = /<(form|input|meta)\s[^<>]*>/gi;
 const attributePattern = /(?<![\w:-])([\w:-]+)\s*=\s*(?:(["'])(.*?)\2|([^\s>]+))/gs;
 
 export function offersIn({ headers, body = '' }: HarResponse): readonly OfferedValue[] {
-  const inHeaders = headers.flatMap(([name, value]): Omit<OfferedValue, 'isOneOfMany'>[] => {
+  const inHeaders = headers.flatMap(([name, value]): OfferedValue[] => {
     if (name !== 'set-cookie')
       return /^etag$|token|csrf|xsrf|^authorization$|-id$/.test(name)
-        ? [{ name, value, rule: { header: name } }]
+        ? [{ name, value, rule: { header: name }, isOneOfMany: false }]
         : [];
     const { key = '', value: text = '' } = Cookie.parse(value, { loose: true }) ?? {};
     const plain = unescape(text.replace(/^"(.*)"$/, '$1'));
-    return key === '' ? [] : [{ name: key, value: plain, rule: { cookie: key } }];
+    return key === ''
+      ? []
+      : [{ name: key, value: plain, rule: { cookie: key }, isOneOfMany: false }];
   });
-  return [
-    ...(/^\s*[[{]/.test(body) ? jsonOffers(body) : pageOffers(body)),
-    ...inHeaders.map((one) => ({ ...one, isOneOfMany: false })),
-  ].filter(({ value }) => value !== '');
+  const inBody = /^\s*[[{]/.test(body) ? jsonOffers(body) : pageOffers(body);
+  return [...inBody, ...inHeaders].filter(({ value }) => value !== '');
 }
 
 export function passwordInputsIn(page: string): readonly string[] {

@@ -5,7 +5,7 @@ import type { CaptureRule } from '../../file/actions.ts';
 import { captured } from '../../instance/capture.ts';
 import { csrfName, isOpaque } from './credentials.ts';
 import type { RequestField } from './fields.ts';
-import { offersIn, ruleByContext, type OfferedValue } from './offers.ts';
+import { ruleByContext, type OfferedValue } from './offers.ts';
 import { headerIn, isReading, type HarRequest, type HarResponse } from './read.ts';
 
 /** A request of the recording, and its response in the replay. */
@@ -27,11 +27,6 @@ export interface ValueSource {
 
 /** In lower case, without separators. */
 const idName = /(?:id|number|version|revision|etag)$|^(?:pk|rev)$/;
-
-export function answered(request: HarRequest, response: HarResponse): AnsweredRequest {
-  const [recordedOffers, offers] = [offersIn(request.response), offersIn(response)];
-  return { request, response, recordedOffers, offers };
-}
 
 /**
  * The recorded responses show the source by its value. Where they were not saved, the replay shows it by its name.
@@ -104,7 +99,7 @@ export function isIdSegment(segment: string): boolean {
   return /^\d+$/.test(segment) || isOpaque(segment);
 }
 
-function firstOf<T>(
+export function firstOf<T>(
   earlier: readonly AnsweredRequest[],
   find: (one: AnsweredRequest) => T | undefined,
 ): T | undefined {

@@ -14,10 +14,11 @@ import {
   type RecordedCredentials,
 } from './credentials.ts';
 import { escaped, fieldsOf, stepOf, type RequestField, type TemplateParts } from './fields.ts';
+import { offersIn } from './offers.ts';
 import { headerIn, type HarRequest, type HarResponse } from './read.ts';
 import type { HarRecording } from './select.ts';
 import {
-  answered,
+  firstOf,
   locationSourceOf,
   named,
   sourceOf,
@@ -71,7 +72,8 @@ export class SessionTranslator {
 
   /** Later requests may take values from this response of the replay. */
   learn(request: HarRequest, response: HarResponse): void {
-    this.#earlier.unshift(answered(request, response));
+    const recordedOffers = offersIn(request.response);
+    this.#earlier.unshift({ request, response, recordedOffers, offers: offersIn(response) });
   }
 
   isLogin(request: HarRequest): boolean {
@@ -83,19 +85,15 @@ export class SessionTranslator {
   }
 
   #bearerToken(): ValueSource | undefined {
-    return this.#earlier
-      .map((one) => {
-        const offers = one.offers.filter(({ rule }) => rule.json ?? rule.header);
-        const source = named(bearerName, { ...one, offers });
-        return (
-          source ?? (this.isLogin(one.request) ? named(/^token$/i, { ...one, offers }) : source)
-        );
-      })
-      .find((one) => one !== undefined);
+    return firstOf(this.#earlier, (one) => {
+      const offers = one.offers.filter(({ rule }) => rule.json ?? rule.header);
+      const find = (name: RegExp): ValueSource | undefined => named(name, { ...one, offers });
+      return find(bearerName) ?? (this.isLogin(one.request) ? find(/^token$/i) : undefined);
+    });
   }
 
   #fill(field: RequestField): TemplateParts | undefined {
-    const { user, passwords, secrets } = this.credentials;
+    const { user, passwords } = this.credentials;
     const { place, name, value } = field;
     const isTyped = place !== 'path' && (value !== user || isSecretField(field));
     // A password such as "password" or "test" is also the value of ordinary fields.
@@ -104,19 +102,18 @@ export class SessionTranslator {
     if (value === user && (place !== 'path' || /user|account|customer|member/i.test(name)))
       return [this.#user(user)];
     if (isIdempotencyHeader(name)) return [this.#plain('idempotency_key', value)];
-    return this.#fillOther(field, isSecretField(field) || this.#isKnown(value, secrets));
+    return this.#fillOther(field);
   }
 
-  #isKnown(value: string, secrets: readonly string[]): boolean {
-    const isPassword = this.credentials.passwords.has(value);
-    return value.length >= minDistinctChars && secrets.includes(value) && !isPassword;
-  }
-
-  #fillOther(field: RequestField, isSecret: boolean): TemplateParts | undefined {
+  #fillOther(field: RequestField): TemplateParts | undefined {
+    const { passwords, secrets } = this.credentials;
+    const { place, name, value } = field;
+    const isKnown = value.length >= minDistinctChars && secrets.includes(value);
+    const isSecret = isSecretField(field) || (isKnown && !passwords.has(value));
     const source = sourceOf(field, isSecret, this.#earlier);
     if (source !== undefined) return [this.#captured(source, field)];
-    if (isSecret) return [this.#secret(field.place === 'path' ? 'token' : field.name, field.value)];
-    const parts = this.#withoutEmbedded(field.value);
+    if (isSecret) return [this.#secret(place === 'path' ? 'token' : name, value)];
+    const parts = this.#withoutEmbedded(value);
     return parts.length === 1 ? undefined : parts;
   }
 
