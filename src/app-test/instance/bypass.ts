@@ -54,10 +54,8 @@ export async function requireNoBypass(
   { services }: Servers,
 ): Promise<void> {
   for (const [name, service] of services) {
-    for (const endpoint of [
-      ...serversOf(topologyOfConnection(service)),
-      ...(service.relays ?? []),
-    ]) {
+    const servers = [...serversOf(topologyOfConnection(service)), ...(service.relays ?? [])];
+    for (const endpoint of servers) {
       const samePort = connections.filter(({ port }) => port === endpoint.port);
       if (samePort.length === 0) continue;
       // Nothing can have connected to a name that does not resolve.
