@@ -201,12 +201,7 @@ export class SerialCheck {
     });
   }
 
-  #compareData(
-    order: SerialOrder,
-    run: SerialRun,
-
-    bodies: boolean,
-  ): TableComparison {
+  #compareData(order: SerialOrder, run: SerialRun, bodies: boolean): TableComparison {
     const { result } = this.trial;
     const shown = (operations: readonly (OperationRecord | undefined)[]) =>
       instancesOf(order).map((name, position) => {
