@@ -11,6 +11,7 @@ import type { Instance } from '../instance/instance.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { executeBaseline } from './further-runs.ts';
 import type { WarmUp } from './warm-up.ts';
+import { maskedAnswer } from '../instance/caller.ts';
 
 /** An operation is part of several pairs. By signature: whether only a timer sends the request. */
 const results = new WeakMap<WarmUp, Map<string, boolean>>();
@@ -63,7 +64,7 @@ async function runWithout(
     instance.allowTrigger();
     const usualMs = (usual.triggered?.atMs ?? usual.startedMs) - usual.startedMs;
     await executor.waitFor(() => instance.triggered !== undefined, usualMs + idleMs);
-    if (instance.triggered?.text !== usual.triggered?.text) return [];
+    if (maskedAnswer(instance.triggered) !== maskedAnswer(usual.triggered)) return [];
   } finally {
     released.resolve(undefined);
   }

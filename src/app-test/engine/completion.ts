@@ -11,6 +11,7 @@ import { takesTask, type Exchange, type Trace } from '../traffic/trace.ts';
 import { drainMs, firstDrainMs, firstIdleMs, firstWorklessMs, idleMs } from '../testbed/timing.ts';
 import type { AnsweredWork } from '../testbed/known-ends.ts';
 import type { Wakeups } from './wakeups.ts';
+import { maskedAnswer } from '../instance/caller.ts';
 
 /** How often a service that keeps its lock repeats its work after it starts, and after it resumes. */
 const minRepetitions = 2;
@@ -286,7 +287,9 @@ function workOf({ gate, triggers }: Instance, actor?: InstanceName): AnsweredWor
     steps: gate.trace.exchanges.filter(
       (one) => isSelected(one.actor) && one.ordinal > 0 && !one.idle && one.lockEffect !== 'renew',
     ),
-    answers: [...triggers].flatMap(([name, answer]) => (answer && isSelected(name) ? answer : [])),
+    answers: [...triggers].flatMap(([name, answer]) =>
+      answer && isSelected(name) ? { text: maskedAnswer(answer), atMs: answer.atMs } : [],
+    ),
   };
 }
 

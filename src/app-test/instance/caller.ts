@@ -10,6 +10,7 @@ import { expand, type Variables } from '../file/templates.ts';
 import { runAction, type ActionResult, type HttpClient, type HttpResponse } from './actions.ts';
 import { captured, fromJson } from './capture.ts';
 import { requestOf, type ActionRequest } from './http-request.ts';
+import { maskName } from '../../proxy/mask.ts';
 
 /** The result of the last action that was performed. */
 export interface StepsResult extends ActionResult {
@@ -22,6 +23,11 @@ export interface StepsResult extends ActionResult {
 export function answerOf({ index, ok, exitCode, response }: StepsResult): string {
   const target = response?.headers.location?.replace(/\w*\d\w*|\?.*/g, '');
   return [index, ok, exitCode, response?.status, target].join();
+}
+
+/** A command may print the ID of its task, which must not make each run look different. */
+export function maskedAnswer({ exitCode, response, text = '' }: Partial<StepsResult> = {}): string {
+  return [exitCode, response?.status, maskName(text)].join();
 }
 
 /** @param vars as JSON texts @param variables for their templates */

@@ -21,9 +21,7 @@ import { codePathOf, type ColdBehavior } from './kept-state.ts';
 import { bringToRest, isIntact, onlyBlocks } from './rest.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { probe } from './probe.ts';
-
-/** If this many trials could reuse no process, further probes would only make the others slower. */
-const maxFailedTrials = 5;
+import { maskedAnswer } from '../instance/caller.ts';
 
 /** What the probes have shown. All the pools of a test share it. */
 export class ReuseEvidence {
@@ -36,20 +34,6 @@ export class ReuseEvidence {
   /** The requests of the first probe that each instance passed. */
   readonly warmRuns = new Map<InstanceName, readonly Exchange[]>();
   readonly #doubted = new Set<string>();
-  #failedTrials = 0;
-  #hasReused = false;
-
-  get isFutile(): boolean {
-    return !this.#hasReused && this.#failedTrials >= maxFailedTrials;
-  }
-
-  /** Call it after a trial that was allowed to reuse processes. */
-  noteTrial(isReused: boolean, difference: string | undefined): void {
-    const reason = this.isFutile ? [...this.restarts.keys()].at(-1) : difference;
-    if (reason !== undefined) this.noteRestart(reason);
-    if (isReused && difference === undefined) this.#hasReused = true;
-    else if (this.restarts.size > 0) this.#failedTrials += 1;
-  }
 
   get showsState(): boolean {
     return [...this.differences.values()].some((one) => one !== undefined);
@@ -101,10 +85,8 @@ export class KeptProcesses implements ProcessPool {
   /** Undefined if no process may be kept. */
   get #cold(): ColdBehavior | undefined {
     const { file } = this.testbed;
-    const { cold, isFutile } = this.evidence;
-    return cold && !isFutile && wantsReuse(file) && !reuseObstacle(file, cold.profile)
-      ? cold
-      : undefined;
+    const { cold } = this.evidence;
+    return cold && wantsReuse(file) && !reuseObstacle(file, cold.profile) ? cold : undefined;
   }
 
   /** The instances whose processes it keeps. */
@@ -157,8 +139,7 @@ export class KeptProcesses implements ProcessPool {
   /** Call it before a run that may reuse processes. */
   async prepare(): Promise<void> {
     const cold = this.#cold;
-    if (cold === undefined) return this.clear();
-    if (this.#isOnProbation) return;
+    if (cold === undefined || this.#isOnProbation) return;
     for (const name of this.#names) {
       for (let probes = 0; probes < maxProbes && this.#isUnproven(name); probes += 1)
         await this.#probe(name, cold);
@@ -198,7 +179,7 @@ export class KeptProcesses implements ProcessPool {
       return false;
     const path = [
       this.testbed.file.app.b && name,
-      triggered.text,
+      maskedAnswer(triggered),
       codePathOf(gate.trace.exchanges, cold),
     ].join();
     const reason = this.evidence.differences.get(path) ?? (await bringToRest(instance, executor));

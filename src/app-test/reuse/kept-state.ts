@@ -270,16 +270,10 @@ function answerOf({ operations }: SerialRun): string {
     .join();
 }
 
-/**
- * A may have left the path of the baseline before its first hold, or a process may have worked before its trigger.
- * @returns what it did, completing "a process that had run before"
- */
-export function trialDifference(
-  { instances, events }: TrialExecutor,
-  cold: ColdBehavior,
-): string | undefined {
+/** Whether A left the path of the baseline before its first hold, or a process worked before its trigger. */
+export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBehavior): boolean {
   const reused = instances.filter(({ isReused }) => isReused);
-  if (reused.length === 0) return undefined;
+  if (reused.length === 0) return false;
   const writes = new Set(
     cold.coldRuns.A.flatMap(({ exchanges }) => workOf(exchanges)).flatMap(
       ({ signature, request }) =>
@@ -293,13 +287,12 @@ export function trialDifference(
     reply?.status === 'accepted' &&
     writes.has(signature) &&
     !cold.idle.has(signature);
-  if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate)))
-    return 'wrote before it was triggered';
+  if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate))) return true;
   const [a] = instances;
-  if (a?.isReused !== true) return undefined;
+  if (a?.isReused !== true) return false;
   const untilMs = a.gate.hold
     ? Math.min(a.gate.hold.fromMs, events[0]?.atMs ?? Infinity)
     : Infinity;
   const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
-  return requestDifference('A', before, cold, true);
+  return requestDifference('A', before, cold, true) !== undefined;
 }

@@ -65,8 +65,8 @@ export interface FinishedTrial {
   readonly lostRenewal?: boolean;
   readonly report: TrialReport;
   readonly outcome: StrategyResult;
-  /** How a reused process differed from a new one. The trial then does not count. */
-  readonly keptState?: string | undefined;
+  /** A reused process did not behave as a new one does, so the trial does not count. */
+  readonly keptState?: boolean;
   /** It ended without the full wait, on a known path. */
   readonly skippedWait?: boolean;
   /** It showed requests after an answer, for which no earlier run waited. */

@@ -8,7 +8,7 @@ export function needsRepeat(
   { report, outcome, keptState, skippedWait, foundLateWork }: FinishedTrial,
   earlier: readonly TrialReport[],
 ): boolean {
-  if (keptState !== undefined || outcome.disturbed === true) return true;
+  if (keptState === true || outcome.disturbed === true) return true;
   // A turn may have ended before that work.
   if (report.outcome === 'passed') return foundLateWork === true;
   if (report.outcome === 'violated' && skippedWait === true && isBestEvidence(report, earlier))
@@ -24,7 +24,7 @@ export function afterRepeat(first: FinishedTrial, second: FinishedTrial): Finish
     report.violations.find(({ tolerated }) => tolerated === undefined),
   );
   const wasCutShort = first.skippedWait === true && second.foundLateWork === true;
-  if (lost === undefined || kept !== undefined || first.keptState !== undefined || wasCutShort)
+  if (lost === undefined || kept !== undefined || first.keptState === true || wasCutShort)
     return second;
   const problem = {
     code: 'not-repeated',

@@ -257,7 +257,7 @@ export class Scheduler {
         needsSerialRun(trial) && this.#baseline.furtherRuns.repeat(pool, this.#baseline);
       if (await variesMore(result)) return afterRepeat(withoutSerial(result), await repeat());
       const second = isOpen() ? afterRepeat(result, await repeat()) : result;
-      const isChecked = needsSerialRun(result) && result.keptState === undefined;
+      const isChecked = needsSerialRun(result) && result.keptState !== true;
       if (isChecked || !(await variesMore(second))) return second;
       return afterRepeat(withoutSerial(second), await repeat());
     });

@@ -22,7 +22,7 @@ import { trialTimeline } from '../explain/timeline.ts';
 import { invariantsOf } from '../file/schema.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
-import { trialDifference } from '../reuse/kept-state.ts';
+import { hasKeptState } from '../reuse/kept-state.ts';
 import { strategies } from '../strategies/registry.ts';
 import { requireProof } from '../strategies/steps.ts';
 import type { FinishedTrial, StrategyResult, TrialPlan } from '../strategies/strategy.ts';
@@ -60,12 +60,8 @@ export async function runTrial(
       execute(ready, baseline, plan, { ...options, pool: undefined }),
     );
   }
-  const isFresh = pool.beginsFault(plan.fault) || options.isFresh;
-  await (isFresh ? pool.clear() : pool.prepare());
-  const trial = await execute(pool.testbed, baseline, plan, { ...options, pool });
-  const isReused = trial.report.instances.some(({ reused }) => reused);
-  if (!isFresh) pool.evidence.noteTrial(isReused, trial.keptState);
-  return trial;
+  await (pool.beginsFault(plan.fault) || options.isFresh ? pool.clear() : pool.prepare());
+  return execute(pool.testbed, baseline, plan, { ...options, pool });
 }
 
 async function execute(
@@ -115,7 +111,7 @@ async function execute(
       report: withDetails(report, testbed, trial.exchanges),
       outcome: isMirrored ? { ...outcome, pairs: [] } : outcome,
       lostRenewal: refusedRenewals(record.requests, baseline.profile.renewals).length > 0,
-      keptState: trialDifference(trial, baseline),
+      keptState: hasKeptState(trial, baseline),
       skippedWait: trial.completion.hasSkippedWait,
       foundLateWork: trial.completion.hasFoundLateWork,
       interleaving,

@@ -51,7 +51,7 @@ it.each([
   [{}, {}, 'not-repeated'],
   [{ skippedWait: true }, {}, 'not-repeated'],
   [{ skippedWait: true }, { foundLateWork: true }, undefined],
-  [{ keptState: 'did not send GET k' }, {}, undefined],
+  [{ keptState: true }, {}, undefined],
 ])('after a violation with %j and a pass with %j, the problem is %s', (first, second, code) => {
   const trial = (facts: object, violations: object[]) =>
     ({ ...facts, report: { violations } }) as unknown as FinishedTrial;
