@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import { RowLocked } from '../../services/inconclusive.ts';
 import { profileFor } from '../instance/profile.ts';
-import { signatureOf, type Exchange } from '../traffic/trace.ts';
+import { signatureOf, type Exchange, takesTask } from '../traffic/trace.ts';
 import { effectOf } from '../traffic/transactions.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { Action } from '../record/action.ts';
@@ -134,7 +134,7 @@ function abandonedAcquire(trial: TrialExecutor, name: InstanceName): boolean {
 }
 
 function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: HeldMessage): boolean {
-  const { triggers, program } = trial.instance(name);
+  const { triggers, program, gate } = trial.instance(name);
   const { exchange, fromMs, toMs = Infinity, closedMs = 0 } = hold;
   const movesMs = trial
     .exchangesOf(name)
@@ -144,7 +144,21 @@ function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: HeldMessage
     )
     .filter((one) => one !== exchange)
     .map(({ arrivedMs }) => arrivedMs);
-  const [firstMs = 0] = [...movesMs, closedMs, triggers.get(name)?.atMs ?? 0, program.endedMs ?? 0]
+  // A trigger that only queues a task does not wait for the requests of that task.
+  const isInTask =
+    !profileFor(trial.baseline.profile, name).triggerWaits &&
+    trial
+      .exchangesOf(name)
+      .some(
+        (one) => takesTask(one, gate.trace.housekeeping) && (one.repliedMs ?? Infinity) < fromMs,
+      );
+  const { ok, atMs: answeredMs } = triggers.get(name) ?? { ok: false, atMs: 0 };
+  const [firstMs = 0] = [
+    ...movesMs,
+    closedMs,
+    isInTask && ok ? 0 : answeredMs,
+    program.endedMs ?? 0,
+  ]
     .filter((atMs) => atMs > fromMs)
     .sort((a, b) => a - b);
   return firstMs > fromMs + minClientTimeoutMs && firstMs < toMs;

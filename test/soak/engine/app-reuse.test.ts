@@ -148,6 +148,7 @@ it.each([
   ['conditional', 'add', 0],
   ['racy', 'add', 1],
   ['racy', 'add-late', 1],
+  ['racy', 'add-lingers', 1],
 ])(
   'reuses the %s worker of a queue, and gives each its own task (%s)',
   async (variant, add, exitCode) => {
@@ -171,6 +172,7 @@ it.each([
     });
     expect(planned.map(({ point }) => point.request).join()).not.toMatch(/heartbeat|BRPOPLPUSH/);
     expect(trials.filter(({ outcome }) => outcome === 'inconclusive')).toEqual([]);
+    expect(trials.filter(({ note }) => note?.includes('stopped waiting'))).toEqual([]);
     expect(trials.some(({ instances }) => instances.every(({ reused }) => reused))).toBe(true);
     expect(await pids.alive()).toEqual([]);
   },
