@@ -38,13 +38,16 @@ export async function probe(
   const declared = skippedDeclarations(name, exchanges, cold);
   const lenient = { ...cold, declared };
   const skipped = requestDifference(name, exchanges, lenient);
-  if ((skipped ?? difference) === undefined) cold.serialRuns.leaveOut(declared);
+  if (difference !== undefined) return { difference: skipped ?? difference, exchanges };
+  if (skipped === undefined) {
+    cold.serialRuns.leaveOut(declared);
+    return { difference, exchanges };
+  }
   const cacheFills = new Set(skippedReads(name, exchanges, lenient));
   const canTest =
     cold.coldSeconds[name].length > 0 &&
     requestDifference(name, exchanges, { ...lenient, cacheFills }) === undefined;
-  if (skipped === undefined || difference !== undefined || !canTest)
-    return { difference: skipped ?? difference, exchanges };
+  if (!canTest) return { difference: skipped, exchanges };
   const second = await runInOrder(pool, name === 'A' ? 'BA' : 'AB', lenient);
   if (second.difference !== undefined) return { difference: skipped, exchanges };
   for (const one of cacheFills) cold.cacheFills.add(one);
