@@ -39,8 +39,8 @@ async function walk(raw: RawZooKeeper, path: string): Promise<string[]> {
 const readers: Readonly<Record<string, Reader>> = {
   async redis(target, word) {
     const raw = rawRedis(target);
-    // BullMQ's workers write this key on a timer, whoever holds a job.
-    const keys = (await raw.keys(`*${word}*`)).filter((key) => !key.endsWith(':stalled-check'));
+    // BullMQ's workers write these keys on a timer, whoever holds a job.
+    const keys = (await raw.keys(`*${word}*`)).filter((key) => !/:stalled(?:-check)?$/.test(key));
     const records = await Promise.all(keys.map((key) => describeKey(raw, key)));
     await raw.quit();
     return records;
