@@ -138,12 +138,22 @@ async function gossipProblems(all: readonly Server[]): Promise<readonly HealthPr
   const replicas = all.filter(({ role }) => role === 'slave').length;
   const problems = all.map(async ({ name, connection }) => {
     const nodes = await replyText(connection, 'CLUSTER', 'NODES');
-    const count = [...nodes.matchAll(/[ ,]slave(?:,nofailover)? /g)].length;
-    return nodes === '' || count === replicas
-      ? []
-      : [{ subject: name, text: `knows ${count} healthy replicas, not ${replicas}` }];
+    const text = nodes === '' ? undefined : gossipProblem(nodes, all.length, replicas);
+    return text === undefined ? [] : [{ subject: name, text }];
   });
   return (await Promise.all(problems)).flat();
+}
+
+/** @param nodes the reply to CLUSTER NODES. It may also list a node that was removed but not forgotten. */
+export function gossipProblem(
+  nodes: string,
+  members: number,
+  replicas: number,
+): string | undefined {
+  const healthy = [...nodes.matchAll(/[ ,](master|slave)(?:,nofailover)? .* connected\b/g)];
+  const count = healthy.filter(([, role]) => role === 'slave').length;
+  if (count !== replicas) return `knows ${count} healthy replicas, not ${replicas}`;
+  return healthy.length < members ? `reaches ${healthy.length} of ${members} nodes` : undefined;
 }
 
 /** What one sentinel reports about the primary, or about each replica. Empty if it does not answer. */

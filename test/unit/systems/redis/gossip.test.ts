@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { gossipProblem } from '../../../../src/systems/redis/faults/health.ts';
+
+const line = (flags: string, link = 'connected') =>
+  `07c3 127.0.0.1:7001@17001 ${flags} - 0 1426238317239 4 ${link}\n`;
+
+it.each([
+  [line('master') + line('slave'), true],
+  [line('master') + line('slave') + line('master,fail,noaddr', 'disconnected'), true],
+  [line('master,fail?') + line('slave'), false],
+  [line('master', 'disconnected') + line('slave'), false],
+  [line('master') + line('slave', 'disconnected'), false],
+  [line('master') + line('master'), false],
+])('a node whose peers are %j sees a whole Cluster: %s', (peers, isWhole) => {
+  expect(gossipProblem(line('myself,master') + peers, 3, 1) === undefined).toBe(isWhole);
+});
