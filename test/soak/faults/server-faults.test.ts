@@ -42,6 +42,7 @@ import { redisPort } from '../../helpers/redis.ts';
 import { useLab, type LabHandle } from '../../helpers/servers.ts';
 import { catalog } from '../../helpers/chaos.ts';
 import { loseReplica } from '../../../src/chaos/server-faults/lose-replica.ts';
+import { freezePrimary } from '../../../src/systems/redis/faults/freeze-primary.ts';
 
 const impatientMs = 500;
 
@@ -68,6 +69,7 @@ describeConcurrently('Sentinel', () => {
 
   describePrimaryFaults(lab);
   describeServerFault(lab, redisFenced, { fault: crashPrimary });
+  describeServerFault(lab, redisFenced, { fault: freezePrimary });
 });
 
 describeConcurrently('Cluster', () => {
@@ -115,6 +117,10 @@ describeConcurrently('Cluster', () => {
   describeServerFault(lab, redisFenced, {
     fault: crashPrimary,
     mutants: { 'does nothing': withIdle(crashPrimary, ['kill']) },
+  });
+  describeServerFault(lab, redisFenced, {
+    fault: freezePrimary,
+    mutants: { 'does nothing': withIdle(freezePrimary, ['freeze']) },
   });
 });
 
@@ -165,6 +171,12 @@ describeConcurrently('Redis', () => {
       'never gives the memory back': createEvict({ giveBack: nothing }),
     },
   });
+});
+
+describeConcurrently('Redis with replicas', () => {
+  const lab = useLab({ system: 'redis', members: 3 });
+
+  describeServerFault(lab, redisFenced, { fault: loseReplica, minEvidence: 1 });
 });
 
 describeConcurrently('Redis that is left full', () => {
@@ -245,6 +257,7 @@ describeConcurrently('three etcd members', () => {
 describeConcurrently('three ZooKeeper members', () => {
   const lab = useLab({ system: 'zookeeper', members: 3 });
 
+  describeServerFault(lab, zooKeeperSequential, { fault: loseReplica, minEvidence: 1 });
   describeServerFault(lab, zooKeeperSequential, { fault: changeLeader });
   describeServerFault(lab, zooKeeperSequential, { fault: loseQuorum, options: { for: '300ms' } });
 });

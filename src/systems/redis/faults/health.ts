@@ -150,7 +150,7 @@ export function gossipProblem(
   members: number,
   replicas: number,
 ): string | undefined {
-  const healthy = [...nodes.matchAll(/[ ,](master|slave)(?:,nofailover)? .* connected\b/g)];
+  const healthy = [...nodes.matchAll(/[ ,](master|slave)(?:,nofailover)?(?: \S+){4} connected/g)];
   const count = healthy.filter(([, role]) => role === 'slave').length;
   if (count !== replicas) return `knows ${count} healthy replicas, not ${replicas}`;
   return healthy.length < members ? `reaches ${healthy.length} of ${members} nodes` : undefined;

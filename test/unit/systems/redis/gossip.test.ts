@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { gossipProblem } from '../../../../src/systems/redis/faults/health.ts';
+import { stringToText } from '../../../../src/domain/text.ts';
 
 const line = (flags: string, link = 'connected') =>
   `07c3 127.0.0.1:7001@17001 ${flags} - 0 1426238317239 4 ${link}\n`;
@@ -12,5 +13,7 @@ it.each([
   [line('master') + line('slave', 'disconnected'), false],
   [line('master') + line('master'), false],
 ])('a node whose peers are %j sees a whole Cluster: %s', (peers, isWhole) => {
-  expect(gossipProblem(line('myself,master') + peers, 3, 1) === undefined).toBe(isWhole);
+  expect(gossipProblem(stringToText(line('myself,master') + peers), 3, 1) === undefined).toBe(
+    isWhole,
+  );
 });
