@@ -1,7 +1,5 @@
 /** Renders the section on public software of docs/lock-libraries.md from the saved results. */
-import { availableParallelism } from 'node:os';
 import { format } from 'prettier';
-import { formatDuration } from '../../src/domain/duration.ts';
 import type { FaultNeed } from '../../src/domain/run/app-faults.ts';
 import type { Installed } from './packages.ts';
 import { reproductions, type Reproduction } from './reproductions.ts';
@@ -38,13 +36,7 @@ function measuredLine(row: Row) {
     ({ need, expiry }) => needTexts[need] + (expiry === 'shortened' ? ' (shortened)' : ''),
   );
   const test = [`${row.folder}/${row.file}`, ...row.args].join(' ');
-  return [
-    titleOf(result),
-    `\`${test}\``,
-    verdictOf(result),
-    list(needs),
-    formatDuration(result.tookMs),
-  ];
+  return [titleOf(result), `\`${test}\``, verdictOf(result), list(needs)];
 }
 
 function fixOf({ name, releases }: Reproduction) {
@@ -67,10 +59,10 @@ function render() {
   return `## Queues, schedulers and leaders
 
 These packages contain a lock. Each row is the result of \`fencepost test FILE --lab --fail-fast\` on a small driver in
-\`test/public-software/\`. The test stops at the first violation, so there may be others. \`npm run libraries\` measured
-the rows three at a time, on ${availableParallelism()} cores.
+\`test/public-software/\`. The test stops at the first violation, so there may be others. \`npm run libraries\` runs
+them again.
 
-${table(['Package', 'File and options', 'Result', 'Requires', 'Time'], rows.map(measuredLine))}
+${table(['Package', 'File and options', 'Result', 'Requires'], rows.map(measuredLine))}
 
 "Shortened" means that fencepost ended the lease early.
 
