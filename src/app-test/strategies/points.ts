@@ -39,6 +39,9 @@ export function selectPoints(
   const skipped = new Map<string, string>();
   const mayBeTimer = (point: PausePoint): boolean =>
     !point.writes && !shared.includes(signatureOf(point));
+  // A timer can fire equally often in every run, by chance.
+  const dependsOnTime = (point: PausePoint): boolean =>
+    isRenewal(point, renewals) || (point.occurrence > 1 && shared.includes(signatureOf(point)));
   for (const point of sections.flat()) {
     const { occurrence, request, lockEffect } = point;
     const signature = signatureOf(point);
@@ -58,7 +61,7 @@ export function selectPoints(
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);
-      if (min === max && !isRenewal(point, renewals)) stable.push(point);
+      if (min === max && !dependsOnTime(point)) stable.push(point);
     }
   }
   const backgroundPoints = sections.flat().filter((one) => background.has(signatureOf(one)));
@@ -69,10 +72,7 @@ export function isSamePoint(a: PausePoint, b: PausePoint): boolean {
   return a.id === b.id && a.anywhere === b.anywhere;
 }
 
-/**
- * A renewal timer can fire equally often in every run, by chance. Its request may have had no effect
- * in one run, so `renewals` has the signatures from all runs.
- */
+/** A renewal may have had no effect in one run, so `renewals` has the signatures from all runs. */
 function isRenewal(point: PausePoint, renewals: ReadonlySet<string>): boolean {
   if (point.lockEffect !== undefined) return point.lockEffect === 'renew';
   return renewals.has(signatureOf(point));

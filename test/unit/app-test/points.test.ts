@@ -80,3 +80,11 @@ test('a read whose count varies remains a point if the handler is known to send 
   expect(selectPoints(runs).points).toEqual([]);
   expect(selectPoints(runs, shared).points).toMatchObject([{ request: 'GET stock' }]);
 });
+
+test('a trial need not reach the repetitions of a timer, even if every run had as many', () => {
+  const requests = run('SET settled', 'SET settled', 'SET settled');
+  const shared = requests.map(({ signature }) => signature);
+  const { points, stable } = selectPoints([requests.map(pointOf), requests.map(pointOf)], shared);
+  expect(points).toHaveLength(3);
+  expect(stable).toMatchObject([{ occurrence: 1 }]);
+});
