@@ -21,3 +21,8 @@ export class RowLocked extends Inconclusive {
     );
   }
 }
+
+/** For an attempt that has an alternative. Rethrows any other error. */
+export function ignoreInconclusive(error: unknown): undefined {
+  if (!(error instanceof Inconclusive)) throw error;
+}

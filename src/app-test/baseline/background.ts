@@ -12,9 +12,9 @@ import {
 } from '../traffic/trace.ts';
 import { isTransactionControl, effectOf } from '../traffic/transactions.ts';
 import type { LockScope } from '../lock/grant.ts';
-import { executeBaseline } from './further-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 import type { Executor } from '../engine/executor.ts';
+import { baselineRun } from './serial-sequences.ts';
 
 export interface Background {
   /** The requests of a run without a trigger. Empty if none was needed. */
@@ -24,6 +24,16 @@ export interface Background {
   readonly housekeeping: Housekeeping | undefined;
   /** The signatures that were repeated without a trigger. */
   readonly recurring: ReadonlySet<string>;
+}
+
+/** The first run of an operation, with what later runs have shown. All its pairs share it. */
+export interface Operation extends WarmUp {
+  background?: Background;
+  /** By signature: whether only a timer sends the request. */
+  timers?: Map<string, boolean>;
+  studied?: { readonly profile: TimingProfile; readonly slow: readonly Exchange[] };
+  /** It has had baselines with new processes. Only those can show a counter in memory. */
+  isChecked?: boolean;
 }
 
 type UntriggeredRun = Pick<Background, 'untriggered' | 'watchedMs'>;
@@ -76,22 +86,13 @@ export async function findBackground(
     const watchedMs = isComplete ? performance.now() - startedMs : undefined;
     return { untriggered: gate.trace.exchanges, watchedMs };
   };
-  const { untriggered, watchedMs }: UntriggeredRun =
+  const known: UntriggeredRun | undefined =
     unexplained.size === 0
       ? { untriggered: [] }
-      : (earlier.find(
-          (one) => explains(one.untriggered) || (one.watchedMs ?? 0) > lastMs + drainMs,
-        ) ??
-        (await executeBaseline(
-          testbed,
-          { scope, profile },
-          { name: 'idle', processes: [] },
-          watch,
-        )));
-  const repeated = [
-    ...untriggered.filter(({ repetition }) => repetition > 1),
-    ...late.filter(({ repetition }) => repetition > 1),
-  ];
+      : earlier.find((one) => explains(one.untriggered) || (one.watchedMs ?? 0) > lastMs + drainMs);
+  const { untriggered, watchedMs } =
+    known ?? (await baselineRun(testbed, { scope, profile }, 'idle').run([], watch));
+  const repeated = [...untriggered, ...late].filter(({ repetition }) => repetition > 1);
   return {
     untriggered,
     watchedMs,

@@ -7,12 +7,12 @@ import type { TimingProfile } from '../instance/profile.ts';
 import { mayCheckFiles } from '../instance/sharing.ts';
 import type { SchemaLinks } from '../../services/schema-links.ts';
 import type { ChannelFacts } from '../traffic/footprints.ts';
+import { isLooping } from '../file/schema.ts';
 
 /** Whether a schedule depends on nothing but the order of the requests. */
 function isOrderEnough(file: AppFile, profile: TimingProfile): boolean {
   const { app, invariants, dependencies } = file;
-  const followsTimers =
-    (app.mode === 'service' && app.trigger === undefined) || profile.consumesQueue;
+  const followsTimers = isLooping(file) || profile.consumesQueue;
   const sharesMore =
     app.container !== undefined || mayCheckFiles(file) || unobservedNames(dependencies).length > 0;
   const checksBetween = invariants.some(({ sql, command, http }) =>
@@ -26,11 +26,9 @@ function isOrderEnough(file: AppFile, profile: TimingProfile): boolean {
 export async function readChannelFacts(
   testbed: Testbed,
   profile: TimingProfile,
-  hasDirectConnections: boolean,
 ): Promise<ChannelFacts | undefined> {
-  return hasDirectConnections || !isOrderEnough(testbed.file, profile)
-    ? undefined
-    : readChannels(testbed);
+  const isShown = testbed.direct.length === 0 && isOrderEnough(testbed.file, profile);
+  return isShown ? readChannels(testbed) : undefined;
 }
 
 export async function readChannels({ file, services }: Testbed): Promise<ChannelFacts> {

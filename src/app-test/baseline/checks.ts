@@ -1,7 +1,7 @@
 /** Evidence that fault-free runs must provide before a trial can mean anything. */
 import { actionText } from '../file/actions.ts';
 import { resultText } from '../instance/actions.ts';
-import { isBusinessRequest } from '../engine/lock-model.ts';
+import { isBusinessRequest, type LockModel } from '../engine/lock-model.ts';
 import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
@@ -191,7 +191,8 @@ export function missingWork(
   { invariants }: AppFile,
   exchanges: readonly Exchange[],
   instance: Instance,
-  { scope, needsLock, hasLock }: { scope: LockScope; needsLock: boolean; hasLock: boolean },
+  { scope, lockNames }: Omit<LockModel, 'profile'>,
+  needsLock = false,
 ): AppProblem | undefined {
   const writes = exchanges.filter(
     (one) =>
@@ -216,13 +217,8 @@ export function missingWork(
   if (invariants.length === 0) {
     const message =
       'there is nothing to check: no lock was recognized, and no invariant is declared';
-    return hasLock
-      ? undefined
-      : {
-          code: 'no-work',
-          message,
-          hint: 'Add one under "invariants", such as: - serial: { name: same-as-serial }',
-        };
+    const remedy = 'Add one under "invariants", such as: - serial: { name: same-as-serial }';
+    return lockNames.length > 0 ? undefined : { code: 'no-work', message, hint: remedy };
   }
   if (writes.some(({ occurrence }) => occurrence > 0 || !needsLock)) return undefined;
   return {

@@ -9,12 +9,9 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { drainMs, firstIdleMs, idleMs } from '../testbed/timing.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { executeBaseline } from './further-runs.ts';
-import type { WarmUp } from './warm-up.ts';
 import { maskedAnswer } from '../instance/caller.ts';
-
-/** An operation is part of several pairs. By signature: whether only a timer sends the request. */
-const results = new WeakMap<WarmUp, Map<string, boolean>>();
+import { baselineRun } from './serial-sequences.ts';
+import type { Operation } from './background.ts';
 
 /**
  * @param doubtful the signatures of timers that the trigger of `name` seems to send too
@@ -24,18 +21,14 @@ const results = new WeakMap<WarmUp, Map<string, boolean>>();
 export async function confirmTimers(
   testbed: Testbed,
   name: InstanceName,
-  warmUp: WarmUp,
+  operation: Operation,
   doubtful: readonly string[],
 ): Promise<readonly string[]> {
-  const known = results.get(warmUp) ?? new Map<string, boolean>();
-  results.set(warmUp, known);
+  const { scope, profile, instance } = operation;
+  const known = (operation.timers ??= new Map<string, boolean>());
   if (doubtful.some((signature) => !known.has(signature))) {
-    const timers = await executeBaseline(
-      testbed,
-      { scope: warmUp.scope, profile: warmUp.profile },
-      { name: name === 'A' ? 'timers' : 'timers-b', processes: [name] },
-      (executor) => runWithout(doubtful, executor, name, warmUp.instance),
-    );
+    const executor = baselineRun(testbed, { scope, profile }, name === 'A' ? 'timers' : 'timers-b');
+    const timers = await executor.run([name], () => runWithout(doubtful, executor, name, instance));
     for (const signature of doubtful) known.set(signature, timers.includes(signature));
   }
   return doubtful.filter((signature) => known.get(signature));

@@ -13,13 +13,12 @@ export async function withJobLeases(testbed: Testbed, undoing: Undoing): Promise
     const target = parseTarget(variables[`${channel}.url`] ?? '');
     const store = await systems.get(type)?.openJobLeases?.(target);
     if (store === undefined) continue;
-    undoing.push(`leases in ${channel}`, () =>
-      Promise.resolve().then(() => {
-        store.close();
-      }),
-    );
+    undoing.push(`leases in ${channel}`, () => {
+      store.close();
+      return Promise.resolve();
+    });
     const leased = { ...testbed, store, leaseChannel: channel };
-    if ((await warmUp(leased, 'A', [])).profile.releases.length > 0) return leased;
+    if ((await warmUp(leased, 'A')).profile.releases.length > 0) return leased;
   }
   return testbed;
 }

@@ -1,30 +1,25 @@
 /** What the runs without a fault show that a test cannot cover. */
 import { amount } from '../../domain/amount.ts';
-import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
+import { displayEndpoint } from '../../domain/target.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { WarmUp } from './warm-up.ts';
+import type { Testbed } from '../testbed/testbed.ts';
 
-interface Observed {
-  /** The connections that bypass the proxies. */
-  readonly direct: readonly Endpoint[];
-  /** The names of the `at-most-once` invariants over periodic work. */
-  readonly periodic: readonly string[];
-}
-
+/** @param periodic the names of the `at-most-once` invariants over periodic work */
 export function* limitsOf(
-  { app, invariants, pair, dependencies }: AppFile,
+  { file: { app, invariants, pair, dependencies }, direct: connections }: Testbed,
   a: WarmUp,
   both: readonly WarmUp[],
-  observed: Observed,
+  periodic: readonly string[],
 ): Iterable<string> {
   if (invariants.length === 0)
     yield 'No business invariant is declared. Only the lock was checked.';
   yield* lockLimits(a, both);
-  for (const name of observed.periodic)
+  for (const name of periodic)
     yield `${name} checks periodic work, so it counts only identical requests as duplicates.`;
-  const direct = [...new Set(observed.direct.map(displayEndpoint))].slice(0, 5);
+  const direct = [...new Set(connections.map(displayEndpoint))].slice(0, 5);
   if (direct.length > 0)
     yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
   for (const name of unobservedNames(dependencies))

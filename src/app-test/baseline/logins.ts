@@ -7,11 +7,11 @@ import type { LoginFacts, Testbed } from '../testbed/testbed.ts';
 import { drainMs, firstDrainMs, firstIdleMs } from '../testbed/timing.ts';
 import { actionLists } from '../file/actions.ts';
 import { performAside, type Aside } from '../instance/aside.ts';
-import { directConnections, requireNoBypass, requireNoStrayDatabase } from '../instance/bypass.ts';
+import { directConnections, requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import { durableWrites, workOf } from '../traffic/transactions.ts';
-import { executeBaseline } from './further-runs.ts';
+import { baselineRun } from './serial-sequences.ts';
 
 export interface LoginCheck {
   readonly logins?: LoginFacts;
@@ -34,21 +34,14 @@ export async function prepareLogins(
   const scope = await new LockDiscovery(store, file.lock.name).initialScope();
   // A service without a trigger would count as a worker.
   const app = { ...file.app, trigger: file.app.before };
-  const run = <T>(
-    name: string,
-    work: (executor: Executor, host: Instance) => Promise<T>,
-  ): Promise<T> =>
-    executeBaseline(
-      { ...testbed, file: { ...file, app } },
-      { scope, profile: undefined },
-      { name, processes: [] },
-      async (executor) => {
-        const host = await startReady(testbed, executor);
-        await executor.callers.logIn(() => host, file.app.companions ? firstIdleMs : firstDrainMs);
-        await requireProxies(testbed, host);
-        return work(executor, host);
-      },
-    );
+  const served = { ...testbed, file: { ...file, app } };
+  const run = <T>(name: string, work: (own: Executor, host: Instance) => Promise<T>): Promise<T> =>
+    baselineRun(served, { scope, profile: undefined }, name).run([], async (executor) => {
+      const host = await startReady(testbed, executor);
+      await executor.callers.logIn(() => host, file.app.companions ? firstIdleMs : firstDrainMs);
+      await requireProxies(testbed, directConnections(host));
+      return work(executor, host);
+    });
   const [first, check] = await run('login', async (executor, host) => {
     const restore =
       file.app.reuse && !outsideData(testbed) ? await takeSnapshot(testbed) : undefined;
@@ -60,10 +53,8 @@ export async function prepareLogins(
     const isUsedUp = !usual.every((one, index) => isRepeatedBy(writesOf(one), again[index]));
     const own = { usual, isUsedUp, reason };
     await executor.stop();
-    return [
-      own,
-      (await restore?.()) === true && (await tryElsewhere(testbed, executor, own)),
-    ] as const;
+    const isRestored = (await restore?.()) === true;
+    return [own, isRestored && (await tryElsewhere(testbed, executor, own))] as const;
   });
   return check || run('login-elsewhere', (executor) => tryElsewhere(testbed, executor, first));
 }
@@ -83,15 +74,10 @@ async function tryElsewhere(
   await executor.stop();
   const restore = reason === undefined && !isUsedUp ? await takeSnapshot(testbed) : undefined;
   const elsewhere = await performAll(testbed, executor, await startReady(testbed, executor));
-  const logins = {
-    isUsedUp,
-    isLocal: !usual.every((one, index) => isRepeatedBy(one, elsewhere[index])),
-  };
-  if (logins.isLocal)
-    return {
-      logins,
-      repeatReason: 'its effect does not reach another process, as with sessions in memory.',
-    };
+  const isLocal = !usual.every((one, index) => isRepeatedBy(one, elsewhere[index]));
+  const logins = { isUsedUp, isLocal };
+  const local = 'its effect does not reach another process, as with sessions in memory.';
+  if (isLocal) return { logins, repeatReason: local };
   if (isUsedUp)
     return { logins, repeatReason: 'a process remembers what a caller did in an earlier trial.' };
   if (restore !== undefined)
@@ -127,14 +113,8 @@ async function startReady(testbed: Testbed, executor: Executor): Promise<Instanc
   const instance = await executor.start('A', { untriggered: true });
   await executor.untilReady(instance);
   await instance.companions.start();
-  await requireProxies(testbed, instance);
+  await requireProxies(testbed, directConnections(instance));
   return instance;
-}
-
-async function requireProxies(testbed: Testbed, instance: Instance): Promise<void> {
-  const direct = directConnections(instance);
-  await requireNoBypass(direct, testbed);
-  requireNoStrayDatabase(direct, testbed);
 }
 
 /** Without the requests that the process also sent on its own. */
@@ -147,16 +127,12 @@ async function performAll(
     .filter(({ repetition }) => repetition > 1)
     .map(({ signature }) => signature);
   const asides: Aside[] = [];
+  const quietMs = testbed.file.app.companions ? firstDrainMs : drainMs;
   for (const [[key], steps] of actionLists(testbed.file.app)) {
     if (key === 'before' || key === 'after') continue;
     const caller = executor.callers.copyOf(key === 'b' ? 'B' : 'A');
-    const { result, exchanges } = await performAside(
-      host,
-      caller,
-      steps,
-      testbed.file.app.companions ? firstDrainMs : drainMs,
-    );
-    await requireProxies(testbed, host);
+    const { result, exchanges } = await performAside(host, caller, steps, quietMs);
+    await requireProxies(testbed, directConnections(host));
     asides.push({
       result,
       exchanges: workOf(exchanges).filter(({ signature }) => !own.includes(signature)),

@@ -2,21 +2,21 @@
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { afterExchanges, type ColdRun } from '../reuse/kept-state.ts';
 import { serialRules } from '../file/schema.ts';
-import { orderFrom, repeatsWork, SequenceRecorder } from './serial-sequences.ts';
-import { executeBaseline, FurtherRuns, type SerialModel } from './further-runs.ts';
-import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
+import {
+  orderFrom,
+  repeatsWork,
+  baselineRun,
+  recordRun,
+  type SerialModel,
+} from './serial-sequences.ts';
+import { type AppProblem, type InstanceName, otherInstance } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
-import type { Endpoint } from '../../domain/target.ts';
 import type { UsualRequests } from '../engine/at-most-once.ts';
 import { crashed, failingAfter, failsAlone, hasCrashed } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from '../engine/executor.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
-import {
-  requireNoBypass,
-  requireNoStrayDatabase,
-  watchDirectConnections,
-} from '../instance/bypass.ts';
+import { watchDirectConnections, requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -24,6 +24,8 @@ import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
 import { outsideDatabases } from '../testbed/outside-databases.ts';
 import { startWatched, untilSettled } from './warm-up.ts';
 import { maxSlowdownMs } from '../testbed/timing.ts';
+import { FurtherRuns } from './further-runs.ts';
+import type { ObservedRun } from '../engine/serial-runs.ts';
 
 export interface Sequence {
   /** The requests of the first instance, before the second started. */
@@ -35,24 +37,21 @@ export interface Sequence {
 }
 
 export class PlainRuns {
-  /** The connections that bypass the proxies. */
-  readonly direct: Endpoint[] = [];
   readonly cold = {
     coldRuns: { A: [] as ColdRun[], B: [] as ColdRun[] },
     coldSeconds: { A: [] as ColdRun[], B: [] as ColdRun[] },
     coldAfter: [] as Exchange[],
     cacheFills: new Set<string>(),
   };
-  readonly further: FurtherRuns;
+  readonly further = new FurtherRuns();
   /** Set if an instance fails even alone. */
   failure: AppProblem | undefined;
   readonly #testbed: Testbed;
-  readonly #pool: KeptProcesses | undefined;
+  readonly #pool: KeptProcesses;
 
-  constructor(testbed: Testbed, pool: KeptProcesses | undefined) {
-    this.#testbed = testbed;
+  constructor(pool: KeptProcesses) {
+    this.#testbed = pool.testbed;
     this.#pool = pool;
-    this.further = new FurtherRuns(testbed);
   }
 
   /** The instances that do the same work. */
@@ -73,21 +72,17 @@ export class PlainRuns {
 
   /** A trial runs two instances, so the invariants must hold when two run without a fault. */
   inSequence(model: SerialModel, name: InstanceName, usual?: UsualRequests): Promise<Sequence> {
-    const other = name === 'A' ? 'B' : 'A';
-    const work = async (executor: Executor): Promise<Sequence> => {
-      const recorder = new SequenceRecorder(
-        this.#testbed,
-        executor,
-        model,
-        model.serialRuns.encoder,
-      );
-      const noteRun = await this.further.watch();
-      if (this.#pool?.hasStarted !== true) await recorder.record('');
+    const other = otherInstance(name);
+    const label = name === 'A' ? 'sequence' : 'sequence-b';
+    const executor = baselineRun(this.#testbed, model, label, this.#pool);
+    return executor.run([name, other], async () => {
+      const noteRun = await this.further.watch(this.#testbed);
+      const initial = this.#pool.hasStarted ? [] : [await recordRun(executor, model, '')];
       if (this.further.secondStart === 'at-once') await executor.launchAll([name, other]);
-      const instance = await this.#runAlone(executor, model, name, recorder);
+      const [instance, alone] = await this.#runAlone(executor, model, name);
       const first = [...instance.gate.trace.exchanges];
       if (executor.tracker.heldBy(name).length === 0) {
-        const second = await startWatched(executor, other, this.direct);
+        const second = await startWatched(executor, other);
         await executor.finish();
 
         // A job may exit with an error because it found no work.
@@ -99,26 +94,17 @@ export class PlainRuns {
       const faultFree = executor.exchanges;
       const violations: Violation[] = [];
       await this.#sendAfter(executor);
-      await recorder.record(orderFrom(name), async () => {
-        violations.push(
-          ...(await checkFinalState(this.#testbed, executor, usual ?? { faultFree, periodic: [] })),
-        );
+      const result = await recordRun(executor, model, orderFrom(name), async () => {
+        violations.push(...(await checkFinalState(executor, usual ?? { faultFree, periodic: [] })));
         violations.push(...(await checkInvariants(this.#testbed, 'during')));
       });
-      model.serialRuns.add(...recorder.runs);
-      await noteRun(recorder.runs);
+      model.serialRuns.add(...initial, alone, result);
+      await noteRun(result);
       const second = faultFree.filter((one) => one.actor === other);
       for (const one of executor.instances[1]?.isReused === false ? this.#alike(other) : [])
-        this.cold.coldSeconds[one].push({ exchanges: second, result: recorder.runs.at(-1) });
+        this.cold.coldSeconds[one].push({ exchanges: second, result });
       return { first, second, instance, faultFree, violations };
-    };
-    const label = name === 'A' ? 'sequence' : 'sequence-b';
-    return executeBaseline(
-      this.#testbed,
-      model,
-      { name: label, processes: [name, other], pool: this.#pool },
-      work,
-    );
+    });
   }
 
   async #sendAfter(executor: Executor): Promise<void> {
@@ -137,52 +123,37 @@ export class PlainRuns {
       (acquires.length > 0 ? occurrence : ordinal) === 1 ? delayMs : 0;
     // The other name shows whether the content of a request depends on ${instance}.
     const name = this.#testbed.file.app.b === undefined ? 'B' : 'A';
-    if (this.#testbed.file.app.replicas === 1) await this.#pool?.clear();
-
-    return executeBaseline(
-      this.#testbed,
-      model,
-      { name: 'slow', processes: [name] },
-      async (executor) => {
-        const { encoder } = model.serialRuns;
-        const recorder = new SequenceRecorder(this.#testbed, executor, model, encoder);
-        const { gate } = await this.#runAlone(executor, model, name, recorder, delayOf);
-        // The delay may let a timer race with the handler. Such a run is no serial run.
-        const usual = this.#testbed.file.app.trigger && this.cold.coldRuns.A[0]?.result;
-        model.serialRuns.add(...recorder.runs.filter((run) => !usual || !repeatsWork(run, usual)));
-        return [...gate.trace.exchanges];
-      },
-    );
+    if (this.#testbed.file.app.replicas === 1) await this.#pool.clear();
+    return baselineRun(this.#testbed, model, 'slow').run([name], async (executor) => {
+      const [{ gate }, run] = await this.#runAlone(executor, model, name, delayOf);
+      // The delay may let a timer race with the handler. Such a run is no serial run.
+      const usual = this.#testbed.file.app.trigger && this.cold.coldRuns.A[0]?.result;
+      if (!usual || !repeatsWork(run, usual)) model.serialRuns.add(run);
+      return [...gate.trace.exchanges];
+    });
   }
 
   async #runAlone(
     executor: Executor,
-    { profile }: SerialModel,
+    model: SerialModel,
     name: InstanceName,
-    recorder: SequenceRecorder,
     delayMs?: (exchange: Exchange) => number,
-  ): Promise<Instance> {
-    const instance = await startWatched(executor, name, this.direct, {
-      delayMs,
-      untriggered: true,
-    });
-    const { housekeeping, triggerWaits } = profileFor(profile, name);
+  ): Promise<readonly [Instance, ObservedRun]> {
+    const instance = await startWatched(executor, name, { delayMs, untriggered: true });
+    const { housekeeping, triggerWaits, takesLock } = profileFor(model.profile, name);
     if (housekeeping?.size && triggerWaits && !instance.isReused)
       await untilSettled(executor, instance, [...housekeeping.keys()]);
     instance.allowTrigger();
     const { file, env } = this.#testbed;
     // The warm-up may have missed a brief connection.
     const mayStray = outsideDatabases(file, env).length > 0;
-    await executor
-      .finish()
-      .finally(mayStray ? watchDirectConnections(instance, this.direct) : null);
-    await requireNoBypass(this.direct, this.#testbed);
-    requireNoStrayDatabase(this.direct, this.#testbed);
-    await recorder.record(name);
-    this.#recordAlone(instance, recorder.runs.at(-1));
-    if (executor.tracker.grantsOf(name).length > 0) return instance;
-    if (hasCrashed(instance)) throw crashed(instance);
-    if (!profileFor(profile, name).takesLock) return instance;
+    await executor.finish().finally(mayStray ? watchDirectConnections(instance) : null);
+    await requireProxies(this.#testbed, this.#testbed.direct);
+    const run = await recordRun(executor, model, name);
+    this.#recordAlone(instance, run);
+    const hasLocked = executor.tracker.grantsOf(name).length > 0;
+    if (!hasLocked && hasCrashed(instance)) throw crashed(instance);
+    if (hasLocked || !takesLock) return [instance, run];
     throw new Inconclusive(
       'state-not-reset',
       `the program took the lock in its first run, but not in a later one (${instance.summary})`,

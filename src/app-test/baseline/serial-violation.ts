@@ -3,11 +3,10 @@ import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts
 import type { Violation } from '../../domain/run/violation.ts';
 import type { Executor } from '../engine/executor.ts';
 import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
-import type { Testbed } from '../testbed/testbed.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { ignoreInconclusive } from '../../services/inconclusive.ts';
 import { requireNone } from './checks.ts';
-import { executeBaseline, type SerialModel } from './further-runs.ts';
+import { type SerialModel, baselineRun } from './serial-sequences.ts';
 
 const programHint =
   'It is satisfied by the prepared data, and nothing ran concurrently, so the program may have a bug that needs no race. Correct the program, or the invariant if this result is intended.';
@@ -18,12 +17,13 @@ const programHint =
  * @throws {Inconclusive}
  */
 export async function requireNoneInSequence(
-  { testbed, pool }: { readonly testbed: Testbed; readonly pool: KeptProcesses | undefined },
+  pool: KeptProcesses,
   model: SerialModel,
   first: InstanceName,
   violations: readonly Violation[],
 ): Promise<void> {
   if (violations.length === 0) return;
+  const { testbed } = pool;
   const same = async (found: readonly Violation[]): Promise<readonly Violation[]> =>
     [...found, ...(await checkInvariants(testbed, 'during'))].filter(
       ({ invariant }) => invariant === violations[0]?.invariant,
@@ -32,15 +32,13 @@ export async function requireNoneInSequence(
     if ((await same(await checkInvariants(testbed, 'after'))).length > 0) return undefined;
     await executor.start(first);
     await executor.finish();
-    const usual = { faultFree: executor.exchanges, periodic: [] };
-    return same(await checkFinalState(testbed, executor, usual));
+    return same(await checkFinalState(executor, { faultFree: executor.exchanges, periodic: [] }));
   };
-  await pool?.clear();
-  const run = { name: 'violation', processes: [first] };
-  const alone = await executeBaseline(testbed, model, run, runAlone).catch((error: unknown) => {
-    // An invariant may need a table that the program creates.
-    if (!(error instanceof Inconclusive)) throw error;
-  });
+  await pool.clear();
+  // An invariant may need a table that the program creates.
+  const alone = await baselineRun(testbed, model, 'violation')
+    .run([first], runAlone)
+    .catch(ignoreInconclusive);
   requireNone(alone ?? [], `after ${first} ran alone, without a fault`, programHint);
   requireNone(
     violations,

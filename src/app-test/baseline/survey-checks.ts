@@ -46,11 +46,8 @@ export function checkSurvey(
   const runs = all.map(({ run }) => run);
   const work = all.flatMap((one) => one.work);
   const first = runs.find(({ lockNames }) => lockNames.length > 0) ?? runs[0];
-  const answerOf = ({
-    run: {
-      instance: { triggered },
-    },
-  }: SurveyedOperation): string => (triggered ? resultText(triggered, redact) : 'no answer');
+  const answerOf = ({ run }: SurveyedOperation): string =>
+    run.instance.triggered ? resultText(run.instance.triggered, redact) : 'no answer';
   const failed = all.filter(isRefused);
   const refusals = new Map(
     failed
@@ -78,11 +75,7 @@ export function checkSurvey(
   for (const { 'at-most-once': spec } of file.invariants)
     if (spec !== undefined && !isSentBy(spec, work)) requireDetectable(spec, work, work, undefined);
   const { problem, ...runnable } = missingLock(testbed, selection, first, first);
-  const lock = {
-    scope: joinScopes(runs.map(({ scope }) => scope)),
-    needsLock: false,
-    hasLock: first.lockNames.length > 0,
-  };
+  const lock = { scope: joinScopes(runs.map(({ scope }) => scope)), lockNames: first.lockNames };
   const problems = [problem ?? missingWork(file, work, first.instance, lock) ?? []].flat();
   return { selection: { ...selection, ...runnable }, problems, notCovered, refusals };
 }

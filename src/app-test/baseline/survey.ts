@@ -2,7 +2,6 @@
 import { isOtherProgram } from '../file/schema.ts';
 import { operationLabel } from '../../domain/run/operation-pairs.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Endpoint } from '../../domain/target.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { firstDrainMs, firstIdleMs } from '../testbed/timing.ts';
 import { varsOf, type CallerSteps } from '../file/actions.ts';
@@ -10,10 +9,9 @@ import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
-import { findBackground, profileWith, type Background } from './background.ts';
+import { findBackground, profileWith, type Operation } from './background.ts';
 import { withoutTimers } from '../traffic/housekeeping.ts';
-import { warmUp, type WarmUp } from './warm-up.ts';
-import type { StudiedOperation } from './baseline.ts';
+import { warmUp } from './warm-up.ts';
 
 /** An operation, performed by one of the callers. */
 export interface CalledOperation {
@@ -25,7 +23,7 @@ export interface CalledOperation {
 }
 
 export interface SurveyedOperation extends CalledOperation {
-  readonly run: WarmUp;
+  readonly run: Operation;
   /** Without what the service sends on its own. */
   readonly work: readonly Exchange[];
 }
@@ -47,23 +45,11 @@ export function withTriggers(file: AppFile, a: CalledOperation, b: CalledOperati
   const vars = a.isSecondCaller === b.isSecondCaller ? undefined : b.vars;
   const own = { env: {}, ...app.b, trigger, vars };
   const isDistinct = (trigger ?? vars) !== undefined || isOtherProgram(app);
-  return {
-    ...file,
-    app: {
-      ...app,
-      operations: undefined,
-      trigger: a.steps,
-      vars: a.vars,
-      b: isDistinct ? own : undefined,
-    },
-  };
+  const first = { operations: undefined, trigger: a.steps, vars: a.vars };
+  return { ...file, app: { ...app, ...first, b: isDistinct ? own : undefined } };
 }
 
 export class Survey {
-  /** The connections that bypass the proxies. */
-  readonly direct: Endpoint[] = [];
-  readonly backgrounds = new Map<WarmUp, Background>();
-  readonly studied = new Map<WarmUp, StudiedOperation>();
   readonly #testbed: Testbed;
   readonly #done = new Map<string, SurveyedOperation>();
   /** The service has sent nothing on its own, so no poll can pick up work long after an answer. */
@@ -71,10 +57,6 @@ export class Survey {
 
   constructor(testbed: Testbed) {
     this.#testbed = testbed;
-  }
-
-  get all(): readonly SurveyedOperation[] {
-    return [...this.#done.values()];
   }
 
   /** @throws {Inconclusive} */
@@ -93,12 +75,10 @@ export class Survey {
   }
 
   async #run(operation: CalledOperation, name: InstanceName): Promise<SurveyedOperation> {
-    const testbed = {
-      ...this.#testbed,
-      file: withTriggers(this.#testbed.file, operation, operation),
-    };
+    const file = withTriggers(this.#testbed.file, operation, operation);
+    const testbed = { ...this.#testbed, file };
     const patienceMs = this.#isPassive ? firstDrainMs : firstIdleMs;
-    const run = await warmUp(testbed, name, this.direct, { label: operation.label, patienceMs });
+    const run = await warmUp(testbed, name, { label: operation.label, patienceMs });
     const { gate, triggered } = run.instance;
     const { exchanges } = gate.trace;
     const isUnprompted = ({ arrivedMs, request }: Exchange): boolean =>
@@ -107,14 +87,11 @@ export class Survey {
       (this.#isPassive || this.#done.size === 0) &&
       testbed.file.app.companions === undefined &&
       !exchanges.some(isUnprompted);
-    const earlier = isOtherProgram(testbed.file.app) ? [] : [...this.backgrounds.values()];
-    const background = await findBackground(testbed, run, run.scope, earlier);
-    this.backgrounds.set(run, background);
+    const earlier = [...this.#done.values()].flatMap((one) => one.run.background ?? []);
+    const shared = isOtherProgram(testbed.file.app) ? [] : earlier;
+    const background = await findBackground(testbed, run, run.scope, shared);
     const { housekeeping = new Map() } = profileWith(background, run, []);
-    return {
-      ...operation,
-      run,
-      work: withoutTimers(workOf(exchanges), background.recurring, housekeeping),
-    };
+    const work = withoutTimers(workOf(exchanges), background.recurring, housekeeping);
+    return { ...operation, run: { ...run, background }, work };
   }
 }

@@ -1,23 +1,17 @@
 /** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
 import { isDeepStrictEqual } from 'node:util';
 import { resultText } from '../instance/actions.ts';
-import type { ObservedRun } from '../engine/serial-runs.ts';
+import type { RunData } from '../engine/serial-runs.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { housekeepingIn } from '../traffic/housekeeping.ts';
 import { drainMs, firstDrainMs, lateTimerMs } from '../testbed/timing.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Endpoint } from '../../domain/target.ts';
 import { ConnectionSampler } from '../../platform/processes/connections.ts';
 import { hasCrashed, lockNotTaken, requireNone } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { Executor, type InstanceOptions, type ProgramModel } from '../engine/executor.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
-import {
-  directConnections,
-  requireNoBypass,
-  requireNoStrayDatabase,
-  watchDirectConnections,
-} from '../instance/bypass.ts';
+import { directConnections, watchDirectConnections, requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileOf, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -25,6 +19,8 @@ import { watchForService } from '../instance/waiting-service.ts';
 import { checkInvariants } from '../engine/invariants.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import type { InstanceGrant, LockScope } from '../lock/grant.ts';
+import { baselineRun } from './serial-sequences.ts';
+import { isLooping } from '../file/schema.ts';
 
 export interface WarmUp {
   readonly instance: Instance;
@@ -35,7 +31,7 @@ export interface WarmUp {
   /** Its grants of the lock. */
   readonly grants: readonly InstanceGrant[];
   /** What it left in the servers, if its processes may be reused. */
-  readonly result: Pick<ObservedRun, 'state' | 'fromEpochMs' | 'toEpochMs'> | undefined;
+  readonly result: RunData | undefined;
   /** Empty if it took no lock that fencepost recognizes. */
   readonly lockNames: readonly string[];
   readonly otherLockNames: readonly string[];
@@ -54,19 +50,15 @@ interface SurveyedRun {
 /** A service that sends this many requests without a release is taken to keep its lock. */
 const maxRequests = 5000;
 
-/**
- * @param direct receives the connections that bypass the proxies
- * @throws {Inconclusive}
- */
+/** @throws {Inconclusive} */
 export async function warmUp(
   testbed: Testbed,
   name: InstanceName,
-  direct: Endpoint[],
+
   operation?: SurveyedRun,
 ): Promise<WarmUp> {
-  const { file, store, onProgress } = testbed;
+  const { file, store } = testbed;
   const label = ['warm-up', operation?.label, name === 'B' && 'b'].filter(Boolean).join('-');
-  onProgress(`baseline: ${label}`);
   const discovery = new LockDiscovery(store, file.lock.name);
   let choice = { revision: -1, grants: [] as readonly InstanceGrant[] };
   const model: ProgramModel = {
@@ -80,25 +72,27 @@ export async function warmUp(
       return choice.grants;
     },
   };
-  const executor: Executor = new Executor(testbed, model, `baselines/${label}`);
+  const executor: Executor = baselineRun(testbed, model, label);
   try {
     await executor.setUp([name]);
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
-    const { instance, startup, startupLeavesData } = await begin(executor, name, direct);
+    const { instance, startup, startupLeavesData } = await begin(executor, name);
     const { exchanges } = instance.gate.trace;
-    const ending = await untilFinished(testbed, executor, instance, direct);
-    await requireNoBypass([...direct, ...directConnections(instance)], testbed);
-    requireNoStrayDatabase(direct, testbed);
+    const service = watchForService(testbed, instance);
+    const isInTime = await untilFinished(executor, instance, service.poll);
+    await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
     const { scope, grants, otherNames } = discovery.identify(executor.tracker.grants);
     const work = exchanges.filter(({ ordinal }) => ordinal > 0);
     const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, testbed, otherNames);
     const mayBeIdle = operation !== undefined && instance.triggered !== undefined;
     if (!mayBeIdle) requireCaptures(instance, testbed);
-    ending.require((work.length === 0 && !mayBeIdle) || hasCrashed(instance) ? noLock : undefined);
+    if (noLock && ((work.length === 0 && !mayBeIdle) || hasCrashed(instance)))
+      throw service.explain(noLock);
+    if (!isInTime) throw service.explain(executor.timeoutOf(instance));
     return {
       profile: { ...profileOf(instance, grants), startupLeavesData },
       ...{ instance, scope, grants, startup },
-      result: wantsReuse(file) ? await resultOf(executor) : undefined,
+      result: wantsReuse(file) ? await executor.readResult(false) : undefined,
       lockNames: discovery.namesOf(grants),
       otherLockNames: otherNames,
       noLock,
@@ -109,34 +103,25 @@ export async function warmUp(
   }
 }
 
-/** @returns a function that throws the problem that it is given, or else a timeout, if there was one */
+/** @returns false after a timeout */
 async function untilFinished(
-  testbed: Testbed,
   executor: Executor,
   instance: Instance,
-  direct: Endpoint[],
-): Promise<{ require(problem: Inconclusive | undefined): void }> {
-  const { mode, trigger } = testbed.file.app;
-  const loops = mode === 'service' && trigger === undefined;
-  const service = watchForService(testbed, instance);
+  poll: () => Promise<void>,
+): Promise<boolean> {
+  const loops = isLooping(executor.testbed.file);
   const finished = await executor
     .waitFor(async () => {
-      await service.poll();
+      await poll();
       return (
         executor.completion.isFinished(instance) ||
         (loops && instance.gate.trace.exchanges.length > maxRequests)
       );
     })
-    .finally(watchDirectConnections(instance, direct));
+    .finally(watchDirectConnections(instance));
   // If this run has had the full wait, the next one on its path needs none.
   if (finished && !loops) executor.completion.isOver([instance]);
-  return {
-    require(problem) {
-      if (problem !== undefined) throw service.explain(problem);
-      if (!finished && !loops && instance.triggered === undefined)
-        throw service.explain(executor.timeoutOf(instance));
-    },
-  };
+  return finished || loops || instance.triggered !== undefined;
 }
 
 /** @throws {Inconclusive} */
@@ -154,13 +139,12 @@ function isLocked({ arrivedMs }: Exchange, grants: readonly InstanceGrant[]): bo
 async function begin(
   executor: Executor,
   name: InstanceName,
-  direct: Endpoint[],
 ): Promise<Pick<WarmUp, 'instance' | 'startup'> & { readonly startupLeavesData: boolean }> {
   const { file, services, temporary } = executor.testbed;
   // A process that has served `before` has already started up.
   const before =
     wantsReuse(file) && !executor.callers.needLogin && (await executor.readData(false));
-  const instance = await startWatched(executor, name, direct, { untriggered: true });
+  const instance = await startWatched(executor, name, { untriggered: true });
   if (instance.process.testbed.file.app.trigger === undefined)
     return { instance, startup: [], startupLeavesData: true };
   const { trace } = instance.gate;
@@ -204,16 +188,11 @@ export async function untilSettled(
   );
 }
 
-async function resultOf(executor: Executor): Promise<WarmUp['result']> {
-  const state = await executor.readData(false);
-  return { state, fromEpochMs: executor.fromEpochMs, toEpochMs: Date.now() };
-}
-
 /** Samples the direct connections of the instance at each new request. */
 export function startWatched(
   executor: Executor,
   name: InstanceName,
-  direct: Endpoint[],
+
   { delayMs, untriggered = false }: InstanceOptions = {},
 ): Promise<Instance> {
   const sampler = new ConnectionSampler();
@@ -221,7 +200,7 @@ export function startWatched(
     untriggered,
     delayMs: (exchange, instance) => {
       if (exchange.ordinal === 1 || exchange.occurrence === 1)
-        direct.push(...directConnections(instance, sampler));
+        executor.testbed.direct.push(...directConnections(instance, sampler));
       return delayMs?.(exchange, instance) ?? 0;
     },
   });

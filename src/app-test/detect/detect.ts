@@ -5,7 +5,7 @@ import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { checkAtMostOnce, type AtMostOnce } from '../engine/at-most-once.ts';
-import { findBaseline, type Baseline } from '../baseline/baseline.ts';
+import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
 import { prepareLogins } from '../baseline/logins.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { selectFaults } from '../baseline/fault-selection.ts';
@@ -19,6 +19,7 @@ import { probe, type ProbeResult } from './probe.ts';
 import { withTestbed } from './session.ts';
 import type { TestbedRequest } from '../testbed/servers.ts';
 import type { Exchange } from '../traffic/trace.ts';
+import { KeptProcesses } from '../reuse/kept-processes.ts';
 
 export type RequestFor = (draft: AppFileDraft) => TestbedRequest;
 
@@ -213,7 +214,8 @@ export async function verify(
   try {
     const baseline = await withTestbed(request, async (testbed) => {
       const { logins } = await prepareLogins(testbed, undefined);
-      return findBaseline({ ...testbed, logins }, faults);
+      const pool = new KeptProcesses({ ...testbed, logins });
+      return new BaselineRuns(pool).run(faults).finally(() => pool.clear());
     });
     const atMostOnce = singleWrites(baseline);
     return { draft: { ...draft, atMostOnce }, baseline, problems: baseline.problems };

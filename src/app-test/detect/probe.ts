@@ -77,10 +77,9 @@ async function probeOnce(testbed: Testbed): Promise<ProbeResult> {
   const discovery = new LockDiscovery(testbed.store, undefined);
   const scope = await discovery.initialScope();
   const executor = new Executor(testbed, { scope, profile: undefined }, 'detect');
-  try {
-    const beganMs = performance.now();
-    testbed.onProgress('running the setup');
-    await executor.setUp(['A']);
+  const beganMs = performance.now();
+  testbed.onProgress('running the setup');
+  return executor.run(['A'], async () => {
     const filled = await filledChannels(testbed);
     testbed.onProgress('running the program');
     const run = new Run(testbed, await executor.start('A'));
@@ -103,9 +102,7 @@ async function probeOnce(testbed: Testbed): Promise<ProbeResult> {
       setupMs: instance.startedMs - beganMs,
       startMs: Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs,
     };
-  } finally {
-    await executor.close(scope);
-  }
+  });
 }
 
 async function filledChannels({ services }: Testbed): Promise<readonly string[]> {

@@ -26,6 +26,7 @@ import type { Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { LockTracker } from '../lock/tracker.ts';
 import { lateTimerMs, lockPollMs, tickMs } from '../testbed/timing.ts';
+import type { RunData } from './serial-runs.ts';
 
 /** What earlier runs found out about the program. */
 export interface ProgramModel extends ProgramKnowledge {
@@ -97,6 +98,16 @@ export class Executor {
     return this.instances.flatMap(({ gate }) => gate.trace.exchanges);
   }
 
+  /** Sets up, and cleans up after `work`. @throws {Inconclusive} */
+  async run<T>(names: readonly InstanceName[], work: (executor: this) => Promise<T>): Promise<T> {
+    try {
+      await this.setUp(names);
+      return await work(this);
+    } finally {
+      await this.close();
+    }
+  }
+
   /** @param names the processes that the run will use, in the order in which they begin @throws {Inconclusive} */
   async setUp(names: readonly InstanceName[] = ['A', 'B']): Promise<void> {
     await (this.#pool?.reset(names) ?? resetServers(this.testbed));
@@ -139,6 +150,12 @@ export class Executor {
         throw error;
       return undefined;
     }
+  }
+
+  /** The same, with the times to which those in the data relate. */
+  async readResult(isRequired: boolean): Promise<RunData> {
+    const state = await this.readData(isRequired);
+    return { state, fromEpochMs: this.fromEpochMs, toEpochMs: Date.now() };
   }
 
   /** With `replicas: 1`, a second instance is a further trigger to the process of the first. */

@@ -8,7 +8,7 @@ import { stringToText } from '../../domain/text.ts';
 import { checkAtMostOnce, type UsualRequests } from './at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from './executor.ts';
-import type { Invariant } from '../file/schema.ts';
+import { type Invariant, isLooping } from '../file/schema.ts';
 import { expand } from '../file/templates.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import {
@@ -27,16 +27,14 @@ type Spec<Kind extends keyof Invariant> = NonNullable<Invariant[Kind]>;
 
 /** Stops the instances, which must have finished, and checks every invariant. @throws {Inconclusive} */
 export async function checkFinalState(
-  testbed: Testbed,
   executor: Executor,
   usual: UsualRequests,
 ): Promise<readonly Violation[]> {
-  const { tracker, instances } = executor;
+  const { testbed, tracker, instances } = executor;
   await executor.stop(true);
   await tracker.refresh();
   // A service that loops was stopped wherever it was.
-  const { mode, trigger } = testbed.file.app;
-  for (const { name } of mode === 'service' && trigger === undefined ? [] : instances)
+  for (const { name } of isLooping(testbed.file) ? [] : instances)
     if (!tracker.isAbandonedBy(name)) tracker.checkExpiry(name, 'had finished');
   const duplicates = testbed.file.invariants.flatMap(({ 'at-most-once': spec }) =>
     spec === undefined ? [] : (checkAtMostOnce(spec, executor.exchanges, usual) ?? []),
@@ -62,14 +60,10 @@ export async function checkInvariants(
       kind: sql ? 'sql' : command ? 'command' : 'http',
       detail: note,
       ...shown,
-      ...(sql && namesOf(sql)),
+      ...(sql && { names: [...namesInSql(sql.query ?? '')] }),
     });
   }
   return violations;
-}
-
-function namesOf({ query = '' }: Spec<'sql'>): Pick<RecordedViolation, 'names'> {
-  return { names: [...namesInSql(query)] };
 }
 
 function unchecked(name: string, cause: string): Inconclusive {

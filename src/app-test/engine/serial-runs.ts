@@ -10,6 +10,8 @@ import { changesOf, commonRows, type DataState } from './data-state.ts';
 
 export type ObservedRun = Omit<SerialRun, 'changes'> & { readonly state: DataState | undefined };
 
+export type RunData = Pick<ObservedRun, 'state' | 'fromEpochMs' | 'toEpochMs'>;
+
 /** The serial runs so far. A later one leads to a new basis, because it may begin with other rows. */
 export interface Basis {
   readonly reference: Reference;

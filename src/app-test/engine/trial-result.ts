@@ -6,7 +6,7 @@ import { disturbanceOf, judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
 import { separateTriggers } from './same-process.ts';
 import type { TrialExecutor } from './trial-executor.ts';
-import type { RunResult } from '../record/result.ts';
+import { type RunResult, rulesUnder } from '../record/result.ts';
 
 export async function checkDuring(trial: TrialExecutor): Promise<void> {
   trial.takeoverMs = trial.takeover?.fromMs;
@@ -25,7 +25,7 @@ export async function checkBeforeResume(trial: TrialExecutor): Promise<void> {
 
 export async function checkAfter(trial: TrialExecutor): Promise<void> {
   const result = trial.reruns.length === 0 ? await recordOperations(trial) : undefined;
-  trial.violations.after = await checkFinalState(trial.testbed, trial, trial.baseline);
+  trial.violations.after = await checkFinalState(trial, trial.baseline);
   if (result !== undefined) await recordData(trial, result);
   markChecked(trial, 'after');
 }
@@ -66,7 +66,5 @@ async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> 
 
 function isCompared({ fault, expiry, basis }: TrialExecutor): boolean {
   const faults = expiry === 'session' ? [fault, 'crash'] : [fault];
-  return basis.reference.baseline.serial.some(({ under }) =>
-    under.some((one) => faults.includes(one)),
-  );
+  return rulesUnder(basis.reference.baseline.serial, faults).length > 0;
 }

@@ -285,6 +285,11 @@ export function isOtherProgram({ b }: AppSpec['app']): boolean {
   return b?.command !== undefined || Object.keys(b?.env ?? {}).length > 0;
 }
 
+/** Whether it is a service that works on its own, such as a worker or a leader. */
+export function isLooping({ app }: AppSpec): boolean {
+  return app.mode === 'service' && app.trigger === undefined;
+}
+
 export function appInvariantName(one: Invariant): string {
   return (
     (one.sql ?? one.command ?? one.http ?? one['at-most-once'] ?? one.serial ?? one['no-errors'])

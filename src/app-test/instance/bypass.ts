@@ -11,7 +11,6 @@ import {
 } from '../../platform/processes/connections.ts';
 import { serversOf } from '../../proxy/proxy-group.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import type { Servers } from '../testbed/servers.ts';
 import { outsideDatabases } from '../testbed/outside-databases.ts';
 import { isStubPort } from '../testbed/stub-address.ts';
 import { topologyOfConnection } from '../../services/services.ts';
@@ -27,10 +26,10 @@ export function directConnections(
   return withoutProxies(sampler.sample(instance.program.pids()), instance);
 }
 
-/** Adds them to `direct` as they are opened. @returns a function that ends the watch */
-export function watchDirectConnections(instance: Instance, direct: Endpoint[]): () => void {
+/** Adds them to its testbed as they are opened. @returns a function that ends the watch */
+export function watchDirectConnections(instance: Instance): () => void {
   return watchConnections(instance.program.pid ?? -1, (remotes) => {
-    direct.push(...withoutProxies(remotes, instance));
+    instance.process.testbed.direct.push(...withoutProxies(remotes, instance));
   });
 }
 
@@ -48,12 +47,12 @@ function withoutProxies(
   return remotes.filter((remote) => !isLoopback(remote) || !isOwn(remote.port));
 }
 
-/** @throws {Inconclusive} one of `connections` leads to a service that has a proxy */
-export async function requireNoBypass(
+/** @throws {Inconclusive} one of `connections` leads to a service that has a proxy, or to a stray database */
+export async function requireProxies(
+  testbed: Testbed,
   connections: readonly Endpoint[],
-  { services }: Servers,
 ): Promise<void> {
-  for (const [name, service] of services) {
+  for (const [name, service] of testbed.services) {
     const servers = [...serversOf(topologyOfConnection(service)), ...(service.relays ?? [])];
     for (const endpoint of servers) {
       const samePort = connections.filter(({ port }) => port === endpoint.port);
@@ -71,6 +70,7 @@ export async function requireNoBypass(
       );
     }
   }
+  requireNoStrayDatabase(connections, testbed);
 }
 
 const databaseProcess =
@@ -104,10 +104,7 @@ export function unproxiedDatabase(
  * Every further run could change the data of a server that the user did not choose.
  * @throws {Inconclusive} the program took the address of a database from `.env` or the environment
  */
-export function requireNoStrayDatabase(
-  connections: readonly Endpoint[],
-  testbed: Pick<Testbed, 'file' | 'env'>,
-): void {
+function requireNoStrayDatabase(connections: readonly Endpoint[], testbed: Testbed): void {
   const known = outsideDatabases(testbed.file, testbed.env);
   const stray = connections.filter((remote) => {
     const sources = known.filter(({ endpoint }) => mayBeSame(endpoint, remote));

@@ -12,7 +12,7 @@ const maxIdleCpuMs = 30;
 
 interface ServiceWatch {
   /** Warns on the progress line while the job only listens. */
-  poll(): Promise<void>;
+  readonly poll: () => Promise<void>;
   /** Adds the remedy to the problem of a job that still listened when it timed out. */
   explain(problem: Inconclusive): Inconclusive;
 }

@@ -138,3 +138,8 @@ export function identityColumns(
   );
   return own.length > 0 ? own.map(([column]) => column) : Object.keys(row).slice(0, 1);
 }
+
+/** Those that are checked under any of these faults. */
+export function rulesUnder(rules: readonly SerialRule[], faults: readonly string[]): SerialRule[] {
+  return rules.filter(({ under }) => under.some((one) => faults.includes(one)));
+}

@@ -236,9 +236,7 @@ export class KeptProcesses implements ProcessPool {
       (await bringToRest(instance, executor)) === undefined &&
       this.#keep(instance, executor, undefined);
     const pool = { reset: () => resetServers(this.testbed), take: () => undefined, offer };
-    const executor = new Executor(this.testbed, cold, 'baselines/reuse', pool);
-    try {
-      await executor.setUp([]);
+    await new Executor(this.testbed, cold, 'baselines/reuse', pool).run([], async (executor) => {
       for (const name of this.#names) {
         const instance = await executor.start(name, { untriggered: true });
         const isStarted = (): boolean =>
@@ -248,9 +246,7 @@ export class KeptProcesses implements ProcessPool {
       await executor.stop(true);
       if (this.#spares.size === this.#names.length)
         this.#restoreStarted = await takeSnapshot(this.testbed);
-    } finally {
-      await executor.close(cold.scope);
-    }
+    });
     if (this.#restoreStarted === undefined) await this.clear();
   }
 }

@@ -70,7 +70,7 @@ async function runInOrder(
     if (!(error instanceof Inconclusive)) throw error;
     return cannotGoOn;
   } finally {
-    await executor.close(cold.scope);
+    await executor.close();
   }
 }
 
@@ -102,13 +102,7 @@ async function compare(
 
   await executor.sendAfter();
   const declared = cold.declared ?? skippedDeclarations(name, exchanges, cold);
-  const run = {
-    order,
-    operations,
-    state: await executor.readData(false),
-    fromEpochMs: executor.fromEpochMs,
-    toEpochMs: Date.now(),
-  };
+  const run = { order, operations, ...(await executor.readResult(false)) };
   const usual = order === name ? cold.coldRuns : cold.coldSeconds;
   return {
     exchanges,

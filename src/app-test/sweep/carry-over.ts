@@ -1,7 +1,6 @@
 /** Passes the processes of one pair of operations on to the next, which saves three starts for each pair. */
-import { findBaseline, type Baseline } from '../baseline/baseline.ts';
-import { profileWith } from '../baseline/background.ts';
-import type { WarmUp } from '../baseline/warm-up.ts';
+import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
+import { profileWith, type Operation } from '../baseline/background.ts';
 import { isOtherProgram } from '../file/schema.ts';
 import { leavesStartupData } from '../instance/sharing.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
@@ -9,8 +8,6 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import type { TestPart } from './test-plan.ts';
 
 export interface CarryOver {
-  /** The operations that have had baselines with new processes. Only those can show a counter in memory. */
-  readonly checked: Set<WarmUp>;
   pool?: KeptProcesses | undefined;
   /** A process has kept state, so every further part starts its own. */
   isOff?: boolean;
@@ -23,9 +20,8 @@ export async function baselineAfter(
   openPool: () => Promise<KeptProcesses>,
 ): Promise<{ readonly baseline: Baseline; readonly pool: KeptProcesses }> {
   let pool = await openPool();
-  const find = (): Promise<Baseline> =>
-    findBaseline(pool.testbed, part.selection, pool, part.surveyed);
-  const isChecked = operationsOf(part).every((one) => previous.checked.has(one));
+  const find = (): Promise<Baseline> => new BaselineRuns(pool).run(part.selection, part.surveyed);
+  const isChecked = operationsOf(part).every((one) => one.isChecked);
   if (previous.pool && isChecked && part.surveyed?.b && canCarryOver(part))
     await pool.adopt(previous.pool);
   await previous.pool?.clear();
@@ -52,27 +48,22 @@ export async function keepForNextPart(
   await pool.prepare();
   next.isOff = pool.evidence.showsState;
   if (next.isOff || pool.evidence.warmRuns.size === 0) return;
-  for (const one of operationsOf(part)) next.checked.add(one);
+  for (const one of operationsOf(part)) one.isChecked = true;
   next.pool = pool;
 }
 
-function operationsOf({ surveyed }: TestPart): readonly WarmUp[] {
+function operationsOf({ surveyed }: TestPart): readonly Operation[] {
   return [surveyed?.a, surveyed?.b].filter((one) => one !== undefined);
 }
 
 /** The baselines of any other service learn something from its start. Reads that it sends only then do not matter. */
 function canCarryOver(part: TestPart): boolean {
   const { app } = part.file;
-  const isPlain = (app.after ?? app.companions) === undefined && app.replicas > 1;
-  const isQuiet = (one: WarmUp): boolean => {
-    const background = part.surveyed?.backgrounds.get(one);
-    const profile = background && profileWith(background, one, []);
+  const isPlain =
+    (app.after ?? app.companions) === undefined && app.replicas > 1 && !isOtherProgram(app);
+  const isQuiet = (one: Operation): boolean => {
+    const profile = one.background && profileWith(one.background, one, []);
     return profile !== undefined && profile.consumesQueue !== true && !leavesStartupData(profile);
   };
-  return (
-    part.surveyed !== undefined &&
-    isPlain &&
-    !isOtherProgram(app) &&
-    operationsOf(part).every(isQuiet)
-  );
+  return part.surveyed !== undefined && isPlain && operationsOf(part).every(isQuiet);
 }

@@ -55,7 +55,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       logins,
     });
     const runtimes = new RuntimeSurvey();
-    const carryOver: CarryOver = { checked: new Set() };
+    const carryOver: CarryOver = {};
     const shared = {
       timelines: new TimelineBudget(),
       observer: runtimes.observer(first.env),

@@ -10,11 +10,12 @@ const [minRestarts, maxRestartHints] = [2, 3];
 
 /** How many trials can run side by side, and why they share less than they could. */
 export function sharingOf(
-  { file, live }: Testbed,
-  { profile, hasDirectConnections }: Baseline,
+  { file, live, direct }: Testbed,
+  { profile }: Baseline,
   jobs: number,
 ): { readonly jobs: number; readonly hints: readonly string[] } {
   const restarts = wantsReuse(file) ? reuseObstacle(file, profile) : undefined;
+  const hasDirectConnections = direct.length > 0;
   const waits = jobs > 1 ? parallelObstacle(file, { live, hasDirectConnections }) : undefined;
   const hints = [
     restarts && `The service was started for every trial, because ${restarts}`,

@@ -122,9 +122,7 @@ async function planOperations(
       ([a, b]) =>
         only !== undefined || !a.isSecondCaller || [a, b].some((one) => dependsOnCaller(one, asA)),
     )
-    .map(([a, b]) =>
-      planPair({ file: testbed.file, selection: result.selection, channels, survey }, a, b),
-    );
+    .map(([a, b]) => planPair({ file: testbed.file, selection: result.selection, channels }, a, b));
   // Most races are those of an operation with itself.
   const rank = ({ A, B }: PlannedPair): number =>
     2 * Number(isOfSecondCaller(A)) + Number(operationName(A) !== operationName(B));
@@ -146,11 +144,10 @@ function dependsOnCaller({ name }: SurveyedOperation, all: readonly SurveyedOper
 
 interface Planning extends Pick<TestPart, 'file' | 'selection'> {
   readonly channels: ChannelFacts;
-  readonly survey: Survey;
 }
 
 function planPair(
-  { file, selection, channels, survey }: Planning,
+  { file, selection, channels }: Planning,
   a: SurveyedOperation,
   b: SurveyedOperation,
 ): PlannedPair {
@@ -167,7 +164,6 @@ function planPair(
   const invariants = invariantsFor(file, isDouble).filter(
     ({ 'at-most-once': spec }) => spec === undefined || isSentBy(spec, a.work),
   );
-  const { backgrounds, direct, studied } = survey;
   return {
     ...pair,
     conflicts,
@@ -177,7 +173,7 @@ function planPair(
         ...selection,
         faults: selection.faults.filter((fault) => appliesTo(fault, a, b)),
       },
-      surveyed: { a: a.run, b: own.app.b && b.run, backgrounds, direct, studied },
+      surveyed: { a: a.run, b: own.app.b && b.run },
     },
   };
 }

@@ -64,7 +64,7 @@ export async function runTrial(
   return execute(pool.testbed, baseline, plan, { ...options, pool });
 }
 
-async function execute(
+function execute(
   testbed: Testbed,
   baseline: Baseline,
   planned: TrialPlan,
@@ -76,8 +76,7 @@ async function execute(
   const folder = folderOf(plan, options);
   const trial = new TrialExecutor(testbed, baseline, { ...options, fault: plan.fault, folder });
   trial.observer = options.observer;
-  try {
-    await trial.setUp(plan.variant === 'same-process' ? ['A'] : ['A', 'B']);
+  return trial.run(plan.variant === 'same-process' ? ['A'] : ['A', 'B'], async () => {
     const outcome = await play(trial, plan);
     const facts = { ...completed(recordTrial(trial), outcome), maxLeaseMs };
     const verdict = judgeTrial(facts, trial.basis.reference, (cell) => trial.reveal(cell));
@@ -116,9 +115,7 @@ async function execute(
       foundLateWork: trial.completion.hasFoundLateWork,
       interleaving,
     };
-  } finally {
-    await trial.close();
-  }
+  });
 }
 
 /** Whether the planned `overlap` schedule took place, in two processes. */

@@ -10,6 +10,7 @@ import { KnownEnds } from './known-ends.ts';
 import { createRedactor } from './redactor.ts';
 import { Secrets } from './secrets.ts';
 import { openServers, type Servers, type TestbedRequest } from './servers.ts';
+import type { Endpoint } from '../../domain/target.ts';
 
 export interface LoginFacts {
   /** A login is valid only in the process that received it. */
@@ -25,6 +26,8 @@ export interface Testbed extends Servers, Omit<TestbedRequest, 'servers'> {
   /** `redact` removes them too. */
   readonly secrets: Secrets;
   readonly knownEnds: KnownEnds;
+  /** The connections that have bypassed the proxies in a baseline. */
+  readonly direct: Endpoint[];
   /** Set once `before` has been tried. */
   readonly logins?: LoginFacts | undefined;
   /** For `--jobs`. It has its own temporary servers, and shares `secrets` and `knownEnds`. */
@@ -48,6 +51,7 @@ export async function openTestbed(
     return {
       ...shared,
       ...servers,
+      direct: [],
       redact: (text) => redact(secrets.hide(text)),
       openAnother: open,
     };

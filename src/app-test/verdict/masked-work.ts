@@ -3,7 +3,13 @@ import type { AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { without } from '../../domain/multiset.ts';
 import { isLongToken, isBinaryCell } from '../record/cells.ts';
-import type { EncodedCell, RecordedWrite, SerialRun, TableChange } from '../record/result.ts';
+import {
+  type EncodedCell,
+  type RecordedWrite,
+  type SerialRun,
+  type TableChange,
+  rulesUnder,
+} from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { listOf } from './serial-findings.ts';
 import { columnsOf, idOf, notIgnored, tablesOf } from './tables.ts';
@@ -16,8 +22,7 @@ export function maskedWorkProblem(
   reference: Reference,
   faults: readonly string[],
 ): AppProblem | undefined {
-  for (const { name, ignore, under } of reference.baseline.serial) {
-    if (!under.some((fault) => faults.includes(fault))) continue;
+  for (const { name, ignore } of rulesUnder(reference.baseline.serial, faults)) {
     const covers = notIgnored(ignore);
     const found = reference.repeats.flatMap((runs) =>
       runs

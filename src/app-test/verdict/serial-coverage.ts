@@ -1,7 +1,7 @@
 /** What the `serial` invariants of a test do not compare exactly. */
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
-import type { SerialRule } from '../record/result.ts';
+import { type SerialRule, rulesUnder } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { listOf } from './serial-findings.ts';
 import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
@@ -52,10 +52,8 @@ export function serialProblem(
   reference: Reference,
   faults: readonly string[],
 ): AppProblem | undefined {
-  const blind = reference.baseline.serial.find(
-    ({ ignore, under }) =>
-      under.some((fault) => faults.includes(fault)) && !reference.seesWork(ignore),
-  );
+  const rules = rulesUnder(reference.baseline.serial, faults);
+  const blind = rules.find(({ ignore }) => !reference.seesWork(ignore));
   if (blind === undefined) return undefined;
   const ignored = ignoredText(reference, blind);
   return {

@@ -1,7 +1,7 @@
 /** Replays a recording against the program, and completes a draft with its steps. */
 import type { Testbed } from '../../testbed/testbed.ts';
 import { inheritedEnv } from '../../file/read.ts';
-import { Inconclusive } from '../../../services/inconclusive.ts';
+import { Inconclusive, ignoreInconclusive } from '../../../services/inconclusive.ts';
 import { withTables, type RequestFor, onlyLock, possibleLockServers } from '../detect.ts';
 import {
   channelsOf,
@@ -91,10 +91,7 @@ export function learnSession(
         );
       // Only a program that remembers the first replay needs a new process for each further one.
       const [session, result] = await replayAll(testbed, input, (full, again) =>
-        choose(full, again).catch((error: unknown) => {
-          if (!(error instanceof Inconclusive)) throw error;
-          return undefined;
-        }),
+        choose(full, again).catch(ignoreInconclusive),
       );
       return result ?? choose(session, (work) => withReplay(testbed, work));
     }),

@@ -47,8 +47,7 @@ export async function withReplay<T>(
 ): Promise<T> {
   const scope = await new LockDiscovery(testbed.store, undefined).initialScope();
   const executor = new Executor(testbed, { scope, profile: undefined }, 'replay');
-  try {
-    await executor.setUp(['A']);
+  return executor.run(['A'], async () => {
     const instance = await executor.start('A', { untriggered: true });
     await untilListening(executor, instance);
     const { restore } = testbed.prepared;
@@ -56,10 +55,8 @@ export async function withReplay<T>(
       (await rewind(instance, executor, restore))
         ? steps(sender(testbed, instance))
         : 'the data could not be restored';
-    return await work(sender(testbed, instance), instance, again);
-  } finally {
-    await executor.close(scope);
-  }
+    return work(sender(testbed, instance), instance, again);
+  });
 }
 
 async function untilListening(executor: Executor, instance: Instance): Promise<void> {
