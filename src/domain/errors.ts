@@ -186,3 +186,8 @@ export function expectedError(error: unknown): FencepostError {
   if (error instanceof FencepostError) return error;
   throw error;
 }
+
+/** For `catch`, where a failure only leaves something unknown. Rethrows a bug. */
+export function ignoreExpected(error: unknown): undefined {
+  expectedError(error);
+}

@@ -5,7 +5,6 @@ import type {
   Script,
   Strategy,
   StrategyResult,
-  TrialPlan,
 } from '../../src/app-test/strategies/strategy.ts';
 
 export const slowReply: Strategy = {
@@ -15,8 +14,8 @@ export const slowReply: Strategy = {
   fix: 'Hold the lock until every reply has arrived',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield* runTo({ point: plan.point, at: 'reply' }, plan);
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const held = yield* runTo({ point: plan.point, at: 'reply' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield* beginB(held);
   const { A } = yield wait('B', 'turn');

@@ -9,6 +9,7 @@ import {
   type Exchange,
   type Housekeeping,
   connectionOf,
+  signaturesOf,
 } from '../traffic/trace.ts';
 import { isTransactionControl, effectOf } from '../traffic/transactions.ts';
 import type { LockScope } from '../lock/grant.ts';
@@ -60,11 +61,8 @@ export async function findBackground(
     (one) => one.arrivedMs > answeredMs && one.ordinal > 0 && !isTransactionControl(one),
   );
   const atStartup = housekeepingIn(startup);
-  const unexplained = new Set(
-    [...late, ...(late.length > 0 ? possibleLoops(exchanges) : [])]
-      .map(({ signature }) => signature)
-      .filter((signature) => !atStartup.has(signature)),
-  );
+  const suspects = late.length > 0 ? [...late, ...possibleLoops(exchanges)] : [];
+  const unexplained = new Set(signaturesOf(suspects, ({ signature }) => !atStartup.has(signature)));
   // Until a blocking read has timed out, each of its replies looks like a task.
   const blocking = late.filter(({ request, reply }) => request.blocking === true && reply);
   // A timer must have as long to fire as it had in the first run.
@@ -74,7 +72,12 @@ export async function findBackground(
       .filter((one) => isNovel(one) && unexplained.has(one.signature))
       .map(({ arrivedMs }) => arrivedMs - instance.startedMs),
   );
-  const explains = (run: readonly Exchange[]): boolean => showsAll(run, unexplained, blocking);
+  // Whether a run without a trigger has sent these requests too, and the blocking ones have timed out.
+  const explains = (run: readonly Exchange[]): boolean => {
+    const sent = housekeepingIn(run);
+    const hasAll = [...unexplained].every((signature) => sent.has(signature));
+    return hasAll && blocking.every(({ signature }) => sent.get(signature)?.size);
+  };
   const watch = async (executor: Executor): Promise<UntriggeredRun> => {
     const { gate, startedMs } = await executor.start('A', { untriggered: true });
     await executor.waitFor(() => {
@@ -92,12 +95,11 @@ export async function findBackground(
       : earlier.find((one) => explains(one.untriggered) || (one.watchedMs ?? 0) > lastMs + drainMs);
   const { untriggered, watchedMs } =
     known ?? (await baselineRun(testbed, { scope, profile }, 'idle').run([], watch));
-  const repeated = [...untriggered, ...late].filter(({ repetition }) => repetition > 1);
   return {
     untriggered,
     watchedMs,
     housekeeping: new Map([...atStartup, ...housekeepingIn(untriggered)]),
-    recurring: new Set(repeated.map(({ signature }) => signature)),
+    recurring: new Set(signaturesOf([...untriggered, ...late], ({ repetition }) => repetition > 1)),
   };
 }
 
@@ -119,19 +121,6 @@ function possibleLoops(exchanges: readonly Exchange[]): readonly Exchange[] {
   );
 }
 
-/** Whether a run without a trigger has sent these requests too, and the blocking ones have timed out. */
-function showsAll(
-  run: readonly Exchange[],
-  signatures: ReadonlySet<string>,
-  blocking: readonly Exchange[],
-): boolean {
-  const known = housekeepingIn(run);
-  return (
-    [...signatures].every((signature) => known.has(signature)) &&
-    blocking.every(({ signature }) => known.get(signature)?.size)
-  );
-}
-
 /**
  * The signatures of the timers that count as work only because of when they were sent. One that found
  * work is not among them, because the handler may have woken it.
@@ -145,9 +134,7 @@ export function doubtfulTimers(
   const all = [triggeredRun(instance), ...runs];
   const least = withoutWork(housekeeping, recurring, all, untriggered);
   const most = withoutWork(housekeeping, recurring, all, untriggered, [...recurring]);
-  const working = all
-    .flatMap(({ exchanges }) => exchanges)
-    .flatMap((one) => (findsWork(one, most) ? one.signature : []));
+  const working = all.flatMap((run) => signaturesOf(run.exchanges, (one) => findsWork(one, most)));
   return [...recurring].filter((one) => most.has(one) && !least.has(one) && !working.includes(one));
 }
 

@@ -1,7 +1,7 @@
 /** Decides whether the requests of a program show which of its schedules are equivalent. */
 import { isStub, unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
-import { FencepostError } from '../../domain/errors.ts';
+import { ignoreExpected } from '../../domain/errors.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import { mayCheckFiles } from '../instance/sharing.ts';
@@ -35,13 +35,10 @@ export async function readChannels({ file, services }: Testbed): Promise<Channel
   const facts = new Map<string, SchemaLinks | 'stub'>();
   for (const [channel, { sql }] of services) {
     const dependency = file.dependencies[channel];
-    const own = dependency && isStub(dependency) ? 'stub' : await sql?.readLinks().catch(unread);
+    // If the schema cannot be read, every statement to that database conflicts with everything.
+    const own =
+      dependency && isStub(dependency) ? 'stub' : await sql?.readLinks().catch(ignoreExpected);
     if (own !== undefined) facts.set(channel, own);
   }
   return facts;
-}
-
-/** Every statement to that database then conflicts with everything. */
-function unread(error: unknown): undefined {
-  if (!(error instanceof FencepostError)) throw error;
 }

@@ -9,7 +9,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
-import { labelOf, type Exchange } from '../traffic/trace.ts';
+import { labelOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 
 export function changedData(exchange: Exchange, scope: LockScope): boolean {
@@ -127,9 +127,7 @@ export function requireRepeatable(
   later: readonly Exchange[],
   scope: LockScope,
 ): void {
-  const repeated = new Set(
-    later.filter((one) => changedData(one, scope)).map(({ signature }) => signature),
-  );
+  const repeated = new Set(signaturesOf(later, (one) => changedData(one, scope)));
   const lost = first.find((one) => changedData(one, scope) && !repeated.has(one.signature));
   if (lost === undefined) return;
   throw new Inconclusive(

@@ -13,6 +13,7 @@ import { type BaselineRecord, tableId } from '../record/result.ts';
 import { orderFrom, pathOf, baselineRun, recordRun, type SerialModel } from './serial-sequences.ts';
 import type { SecondStart } from './second-start.ts';
 import type { WarmUp } from './warm-up.ts';
+import { signaturesOf } from '../traffic/trace.ts';
 
 /** A counter of a temporary server, from which the program may draw IDs. */
 type Counter = Readonly<Record<'channel' | 'name' | 'position', string>>;
@@ -27,11 +28,9 @@ export function serialSettings(
 ): Omit<BaselineRecord, 'runs' | 'compared'> {
   const { app, invariants } = file;
   const leaderWork = warmUps.flatMap(({ section, profile: { keepsLock, routine, renewals } }) =>
-    section
-      .filter(
-        (one) => keepsLock && routine?.recurring.includes(one.signature) && isData(one, model),
-      )
-      .flatMap(({ signature }) => (renewals.includes(signature) ? [] : signature)),
+    signaturesOf(section, (one) => keepsLock && isData(one, model)).filter(
+      (one) => routine?.recurring.includes(one) && !renewals.includes(one),
+    ),
   );
   return {
     serial: serialRules(file),

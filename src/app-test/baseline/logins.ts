@@ -12,6 +12,7 @@ import type { Instance } from '../instance/instance.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import { durableWrites, workOf } from '../traffic/transactions.ts';
 import { baselineRun } from './serial-sequences.ts';
+import { signaturesOf } from '../traffic/trace.ts';
 
 export interface LoginCheck {
   readonly logins?: LoginFacts;
@@ -123,9 +124,7 @@ async function performAll(
   executor: Executor,
   host: Instance,
 ): Promise<readonly Aside[]> {
-  const own = host.gate.trace.exchanges
-    .filter(({ repetition }) => repetition > 1)
-    .map(({ signature }) => signature);
+  const own = signaturesOf(host.gate.trace.exchanges, ({ repetition }) => repetition > 1);
   const asides: Aside[] = [];
   const quietMs = testbed.file.app.companions ? firstDrainMs : drainMs;
   for (const [[key], steps] of actionLists(testbed.file.app)) {

@@ -4,9 +4,9 @@ import { shortRequest } from '../../domain/run/short-request.ts';
 import { channelText, type PausePoint } from '../../domain/run/app-report.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import type { Instance } from '../instance/instance.ts';
-import { anyPointOf, pointOf, signatureOf, type Exchange } from '../traffic/trace.ts';
+import { anyPointOf, pointOf, signatureOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
 import { isTransactionControl, workOf } from '../traffic/transactions.ts';
-import { isSamePoint, selectPoints } from '../strategies/points.ts';
+import { isSamePoint, selectPoints, type PointSelection } from '../strategies/points.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
 
 /** More lines of one kind under "Not covered" become one line. */
@@ -29,14 +29,13 @@ export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'sta
 export function idleSignatures(
   workless: readonly Exchange[],
   working: readonly Exchange[],
-): ReadonlySet<string> {
-  const forLock = new Set(working.flatMap((one) => (one.lockEffect ? one.signature : [])));
-  return new Set(
-    workless
-      .filter((one) => reachedLockServer(one) && !isTransactionControl(one))
-      .map(({ signature }) => signature)
-      .filter((signature) => !forLock.has(signature)),
+): readonly string[] {
+  const forLock = signaturesOf(working, (one) => one.lockEffect);
+  const sent = signaturesOf(
+    workless,
+    (one) => reachedLockServer(one) && !isTransactionControl(one),
   );
+  return sent.filter((signature) => !forLock.includes(signature));
 }
 
 /** A worker may be triggered while it still starts up. These requests are as frequent without a trigger. */
@@ -65,40 +64,30 @@ export function pointsOf(
   recurring: readonly string[] = [],
   shared: readonly string[] = [],
 ): Points & { readonly notCovered: readonly string[] } {
-  const underLock = selectPoints(
-    runs.map((run) => run.map(pointOf)),
-    shared,
-  );
-  const anywhere = selectPoints(
-    runs.map((run) => run.map(anyPointOf)),
-    shared,
-  );
-  const work = new Set(
-    runs
-      .flat()
-      .flatMap(({ ordinal, signature }) => (ordinal > 0 && !idle.has(signature) ? signature : [])),
-  );
+  const select = (toPoint: typeof pointOf): PointSelection =>
+    selectPoints(
+      runs.map((run) => run.map(toPoint)),
+      shared,
+    );
+  const [underLock, anywhere] = [select(pointOf), select(anyPointOf)];
+  const work = new Set(signaturesOf(runs.flat(), (one) => one.ordinal && !idle.has(one.signature)));
+  const isWork = (point: PausePoint): boolean => work.has(signatureOf(point));
+  const isTested = (point: PausePoint): boolean =>
+    isWork(point) && !underLock.background.has(signatureOf(point));
   const workIds = new Set(runs.flatMap(workOf).map((one) => anyPointOf(one).id));
   const background = new Map([...underLock.background, ...anywhere.background]);
   const repeated = [...new Map([...anywhere.skipped, ...underLock.skipped])].flatMap(
     ([signature, note]) => (work.has(signature) ? note : []),
   );
   return {
-    points: underLock.points.filter((point) => work.has(signatureOf(point))),
+    points: underLock.points.filter(isWork),
     otherPoints: [
-      ...underLock.points.filter((point) => !work.has(signatureOf(point))),
-      ...anywhere.points.filter(
-        (point) => !work.has(signatureOf(point)) || underLock.background.has(signatureOf(point)),
-      ),
+      ...underLock.points.filter((point) => !isWork(point)),
+      ...anywhere.points.filter((point) => !isTested(point)),
       ...underLock.backgroundPoints,
       ...anywhere.backgroundPoints,
     ],
-    anyPoints: anywhere.points.filter(
-      (point) =>
-        workIds.has(point.id) &&
-        work.has(signatureOf(point)) &&
-        !underLock.background.has(signatureOf(point)),
-    ),
+    anyPoints: anywhere.points.filter((point) => workIds.has(point.id) && isTested(point)),
     stable: [...underLock.stable, ...anywhere.stable].filter(
       (point) => point.occurrence <= 2 || !recurring.includes(signatureOf(point)),
     ),

@@ -4,7 +4,7 @@ import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts
 import { RowLocked } from '../../services/inconclusive.ts';
 import { profileFor } from '../instance/profile.ts';
 import { signatureOf, type Exchange, takesTask } from '../traffic/trace.ts';
-import { effectOf } from '../traffic/transactions.ts';
+import { effectOf, isDataWrite } from '../traffic/transactions.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { Action } from '../record/action.ts';
 import type { HeldMessage } from '../instance/gate.ts';
@@ -180,8 +180,7 @@ function retrySucceeded(
 ): boolean {
   const previous = new Map<string, Exchange>();
   const writes = exchanges.filter(
-    ({ ordinal, request, repliedMs = Infinity }) =>
-      ordinal > 0 && request.effect === 'write' && !request.transactional && repliedMs < toMs,
+    (one) => one.ordinal > 0 && isDataWrite(one) && (one.repliedMs ?? Infinity) < toMs,
   );
   return writes.some((one, index) => {
     const key = [one.signature, one.request.records].join();

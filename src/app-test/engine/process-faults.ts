@@ -1,6 +1,5 @@
 /** The actions on the processes of an instance, with their evidence. */
 import { amount } from '../../domain/amount.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import type { Action } from '../record/action.ts';
 import { heldPlace } from './proxy-faults.ts';
@@ -21,7 +20,14 @@ export async function pause(
   trial.undo.pause = async () => {
     const { hold, trace } = gate;
     const late = trace.exchanges.filter(({ arrivedMs }) => arrivedMs > stoppedMs + lateRequestMs);
-    trial.evidence.push(...(await readEvidence()), ...escapeEvidence(late.length));
+    trial.evidence.push(...(await readEvidence()));
+    // Silence proves nothing, because most pauses are too short. A request shows an escaped process.
+    if (late.length > 0)
+      trial.addEvidence(
+        'A was silent',
+        false,
+        `${amount(late.length, 'request')} during the pause`,
+      );
     trial.addEvent(name, 'resume', '');
     if (beforeRequest || !gate.isHolding) gate.proceed();
     else gate.suspend(undefined);
@@ -41,13 +47,6 @@ export async function pause(
   };
 }
 
-/** Silence proves nothing, because most pauses are too short. A request shows an escaped process. */
-function escapeEvidence(lateRequests: number): readonly Evidence[] {
-  if (lateRequests === 0) return [];
-  const fact = `${amount(lateRequests, 'request')} during the pause`;
-  return [{ source: 'proxies', fact, proves: 'A was silent', holds: false }];
-}
-
 export async function crash(
   trial: TrialExecutor,
   { instance: name }: Action<'crash'>,
@@ -58,12 +57,8 @@ export async function crash(
   await program.kill();
   const isDead = (): boolean => program.closed && process.gates.openConnections === 0;
   await trial.waitForEvent(isDead, disconnectMs);
-  trial.evidence.push({
-    source: 'proxies',
-    fact: `${amount(process.gates.openConnections, 'connection')} open after the kill (${program.ended ?? 'still running'})`,
-    proves: `${name} is dead`,
-    holds: isDead(),
-  });
+  const fact = `${amount(process.gates.openConnections, 'connection')} open after the kill (${program.ended ?? 'still running'})`;
+  trial.addEvidence(`${name} is dead`, isDead(), fact);
   gate.close();
 }
 
@@ -73,10 +68,6 @@ export function stop(trial: TrialExecutor, { instance: name }: Action<'stop'>): 
   trial.instance(name).isStopping = true;
   trial.addFault(name, 'fault', 'received SIGTERM');
   gate.trace.progressMs = performance.now();
-  trial.evidence.push({
-    source: 'process',
-    fact: holds ? 'SIGTERM was sent to the running program' : 'the program had already ended',
-    proves: `${name} was asked to stop`,
-    holds,
-  });
+  const fact = holds ? 'SIGTERM was sent to the running program' : 'the program had already ended';
+  trial.evidence.push({ source: 'process', fact, proves: `${name} was asked to stop`, holds });
 }

@@ -30,15 +30,11 @@ export function noteHold(trial: TrialExecutor, name: InstanceName): void {
   }
   if (trial.fault === 'overlap')
     trial.addEvent(name, 'hold', `the reply to ${pointText(hold.point)}`);
-  trial.evidence.push({
-    source: 'proxies',
-    fact:
-      reply === undefined
-        ? `"${channel}" closed the connection without answering ${request.text}`
-        : `"${channel}" answered ${request.text} (${reply.text})`,
-    proves: 'the server executed the request',
-    holds: reply !== undefined,
-  });
+  const fact =
+    reply === undefined
+      ? `"${channel}" closed the connection without answering ${request.text}`
+      : `"${channel}" answered ${request.text} (${reply.text})`;
+  trial.addEvidence('the server executed the request', reply !== undefined, fact);
 }
 
 export function deliver(
@@ -69,12 +65,8 @@ export async function fail(
   gate.proceed('fail');
   await trial.waitForEvent(() => exchange?.repliedMs !== undefined, proxyActionMs);
   const { text = 'no reply', injected = false } = exchange?.reply ?? {};
-  trial.evidence.push({
-    source: 'proxies',
-    fact: `${exchange?.request.text ?? 'the request'} ${injected ? 'failed' : 'did not fail'} (${text})`,
-    proves: 'the request was not executed',
-    holds: injected,
-  });
+  const fact = `${exchange?.request.text ?? 'the request'} ${injected ? 'failed' : 'did not fail'} (${text})`;
+  trial.addEvidence('the request was not executed', injected, fact);
 }
 
 export async function loseReply(
@@ -91,12 +83,10 @@ export async function loseReply(
     },
   });
   const holds = await trial.waitForEvent(() => closed, proxyActionMs);
-  trial.evidence.push({
-    source: 'proxies',
-    fact: holds ? 'the connection was closed before the reply' : 'the connection was not closed',
-    proves: `${name} did not receive the reply`,
-    holds,
-  });
+  const fact = holds
+    ? 'the connection was closed before the reply'
+    : 'the connection was not closed';
+  trial.addEvidence(`${name} did not receive the reply`, holds, fact);
 }
 
 export function cut(trial: TrialExecutor, { instance: name }: Action<'cut'>): void {
@@ -109,12 +99,8 @@ export function cut(trial: TrialExecutor, { instance: name }: Action<'cut'>): vo
     const forwarded = trace.exchanges
       .slice(first)
       .filter(({ channel, sentMs }) => channel === lockChannel && sentMs !== undefined).length;
-    trial.evidence.push({
-      source: 'proxies',
-      fact: `${amount(partition.heldRequests, 'request')} to the lock service delayed, ${forwarded} forwarded`,
-      proves: `${name} could not reach the lock service`,
-      holds: forwarded === 0,
-    });
+    const fact = `${amount(partition.heldRequests, 'request')} to the lock service delayed, ${forwarded} forwarded`;
+    trial.addEvidence(`${name} could not reach the lock service`, forwarded === 0, fact);
     trial.addEvent(name, 'fault', 'could reach the lock service again');
     trace.progressMs = performance.now();
     partition.heal();

@@ -3,12 +3,14 @@ import type { RowScope } from '../../proxy/facts.ts';
 import { keyColumn } from '../record/rows.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { createHash } from 'node:crypto';
-import { anyPointOf, connectionOf, pointOf, type Exchange } from '../traffic/trace.ts';
+import { anyPointOf, pointOf, type Exchange } from '../traffic/trace.ts';
 import {
   durableWrites,
   effectOf,
   emptyTransactions,
   isTransactionControl,
+  isDataWrite,
+  transactionsOf,
 } from '../traffic/transactions.ts';
 import { isApparentLock, isApparentRelease } from '../traffic/apparent-locks.ts';
 import { expires } from '../lock/grant.ts';
@@ -163,7 +165,7 @@ function recorded(trial: TrialExecutor, exchange: Exchange): RecordedRequest {
     text: request.text,
     signature,
     role: roleOf(trial, exchange),
-    writes: request.effect === 'write' && request.transactional !== true,
+    writes: isDataWrite(exchange),
     objects: objectsOf(trial, exchange),
     point: exchange.occurrence > 0 ? pointOf(exchange) : undefined,
     anyPoint: exchange.ordinal > 0 ? anyPointOf(exchange) : undefined,
@@ -260,17 +262,14 @@ function scopesOf(
 /** Follows the transactions of each connection. */
 function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Visibility> {
   const durable = durableWrites(exchanges);
-  const snapshotsMs = new Map<string, number | undefined>();
   const result = new Map<Exchange, Visibility>();
-  for (const exchange of exchanges.filter(({ sentMs }) => sentMs !== undefined)) {
-    const { reply, sentMs } = exchange;
-    const connection = connectionOf(exchange);
-    const snapshotMs =
-      snapshotsMs.get(connection) ?? (isTransactionControl(exchange) ? undefined : sentMs);
-    const staysOpen = reply?.uncommitted === true && reply.committed === undefined;
-    snapshotsMs.set(connection, staysOpen ? snapshotMs : undefined);
-    const commit = durable.get(exchange)?.by;
-    result.set(exchange, { snapshotMs, committedMs: commit && effectMs(commit) });
+  for (const statements of transactionsOf(exchanges.filter(({ sentMs }) => sentMs !== undefined))) {
+    let snapshotMs: number | undefined;
+    for (const exchange of statements) {
+      if (!isTransactionControl(exchange)) snapshotMs ??= exchange.sentMs;
+      const commit = durable.get(exchange)?.by;
+      result.set(exchange, { snapshotMs, committedMs: commit && effectMs(commit) });
+    }
   }
   return result;
 }

@@ -2,12 +2,13 @@
  * Two triggers to one process. While the first is held, every new request belongs to the second.
  * Afterwards a proxy cannot tell them apart, so their order decides.
  */
-import { connectionOf, type Exchange } from '../traffic/trace.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { TrialExecutor } from './trial-executor.ts';
+import { transactionsOf } from '../traffic/transactions.ts';
 
 /** If B was still waiting when A resumed, its requests begin with the next acquire or A's answer. */
 export function separateTriggers(trial: TrialExecutor): void {
@@ -28,19 +29,11 @@ export function separateTriggers(trial: TrialExecutor): void {
     exchange.actor = arrivedMs >= fromMs || acquires.includes(signature) ? 'B' : 'A';
     exchange.actorUncertain = arrivedMs < firstAnswerMs;
   }
-  followTransactions(gate.trace.exchanges, resumedMs);
-}
-
-/** A transaction belongs to the trigger that began it. */
-function followTransactions(exchanges: readonly Exchange[], fromMs: number): void {
-  const previous = new Map<string, Exchange>();
-  for (const exchange of exchanges) {
-    const connection = connectionOf(exchange);
-    const before = previous.get(connection);
-    previous.set(connection, exchange);
-    if (exchange.arrivedMs <= fromMs || before?.reply?.uncommitted !== true) continue;
-    exchange.actor = before.actor;
-    exchange.actorUncertain = before.actorUncertain === true;
+  // A transaction belongs to the trigger that began it.
+  for (const statements of transactionsOf(gate.trace.exchanges)) {
+    const first = statements.findLast(({ arrivedMs }) => arrivedMs <= resumedMs) ?? statements[0];
+    for (const one of statements.filter(({ arrivedMs }) => arrivedMs > resumedMs))
+      Object.assign(one, { actor: first?.actor, actorUncertain: first?.actorUncertain === true });
   }
 }
 

@@ -43,13 +43,13 @@ export interface Vacancy {
 }
 
 export interface TrialSettings {
-  readonly pool: ProcessPool | undefined;
+  readonly pool?: ProcessPool | undefined;
   readonly naturalExpiry: boolean;
   readonly takeovers: TakeoverTimes;
   /** Even a known path gets the full wait. */
   readonly waitsInFull?: boolean;
   /** Checks the invariants once more, between the delivery of A's request and A's next step. */
-  readonly checksBeforeResume: boolean;
+  readonly checksBeforeResume?: boolean;
 }
 
 export class TrialExecutor extends Executor {
@@ -201,6 +201,11 @@ export class TrialExecutor extends Executor {
   /** The first grant of a contested record to B. */
   get takeover(): InstanceGrant | undefined {
     return this.tracker.grantsOf('B').find(({ record }) => this.contested.includes(record));
+  }
+
+  /** Records what the proxies have seen of a fault. */
+  addEvidence(proves: string, holds: boolean, fact: string): void {
+    this.evidence.push({ source: 'proxies', fact, proves, holds });
   }
 
   addEvent(instance: InstanceName, kind: TrialEvent['kind'], text: string): void {

@@ -7,6 +7,7 @@ import type { BlockedBy, InstanceState, TrialState } from '../strategies/state.t
 import type { Exchange } from '../traffic/trace.ts';
 import { recordedRequests } from './recorder.ts';
 import type { TrialExecutor } from './trial-executor.ts';
+import { isDataWrite } from '../traffic/transactions.ts';
 
 export function stateOf(trial: TrialExecutor): TrialState {
   const requests = recordedRequests(trial);
@@ -79,10 +80,7 @@ function isRecovering(trial: TrialExecutor, blockedBy: BlockedBy | undefined): b
 /** The poll of a queue names no job, but it may write. A program that only reads has found the work done. */
 function asksForWork(trial: TrialExecutor): boolean {
   const isPoll = (one: Exchange): boolean =>
-    reachedLockServer(one) &&
-    one.ordinal > 0 &&
-    one.request.effect === 'write' &&
-    !one.request.transactional;
+    reachedLockServer(one) && one.ordinal > 0 && isDataWrite(one);
   return trial
     .exchangesOf('B')
     .some((one) => trial.contests(one) || (trial.isQueue && isPoll(one)));

@@ -1,5 +1,5 @@
 /** Asks a server whether a request wrote anything, where its reply does not show that. */
-import { FencepostError } from '../../domain/errors.ts';
+import { ignoreExpected } from '../../domain/errors.ts';
 import type { Exchange, Trace } from '../traffic/trace.ts';
 import type { Service } from '../../services/services.ts';
 import type { InstanceGate } from '../instance/gate.ts';
@@ -40,7 +40,7 @@ async function watchWrite(
   traces: readonly Trace[],
 ): Promise<() => Promise<void>> {
   const fromMs = performance.now();
-  const hasChanged = await service.watchWrites?.(exchange.request).catch(unanswered);
+  const hasChanged = await service.watchWrites?.(exchange.request).catch(ignoreExpected);
   const overlaps = (one: Exchange): boolean =>
     one !== exchange &&
     one.channel === exchange.channel &&
@@ -49,16 +49,11 @@ async function watchWrite(
     (one.repliedMs === undefined ? one.request.blocking !== true : one.repliedMs > fromMs);
   return async () => {
     if (exchange.reply?.effect !== 'unknown') return;
-    const changed = await hasChanged?.().catch(unanswered);
+    const changed = await hasChanged?.().catch(ignoreExpected);
     const isAlone = !traces.some(({ inFlight, exchanges }) =>
       [...inFlight, ...exchanges.slice(-maxRecentRequests)].some(overlaps),
     );
     if (changed === false) exchange.effect = 'wrote-nothing';
     else if (changed === true && isAlone) exchange.effect = 'wrote';
   };
-}
-
-/** The effect then stays unknown. */
-function unanswered(error: unknown): undefined {
-  if (!(error instanceof FencepostError)) throw error;
 }

@@ -11,6 +11,7 @@ import {
   longestGapMs,
   type Exchange,
   type Housekeeping,
+  signaturesOf,
 } from '../traffic/trace.ts';
 import { idleMs } from '../testbed/timing.ts';
 
@@ -89,23 +90,23 @@ export function profileOf(
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
     .map(({ arrivedMs }) => arrivedMs);
+  const answeredMs = instance.triggered?.atMs ?? 0;
+  const doneMs = Math.max(Math.min(...releasesMs), answeredMs);
   return {
     startupMs: acquiredMs - instance.startedMs,
     startupGapMs: longestGapMs(exchanges.filter(isNovel), acquiredMs),
     sectionMs: endMs - acquiredMs,
     workMs: endMs - firstMs,
-    tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - doneMs(instance, releasesMs)),
+    tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - doneMs),
     lateRequest: lateRequestIn(novel, instance),
     takesLock: grants.length > 0,
     ...lockUse(grants, effectsMs),
-    renewals: [
-      ...new Set(exchanges.flatMap((one) => (one.lockEffect === 'renew' ? one.signature : []))),
-    ],
+    renewals: signaturesOf(exchanges, ({ lockEffect }) => lockEffect === 'renew'),
     writesAtStartup: exchanges.some(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
     changesSchema: work.some(({ request }) => request.sql?.changesSchema),
-    triggerWaits: returnedAfter(instance, releases ? Math.max(...releasesMs) : lastMs),
+    triggerWaits: answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,
     requests: new Map(work.map(({ signature, ordinal }) => [signature, ordinal])),
     ...(housekeeping && { housekeeping, blocksWhenIdle: blocksWhenIdle(all, housekeeping) }),
@@ -140,14 +141,6 @@ function isSetup({ request, reply }: Exchange): boolean {
 /** Whether it is a service without a trigger that releases no lock. */
 function goesOn({ program, triggered }: Instance, grants: readonly InstanceGrant[]): boolean {
   return !program.closed && triggered === undefined && grants.every((one) => !one.releasedBy);
-}
-
-function doneMs({ triggered }: Instance, releasesMs: readonly number[]): number {
-  return Math.max(Math.min(...releasesMs), triggered?.atMs ?? 0);
-}
-
-function returnedAfter({ triggered }: Instance, atMs: number): boolean {
-  return triggered !== undefined && triggered.atMs > atMs;
 }
 
 function lockUse(

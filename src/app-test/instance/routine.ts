@@ -1,5 +1,5 @@
 /** What a service does again and again while it keeps its lock, or takes none. */
-import { longestGapMs, type Exchange, type Trace } from '../traffic/trace.ts';
+import { longestGapMs, type Exchange, type Trace, signaturesOf } from '../traffic/trace.ts';
 
 export interface Routine {
   /** The signatures of its writes, renewals included: those sent once, and those that recur. */
@@ -19,7 +19,7 @@ export function routineOf(work: readonly Exchange[], fromMs: number): Routine {
   const timesMs = new Map<string, number[]>();
   for (const { signature, arrivedMs } of sent)
     timesMs.set(signature, [...(timesMs.get(signature) ?? []).slice(0, 2), arrivedMs]);
-  const writes = [...new Set(sent.filter(hasEffect).map(({ signature }) => signature))];
+  const writes = signaturesOf(sent, hasEffect);
   // A write recurs if it was still being sent in the second half of the run.
   const middleMs = (fromMs + (sent.at(-1)?.arrivedMs ?? fromMs)) / 2;
   const recurs = (signature: string): boolean => {

@@ -6,8 +6,8 @@ import type { LockModel } from '../engine/lock-model.ts';
 import type { TrialExecutor, UsualBehavior } from '../engine/trial-executor.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import type { SerialRun } from '../record/result.ts';
-import { anyPointOf, type Exchange } from '../traffic/trace.ts';
-import { workOf, effectOf } from '../traffic/transactions.ts';
+import { anyPointOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
+import { workOf, effectOf, isDataWrite } from '../traffic/transactions.ts';
 import { codeText } from '../verdict/outcomes.ts';
 import {
   afterName,
@@ -274,12 +274,8 @@ function answerOf({ operations }: SerialRun): string {
 export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBehavior): boolean {
   const reused = instances.filter(({ isReused }) => isReused);
   if (reused.length === 0) return false;
-  const writes = new Set(
-    cold.coldRuns.A.flatMap(({ exchanges }) => workOf(exchanges)).flatMap(
-      ({ signature, request }) =>
-        request.effect === 'write' && !request.transactional ? signature : [],
-    ),
-  );
+  const work = cold.coldRuns.A.flatMap(({ exchanges }) => workOf(exchanges));
+  const writes = new Set(signaturesOf(work, isDataWrite));
   const isLate = ({ signature, ordinal, original, reply, occurrence }: Exchange): boolean =>
     ordinal === 0 &&
     occurrence === 0 &&

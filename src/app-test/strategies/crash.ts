@@ -1,7 +1,8 @@
 /** `crash`: A is killed before or after a request, its lease ends, and B redoes the work. */
 import { neverExpires, noTakeover, passed, pointNotReached } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, takeOver } from './steps.ts';
-import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 export const crash: Strategy = {
   needsLock: false,
@@ -17,9 +18,9 @@ export const crash: Strategy = {
   fix: 'Make related writes in one transaction, and make the work safe to repeat',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const at = plan.timing === 'after' ? 'reply' : 'request';
-  const held = yield* runTo({ point: plan.point, at, suspends: 'all' }, plan);
+  const held = yield* runTo({ point: plan.point, at, suspends: 'all' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   let state = yield { type: 'crash', instance: 'A' };
   const survived = state.evidence.at(-1)?.holds === false;

@@ -2,18 +2,11 @@
  * `cut`: A loses the lock service at a request and keeps running. The reply to that request is
  * delayed, so that A is still in its critical section when its lease ends and B takes over.
  */
-import { lockChannel, pointText } from '../../domain/run/app-report.ts';
-import {
-  neverExpires,
-  noTakeover,
-  pairNotReached,
-  passed,
-  pointNotReached,
-  undelivered,
-} from './outcomes.ts';
+import { lockChannel, pointText, type TrialSpec } from '../../domain/run/app-report.ts';
+import { neverExpires, noTakeover, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { expireBeforeB, finish, runTo, takeOver } from './steps.ts';
-import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { cutOffSilenceMs, maxNaturalLeaseMs } from '../testbed/timing.ts';
 
 export const cut: Strategy = {
@@ -24,10 +17,10 @@ export const cut: Strategy = {
   fix: 'Stop when the lock is lost, and make the write conditional on a fencing token or on the state that was read',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
   const { leaseMs = 0, sectionMs } = program.profile;
-  const held = yield* runTo({ point, at: 'request', suspends: 'all' }, plan);
+  const held = yield* runTo({ point, at: 'request', suspends: 'all' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'cut', instance: 'A' };
   yield { type: 'deliver', instance: 'A', breakpoint: { point, at: 'reply' } };
@@ -43,7 +36,6 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   }
   const end = yield* finish(yield { type: 'heal', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
-  const outcome = pairNotReached(plan, end) ?? undelivered(end, ['B']) ?? passed;
   // Each pair waits for a whole lease. One shows what A does to a lock that B holds.
-  return { ...outcome, pairs: pointsAfterTakeover(taken).slice(0, 1) };
+  return { ...afterTakeover(plan, end, ['B']), pairs: pointsAfterTakeover(taken).slice(0, 1) };
 }

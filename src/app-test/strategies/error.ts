@@ -1,6 +1,6 @@
 /** `error`: one request of A fails without effect. B runs afterwards, or between A's later writes. */
 import { formatDuration } from '../../domain/duration.ts';
-import { pointText } from '../../domain/run/app-report.ts';
+import { pointText, type TrialSpec } from '../../domain/run/app-report.ts';
 import { isCommittedData, type RecordedRequest } from '../record/trial.ts';
 import type { HeldLock, InstanceState, TrialState } from './state.ts';
 import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts';
@@ -16,7 +16,7 @@ import {
   wait,
   stillLeads,
 } from './steps.ts';
-import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 import { maxLeftBehindMs } from '../testbed/timing.ts';
 
@@ -28,8 +28,8 @@ export const error: Strategy = {
   fix: 'Stop at the first error, make related writes in one transaction, and make the work safe to repeat',
 };
 
-function* thenB(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield* runTo({ point: plan.point, at: 'request' }, plan);
+function* thenB(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const held = yield* runTo({ point: plan.point, at: 'request' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   const failed = yield { type: 'fail', instance: 'A' };
   requireProof(failed, plan);
@@ -45,7 +45,7 @@ function* thenB(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> 
   return { ...found, ...passed };
 }
 
-function* betweenWrites(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
+function* betweenWrites(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const held = yield* runBothTo({ point: plan.point, at: 'request' }, program);
   if (!held.A.held) return pointNotReached(plan, program, held);
   requireProof(yield { type: 'fail', instance: 'A', breakpoint: before(plan.pair) }, plan);
@@ -62,7 +62,7 @@ function* betweenWrites(plan: TrialPlan, program: ProgramFacts): Script<Strategy
 /** A program cannot be expected to release a lock if the request that failed was the release. */
 function mustReleaseAfter(
   { requests }: InstanceState,
-  { point }: TrialPlan,
+  { point }: TrialSpec,
   { profile }: ProgramFacts,
 ): boolean {
   const concernsLock = requests.find(isFailure)?.role === 'lock' || point.lockEffect !== undefined;
@@ -87,7 +87,7 @@ function longLived({ A }: TrialState): HeldLock | undefined {
   return A.locks.find(({ leftMs = Infinity }) => leftMs > maxLeftBehindMs);
 }
 
-function leak({ name, leftMs }: HeldLock, { point }: TrialPlan, state: TrialState): StrategyResult {
+function leak({ name, leftMs }: HeldLock, { point }: TrialSpec, state: TrialState): StrategyResult {
   const left = leftMs === undefined ? 'without an expiry' : `for ${formatDuration(leftMs)}`;
   const detail = state.timedOut
     ? `A still held ${name} ${formatDuration(maxLeftBehindMs)} after the error`

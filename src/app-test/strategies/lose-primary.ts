@@ -1,16 +1,9 @@
 /** `lose-primary`: the primary dies before it replicates A's writes, and B acquires on a replica. */
-import { lockChannel } from '../../domain/run/app-report.ts';
-import {
-  noTakeover,
-  notReached,
-  pairNotReached,
-  passed,
-  pointNotReached,
-  undelivered,
-} from './outcomes.ts';
+import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
+import { noTakeover, notReached, passed, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { finish, requireProof, takeOver, wait, conclude } from './steps.ts';
-import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { refusalMs } from '../testbed/timing.ts';
 
 export const losePrimary: Strategy = {
@@ -21,7 +14,7 @@ export const losePrimary: Strategy = {
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
   // The replicas are frozen as briefly as possible, so the hold waits for A's first request.
   const standby = !program.profile.writesAtStartup;
@@ -37,13 +30,11 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const held = yield wait('A', 'point');
   if (held.A.held) yield { type: 'server', instance: 'A', fault: 'lose-primary' };
   const lost = yield { type: 'server', instance: 'A', fault: 'restore-replication' };
-  if (!held.A.held) {
-    return held.A.requests.some(({ awaitsReplicas }) => awaitsReplicas === true)
-      ? notReached(
-          'the program stopped before its work, because no replica confirmed its lock write',
-        )
-      : pointNotReached(plan, program, held);
-  }
+  if (!held.A.held && held.A.requests.some(({ awaitsReplicas }) => awaitsReplicas === true))
+    return notReached(
+      'the program stopped before its work, because no replica confirmed its lock write',
+    );
+  if (!held.A.held) return pointNotReached(plan, program, held);
   requireProof(lost, plan);
   const text = 'lost the lock: the primary died before replicating it';
   yield { type: 'note', instance: 'A', kind: 'fault', text };
@@ -51,10 +42,8 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
   const end = yield* finish(yield { type: 'deliver', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
   // The loss of a request to the dead primary is part of the fault.
-  const outcome =
-    pairNotReached(plan, end) ??
-    undelivered(end, point.channel === lockChannel ? ['B'] : ['A', 'B']);
-  return { ...(outcome ?? passed), pairs: pointsAfterTakeover(taken) };
+  const outcome = afterTakeover(plan, end, point.channel === lockChannel ? ['B'] : ['A', 'B']);
+  return { ...outcome, pairs: pointsAfterTakeover(taken) };
 }
 
 /** The primary grants no lock that it could lose. A meets that refusal, and B runs once it is over. */
@@ -65,12 +54,8 @@ function* refused(
 ): Script<StrategyResult> {
   yield { type: standby ? 'deliver' : 'start', instance: 'A' };
   yield wait('A', 'stuck', refusalMs);
-  yield {
-    type: 'note',
-    instance: 'A',
-    kind: 'fault',
-    text: 'was refused the lock: the primary had no replicas',
-  };
+  const text = 'was refused the lock: the primary had no replicas';
+  yield { type: 'note', instance: 'A', kind: 'fault', text };
   yield* takeOver(yield { type: 'server', instance: 'A', fault: 'restore-replication' });
   yield* conclude(program);
   return { ...passed, note: protection };

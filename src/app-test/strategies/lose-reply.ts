@@ -14,8 +14,9 @@ import {
   wait,
   stillLeads,
 } from './steps.ts';
-import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { sessionGraceMs } from '../testbed/timing.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 export const loseReply: Strategy = {
   needsLock: false,
@@ -28,9 +29,9 @@ export const loseReply: Strategy = {
   fix: 'A request that failed may have taken effect. Make it safe to repeat, or read its result before you retry or undo it',
 };
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { point } = plan;
-  const held = yield* runTo({ point, at: 'reply' }, plan);
+  const held = yield* runTo({ point, at: 'reply' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   requireProof(held, plan);
   if (point.lockEffect === 'release' && held.A.locks.length === 0)
@@ -49,7 +50,7 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
 /** B takes the lock before A can retry. One pair shows whether the retry deletes the lock of B. */
 function* afterRelease(
   held: TrialState,
-  plan: TrialPlan,
+  plan: TrialSpec,
   program: ProgramFacts,
 ): Script<StrategyResult> {
   const taken = yield* takeOver(held, plan.pair);

@@ -1,9 +1,14 @@
 /** The outcomes of a trial in which the planned schedule did not take place. */
-import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-report.ts';
+import {
+  lockChannel,
+  pointText,
+  type InstanceName,
+  type TrialSpec,
+} from '../../domain/run/app-report.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { isSamePoint } from './points.ts';
-import type { StrategyResult, ProgramFacts, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts } from './strategy.ts';
 
 export const passed: StrategyResult = { outcome: 'passed' };
 
@@ -19,7 +24,7 @@ export function notReached(note: string): StrategyResult {
 
 /** @throws {Inconclusive} every baseline sent the request */
 export function pointNotReached(
-  { point }: TrialPlan,
+  { point }: TrialSpec,
   { stable }: ProgramFacts,
   { A }: TrialState,
 ): StrategyResult {
@@ -57,7 +62,16 @@ export function noTakeover({ unexpired, B }: TrialState, end: TrialState): Strat
   );
 }
 
-export function pairNotReached({ pair }: TrialPlan, { B }: TrialState): StrategyResult | undefined {
+/** The outcome of a trial in which B took over. @param held those whose held requests must have been answered */
+export function afterTakeover(
+  plan: TrialSpec,
+  end: TrialState,
+  held: readonly InstanceName[],
+): StrategyResult {
+  return pairNotReached(plan, end) ?? undelivered(end, held) ?? passed;
+}
+
+export function pairNotReached({ pair }: TrialSpec, { B }: TrialState): StrategyResult | undefined {
   if (pair === undefined || B.lastHeld !== undefined) return undefined;
   return notReached('instance B never sent the request at which this trial pauses it');
 }

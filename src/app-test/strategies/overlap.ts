@@ -1,5 +1,5 @@
 /** `overlap`: nothing fails. B runs while A is held before a request and keeps its lease. */
-import type { PausePoint } from '../../domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, TrialState } from './state.ts';
@@ -7,14 +7,7 @@ import { priority } from './points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import { beginB, conclude, runTo, wait } from './steps.ts';
-import type {
-  FinishedTrial,
-  StrategyResult,
-  ProgramFacts,
-  Script,
-  Strategy,
-  TrialPlan,
-} from './strategy.ts';
+import type { FinishedTrial, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 
 export const overlap: Strategy = {
@@ -33,13 +26,13 @@ export const overlap: Strategy = {
       ...replies.map((point) => ({ point, timing: 'after', variant: 'same-process' }) as const),
     ];
   },
-  followUps(finished, program) {
+  followUps(finished) {
     const ran = finished.filter(({ report }) => report.variant === 'gives-up');
     const pending = untilGivingUp(finished).slice(ran.length);
     // Each one waits for B's timeout. The others are worth that only if B then uses the data.
     if (ran.length === 0 && pending.length > 0) return pending.slice(0, 1);
     if (pending.length > 0 && ran[0]?.outcome.busy === 'used-data') return pending;
-    return pairsOf(finished, program);
+    return pairsOf(finished);
   },
   run: (plan, program) =>
     plan.variant === 'same-process' ? inOneProcess(plan, program) : inTwoProcesses(plan, program),
@@ -47,18 +40,18 @@ export const overlap: Strategy = {
 };
 
 /** The trials in which B was still waiting when A resumed, most promising first. */
-function untilGivingUp(finished: readonly FinishedTrial[]): readonly TrialPlan[] {
+function untilGivingUp(finished: readonly FinishedTrial[]): readonly TrialSpec[] {
   return finished
     .filter(({ report, outcome }) => outcome.busy === 'waited' && !report.pair && !report.variant)
     .map(({ report: { fault, point } }) => ({ fault, point, variant: 'gives-up' }) as const)
     .sort((a, b) => rank(a) - rank(b));
 }
 
-function rank({ point }: TrialPlan): number {
+function rank({ point }: TrialSpec): number {
   return priority(point) + (point.lockEffect === undefined ? 0 : 8);
 }
 
-function* inTwoProcesses(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
+function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair, variant } = plan;
   const held = yield* runBothTo({ point, at: 'request' }, program);
   if (!held.A.held) return pointNotReached(plan, program, held);
@@ -84,15 +77,15 @@ export function mirroredPoint({ anyPoints, profile }: ProgramFacts): PausePoint 
   return profile.b === undefined ? anyPoints.find(({ begins }) => begins !== true) : undefined;
 }
 
-function hasPairs({ point }: TrialPlan, program: ProgramFacts): boolean {
+function hasPairs({ point }: TrialSpec, program: ProgramFacts): boolean {
   return point.begins !== true && point.id !== mirroredPoint(program)?.id;
 }
 
-function* inOneProcess(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield* runTo(
-    { point: plan.point, at: plan.timing === 'after' ? 'reply' : 'request' },
-    plan,
-  );
+function* inOneProcess(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const held = yield* runTo({
+    point: plan.point,
+    at: plan.timing === 'after' ? 'reply' : 'request',
+  });
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'start', instance: 'B', sameProcess: true };
   yield wait('B', 'turn');

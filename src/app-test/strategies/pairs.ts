@@ -1,12 +1,9 @@
 /** Pairs: a trial is repeated with a second hold, at a request that the first run showed. */
-import type { PausePoint, TrialReport } from '../../domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 import type { TrialState } from './state.ts';
 import { selectPoints } from './points.ts';
-import type { FinishedTrial, ProgramFacts, TrialPlan } from './strategy.ts';
-
-/** A longer wait could trigger B's connection timeouts. */
-const maxStandbyMs = 500;
+import type { FinishedTrial } from './strategy.ts';
 
 /** The points that B reached under the lock that it took over. @param state at the `during` check */
 export function pointsAfterTakeover({
@@ -41,25 +38,10 @@ function inOrder(requests: readonly RecordedRequest[]): readonly RecordedRequest
   return requests.toSorted((a, b) => a.arrivedMs - b.arrivedMs);
 }
 
-export function pairsOf(
-  finished: readonly FinishedTrial[],
-  { profile }: ProgramFacts,
-): readonly TrialPlan[] {
+export function pairsOf(finished: readonly FinishedTrial[]): readonly TrialSpec[] {
   return finished
     .filter(({ report }) => report.pair === undefined && report.variant === undefined)
-    .flatMap(({ report, outcome: { pairs = [] } }) => {
-      const { fault, point, timing } = report;
-      const standby = !profile.writesAtStartup && point.anywhere !== true && isBrief(report);
-      return pairs.map((pair) => ({ fault, point, timing, pair, standby }));
-    });
-}
-
-/** Most of a trial is the start-up of two processes, which can overlap if B need not wait long. */
-function isBrief({ expiry, events }: TrialReport): boolean {
-  const [acquired, expired] = ['acquire', 'expire'].map((wanted) =>
-    events.find(({ kind }) => kind === wanted),
-  );
-  return (
-    expiry === 'shortened' && (expired?.atMs ?? Infinity) - (acquired?.atMs ?? 0) < maxStandbyMs
-  );
+    .flatMap(({ report: { fault, point, timing }, outcome: { pairs = [] } }) =>
+      pairs.map((pair) => ({ fault, point, timing, pair })),
+    );
 }

@@ -1,24 +1,11 @@
 /** `pause`: A is stopped before a request, its lease ends, B takes over, and A resumes. */
 import { Inconclusive } from '../../services/inconclusive.ts';
-import {
-  neverExpires,
-  noTakeover,
-  pairNotReached,
-  passed,
-  pointNotReached,
-  undelivered,
-} from './outcomes.ts';
+import { neverExpires, noTakeover, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
-import { expireBeforeB, finish, runTo, takeOver } from './steps.ts';
-import type {
-  StrategyResult,
-  Place,
-  ProgramFacts,
-  Script,
-  Strategy,
-  TrialPlan,
-} from './strategy.ts';
+import { expireBeforeB, finish, runTo, takeOver, wait } from './steps.ts';
+import type { StrategyResult, Place, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { leaderIdleMs, reactionMs } from '../testbed/timing.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 export const pause: Strategy = {
   needsLock: true,
@@ -38,10 +25,10 @@ function idlePlaces({ kind, profile, acquirePoints, points }: ProgramFacts): rea
     .reverse();
 }
 
-function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
   const isIdle = plan.timing === 'after';
-  const held = yield* runTo({ point, at: isIdle ? 'reply' : 'request', suspends: 'all' }, plan);
+  const held = yield* runTo({ point, at: isIdle ? 'reply' : 'request', suspends: 'all' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   if (isIdle) yield* untilIdle(program);
   yield { type: 'pause', instance: 'A', ...(isIdle && { timersFirst: true }) };
@@ -57,7 +44,7 @@ function* run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
       'Run the program as a child process of app.command. For a container, check app.container.',
     );
   }
-  const outcome = pairNotReached(plan, end) ?? undelivered(end, ['A', 'B']) ?? passed;
+  const outcome = afterTakeover(plan, end, ['A', 'B']);
   return { ...outcome, pairs: isIdle ? [] : pointsAfterTakeover(taken) };
 }
 
@@ -65,12 +52,6 @@ function* untilIdle(program: ProgramFacts): Script<void> {
   yield { type: 'deliver', instance: 'A' };
   const gapMs = program.profile.routine?.gapMs ?? 0;
   const quietMs = Math.min(leaderIdleMs.max, Math.max(leaderIdleMs.min, gapMs / 3));
-  yield {
-    type: 'wait',
-    instance: 'A',
-    until: 'idle',
-    quietMs,
-    withinMs: reactionMs + 3 * quietMs,
-  };
+  yield { ...wait('A', 'idle', reactionMs + 3 * quietMs), quietMs };
   yield { type: 'suspend', instance: 'A', what: 'all' };
 }

@@ -1,9 +1,9 @@
 /** A lock server fails or is replaced while A holds the lock, and B then contends. */
-import { lockChannel } from '../../domain/run/app-report.ts';
+import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { neverExpires, passed, pointNotReached, undelivered } from './outcomes.ts';
 import { conclude, requireProof, runTo, takeOver, wait } from './steps.ts';
-import type { StrategyResult, ProgramFacts, Script, Strategy, TrialPlan } from './strategy.ts';
+import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import type { OutageName } from '../record/action.ts';
 
 /** @param event completes "A waited while" */
@@ -19,12 +19,12 @@ export function serverOutage(fault: OutageName, event: string): Strategy {
 function* run(
   fault: OutageName,
   event: string,
-  plan: TrialPlan,
+  plan: TrialSpec,
   program: ProgramFacts,
 ): Script<StrategyResult> {
   const { point } = plan;
   // Only this request is held, so A can reconnect and keep its session alive.
-  const held = yield* runTo({ point, at: 'request' }, plan);
+  const held = yield* runTo({ point, at: 'request' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   const injected = yield { type: 'server', instance: 'A', fault };
   requireProof(injected, plan);

@@ -1,11 +1,11 @@
 /** The parts of a schedule that strategies share. */
-import type { InstanceName, PausePoint } from '../../domain/run/app-report.ts';
+import type { InstanceName, PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
 import type { Action, Breakpoint, Condition } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
-import type { ProgramFacts, Script, TrialPlan } from './strategy.ts';
+import type { ProgramFacts, Script } from './strategy.ts';
 
-export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action {
+export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action<'wait'> {
   return { type: 'wait', instance, until, ...(withinMs !== undefined && { withinMs }) };
 }
 
@@ -19,9 +19,8 @@ export function before(point: PausePoint | undefined): Breakpoint | undefined {
 }
 
 /** Starts A, and waits until it is at the breakpoint or has finished. */
-export function* runTo(breakpoint: Breakpoint, { standby }: TrialPlan): Script {
+export function* runTo(breakpoint: Breakpoint): Script {
   yield { type: 'start', instance: 'A', breakpoint };
-  if (standby === true) yield { type: 'start', instance: 'B', standby };
   return yield wait('A', 'point');
 }
 
@@ -97,7 +96,7 @@ export function* succeed(state: TrialState): Script {
 /** @throws {Inconclusive} some evidence does not hold */
 export function requireProof(
   { evidence }: Pick<TrialState, 'evidence'>,
-  { fault }: TrialPlan,
+  { fault }: TrialSpec,
   hint = 'Run the test again. To leave this fault out, list the others under "faults".',
 ): void {
   const missing = evidence.find(({ holds }) => !holds);

@@ -5,15 +5,10 @@
 import type { TrialState } from './state.ts';
 import { neverExpires, noTakeover, notReached, passed, pointNotReached } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
-import type {
-  StrategyResult,
-  Place,
-  ProgramFacts,
-  Script,
-  Strategy,
-  TrialPlan,
-} from './strategy.ts';
+import type { StrategyResult, Place, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { reactionMs, signalHandlerMs } from '../testbed/timing.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { Action } from '../record/action.ts';
 
 export const stop: Strategy = {
   needsLock: false,
@@ -22,17 +17,19 @@ export const stop: Strategy = {
   fix: 'On shutdown, finish or abandon the work before you release the lock, and make the work safe to repeat',
 };
 
+const signalHandled: Action = { ...wait('A', 'quiet'), quietMs: signalHandlerMs };
+
 /** After its last request, A has no work left that would make this a pause. */
 function afterLease({ acquirePoints, points }: ProgramFacts): readonly Place[] {
   const work = points.filter(({ lockEffect }) => lockEffect === undefined);
   return [...acquirePoints, ...work].slice(-1).map((point) => ({ point, variant: 'expired' }));
 }
 
-function* withLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield* runTo({ point: plan.point, at: 'reply' }, plan);
+function* withLease(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const held = yield* runTo({ point: plan.point, at: 'reply' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   requireProof(yield { type: 'stop', instance: 'A' }, plan);
-  const handled = yield* handleSignal();
+  const handled = yield signalHandled;
   const releasedEarly = held.A.locks.length > handled.A.locks.length && !handled.A.exited;
   if (releasedEarly) yield* takeOver(handled);
   const stopped = yield* shutDown(program);
@@ -41,8 +38,8 @@ function* withLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyResu
   return passed;
 }
 
-function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield* runTo({ point: plan.point, at: 'reply', suspends: 'all' }, plan);
+function* withoutLease(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const held = yield* runTo({ point: plan.point, at: 'reply', suspends: 'all' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'pause', instance: 'A' };
   const expired = yield expireBeforeB('was paused');
@@ -50,7 +47,7 @@ function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyR
   if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'stop', instance: 'A' };
   yield { type: 'resume', instance: 'A' };
-  yield* handleSignal();
+  yield signalHandled;
   yield* shutDown(program);
   yield { type: 'deliver', instance: 'B' };
   const end = yield* conclude(program);
@@ -60,10 +57,6 @@ function* withoutLease(plan: TrialPlan, program: ProgramFacts): Script<StrategyR
 function takenOver(taken: TrialState, end: TrialState): StrategyResult {
   if (!taken.takeover) return noTakeover(taken, end);
   return taken.B.locks.length > 0 ? passed : notReached('B had released the lock before A stopped');
-}
-
-function* handleSignal(): Script {
-  return yield { type: 'wait', instance: 'A', until: 'quiet', quietMs: signalHandlerMs };
 }
 
 /** Delivers the reply, and kills A if it does not exit once it has nothing more to do. */

@@ -41,11 +41,6 @@ export interface ProgramFacts {
   readonly timeoutMs: number;
 }
 
-export interface TrialPlan extends TrialSpec {
-  /** Starts B together with A, to save time. */
-  readonly standby?: boolean;
-}
-
 export type Place = Omit<TrialSpec, 'fault'>;
 
 export interface StrategyResult extends ScheduleEnding {
@@ -81,9 +76,9 @@ export interface Strategy {
   /** Each item is one trial. */
   plan(program: ProgramFacts): readonly Place[];
   /** The trials that the results so far call for. It is asked until it returns no new ones. */
-  followUps?(finished: readonly FinishedTrial[], program: ProgramFacts): readonly TrialPlan[];
+  followUps?(finished: readonly FinishedTrial[]): readonly TrialSpec[];
   /** @throws {Inconclusive} */
-  run(plan: TrialPlan, program: ProgramFacts): Script<StrategyResult>;
+  run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult>;
   /** For a violation whose cause the record does not show, without a final period. */
   readonly fix: string;
 }

@@ -1,8 +1,9 @@
 /** Hands out the trials of one batch, most promising first, without those that equal a trial which ran. */
 import { limitByRank, priority } from '../strategies/points.ts';
 import { TrialForecast } from './trial-forecast.ts';
-import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
+import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 /**
  * After these, pairs run in the order of their points. A witness can move a read only into a
@@ -12,21 +13,21 @@ const rankedPairs = 10;
 
 export class DistinctTrials {
   /** Those that are equivalent to one that ran. */
-  readonly skipped: TrialPlan[] = [];
+  readonly skipped: TrialSpec[] = [];
   /** In the order in which they were planned. It includes those that are running. */
-  pending: readonly TrialPlan[];
+  pending: readonly TrialSpec[];
   /** How many the limit has left out. */
   excluded = 0;
-  readonly #plans: readonly TrialPlan[];
+  readonly #plans: readonly TrialSpec[];
   readonly #skips: boolean;
-  readonly #started = new Set<TrialPlan>();
-  readonly #results = new Map<TrialPlan, FinishedTrial>();
+  readonly #started = new Set<TrialSpec>();
+  readonly #results = new Map<TrialSpec, FinishedTrial>();
   readonly #forecast = new TrialForecast();
   /** The single trials, by their point. */
   readonly #witnesses = new Map<string, Interleaving>();
 
   /** @param earlier the finished trials of this fault */
-  constructor(plans: readonly TrialPlan[], earlier: readonly FinishedTrial[], skips = true) {
+  constructor(plans: readonly TrialSpec[], earlier: readonly FinishedTrial[], skips = true) {
     this.pending = this.#plans = plans;
     this.#skips = skips;
     for (const { report, interleaving } of earlier)
@@ -59,9 +60,9 @@ export class DistinctTrials {
     this.excluded = length - this.pending.length;
   }
 
-  next(rankOf: (plan: TrialPlan) => number): TrialPlan | undefined {
+  next(rankOf: (plan: TrialSpec) => number): TrialSpec | undefined {
     const isRanked = this.#witnesses.size === 0 || this.#started.size < rankedPairs;
-    let best: TrialPlan | undefined;
+    let best: TrialSpec | undefined;
     for (const plan of this.pending)
       if (
         !this.#started.has(plan) &&
@@ -72,7 +73,7 @@ export class DistinctTrials {
     return best;
   }
 
-  finish(plan: TrialPlan, trial: FinishedTrial): void {
+  finish(plan: TrialSpec, trial: FinishedTrial): void {
     // No later batch needs the schedule of a pair.
     this.#results.set(plan, plan.pair ? { ...trial, interleaving: undefined } : trial);
     this.pending = this.pending.filter((one) => one !== plan);
@@ -87,14 +88,14 @@ export class DistinctTrials {
     const replacesSingles =
       !report.pair && report.point.begins !== true && outcome.busy !== 'waited';
     const tests = new Map<string, (pair?: string) => boolean>();
-    const isEquivalent = ({ point: { id }, pair, variant }: TrialPlan): boolean => {
+    const isEquivalent = ({ point: { id }, pair, variant }: TrialSpec): boolean => {
       if (variant !== undefined) return false;
       if (pair === undefined) return replacesSingles && interleaving.coverageAt(id)();
       const covers = tests.get(id) ?? interleaving.coverageAt(id, this.#witnesses.get(id));
       tests.set(id, covers);
       return covers(pair.id);
     };
-    const pending: TrialPlan[] = [];
+    const pending: TrialSpec[] = [];
     for (const plan of this.pending)
       (!this.#started.has(plan) && isEquivalent(plan) ? this.skipped : pending).push(plan);
     this.pending = pending;

@@ -90,24 +90,16 @@ async function replay(
   if (performance.now() + 2 * trial.tookMs + steps.length * readMs > endsAtMs)
     return 'there was no time for a replay before --deadline';
   const { testbed } = pool;
-  const { fault, point, timing, variant, pair, expiry } = trial;
   const collector = new StackCollector(steps, testbed, new SourceTree(testbed.file.folder));
   testbed.onProgress(`reading the stacks of ${trial.id}`);
   // The finding stands whatever happens to its replay, and the journal undoes what that leaves.
-  await runTrial(
-    pool,
-    baseline,
-    { fault, point, timing, variant, pair },
-    {
-      naturalExpiry: expiry === 'natural',
-      maxLeaseMs: undefined,
-      takeovers: new TakeoverTimes(),
-      checksBeforeResume: false,
-      isReplay: true,
-      isFresh: true,
-      observer: collector.observer,
-    },
-  )
+  await runTrial(pool, baseline, trial, {
+    naturalExpiry: trial.expiry === 'natural',
+    takeovers: new TakeoverTimes(),
+    isReplay: true,
+    isFresh: true,
+    observer: collector.observer,
+  })
     .finally(() => pool.clear())
     .catch(() => undefined);
   return collector.results;

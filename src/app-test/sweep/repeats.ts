@@ -1,10 +1,9 @@
 /** Decides which results need a second run of their trial, alone, with new processes and the full wait. */
 import type { TrialReport } from '../../domain/run/app-report.ts';
 import { findingsOf } from '../explain/findings.ts';
-import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
+import type { FinishedTrial } from '../strategies/strategy.ts';
 
 export function needsRepeat(
-  { standby }: TrialPlan,
   { report, outcome, keptState, skippedWait, foundLateWork }: FinishedTrial,
   earlier: readonly TrialReport[],
 ): boolean {
@@ -13,9 +12,7 @@ export function needsRepeat(
   if (report.outcome === 'passed') return foundLateWork === true;
   if (report.outcome === 'violated' && skippedWait === true && isBestEvidence(report, earlier))
     return true;
-  // A program may give up while it is on standby.
-  const gaveUp = standby === true && ['inconclusive', 'not-reached'].includes(report.outcome);
-  return gaveUp || isDoubtful(report, earlier);
+  return isDoubtful(report, earlier);
 }
 
 /** A violation that does not repeat prevents a pass, unless the first run is shown to be invalid. */

@@ -13,6 +13,7 @@ import {
   type PausePoint,
   type TrialReport,
   type Unrepeated,
+  type TrialSpec,
 } from '../../domain/run/app-report.ts';
 import type { Shard } from '../../domain/run/shard.ts';
 import type { Baseline } from '../baseline/baseline.ts';
@@ -29,7 +30,7 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
 import { afterRepeat, isBestEvidence, needsRepeat, withoutSerial } from './repeats.ts';
 import { planTrials, strategies } from '../strategies/registry.ts';
-import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
+import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress } from './progress.ts';
 import { TrialQueue } from './trial-queue.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
@@ -82,7 +83,7 @@ export class Scheduler {
   readonly #confirming = pLimit(1);
   readonly #causes = new KnownCauses();
   readonly #notes: LiveNotes;
-  readonly #rankOf: (plan: TrialPlan) => number;
+  readonly #rankOf: (plan: TrialSpec) => number;
   #jobs = 1;
 
   constructor(testbed: Testbed, baseline: Baseline, options: Options) {
@@ -151,7 +152,7 @@ export class Scheduler {
     const { only } = this.#options;
     if (only === undefined) await this.#followUp(fault, await this.#runPlanned(fault));
     else {
-      const plans: TrialPlan[] = [];
+      const plans: TrialSpec[] = [];
       for (const id of new Set(only.split(','))) {
         if (id.startsWith(`${fault}:`)) plans.push(await this.#findPlan(fault, id));
       }
@@ -167,7 +168,7 @@ export class Scheduler {
     const { maxPoints } = limitsFor(fault, this.#options, this.#baseline);
     const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
     this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
-    const isStable = ({ point }: TrialPlan): boolean =>
+    const isStable = ({ point }: TrialSpec): boolean =>
       this.#baseline.stable.some((one) => isSamePoint(one, point));
     this.expected.push(...specs.filter(isStable).map(trialId));
     const own = specs.filter((spec) => isInShard(spec, shard));
@@ -180,7 +181,7 @@ export class Scheduler {
     const { maxPairs } = limitsFor(fault, this.#options, this.#baseline);
     if (['pause', 'lose-primary'].includes(fault)) this.#noteUnreached(fault, singles);
     for (;;) {
-      const plans = (strategies[fault].followUps?.(finished, this.#baseline) ?? []).filter(
+      const plans = (strategies[fault].followUps?.(finished) ?? []).filter(
         (plan) => !seen.has(trialId(plan)),
       );
       if (plans.length === 0) return;
@@ -234,7 +235,7 @@ export class Scheduler {
   }
 
   /** @returns undefined if it has stopped */
-  async #runOne(plan: TrialPlan): Promise<FinishedTrial | undefined> {
+  async #runOne(plan: TrialSpec): Promise<FinishedTrial | undefined> {
     const { fault } = plan;
     const result = await this.#queue.submit({ fault, rank: this.#rankOf(plan) }, async (pool) => {
       if (this.#reasonToStop(fault) !== undefined) return undefined;
@@ -247,12 +248,11 @@ export class Scheduler {
     const needsSerialRun = ({ report }: FinishedTrial): boolean =>
       report.violations.some(({ kind }) => kind === 'serial') &&
       isBestEvidence(report, this.trials);
-    const isOpen = (): boolean => needsRepeat(plan, result, this.trials);
+    const isOpen = (): boolean => needsRepeat(result, this.trials);
     if (!isOpen() && !needsSerialRun(result)) return result;
     return this.#queue.submit({ fault, rank: urgent, alone: true }, async (pool) => {
       this.#show(`repeating ${result.report.id}`);
-      const repeat = (): Promise<FinishedTrial> =>
-        this.#runTrial(pool, { ...plan, standby: false });
+      const repeat = (): Promise<FinishedTrial> => this.#runTrial(pool, plan);
       const variesMore = async (trial: FinishedTrial): Promise<boolean> =>
         needsSerialRun(trial) && this.#baseline.furtherRuns.repeat(pool, this.#baseline);
       if (await variesMore(result)) return afterRepeat(withoutSerial(result), await repeat());
@@ -266,7 +266,7 @@ export class Scheduler {
   /** Unless it `shares`, the trial has new processes and the full wait, and counts as evidence. */
   async #runTrial(
     pool: KeptProcesses,
-    plan: TrialPlan,
+    plan: TrialSpec,
     { shares = false, naturalExpiry = this.#options.naturalExpiry } = {},
   ): Promise<FinishedTrial> {
     const isReported = this.trials.some(({ violations }) =>
@@ -298,7 +298,7 @@ export class Scheduler {
     return isOneOfMany && fault === 'overlap' ? this.#causes.reasonToStop : undefined;
   }
 
-  async #findPlan(fault: AppFaultName, id: string): Promise<TrialPlan> {
+  async #findPlan(fault: AppFaultName, id: string): Promise<TrialSpec> {
     const { points, otherPoints } = this.#baseline;
     const unknown = new Inconclusive(
       'unknown-trial',
@@ -338,14 +338,9 @@ export class Scheduler {
     const repeat = async (trial: TrialReport | undefined): Promise<FinishedTrial | undefined> => {
       if (!trial || obstacle(trial) || this.confirmations.some(({ id }) => id === trial.id))
         return undefined;
-      const { point, timing, variant, pair } = trial;
       const result = await this.#queue.submit({ fault, rank: urgent }, (pool) => {
         this.#show(`confirming: waiting for the ${formatDuration(leaseMs ?? 0)} lease to expire`);
-        return this.#runTrial(
-          pool,
-          { fault, point, timing, variant, pair },
-          { naturalExpiry: true },
-        );
+        return this.#runTrial(pool, trial, { naturalExpiry: true });
       });
       this.confirmations.push(result.report);
       this.#notes.addFindings(result.report);

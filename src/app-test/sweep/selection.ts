@@ -2,8 +2,8 @@
 import { defaultTrialLimits, type AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { priority } from '../strategies/points.ts';
-import type { TrialPlan } from '../strategies/strategy.ts';
 import { anyPointOf } from '../traffic/trace.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 /** Undefined: the user has set none. */
 export type TrialLimits = Readonly<Record<keyof typeof defaultTrialLimits, number | undefined>>;
@@ -25,7 +25,7 @@ export function limitsFor(
 }
 
 /** Lower runs first. The classic race has two instances before one write to what they have read. */
-export function ranking({ work }: Pick<Baseline, 'work'>): (plan: TrialPlan) => number {
+export function ranking({ work }: Pick<Baseline, 'work'>): (plan: TrialSpec) => number {
   const read = new Set<string>();
   const rewrites = new Set<string>();
   for (const exchange of work) {

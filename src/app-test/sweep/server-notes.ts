@@ -1,5 +1,5 @@
 /** What the servers of a test say about themselves. */
-import { expectedError } from '../../domain/errors.ts';
+import { ignoreExpected } from '../../domain/errors.ts';
 import type { TestedServer } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { DirectConnection } from '../../services/services.ts';
@@ -21,10 +21,9 @@ export async function describeServers(
   const [servers, caveats, uncompared]: [TestedServer[], string[], string[]] = [[], [], []];
   for (const [name, { describe, data }] of services) {
     if (describe === undefined) continue;
-    const { caveat, ...answer } = await describe().catch((error: unknown) => {
-      expectedError(error);
-      return { product: 'unknown', caveat: undefined };
-    });
+    const { caveat, ...answer } = (await describe().catch(ignoreExpected)) ?? {
+      product: 'unknown',
+    };
     servers.push(
       earlier?.servers.find((one) => one.name === name && one.version) ?? { name, ...answer },
     );

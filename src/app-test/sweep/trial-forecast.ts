@@ -1,6 +1,6 @@
 /** Predicts how many trials will remain once the equivalent ones are skipped. It decides nothing. */
-import type { PausePoint } from '../../domain/run/app-report.ts';
-import type { FinishedTrial, TrialPlan } from '../strategies/strategy.ts';
+import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 
 /** What a single trial says about the schedules that hold A at or near its point. */
@@ -12,7 +12,7 @@ interface Model {
 export class TrialForecast {
   /** By point. */
   readonly #models = new Map<string, Model>();
-  readonly #classes = new Map<TrialPlan, string | TrialPlan>();
+  readonly #classes = new Map<TrialSpec, string | TrialSpec>();
   /** The classes of the pairs at each point, by the model that was used. */
   readonly #pairClasses = new Map<string, readonly [Model, ReadonlyMap<string, string>]>();
 
@@ -21,7 +21,7 @@ export class TrialForecast {
       this.#models.set(report.point.id, { interleaving, pairs: outcome.pairs ?? [] });
   }
 
-  count(plans: readonly TrialPlan[]): number {
+  count(plans: readonly TrialSpec[]): number {
     return new Set(plans.map((plan) => this.#classOf(plan))).size;
   }
 
@@ -29,7 +29,7 @@ export class TrialForecast {
    * The pairs to which these single trials lead. One that has not run is taken to go as the next that has.
    * @returns undefined if no trial has shown its schedule
    */
-  countPairs(singles: readonly TrialPlan[]): number | undefined {
+  countPairs(singles: readonly TrialSpec[]): number | undefined {
     const points = singles.flatMap(({ point, variant }) => (variant ? [] : point.id));
     let model = points.flatMap((id) => this.#models.get(id) ?? []).at(-1);
     const classes = new Set<string>();
@@ -40,7 +40,7 @@ export class TrialForecast {
     return model && classes.size;
   }
 
-  #classOf(plan: TrialPlan): string | TrialPlan {
+  #classOf(plan: TrialSpec): string | TrialSpec {
     const { point, pair, variant } = plan;
     const [first] = this.#models.values();
     if (first === undefined || variant !== undefined) return plan;

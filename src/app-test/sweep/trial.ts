@@ -7,7 +7,7 @@ import { interleavingOf } from '../engine/interleaving-of.ts';
 import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { faultNeeds, serverFaults } from '../../domain/run/app-faults.ts';
-import { trialId, type TrialReport } from '../../domain/run/app-report.ts';
+import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
 import type { Baseline } from '../baseline/baseline.ts';
@@ -25,7 +25,7 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import { hasKeptState } from '../reuse/kept-state.ts';
 import { strategies } from '../strategies/registry.ts';
 import { requireProof } from '../strategies/steps.ts';
-import type { FinishedTrial, StrategyResult, TrialPlan } from '../strategies/strategy.ts';
+import type { FinishedTrial, StrategyResult } from '../strategies/strategy.ts';
 import { withDetails } from './trial-details.ts';
 import { withWholeCluster } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
@@ -33,7 +33,7 @@ import { refusedRenewals } from '../explain/causes.ts';
 
 export interface TrialOptions extends TrialSettings {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
-  readonly maxLeaseMs: number | undefined;
+  readonly maxLeaseMs?: number | undefined;
   readonly observer?: RequestObserver;
   /** It starts new processes. */
   readonly isFresh: boolean;
@@ -41,7 +41,7 @@ export interface TrialOptions extends TrialSettings {
   readonly isReplay?: boolean;
 }
 
-function folderOf(plan: TrialPlan, { naturalExpiry, isReplay = false }: TrialOptions): string {
+function folderOf(plan: TrialSpec, { naturalExpiry, isReplay = false }: TrialOptions): string {
   // CI artifact stores reject a colon in a file name.
   const name = trialId({ ...plan, operations: undefined }).replaceAll(':', '-');
   return `trials/${name}${naturalExpiry ? '-natural' : ''}${isReplay ? '-stacks' : ''}`;
@@ -51,13 +51,13 @@ function folderOf(plan: TrialPlan, { naturalExpiry, isReplay = false }: TrialOpt
 export async function runTrial(
   pool: KeptProcesses,
   baseline: Baseline,
-  plan: TrialPlan,
-  options: Omit<TrialOptions, 'pool'>,
+  plan: TrialSpec,
+  options: TrialOptions,
 ): Promise<FinishedTrial> {
   if (serverFaults.includes(plan.fault)) {
     await pool.clear();
     return withWholeCluster(pool.testbed, plan.fault, (ready) =>
-      execute(ready, baseline, plan, { ...options, pool: undefined }),
+      execute(ready, baseline, plan, options),
     );
   }
   await (pool.beginsFault(plan.fault) || options.isFresh ? pool.clear() : pool.prepare());
@@ -67,10 +67,10 @@ export async function runTrial(
 function execute(
   testbed: Testbed,
   baseline: Baseline,
-  planned: TrialPlan,
+  { fault, point, timing, variant, pair }: TrialSpec,
   options: TrialOptions,
 ): Promise<FinishedTrial> {
-  const plan = { ...planned, operations: baseline.operations };
+  const plan = { fault, point, timing, variant, pair, operations: baseline.operations };
   const { maxLeaseMs } = options;
   const startedMs = performance.now();
   const folder = folderOf(plan, options);
@@ -80,12 +80,13 @@ function execute(
     const outcome = await play(trial, plan);
     const facts = { ...completed(recordTrial(trial), outcome), maxLeaseMs };
     const verdict = judgeTrial(facts, trial.basis.reference, (cell) => trial.reveal(cell));
-    const record = recordOf(facts, verdict, trial);
+    const { violations } = verdict;
+    const requests = violations.length > 0 ? withRows(trial, facts.requests) : facts.requests;
+    const record = { ...facts, requests, violations };
     const originMs = trial.instances[0]?.startedMs ?? startedMs;
-    const { fault, point, timing, variant, pair, operations } = plan;
     const report: TrialReport = {
       id: trialId(plan),
-      ...{ fault, point, timing, variant, pair, operations },
+      ...plan,
       ...resultOf(record, verdict, trial),
       expiry: trial.expiry,
       takeover: trial.takeoverMs !== undefined,
@@ -128,13 +129,13 @@ function isOrderly(
   return isPlain && outcome === 'passed' && problem === undefined && !trial.hasUnexplainedWait;
 }
 
-async function play(trial: TrialExecutor, plan: TrialPlan): Promise<StrategyResult> {
+async function play(trial: TrialExecutor, plan: TrialSpec): Promise<StrategyResult> {
   try {
     const script = strategies[plan.fault].run(plan, trial.baseline);
     let step = script.next();
     while (step.done !== true) step = script.next(await apply(trial, step.value));
     const { outcome, evidence = [] } = step.value;
-    const interference = interferenceIn(trial, outcome);
+    const interference = interferenceIn(trial, step.value);
     if (interference !== undefined) return interference;
     if (outcome === 'passed') requireProof({ evidence: [...trial.evidence, ...evidence] }, plan);
     return step.value;
@@ -149,14 +150,11 @@ async function play(trial: TrialExecutor, plan: TrialPlan): Promise<StrategyResu
 
 /** fencepost stops the loops of a service after some rounds. What it then fails to do is no result. */
 function interferenceIn(
-  {
-    instances,
-    exchanges: requests,
-    events,
-    baseline: { leaderWork, faultFree, idle },
-  }: TrialExecutor,
-  outcome: StrategyResult['outcome'],
+  trial: TrialExecutor,
+  { outcome }: StrategyResult,
 ): StrategyResult | undefined {
+  const { instances, exchanges: requests, events } = trial;
+  const { leaderWork, faultFree, idle } = trial.baseline;
   const steps = faultFree.filter(
     (one) => one.ordinal > 0 && !one.lockEffect && !idle.has(one.signature),
   );
@@ -175,35 +173,15 @@ function interferenceIn(
 }
 
 /** Adds what the strategy established. */
-function completed(
-  record: Omit<TrialFacts, 'ending'>,
-  {
-    outcome,
-    note,
-    problem,
-    need,
-    disturbed,
-    violation,
-    evidence = [],
-    exercised = [],
-  }: StrategyResult,
-): TrialFacts {
+function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): TrialFacts {
+  const { outcome, note, problem, need, disturbed, evidence = [], exercised = [] } = result;
   return {
     ...record,
     ending: { outcome, note, problem, need, disturbed },
     evidence: [...record.evidence, ...evidence],
-    observed: [record.observed, violation ?? []].flat(),
+    observed: [record.observed, result.violation ?? []].flat(),
     checked: [...exercised, ...record.checked],
   };
-}
-
-function recordOf(
-  facts: TrialFacts,
-  { violations }: TrialVerdict,
-  trial: TrialExecutor,
-): TrialRecord {
-  const requests = violations.length > 0 ? withRows(trial, facts.requests) : facts.requests;
-  return { ...facts, requests, violations };
 }
 
 function resultOf(

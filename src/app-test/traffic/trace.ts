@@ -54,6 +54,11 @@ export function connectionOf({ channel, request }: Exchange): string {
   return `${channel} ${request.backendId ?? ''}`;
 }
 
+/** The distinct signatures of the requests that pass the test. */
+export function signaturesOf(all: readonly Exchange[], test: (one: Exchange) => unknown): string[] {
+  return [...new Set(all.filter(test).map(({ signature }) => signature))];
+}
+
 export function isNovel({ repetition }: Exchange): boolean {
   return repetition <= novelRepetitions;
 }

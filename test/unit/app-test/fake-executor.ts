@@ -3,7 +3,7 @@ import type { Action } from '../../../src/app-test/record/action.ts';
 import type { RecordedRequest, TrialFacts } from '../../../src/app-test/record/trial.ts';
 import type { InstanceState, TrialState } from '../../../src/app-test/strategies/state.ts';
 import { strategies } from '../../../src/app-test/strategies/registry.ts';
-import type { ProgramFacts, TrialPlan } from '../../../src/app-test/strategies/strategy.ts';
+import type { ProgramFacts } from '../../../src/app-test/strategies/strategy.ts';
 import type { PausePoint } from '../../../src/domain/run/app-report.ts';
 
 export function point(request: string, more: Partial<PausePoint> = {}): PausePoint {
@@ -108,7 +108,7 @@ function usualChange(action: Action, state: TrialState): Change {
 
 /** @param reactions by action, such as `wait B turn`. A list gives one for each time. */
 export function play(
-  plan: TrialPlan,
+  plan: TrialSpec,
   facts: ProgramFacts = program(),
   reactions: Record<string, Change | Change[]> = {},
 ) {

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { Inconclusive } from '../../../src/services/inconclusive.ts';
 import { planTrials, strategies } from '../../../src/app-test/strategies/registry.ts';
-import type { StrategyResult, TrialPlan } from '../../../src/app-test/strategies/strategy.ts';
+import type { StrategyResult } from '../../../src/app-test/strategies/strategy.ts';
 import { appFaultNames, type AppFaultName } from '../../../src/domain/run/app-faults.ts';
 import { trialId, type TrialReport } from '../../../src/domain/run/app-report.ts';
 import { anywhere, lock, play, point, program, request } from './fake-executor.ts';
 
 const update = point('UPDATE');
-const at = (fault: AppFaultName, more: Partial<TrialPlan> = {}) => ({
+const at = (fault: AppFaultName, more: Partial<TrialSpec> = {}) => ({
   fault,
   point: update,
   ...more,
@@ -121,7 +121,7 @@ describe('overlap', () => {
   });
 
   test('lets B give up once, and at every point only if it then uses the data', () => {
-    const done = (plan: TrialPlan, outcome: Partial<StrategyResult>) => ({
+    const done = (plan: TrialSpec, outcome: Partial<StrategyResult>) => ({
       report: { ...plan, events: [] } as unknown as TrialReport,
       outcome: { outcome: 'passed', ...outcome } as const,
     });
@@ -130,9 +130,7 @@ describe('overlap', () => {
     );
     const next = (busy?: StrategyResult['busy']) => {
       const patient = busy && done(at('overlap', { variant: 'gives-up' }), { busy });
-      return strategies.overlap
-        .followUps?.([singles, patient ?? []].flat(), program())
-        .map(trialId);
+      return strategies.overlap.followUps?.([singles, patient ?? []].flat()).map(trialId);
     };
     expect(next()).toEqual(['overlap:db:UPDATE:gives-up']);
     expect(next('used-data')).toEqual(['overlap:db:SELECT:gives-up']);
