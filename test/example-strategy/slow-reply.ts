@@ -6,6 +6,7 @@ import type {
   Strategy,
   StrategyResult,
 } from '../../src/app-test/strategies/strategy.ts';
+import type { TrialSpec } from '../../src/domain/run/app-report.ts';
 
 export const slowReply: Strategy = {
   needsLock: false,

@@ -9,9 +9,10 @@ import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
-import { findBackground, profileWith, type Operation } from './background.ts';
+import { findBackground, profileWith, type Operation, type Background } from './background.ts';
 import { withoutTimers } from '../traffic/housekeeping.ts';
 import { warmUp } from './warm-up.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 
 /** An operation, performed by one of the callers. */
 export interface CalledOperation {
@@ -50,33 +51,32 @@ export function withTriggers(file: AppFile, a: CalledOperation, b: CalledOperati
 }
 
 export class Survey {
-  readonly #testbed: Testbed;
-  readonly #done = new Map<string, SurveyedOperation>();
+  readonly testbed: Testbed;
+  /** A run that has failed is not repeated either. */
+  readonly #runs = new Map<string, Promise<SurveyedOperation>>();
+  readonly #backgrounds: Background[] = [];
   /** The service has sent nothing on its own, so no poll can pick up work long after an answer. */
   #isPassive = false;
 
   constructor(testbed: Testbed) {
-    this.#testbed = testbed;
+    this.testbed = testbed;
   }
 
   /** @throws {Inconclusive} */
-  async of(operation: CalledOperation, role: InstanceName): Promise<SurveyedOperation> {
-    const name = isOtherProgram(this.#testbed.file.app) ? role : 'A';
-    const key = `${name} ${operation.label}`;
-    const done =
-      this.#done.get(key) ??
-      (await this.#run(operation, name).catch((error: unknown) => {
+  of(operation: CalledOperation, role: InstanceName): Promise<SurveyedOperation> {
+    const name = isOtherProgram(this.testbed.file.app) ? role : 'A';
+    return getOrInsert(this.#runs, `${name} ${operation.label}`, () =>
+      this.#run(operation, name).catch((error: unknown) => {
         if (!(error instanceof Inconclusive)) throw error;
         const { code, message, hint } = error.problem;
         throw new Inconclusive(code, `operation ${operation.label}: ${message}`, hint);
-      }));
-    this.#done.set(key, done);
-    return done;
+      }),
+    );
   }
 
   async #run(operation: CalledOperation, name: InstanceName): Promise<SurveyedOperation> {
-    const file = withTriggers(this.#testbed.file, operation, operation);
-    const testbed = { ...this.#testbed, file };
+    const file = withTriggers(this.testbed.file, operation, operation);
+    const testbed = { ...this.testbed, file };
     const patienceMs = this.#isPassive ? firstDrainMs : firstIdleMs;
     const run = await warmUp(testbed, name, { label: operation.label, patienceMs });
     const { gate, triggered } = run.instance;
@@ -84,12 +84,12 @@ export class Survey {
     const isUnprompted = ({ arrivedMs, request }: Exchange): boolean =>
       arrivedMs > (triggered?.atMs ?? 0) || request.blocking === true;
     this.#isPassive =
-      (this.#isPassive || this.#done.size === 0) &&
+      (this.#isPassive || this.#backgrounds.length === 0) &&
       testbed.file.app.companions === undefined &&
       !exchanges.some(isUnprompted);
-    const earlier = [...this.#done.values()].flatMap((one) => one.run.background ?? []);
-    const shared = isOtherProgram(testbed.file.app) ? [] : earlier;
-    const background = await findBackground(testbed, run, run.scope, shared);
+    const earlier = isOtherProgram(file.app) ? [] : this.#backgrounds;
+    const background = await findBackground(testbed, run, run.scope, earlier);
+    this.#backgrounds.push(background);
     const { housekeeping = new Map() } = profileWith(background, run, []);
     const work = withoutTimers(workOf(exchanges), background.recurring, housekeeping);
     return { ...operation, run: { ...run, background }, work };

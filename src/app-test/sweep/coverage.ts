@@ -20,7 +20,7 @@ export function coverageGaps(
   baseline: Baseline,
   trials: readonly TrialReport[],
   { only, shard }: SchedulerOptions,
-  skipped: readonly string[],
+  skipped: readonly string[] = [],
 ): readonly string[] {
   const isPartial = only !== undefined || shard !== undefined || trials.length === 0;
   return [

@@ -7,21 +7,22 @@ import { codeText, isError } from '../verdict/outcomes.ts';
 import { listOf } from '../verdict/serial-findings.ts';
 import { failures } from './confirmations.ts';
 import type { PartResult } from './part.ts';
-import type { TestRequest, TestState } from './test-state.ts';
+import { type TestRequest, type TestState, resultOf } from './test-state.ts';
 import type { PlannedPair } from './test-plan.ts';
 
 const minIncidentalPairs = 4;
 
 /** Each distinct item once. One that only some of several pairs have is preceded by their names. */
 export function acrossPairs<T>(
-  { plan, runs }: TestState,
+  state: TestState,
   itemsOf: (run: PartResult) => readonly T[],
   textOf: (item: T) => string,
 ): readonly (readonly [text: string, item: T])[] {
+  const { plan, runs } = state;
   const begun = runs.filter((run) => run.isFinished || run.baseline);
   const groups = new Map<string, { readonly item: T; readonly names: Set<string> }>();
   for (const run of begun) {
-    const pair = plan?.pairs?.find(({ part }) => part === run.part);
+    const pair = plan?.pairs?.find(({ part }) => part && resultOf(state, part) === run);
     for (const item of itemsOf(run)) {
       const group = groups.get(textOf(item)) ?? { item, names: new Set<string>() };
       groups.set(textOf(item), group);
@@ -68,23 +69,23 @@ function hasFailed({ trials, scheduler }: PartResult): boolean {
 
 export function pairReports(
   request: TestRequest,
-  { plan, runs }: TestState,
+  state: TestState,
 ): readonly PairReport[] | undefined {
   const outcomeOf = (run: PartResult | undefined): PairReport['outcome'] => {
     if (run === undefined) return 'not-run';
     if (hasFailed(run)) return 'violated';
-    if (
-      run.trials.some(isOpenViolation) ||
-      problemsOfPart(run, request).length > 0 ||
-      (run.scheduler && !run.isFinished)
-    )
+    if (run.trials.some(isOpenViolation) || (run.scheduler && !run.isFinished))
       return 'inconclusive';
+    if (problemsOfPart(run, request).length > 0) return 'inconclusive';
     return run.trials.some(isAcceptable) ? 'passed' : 'not-run';
   };
-  return plan?.pairs?.map(({ A, B, conflicts, part }) => ({
-    ...{ A, B, conflicts },
-    outcome: part === undefined ? 'no-conflict' : outcomeOf(runs.find((run) => run.part === part)),
-  }));
+  const { pairs, unsurveyed = [] } = state.plan ?? {};
+  return pairs
+    ?.map(({ part, ...pair }): PairReport => ({
+      ...pair,
+      outcome: part === undefined ? 'no-conflict' : outcomeOf(resultOf(state, part)),
+    }))
+    .concat(unsurveyed.map((A) => ({ A, B: A, conflicts: [], outcome: 'not-run' })));
 }
 
 /** What prevents a pass of the `operations` as a whole. */
@@ -92,12 +93,8 @@ export function problemsOfOperations(
   { file, shard, listOnly }: TestRequest,
   { plan, runs }: TestState,
 ): readonly AppProblem[] {
-  if (
-    plan === undefined ||
-    file.app.operations === undefined ||
-    !runs.every(({ isFinished }) => isFinished)
-  )
-    return [];
+  const hasEnded = plan?.unsurveyed === undefined && runs.every(({ isFinished }) => isFinished);
+  if (plan === undefined || file.app.operations === undefined || !hasEnded) return [];
   const refusals = [...plan.refusals].flatMap(([name, problem]) =>
     runs.some((run) => hasWorked(name, run)) ? [] : problem,
   );

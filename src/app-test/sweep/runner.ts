@@ -10,11 +10,11 @@ import { openTestbed, type Testbed } from '../testbed/testbed.ts';
 import { openCleanup, type Cleanup } from '../testbed/cleanup.ts';
 import { describeServers } from './server-notes.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
-import { locateFindings, withLocations, withoutReplay, type Locations } from './locations.ts';
+import { locateFindings, withLocations, withoutReplay } from './locations.ts';
 import { type TestServers, runPart, emptyResult } from './part.ts';
 import { planTest } from './test-plan.ts';
 import { reportOf } from './test-report.ts';
-import type { TestRequest, TestState } from './test-state.ts';
+import { type TestRequest, type TestState, resultOf } from './test-state.ts';
 import { TimelineBudget } from '../explain/timeline.ts';
 import { roughDuration } from './progress.ts';
 import type { CarryOver } from './carry-over.ts';
@@ -36,14 +36,10 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     throw error;
   });
   let undoFailures: readonly AppProblem[];
-  let locations: Locations | undefined;
   try {
-    const first = await withJobLeases(
-      await openTestbed(limited, cleanup, secrets),
-      cleanup.undoing,
-    );
-    const open = async (): Promise<Testbed> =>
-      withJobLeases(await first.openAnother(), cleanup.undoing);
+    const { undoing } = cleanup;
+    const first = await withJobLeases(await openTestbed(limited, cleanup, secrets), undoing);
+    const open = async (): Promise<Testbed> => withJobLeases(await first.openAnother(), undoing);
     state.leaseSystem = request.file.dependencies[first.leaseChannel ?? '']?.type;
     state.serverNotes = await describeServers(first.services);
     const { logins, repeatReason } = await prepareLogins(first, loginObstacle(request));
@@ -56,40 +52,38 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     });
     const runtimes = new RuntimeSurvey();
     const carryOver: CarryOver = {};
-    const shared = {
-      timelines: new TimelineBudget(),
-      observer: runtimes.observer(first.env),
-      carryOver,
-    };
-    await runParts(request, { testbedAt, undoing: cleanup.undoing, endsAtMs, ...shared }, state);
+    const shared = { timelines: new TimelineBudget(), observer: runtimes.observer(first.env) };
+    await runParts(request, { testbedAt, undoing, endsAtMs, carryOver, ...shared }, state);
     await carryOver.pool?.clear();
     state.serverNotes = await describeServers(first.services, state.serverNotes);
-    locations = await locateFindings(reportOf(request, state), state.runs, runtimes, endsAtMs);
+    state.locations = await locateFindings(
+      reportOf(request, state),
+      state.runs,
+      runtimes,
+      endsAtMs,
+    );
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
-    if (end.result !== undefined) locations = withoutReplay(reportOf(request, state));
+    if (end.result !== undefined) state.locations = withoutReplay(reportOf(request, state));
   } finally {
     end.close();
     undoFailures = await cleanup.run();
   }
-  return finalReport(request, state, { ...cleanup, secrets }, { locations, undoFailures });
+  return finalReport(request, state, { ...cleanup, secrets }, undoFailures);
 }
 
 function finalReport(
   request: TestRequest,
   state: TestState,
   { secrets, liveServers }: Cleanup & Pick<Testbed, 'secrets'>,
-  {
-    locations,
-    undoFailures,
-  }: { locations: Locations | undefined; undoFailures: readonly AppProblem[] },
+  undoFailures: readonly AppProblem[],
 ): AppReport {
   state.problems.push(...undoFailures);
   if (liveServers?.failure !== undefined)
     state.problems.push(clusterFailure(liveServers.failure).problem);
   const cluster = liveServers?.report();
   const report = {
-    ...secrets.hideInNames(withLocations(reportOf(request, state), locations)),
+    ...secrets.hideInNames(withLocations(reportOf(request, state), state.locations)),
     name: request.file.name,
     cluster,
   };
@@ -110,29 +104,25 @@ async function runParts(
   servers: TestServers,
   state: TestState,
 ): Promise<void> {
-  const { faults, namedFaults, skippedFaults, minServers, only, failFast } = request;
-  state.plan = await planTest(
-    await servers.testbedAt(0),
-    { faults, namedFaults, skippedFaults, minServers },
-    only,
-  );
-  const parts = state.plan.parts.filter(
-    ({ selection }) => selection.faults.length > 0 || state.plan?.pairs === undefined,
-  );
-  state.runs.push(...parts.map(emptyResult));
-  const startedMs = performance.now();
-  for (const [index, run] of state.runs.entries()) {
-    const { pair } = run.part.file;
-    const place = placeText(index, parts.length, performance.now() - startedMs);
-    await runPart(
-      run,
-      request,
-      servers,
-      parts.length === 1 ? '' : `${pair ? pairName(pair) : 'one caller'} (${place}): `,
-    );
-    if (failFast && run.scheduler?.hasExplainedFailure === true) return;
-    // Every further run could change the data of a server that the user did not choose.
-    if (run.baseline === undefined && run.failure?.code === 'proxy-bypassed') return;
+  const { faults, namedFaults, skippedFaults, minServers } = request;
+  const selection = { faults, namedFaults, skippedFaults, minServers };
+  for await (const plan of planTest(await servers.testbedAt(0), selection, request)) {
+    state.plan = plan;
+    const runs = plan.parts
+      .filter((part) => part.selection.faults.length > 0 || plan.pairs === undefined)
+      .filter((part) => resultOf(state, part) === undefined)
+      .map(emptyResult);
+    state.runs.push(...runs);
+    const startedMs = performance.now();
+    for (const [index, run] of runs.entries()) {
+      const { pair } = run.part.file;
+      const place = placeText(index, runs.length, performance.now() - startedMs);
+      const label = `${pair ? pairName(pair) : 'one caller'} (${place}): `;
+      await runPart(run, request, servers, state.runs.length === 1 ? '' : label);
+      if (request.failFast && run.scheduler?.hasExplainedFailure === true) return;
+      // Every further run could change the data of a server that the user did not choose.
+      if (run.baseline === undefined && run.failure?.code === 'proxy-bypassed') return;
+    }
   }
 }
 

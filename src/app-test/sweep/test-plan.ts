@@ -16,14 +16,16 @@ import {
   Survey,
   withTriggers,
   type SurveyedOperation,
+  type CalledOperation,
 } from '../baseline/survey.ts';
 import { isSentBy } from '../engine/at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
 import { isOtherProgram, serialRules } from '../file/schema.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive, ignoreInconclusive } from '../../services/inconclusive.ts';
 import { strategies } from '../strategies/registry.ts';
 import { contestedObjects, type ChannelFacts } from '../traffic/footprints.ts';
+import type { SchedulerOptions } from './scheduler.ts';
 
 export interface TestPart {
   readonly file: AppFile;
@@ -41,6 +43,8 @@ export interface TestPlan extends SurveyResult {
   readonly parts: readonly TestPart[];
   /** Undefined if there is only one. */
   readonly pairs?: readonly PlannedPair[];
+  /** The labels of the operations that have not run yet. Set until the plan is complete. */
+  readonly unsurveyed?: readonly string[];
 }
 
 /** The IDs in `--only` that belong to a pair, or to a test without pairs. */
@@ -48,19 +52,30 @@ export function idsOf(only: string, pair: OperationPair | undefined): readonly s
   return only.split(',').filter((id) => id.split('@')[1] === (pair && pairName(pair)));
 }
 
-/** @throws {Inconclusive} */
-export async function planTest(
+/** Each plan includes the parts of the one before. The last is complete. @throws {Inconclusive} */
+export async function* planTest(
   testbed: Testbed,
   selection: FaultSelection,
-  only: string | undefined,
-): Promise<TestPlan> {
+  { only, failFast }: Pick<SchedulerOptions, 'only' | 'failFast'>,
+): AsyncIterable<TestPlan> {
   const { file, lock, leaseChannel } = testbed;
+  const named = only?.split(',').flatMap((id) => id.split('@')[1]?.split('/') ?? []);
+  const called = calledOperations(file).filter(({ label }) => named?.includes(label) ?? true);
+  const planFor = planOperations.bind(undefined, new Survey(testbed), selection, only);
+  // Each operation costs a start, and the first is the likeliest to race.
+  if (failFast && only === undefined && called.length > 1) {
+    const first = await planFor(called.slice(0, 1)).catch(ignoreInconclusive);
+    if (first?.problems.length === 0 && first.refusals.size === 0)
+      yield { ...first, unsurveyed: called.slice(1).map(({ label }) => label) };
+  }
   const hasLock = (lock ?? leaseChannel) !== undefined;
-  const whole =
-    file.app.operations === undefined
-      ? planTrigger(file, hasLock ? selection : withoutPause(selection))
-      : await planOperations(testbed, selection, only);
-  if (only === undefined) return whole;
+  const whole = file.app.operations
+    ? await planFor(called)
+    : planTrigger(file, hasLock ? selection : withoutPause(selection));
+  yield only === undefined ? whole : restricted(whole, only);
+}
+
+function restricted(whole: TestPlan, only: string): TestPlan {
   const parts = whole.parts.filter((part) => idsOf(only, part.file.pair).length > 0);
   const known = parts.flatMap((part) => idsOf(only, part.file.pair));
   const unknown = only.split(',').find((id) => !known.includes(id));
@@ -72,49 +87,40 @@ export async function planTest(
   );
 }
 
+function unchecked(selection: FaultSelection): SurveyResult {
+  return { selection, problems: [], notCovered: [], refusals: new Map() };
+}
+
 /** With a second caller, the one trigger also races against that of the other caller. */
 function planTrigger(file: AppFile, selection: FaultSelection): TestPlan {
   const { app } = file;
-  const plain = { selection, problems: [], notCovered: [], refusals: new Map() };
   if (app.b?.vars === undefined || app.b.trigger !== undefined)
-    return { ...plain, parts: [{ file, selection }] };
-  const once = {
-    ...file,
-    app: { ...app, b: isOtherProgram(app) ? { ...app.b, vars: undefined } : undefined },
-  };
-  const [same, other] = [false, true].map((isSecond) => operationLabel('trigger', isSecond)) as [
-    string,
-    string,
-  ];
+    return { ...unchecked(selection), parts: [{ file, selection }] };
+  const b = isOtherProgram(app) ? { ...app.b, vars: undefined } : undefined;
+  const [same, other] = [operationLabel('trigger', false), operationLabel('trigger', true)];
   const pair = { A: same, B: other };
-  const first = { file: once, selection };
+  const first = { file: { ...file, app: { ...app, b } }, selection };
   const second = { file: { ...file, pair, invariants: invariantsFor(file, false) }, selection };
   const pairs = [
     { A: same, B: same, conflicts: [], part: first },
     { ...pair, conflicts: [], part: second },
   ];
-  return { ...plain, parts: [first, second], pairs };
+  return { ...unchecked(selection), parts: [first, second], pairs };
 }
 
 async function planOperations(
-  testbed: Testbed,
+  survey: Survey,
   given: FaultSelection,
   only: string | undefined,
+  called: readonly CalledOperation[],
 ): Promise<TestPlan> {
-  const survey = new Survey(testbed);
-  const named = only?.split(',').flatMap((id) => id.split('@')[1]?.split('/') ?? []);
-  const called = calledOperations(testbed.file).filter(
-    ({ label }) => named?.includes(label) ?? true,
-  );
+  const { testbed } = survey;
   const [asA, asB] = [[] as SurveyedOperation[], [] as SurveyedOperation[]];
   for (const operation of called) {
     asA.push(await survey.of(operation, 'A'));
     asB.push(await survey.of(operation, 'B'));
   }
-  const result =
-    only === undefined
-      ? checkSurvey(testbed, given, asA)
-      : { selection: given, problems: [], notCovered: [], refusals: new Map() };
+  const result = only === undefined ? checkSurvey(testbed, given, asA) : unchecked(given);
   const channels = await readChannels(testbed);
   const pairs = asA
     .flatMap((a) => asB.map((b) => [a, b] as const))
@@ -142,12 +148,8 @@ function dependsOnCaller({ name }: SurveyedOperation, all: readonly SurveyedOper
   return new Set(all.filter((one) => one.name === name).map(pathOf)).size > 1;
 }
 
-interface Planning extends Pick<TestPart, 'file' | 'selection'> {
-  readonly channels: ChannelFacts;
-}
-
 function planPair(
-  { file, selection, channels }: Planning,
+  { file, selection, channels }: TestPart & { readonly channels: ChannelFacts },
   a: SurveyedOperation,
   b: SurveyedOperation,
 ): PlannedPair {
@@ -164,18 +166,13 @@ function planPair(
   const invariants = invariantsFor(file, isDouble).filter(
     ({ 'at-most-once': spec }) => spec === undefined || isSentBy(spec, a.work),
   );
-  return {
-    ...pair,
-    conflicts,
-    part: {
-      file: { ...own, pair, invariants },
-      selection: {
-        ...selection,
-        faults: selection.faults.filter((fault) => appliesTo(fault, a, b)),
-      },
-      surveyed: { a: a.run, b: own.app.b && b.run },
-    },
+  const faults = selection.faults.filter((fault) => appliesTo(fault, a, b));
+  const part = {
+    file: { ...own, pair, invariants },
+    selection: { ...selection, faults },
+    surveyed: { a: a.run, b: own.app.b && b.run },
   };
+  return { ...pair, conflicts, part };
 }
 
 /** After the failure of a request or a process, the same caller tries again. */

@@ -58,7 +58,7 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
     problems,
     scope: requestedScope(file),
     servers: state.serverNotes?.servers,
-    notCovered: [...serverGaps(request, state), ...gapsOf(request, state)],
+    notCovered: [...gapsOf(request, state)],
     speedHints: [
       ...state.speedHints,
       ...commonTableHints(state.plan?.pairs ?? []),
@@ -95,44 +95,31 @@ function textsOf(
   return acrossPairs(state, itemsOf, String).map(([text]) => text);
 }
 
-function gapsOf(request: TestRequest, state: TestState): readonly string[] {
-  const { only, savedData } = request;
-  const { plan, runs } = state;
-  const left = runs.filter(({ isFinished, baseline }) => !isFinished && baseline === undefined);
-  const renamed = [...new Set(runs.flatMap(({ baseline }) => baseline?.renamed ?? []))];
-  const gapsOfPart = ({
-    part,
-    blindness,
-    baseline,
-    trials,
-    scheduler,
-  }: PartResult): readonly string[] => [
-    ...(baseline
-      ? coverageGaps(baseline, trials, request, scheduler?.equivalent.points ?? [])
-      : []),
+function* gapsOf(request: TestRequest, state: TestState): Iterable<string> {
+  const { file, only, savedData } = request;
+  const { plan, runs, serverNotes } = state;
+  const { caveats = [], uncompared = [] } = serverNotes ?? {};
+  yield* [caveats, serialRules(file).length > 0 ? uncompared : [], plan?.notCovered ?? []].flat();
+  yield* textsOf(state, protections);
+  yield* textsOf(state, ({ part, blindness, baseline, trials, scheduler }) => [
+    ...(baseline ? coverageGaps(baseline, trials, request, scheduler?.equivalent.points) : []),
     ...(scheduler?.notCovered ?? []),
     ...(part.surveyed && blindness ? [`${blindness.message}.`] : []),
-  ];
-  return [
-    ...(plan?.notCovered ?? []),
-    ...textsOf(state, protections),
-    ...textsOf(state, gapsOfPart),
-    ...(renamed.length > 0
-      ? [`serial accepts other generated IDs, random values and times in ${listOf(renamed)}.`]
-      : []),
-    ...(only !== undefined && runs.some(({ scheduler }) => scheduler)
-      ? [`--only restricted the test to ${only}.`]
-      : []),
-    ...(runs.length > 1 && left.length > 0
-      ? [`${amount(left.length, 'combination')} of operations not run (the test ended early).`]
-      : []),
-    ...(savedData?.reuseNotes ?? []),
-  ];
+  ]);
+  const renamed = listOf(runs.flatMap(({ baseline }) => baseline?.renamed ?? []));
+  if (renamed) yield `serial accepts other generated IDs, random values and times in ${renamed}.`;
+  if (only !== undefined && runs.some(({ scheduler }) => scheduler))
+    yield `--only restricted the test to ${only}.`;
+  yield* leftOut(state);
+  yield* savedData?.reuseNotes ?? [];
 }
 
-function serverGaps({ file }: TestRequest, { serverNotes }: TestState): readonly string[] {
-  const { caveats = [], uncompared = [] } = serverNotes ?? {};
-  return serialRules(file).length > 0 ? [...caveats, ...uncompared] : caveats;
+function* leftOut({ plan, runs }: TestState): Iterable<string> {
+  const left = runs.filter(({ isFinished, baseline }) => !isFinished && baseline === undefined);
+  if (runs.length > 1 && left.length > 0)
+    yield `${amount(left.length, 'combination')} of operations not run (the test ended early).`;
+  if (plan?.unsurveyed)
+    yield `Operations not run (the test ended early): ${listOf(plan.unsurveyed)}.`;
 }
 
 /** The settings that kept a lock from being lost, each with its limit. */

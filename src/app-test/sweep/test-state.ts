@@ -6,7 +6,9 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { ServersRequest } from '../testbed/servers.ts';
 import type { ServerNotes } from './server-notes.ts';
 import type { PartOptions, PartResult } from './part.ts';
-import type { TestPlan } from './test-plan.ts';
+import type { TestPlan, TestPart } from './test-plan.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { Locations } from './locations.ts';
 
 export interface TestRequest
   extends
@@ -31,5 +33,10 @@ export interface TestState {
   readonly speedHints: string[];
   plan?: TestPlan;
   serverNotes?: ServerNotes;
+  locations?: Locations;
   readonly runs: PartResult[];
+}
+
+export function resultOf({ runs }: TestState, { file }: TestPart): PartResult | undefined {
+  return runs.find(({ part }) => isDeepStrictEqual(part.file.pair, file.pair));
 }

@@ -1,5 +1,5 @@
 /** Separates what a service sends on its own, such as polls and heartbeats, from the work of a trigger. */
-import { connectionOf, findsWork, type Exchange, type Housekeeping } from './trace.ts';
+import { connectionOf, findsWork, type Exchange, type Housekeeping, takesTask } from './trace.ts';
 import { effectOf, isTransactionControl, transactionsOf } from './transactions.ts';
 
 /** A run in which one trigger was sent to a new process. */
@@ -60,9 +60,14 @@ export function withoutWork(
   const timed = new Set(
     [...recurring].filter((one) => confirmed.includes(one) || isOnlyTimed(one, runs, untriggered)),
   );
-  const [first = new Set<string>(), ...others] = runs.map(({ exchanges, answeredMs }) => {
+  const [first = new Set<string>(), ...others] = runs.map((run) => {
+    const { exchanges } = run;
     const isIdle = housekeepingMatcher(exchanges, housekeeping);
     const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
+    // If the work begins with a task from a queue, the trigger went to the queue, however long it took.
+    const takenMs = exchanges.find((one) => takesTask(one, housekeeping))?.repliedMs ?? Infinity;
+    const beganMs = sent.find(({ signature }) => !housekeeping.has(signature))?.arrivedMs ?? 0;
+    const answeredMs = takenMs < beganMs ? 0 : run.answeredMs;
     const endMs = Math.max(answeredMs, sent.findLast((one) => !isIdle(one))?.arrivedMs ?? 0);
     const places = new Set<string>();
     let after = '';

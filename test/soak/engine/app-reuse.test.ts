@@ -1,5 +1,5 @@
 /** Process reuse, snapshots and `--jobs` must not change a verdict. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
@@ -243,4 +243,27 @@ it('compares the declarations of a process that fails its probe', async () => {
   const { notCovered, speedHints } = await expectExit(0, slots('declares tires').spec);
   expect(speedHints).toContainEqual(expect.stringContaining('also sent'));
   expect(notCovered.join()).not.toContain('ignores queue');
+});
+
+it('--fail-fast tests the first operation before it starts the service for the others', async () => {
+  const operations = { take: 'POST /slot', grab: 'POST /grab' };
+  const { spec } = slots('racy', { app: { trigger: undefined, operations } });
+  const report = await expectExit(1, spec, '--fail-fast');
+  expect(report.operations).toMatchObject([
+    { A: 'take', B: 'take', outcome: 'violated' },
+    { A: 'grab', B: 'grab', outcome: 'not-run' },
+  ]);
+  expect(report.notCovered).toContain('Operations not run (the test ended early): grab.');
+  expect(report.problems).toEqual([]);
+  expect(existsSync(join(report.out, 'latest/baselines/warm-up-take'))).toBe(true);
+  expect(existsSync(join(report.out, 'latest/baselines/warm-up-grab'))).toBe(false);
+});
+
+it('--fail-fast runs the same trials, each once, if the first operation passes', async () => {
+  const operations = { take: 'POST /slot', grab: 'POST /grab' };
+  const { spec } = slots('', { app: { trigger: undefined, operations } });
+  const [usual, fast] = [await expectExit(0, spec), await expectExit(0, spec, '--fail-fast')];
+  expect(fast.operations).toEqual(usual.operations);
+  expect(fast.trials.map(({ id }) => id)).toEqual(usual.trials.map(({ id }) => id));
+  expect(fast.notCovered).toEqual(usual.notCovered);
 });

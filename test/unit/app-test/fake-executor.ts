@@ -4,7 +4,7 @@ import type { RecordedRequest, TrialFacts } from '../../../src/app-test/record/t
 import type { InstanceState, TrialState } from '../../../src/app-test/strategies/state.ts';
 import { strategies } from '../../../src/app-test/strategies/registry.ts';
 import type { ProgramFacts } from '../../../src/app-test/strategies/strategy.ts';
-import type { PausePoint } from '../../../src/domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../../src/domain/run/app-report.ts';
 
 export function point(request: string, more: Partial<PausePoint> = {}): PausePoint {
   const channel = more.lockEffect === undefined ? 'db' : 'lock';

@@ -3,7 +3,7 @@ import { Inconclusive } from '../../../src/services/inconclusive.ts';
 import { planTrials, strategies } from '../../../src/app-test/strategies/registry.ts';
 import type { StrategyResult } from '../../../src/app-test/strategies/strategy.ts';
 import { appFaultNames, type AppFaultName } from '../../../src/domain/run/app-faults.ts';
-import { trialId, type TrialReport } from '../../../src/domain/run/app-report.ts';
+import { trialId, type TrialReport, type TrialSpec } from '../../../src/domain/run/app-report.ts';
 import { anywhere, lock, play, point, program, request } from './fake-executor.ts';
 
 const update = point('UPDATE');
