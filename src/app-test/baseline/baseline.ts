@@ -157,7 +157,7 @@ export class BaselineRuns {
     if (b !== undefined && file.pair !== undefined)
       requireBothCallers([[a.instance, b.instance]], this.#testbed);
     const runnable = missingLock(this.#testbed, selection, a, b ?? a);
-    requireDependenciesUsed(file, [a.instance, b?.instance ?? []].flat());
+    requireDependenciesUsed(file, b ? [a, b] : [a]);
     return { a, b, ...runnable };
   }
 

@@ -19,16 +19,6 @@ export function changedData(exchange: Exchange, scope: LockScope): boolean {
   );
 }
 
-export function hasCrashed({ program }: Instance): boolean {
-  return program.ended !== undefined && program.exitCode !== 0;
-}
-
-/** Such a run says nothing about the lock. */
-function neverRan(instance: Instance): boolean {
-  const { program, gate } = instance;
-  return program.couldNotRun || (hasCrashed(instance) && gate.trace.exchanges.length === 0);
-}
-
 export function crashed({ name, summary, program }: Instance): Inconclusive {
   const hint = /EADDRINUSE|already in use/i.test(summary)
     ? 'Give each instance its own port with ${port}, such as "PORT: ${port}" in app.env.'
@@ -46,51 +36,39 @@ export function lockNotTaken(
   { file: { lock, app }, lock: lockService, store }: Testbed,
   otherNames: readonly string[],
 ): Inconclusive {
-  if (neverRan(instance)) return crashed(instance);
+  const { program, gate } = instance;
+  // Such a run says nothing about the lock.
+  if (program.couldNotRun || (program.hasCrashed && gate.trace.exchanges.length === 0))
+    return crashed(instance);
   if (lockService === undefined) return didNothing(instance, app);
-  const { tables } = store;
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
-  if (otherNames.length > 0) {
-    const names = otherNames.join(', ');
-    return lock.name === undefined
-      ? new Inconclusive(
-          'lock-not-taken',
-          `cannot tell whether the program takes a lock. The candidates are ${names}`,
-          `Set lock.name to the lock, such as "name: '${otherNames[0] ?? ''}'". To test without one, use --fault overlap.`,
-        )
-      : new Inconclusive(
-          'lock-not-taken',
-          message,
-          `It took ${names}. Correct lock.name, or remove it.`,
-        );
-  }
-  const reason = tables?.whyNoLock(instance.gate.trace.exchanges.map(({ request }) => request));
-  if (reason !== undefined)
-    return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, reason);
-  if (hasCrashed(instance)) return crashed(instance);
-  return new Inconclusive(
-    'lock-not-taken',
-    `${message} (${instance.summary})`,
-    hintForNoLock(instance, app),
-  );
+  const problem = (text: string, hint: string): Inconclusive =>
+    new Inconclusive('lock-not-taken', text, hint);
+  const names = otherNames.join(', ');
+  if (names && lock.name)
+    return problem(message, `It took ${names}. Correct lock.name, or remove it.`);
+  if (names)
+    return problem(
+      `cannot tell whether the program takes a lock. The candidates are ${names}`,
+      `Set lock.name to the lock, such as "name: '${otherNames.slice(0, 1).join()}'". To test without one, use --fault overlap.`,
+    );
+  const reason = store.tables?.whyNoLock(gate.trace.exchanges.map(({ request }) => request));
+  if (reason === undefined && program.hasCrashed) return crashed(instance);
+  return problem(`${message} (${instance.summary})`, reason ?? hintForNoLock(instance, app));
 }
 
 function hintForNoLock(instance: Instance, app: AppFile['app']): string {
   const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
   const hints = [
     hintForTrigger(instance) ?? hintForIdle(instance, app),
-    ...(mayBeStarting
-      ? ['If the program starts slowly, raise app.timeout, such as "timeout: 2m".']
-      : []),
-    ...(app.container
-      ? ['Run the container in the foreground, and check app.container.proxyAddress.']
-      : []),
+    mayBeStarting && 'If the program starts slowly, raise app.timeout, such as "timeout: 2m".',
+    app.container && 'Run the container in the foreground, and check app.container.proxyAddress.',
   ];
-  return hints.join(' ');
+  return hints.filter(Boolean).join(' ');
 }
 
 function didNothing(instance: Instance, { mode, trigger }: AppFile['app']): Inconclusive {
-  if (hasCrashed(instance)) return crashed(instance);
+  if (instance.program.hasCrashed) return crashed(instance);
   const untriggered = mode === 'service' && trigger === undefined;
   return new Inconclusive(
     'no-work',
@@ -147,7 +125,7 @@ export function failsAlone(
   // Other invariants say for themselves what the program must have done.
   const exitsBadly =
     instance.program.exitCode !== undefined &&
-    hasCrashed(instance) &&
+    instance.program.hasCrashed &&
     invariants.some(({ serial }) => serial);
   if (!isServerError && !exitsBadly) return undefined;
   const stub = gate.trace.exchanges.findLast(

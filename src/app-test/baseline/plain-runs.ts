@@ -12,7 +12,7 @@ import {
 import { type AppProblem, type InstanceName, otherInstance } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import type { UsualRequests } from '../engine/at-most-once.ts';
-import { crashed, failingAfter, failsAlone, hasCrashed } from './checks.ts';
+import { crashed, failingAfter, failsAlone } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from '../engine/executor.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
@@ -88,7 +88,7 @@ export class PlainRuns {
         // A job may exit with an error because it found no work.
         const looked =
           this.#testbed.file.app.mode === 'job' && second.gate.trace.exchanges.length > 0;
-        if (hasCrashed(second) && !looked && executor.tracker.grantsOf(other).length === 0)
+        if (second.program.hasCrashed && !looked && executor.tracker.grantsOf(other).length === 0)
           throw crashed(second);
       }
       const faultFree = executor.exchanges;
@@ -152,7 +152,7 @@ export class PlainRuns {
     const run = await recordRun(executor, model, name);
     this.#recordAlone(instance, run);
     const hasLocked = executor.tracker.grantsOf(name).length > 0;
-    if (!hasLocked && hasCrashed(instance)) throw crashed(instance);
+    if (!hasLocked && instance.program.hasCrashed) throw crashed(instance);
     if (hasLocked || !takesLock) return [instance, run];
     throw new Inconclusive(
       'state-not-reset',

@@ -1,7 +1,7 @@
 /** What the first runs of all `operations` show about the application as a whole. */
 import { requireBothCallers, type CallerRuns } from './idle-caller.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
-import { isSentBy, requireDetectable } from '../engine/at-most-once.ts';
+import { isSentBy, neverSent } from '../engine/at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { actionText } from '../file/actions.ts';
 import { resultText } from '../instance/actions.ts';
@@ -49,14 +49,9 @@ export function checkSurvey(
   const answerOf = ({ run }: SurveyedOperation): string =>
     run.instance.triggered ? resultText(run.instance.triggered, redact) : 'no answer';
   const failed = all.filter(isRefused);
-  const refusals = new Map(
-    failed
-      .filter(
-        ({ name, isSecondCaller }) =>
-          !isSecondCaller && all.every((one) => one.name !== name || failed.includes(one)),
-      )
-      .map((one) => [one.name, refusal(one, answerOf(one))]),
-  );
+  const working = all.flatMap((one) => (failed.includes(one) ? [] : one.name));
+  const refused = failed.filter((one) => !one.isSecondCaller && !working.includes(one.name));
+  const refusals = new Map(refused.map((one) => [one.name, refusal(one, answerOf(one))]));
   const notCovered = all.flatMap((one) => {
     if (failed.includes(one))
       return `${one.label} fails when it runs alone (${answerOf(one)}), so its work was tested only after another operation. Create what it needs in "prepare" or "before".`;
@@ -68,12 +63,9 @@ export function checkSurvey(
   if (first === undefined || failed.length === all.length)
     return { selection, problems: [], notCovered: [], refusals };
   requireBothCallers(callerRuns(all), testbed);
-  requireDependenciesUsed(
-    file,
-    runs.map(({ instance }) => instance),
-  );
+  requireDependenciesUsed(file, runs);
   for (const { 'at-most-once': spec } of file.invariants)
-    if (spec !== undefined && !isSentBy(spec, work)) requireDetectable(spec, work, work, undefined);
+    if (spec !== undefined && !isSentBy(spec, work)) throw neverSent(spec, work);
   const { problem, ...runnable } = missingLock(testbed, selection, first, first);
   const lock = { scope: joinScopes(runs.map(({ scope }) => scope)), lockNames: first.lockNames };
   const problems = [problem ?? missingWork(file, work, first.instance, lock) ?? []].flat();

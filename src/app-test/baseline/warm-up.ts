@@ -7,7 +7,7 @@ import { housekeepingIn } from '../traffic/housekeeping.ts';
 import { drainMs, firstDrainMs, lateTimerMs } from '../testbed/timing.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { ConnectionSampler } from '../../platform/processes/connections.ts';
-import { hasCrashed, lockNotTaken, requireNone } from './checks.ts';
+import { lockNotTaken, requireNone } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { Executor, type InstanceOptions, type ProgramModel } from '../engine/executor.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
@@ -86,7 +86,7 @@ export async function warmUp(
     const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, testbed, otherNames);
     const mayBeIdle = operation !== undefined && instance.triggered !== undefined;
     if (!mayBeIdle) requireCaptures(instance, testbed);
-    if (noLock && ((work.length === 0 && !mayBeIdle) || hasCrashed(instance)))
+    if (noLock && ((work.length === 0 && !mayBeIdle) || instance.program.hasCrashed))
       throw service.explain(noLock);
     if (!isInTime) throw service.explain(executor.timeoutOf(instance));
     return {

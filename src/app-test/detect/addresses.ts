@@ -128,17 +128,11 @@ export function findAddresses(
   const mentioned = ['redis', sql].filter((type) => mentions(type) > 0);
   const servers = [...found.map(({ server }) => server), ...mentioned];
   const ownPorts = Object.keys(values).filter(
-    (name) => splitName(name).field === 'port' && !found.some(({ variable }) => variable === name),
+    (name) => /(?:^|_)PORT$/.test(name) && !found.some(({ variable }) => variable === name),
   );
   return {
     addresses: [...found, ...usual].sort((a, b) => a.server.localeCompare(b.server)),
-    ownPorts: [
-      ...new Set([
-        'PORT',
-        ...(isSpring ? ['SERVER_PORT'] : []),
-        ...ownPorts.filter((name) => /(?:^|_)PORT$/.test(name)),
-      ]),
-    ],
+    ownPorts: [...new Set(['PORT', ...(isSpring ? ['SERVER_PORT'] : []), ...ownPorts])],
     candidates: [...new Set([...servers, ...(mentioned.length === 0 ? ['redis', sql] : [])])],
   };
 }
@@ -161,18 +155,11 @@ function collect(
   { settings }: Project,
   env: Variables,
 ): { values: Record<string, string>; sources: Map<string, string> } {
-  const stems = databaseAddresses(env).map(({ variable }) => [
-    variable,
-    splitName(variable).prefix,
-  ]);
+  const variables = databaseAddresses(env).map(({ variable }) => variable);
+  const prefixes = variables.map((variable) => splitName(variable).prefix).filter(Boolean);
+  const names = [...variables, ...settings.map(({ name }) => name)];
   const inherited = Object.entries(env)
-    .filter(
-      ([name]) =>
-        stems.some(
-          ([variable, prefix]) =>
-            variable === name || (prefix !== '' && prefix === splitName(name).prefix),
-        ) || settings.some((one) => one.name === name),
-    )
+    .filter(([name]) => names.includes(name) || prefixes.includes(splitName(name).prefix))
     .map(([name, value = '']) => ({ name, value, source: 'the environment' }));
   const [values, sources] = [{} as Record<string, string>, new Map<string, string>()];
   const rank = (value = ''): number => Number(value !== '') + Number(value.includes('://'));
@@ -214,16 +201,8 @@ function classify(
     const type = server === 'sql' ? sql : server;
     const hasPort = port !== undefined || /^(?:PG|SPRING_(?:DATA_)?REDIS)$/.test(prefix);
     const lacksPort = isHost && !hasPort && !readsPgPort(type, project);
-    return [
-      {
-        variable,
-        example,
-        prefix,
-        server: type,
-        field: isHost ? ('host' as const) : ('url' as const),
-        lacksPort,
-      },
-    ];
+    const own: Field = isHost ? 'host' : 'url';
+    return [{ variable, example, prefix, server: type, field: own, lacksPort }];
   });
   const parts = all.flatMap(({ variable, example, prefix, field }) => {
     if (field === undefined || /^(?:url|host)$/.test(field)) return [];

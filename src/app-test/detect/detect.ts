@@ -14,7 +14,7 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import { isIdempotencyHeader } from '../engine/data-state.ts';
 import { lacksTable } from '../../domain/missing-table.ts';
 import { databases, lockServers } from './addresses.ts';
-import { channelsOf, type AppFileDraft } from './draft.ts';
+import { channelsOf, type AppFileDraft, serversAt } from './draft.ts';
 import { probe, type ProbeResult } from './probe.ts';
 import { withTestbed } from './session.ts';
 import type { TestbedRequest } from '../testbed/servers.ts';
@@ -110,9 +110,7 @@ export function possibleLockServers(
         (effect === 'write' && text !== 'PUBLISH') || /lock/i.test(text),
     )
     .map(({ channel }) => channel);
-  return [...channelsOf(draft)].flatMap(([server, channel]) =>
-    [...lockServers, ...databases].includes(server) && used.includes(channel) ? server : [],
-  );
+  return serversAt(draft, used).filter((one) => [...lockServers, ...databases].includes(one));
 }
 
 function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[] {
@@ -143,9 +141,7 @@ function requireWork(seen: ProbeResult): void {
 /** A refusal with status 200 may still write a session, which is not the work. */
 function requireSeedUsed(draft: AppFileDraft, seen: ProbeResult): void {
   const { work, filled, lockNames, fullAnswer } = seen;
-  const seeded = [...channelsOf(draft)].find(
-    ([server, channel]) => databases.includes(server) && filled.includes(channel),
-  )?.[0];
+  const seeded = serversAt(draft, filled).find((one) => databases.includes(one));
   const usesSeed = workOf(work).some(
     ({ channel, request }) => filled.includes(channel) && request.setup !== true,
   );
@@ -159,18 +155,14 @@ function requireSeedUsed(draft: AppFileDraft, seen: ProbeResult): void {
 
 function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const { lockSystem = '', steps } = draft;
-  const channels = channelsOf(draft);
-  const isIn = (list: readonly string[], server: string): boolean =>
-    list.includes(channels.get(server) ?? '');
-  const idle = draft.servers.filter(
-    (one) =>
-      !isIn(seen.used, one) &&
-      (isIn([...seen.connected, ...seen.filled], one) ||
-        draft.usedBefore?.includes(one) === true ||
-        (databases.includes(one) &&
-          steps.some((step) => isSqlFile(step) || step.includes('migrat')))),
-  );
-  const servers = draft.servers.filter((one) => isIn(seen.used, one) || idle.includes(one));
+  const used = serversAt(draft, seen.used);
+  const needed = [
+    serversAt(draft, [...seen.connected, ...seen.filled]),
+    draft.usedBefore ?? [],
+    steps.some((step) => isSqlFile(step) || step.includes('migrat')) ? databases : [],
+  ].flat();
+  const servers = draft.servers.filter((one) => used.includes(one) || needed.includes(one));
+  const idle = servers.filter((one) => !used.includes(one));
   const hasLock =
     seen.lockNames.length > 0 || (onlyLock.test(lockSystem) && servers.includes(lockSystem));
   // Two instances start at once, perhaps on a busy machine.
@@ -188,7 +180,7 @@ const slowStartMs = 8000;
 
 export interface Verified {
   readonly draft: AppFileDraft;
-  readonly baseline: Baseline | undefined;
+  readonly baseline?: Baseline;
   /** What would make a test inconclusive. */
   readonly problems: readonly AppProblem[];
 }
@@ -202,13 +194,12 @@ export async function verify(
   if (seen.failure !== undefined) {
     const stub = stubsUsed(draft, seen).at(-1) ?? '';
     const hint = `The HTTP stubs answered {}. If the program needs more, write under "dependencies": ${stub}: { type: http, respond: { body: { id: 1 } } }`;
-    return { draft, baseline: undefined, problems: [{ ...seen.failure.problem, hint }] };
+    return { draft, problems: [{ ...seen.failure.problem, hint }] };
   }
   if (seen.operations !== undefined) return verifyOperations(draft, seen.operations, requestFor);
   // The test repeats these runs, so a slow program gets them only if they can add an invariant.
   const isSlow = Math.max(seen.setupMs, seen.startMs) > slowStartMs || draft.before.length > 0;
-  if (isSlow && stubsUsed(draft, seen).length === 0)
-    return { draft, baseline: undefined, problems: [] };
+  if (isSlow && stubsUsed(draft, seen).length === 0) return { draft, problems: [] };
   const request = requestFor(draft);
   const faults = await selectFaults(undefined, request);
   try {
@@ -221,7 +212,7 @@ export async function verify(
     return { draft: { ...draft, atMostOnce }, baseline, problems: baseline.problems };
   } catch (error) {
     if (!(error instanceof Inconclusive) || error.problem.code === 'proxy-bypassed') throw error;
-    return { draft, baseline: undefined, problems: [error.problem] };
+    return { draft, problems: [error.problem] };
   }
 }
 
@@ -241,11 +232,7 @@ async function verifyOperations(
       callers.some(([other, { used }]) => other !== name && used.includes(channel));
     for (const one of single.draft.atMostOnce) if (!isShared(one.on)) found.set(one.name, one);
   }
-  return {
-    draft: { ...draft, atMostOnce: [...found.values()] },
-    baseline: undefined,
-    problems: [],
-  };
+  return { draft: { ...draft, atMostOnce: [...found.values()] }, problems: [] };
 }
 
 /** The HTTP writes of the first instance that the second did not repeat. */
@@ -253,14 +240,8 @@ function singleWrites({ faultFree }: Baseline): readonly AtMostOnce[] {
   const found = new Map<string, AtMostOnce>();
   for (const { instance, channel, request } of faultFree) {
     const { http } = request;
-    if (
-      instance !== 'A' ||
-      channel === lockChannel ||
-      request.text === mailText ||
-      http === undefined ||
-      request.effect !== 'write'
-    )
-      continue;
+    if (instance !== 'A' || channel === lockChannel || request.effect !== 'write') continue;
+    if (http === undefined || request.text === mailText) continue;
     const path = maskName(http.path);
     const matches = globMatcher([path], 'exact');
     const isRepeated = faultFree.some(

@@ -220,3 +220,8 @@ export function draftText(draft: AppFileDraft): string {
     .toString({ lineWidth: 0, singleQuote: true, flowCollectionPadding: true })
     .replaceAll(/(?<=[{,] )'on':/g, 'on:');
 }
+
+/** The servers of these channels. */
+export function serversAt(draft: AppFileDraft, channels: readonly string[]): readonly string[] {
+  return [...channelsOf(draft)].flatMap(([server, own]) => (channels.includes(own) ? server : []));
+}

@@ -1,7 +1,6 @@
 /** Runs a program once, to see which servers it uses, whether it exits, and whether it takes a lock. */
 import { ConnectionSampler, listeningPorts } from '../../platform/processes/connections.ts';
 import { maskName } from '../../proxy/mask.ts';
-import { hasCrashed } from '../baseline/checks.ts';
 import { calledOperations, withTriggers } from '../baseline/survey.ts';
 import { resultText } from '../instance/actions.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -88,17 +87,13 @@ async function probeOnce(testbed: Testbed): Promise<ProbeResult> {
     await executor.waitFor(() => run.isDone(discovery.choose(ofWork()).grants), undefined, 200);
     const { grants } = discovery.identify(ofWork());
     const lockNames = discovery.namesOf(grants);
-    const [name, other] = [
-      lockNames,
-      discovery
-        .namesOf(discovery.identify(executor.tracker.grants).grants)
-        .filter((one) => !lockNames.includes(one)),
-    ].map(([first]) => first);
+    const all = discovery.namesOf(discovery.identify(executor.tracker.grants).grants);
+    const [name] = all.every((one) => lockNames.includes(one)) ? [] : lockNames;
     const { instance, work } = run;
     const workMs = grants[0]?.fromMs ?? work[0]?.arrivedMs ?? 0;
     return {
       ...{ work, lockNames, filled, ...run.facts, failure: run.failure() },
-      lockName: name === undefined || other === undefined ? undefined : maskName(name),
+      lockName: name && maskName(name),
       setupMs: instance.startedMs - beganMs,
       startMs: Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs,
     };
@@ -137,9 +132,9 @@ class Run {
     ProbeResult,
     'filled' | 'work' | 'lockNames' | 'lockName' | 'setupMs' | 'startMs' | 'failure'
   > {
-    const { gate, proxies, program, triggered, summary } = this.instance;
+    const { gate, process, program, triggered, summary } = this.instance;
     const hasConnected = (_: string, index: number): boolean =>
-      this.#remotePorts.has(proxies[index]?.endpoint.port ?? 0);
+      this.#remotePorts.has(process.proxies[index]?.endpoint.port ?? 0);
     return {
       used: [...new Set(gate.trace.exchanges.map(({ channel }) => channel))],
       // Each temporary server has one proxy.
@@ -191,7 +186,7 @@ class Run {
 
   failure(): Inconclusive | undefined {
     const { triggered, program } = this.instance;
-    if (program.couldNotRun || hasCrashed(this.instance)) return startFailure(this.instance);
+    if (program.couldNotRun || program.hasCrashed) return startFailure(this.instance);
     if (!this.#hasTrigger || triggered?.ok === true) return undefined;
     if (triggered === undefined) return startFailure(this.instance);
     return new Inconclusive(
@@ -205,7 +200,7 @@ class Run {
 /** Why a program crashed, or why a service gave no answer. */
 export function startFailure(instance: Instance): Inconclusive {
   const { summary, program, isReady } = instance;
-  if (program.couldNotRun || hasCrashed(instance)) {
+  if (program.couldNotRun || program.hasCrashed) {
     const hint =
       'Check the command. If the program needs tables or data, add --setup. If it needs a variable, export it or add it to .env.';
     return new Inconclusive('program-crashed', `the program failed (${summary})`, hint);

@@ -60,7 +60,7 @@ async function rerun(trial: TrialExecutor, { instance: name }: Action<'rerun'>):
   });
   trial.violations.after = [];
   for (const owner of ['A', 'B'] as const) {
-    const records = trial.tracker.heldBy(owner).map(({ record }) => record);
+    const records = trial.tracker.recordsOf(owner);
     if (records.length === 0) continue;
     await trial.tracker.endLeases(owner, (_, record) => baseline.scope.includes(record));
     await trial.waitForExpiry(owner, records);

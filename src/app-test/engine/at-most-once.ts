@@ -95,27 +95,9 @@ export function requireDetectable(
   recurring: readonly string[] | undefined,
 ): boolean {
   const both = effects(spec, faultFree);
-  if (both.length === 0 && spec.request === undefined) {
-    throw new Inconclusive(
-      'invariant-unchecked',
-      `cannot check invariant ${spec.name}: the dependency "${spec.on}" received no message`,
-      `Pass \${${spec.on}.host} and \${${spec.on}.port} in app.env, turn off TLS in the program, and give it work to do in "setup".`,
-    );
-  }
-  if (both.length === 0) {
-    const seen = faultFree
-      .filter(({ channel }) => channel === spec.on)
-      .map(({ request, reply }) => `${request.text} (${reply?.text ?? 'no reply'})`);
-    throw new Inconclusive(
-      'invariant-unchecked',
-      `cannot check invariant ${spec.name}: the dependency "${spec.on}" accepted no ${spec.request} request`,
-      `Correct "request" in the invariant. The program sent: ${[...new Set(seen)].slice(0, 5).join(', ')}.`,
-    );
-  }
-  const first = effects(
-    spec,
-    faultFree.filter(({ instance }) => instance === 'A'),
-  );
+  if (both.length === 0) throw neverSent(spec, faultFree);
+  const ofA = faultFree.filter(({ instance }) => instance === 'A');
+  const first = effects(spec, ofA);
   const differs =
     both.length > first.length && !effects(spec, alone).every((digest) => first.includes(digest));
   if (recurring !== undefined)
@@ -128,4 +110,17 @@ export function requireDetectable(
     );
   }
   return false;
+}
+
+export function neverSent({ name, on, request }: AtMostOnce, sent: readonly Exchange[]): Error {
+  const seen = sent
+    .filter(({ channel }) => channel === on)
+    .map((one) => `${one.request.text} (${one.reply?.text ?? 'no reply'})`);
+  return new Inconclusive(
+    'invariant-unchecked',
+    `cannot check invariant ${name}: the dependency "${on}" ${request ? `accepted no ${request} request` : 'received no message'}`,
+    request
+      ? `Correct "request" in the invariant. The program sent: ${[...new Set(seen)].slice(0, 5).join(', ')}.`
+      : `Pass \${${on}.host} and \${${on}.port} in app.env, turn off TLS in the program, and give it work to do in "setup".`,
+  );
 }

@@ -12,6 +12,7 @@ import { drainMs, firstDrainMs, firstIdleMs, firstWorklessMs, idleMs } from '../
 import type { AnsweredWork } from '../testbed/known-ends.ts';
 import type { Wakeups } from './wakeups.ts';
 import { maskedAnswer } from '../instance/caller.ts';
+import { isLooping } from '../file/schema.ts';
 
 /** How often a service that keeps its lock repeats its work after it starts, and after it resumes. */
 const minRepetitions = 2;
@@ -66,15 +67,15 @@ export class Completion {
     trace: Trace,
     needsMoreRounds: boolean,
   ): boolean {
-    const { mode, trigger, rounds } = this.#testbed.file.app;
-    if (mode === 'job' || trigger !== undefined) return false;
+    const { file } = this.#testbed;
+    if (!isLooping(file)) return false;
     const routine = this.#profileOf(instance)?.routine;
     if (routine?.boundaries.includes(signature) === true)
       return repetition > minRepetitions && this.#hasCovered(instance, trace);
     const released = this.#released(instance).filter(
       ({ acquiredBy }) => acquiredBy?.signature === signature,
     );
-    return released.length >= rounds && !this.#holds(instance) && !needsMoreRounds;
+    return released.length >= file.app.rounds && !this.#holds(instance) && !needsMoreRounds;
   }
 
   isFinished(instance: Instance): boolean {

@@ -11,7 +11,7 @@ import {
 } from '../../domain/run/app-report.ts';
 import { exactDuration, formatDuration } from '../../domain/duration.ts';
 import { Wakeups } from './wakeups.ts';
-import { untilEvent, untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { resetServers } from './reset.ts';
@@ -289,11 +289,6 @@ export class Executor {
     return untilTrue(this.#unlessFailed(condition), timeoutMs, this.testbed.signal, everyMs);
   }
 
-  /** Like `until`, but it does not wait for a tick. Only an event may make the condition true. */
-  waitForEvent(condition: () => boolean, timeoutMs: number): Promise<boolean> {
-    return untilEvent(this.#unlessFailed(condition), timeoutMs, this.wakeups);
-  }
-
   #unlessFailed<T>(condition: () => T): () => T | false {
     return () => {
       this.#failure.signal.throwIfAborted();
@@ -366,11 +361,8 @@ export class Executor {
     }
     if (this.testbed.signal.aborted || this.#failure.signal.aborted) return;
     for (const { name } of this.instances) {
-      const records = this.tracker.heldBy(name).map(({ record }) => record);
-      await this.waitForExpiry(
-        name,
-        records.filter((record) => scope.includes(record)),
-      );
+      const records = this.tracker.recordsOf(name).filter((record) => scope.includes(record));
+      await this.waitForExpiry(name, records);
     }
   }
 }

@@ -20,10 +20,10 @@ export async function expire(
   const { tracker } = trial;
   await tracker.refresh();
   if (beforeB !== true && tracker.checkExpiry(instance, situation)) return 'no-expiry';
-  const held = tracker.heldBy(instance).map(({ record }) => record);
+  const held = tracker.recordsOf(instance);
   if (held.length > 0) trial.contested = held;
   const entries = held.flatMap((record) => tracker.entriesOf(instance, record));
-  const leftMs = Math.max(0, ...entries.map((entry) => tracker.leftMs(entry)));
+  const leftMs = Math.max(0, ...entries.map((entry) => tracker.leaseMs(entry) ?? Infinity));
   trial.vacancy = { owner: instance, situation, dueMs: performance.now() + leftMs };
   // Only B can show whether a lock without expiry is recovered.
   if (tracker.abandon(instance)) return undefined;
@@ -80,18 +80,13 @@ async function expireNaturally(trial: TrialExecutor, instance: InstanceName): Pr
 }
 
 /** Deleting a lock that clients expire would skip the program's own takeover code. */
-async function shorten(
-  trial: TrialExecutor,
-  instance: InstanceName,
-): Promise<boolean | 'row-locked'> {
-  try {
-    return await trial.tracker.endLeases(instance, ({ expiry }) =>
-      ['server', 'connection'].includes(expiry),
-    );
-  } catch (error) {
-    if (error instanceof RowLocked) return 'row-locked';
-    throw error;
-  }
+function shorten({ tracker }: TrialExecutor, name: InstanceName): Promise<boolean | 'row-locked'> {
+  return tracker
+    .endLeases(name, ({ expiry }) => ['server', 'connection'].includes(expiry))
+    .catch((error: unknown) => {
+      if (error instanceof RowLocked) return 'row-locked';
+      throw error;
+    });
 }
 
 /** Whether holding an instance may have become a fault. @returns the reason */
@@ -136,8 +131,8 @@ function abandonedAcquire(trial: TrialExecutor, name: InstanceName): boolean {
 function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: HeldMessage): boolean {
   const { triggers, program, gate } = trial.instance(name);
   const { exchange, fromMs, toMs = Infinity, closedMs = 0 } = hold;
-  const movesMs = trial
-    .exchangesOf(name)
+  const sent = trial.exchangesOf(name);
+  const movesMs = sent
     .filter(
       ({ signature, lockEffect }) =>
         signature === exchange.signature || (lockEffect === 'release' && exchange.occurrence > 0),
@@ -147,20 +142,12 @@ function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: HeldMessage
   // A trigger that only queues a task does not wait for the requests of that task.
   const isInTask =
     !profileFor(trial.baseline.profile, name).triggerWaits &&
-    trial
-      .exchangesOf(name)
-      .some(
-        (one) => takesTask(one, gate.trace.housekeeping) && (one.repliedMs ?? Infinity) < fromMs,
-      );
+    sent.some(
+      (one) => takesTask(one, gate.trace.housekeeping) && (one.repliedMs ?? Infinity) < fromMs,
+    );
   const { ok, atMs: answeredMs } = triggers.get(name) ?? { ok: false, atMs: 0 };
-  const [firstMs = 0] = [
-    ...movesMs,
-    closedMs,
-    isInTask && ok ? 0 : answeredMs,
-    program.endedMs ?? 0,
-  ]
-    .filter((atMs) => atMs > fromMs)
-    .sort((a, b) => a - b);
+  const endsMs = [...movesMs, closedMs, isInTask && ok ? 0 : answeredMs, program.endedMs ?? 0];
+  const firstMs = Math.min(...endsMs.filter((atMs) => atMs > fromMs));
   return firstMs > fromMs + minClientTimeoutMs && firstMs < toMs;
 }
 

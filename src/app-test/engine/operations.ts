@@ -24,6 +24,7 @@ export function recordOperation(
 ): OperationRecord {
   const { program, gate, process } = instance;
   const own = gate.trace.exchanges.filter(({ actor }) => actor === name);
+  const steps = workOf(own).flatMap((one) => (isData(one, model) ? one.signature : []));
   const isJob = process.testbed.file.app.mode === 'job';
   return {
     outcome: outcomeOf(name, instance, encoder),
@@ -31,17 +32,8 @@ export function recordOperation(
     writes: writesOf(name, instance, model),
     reads: rowDigests(own, (rows) => encoder.digest(rows)),
     refusedLock: wasRefusedLock(own),
-    path: encoder.digest(
-      workOf(own)
-        .filter((one) => isData(one, model))
-        .map(({ signature }) => signature)
-        .sort()
-        .join(),
-    ),
-    crashed:
-      program.ended !== undefined &&
-      program.exitCode !== 0 &&
-      !(isJob && program.exitCode !== undefined),
+    path: encoder.digest(steps.sort().join()),
+    crashed: program.hasCrashed && !(isJob && program.exitCode !== undefined),
   };
 }
 

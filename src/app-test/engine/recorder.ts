@@ -2,7 +2,6 @@
 import type { RowScope } from '../../proxy/facts.ts';
 import { keyColumn } from '../record/rows.ts';
 import { maskName } from '../../proxy/mask.ts';
-import { createHash } from 'node:crypto';
 import { anyPointOf, pointOf, type Exchange } from '../traffic/trace.ts';
 import {
   durableWrites,
@@ -24,6 +23,9 @@ import type {
 import type { TrialExecutor } from './trial-executor.ts';
 import { deadlockViolations } from './deadlock.ts';
 import { secondTriggerViolations } from './same-process.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { sha256 } from '../../chaos/store/run-seal.ts';
+import { isData } from './lock-model.ts';
 
 type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;
 
@@ -55,14 +57,11 @@ export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
 }
 
 function allViolations(trial: TrialExecutor): readonly RecordedViolation[] {
+  const { during, after, beforeResume } = trial.violations;
+  const early = beforeResume.map(({ invariant }) => invariant);
   return [
-    ...trial.violations.during,
-    ...trial.violations.after.map((one) => ({
-      ...one,
-      beforeResume: trial.violations.beforeResume.some(
-        ({ invariant }) => invariant === one.invariant,
-      ),
-    })),
+    ...during,
+    ...after.map((one) => ({ ...one, beforeResume: early.includes(one.invariant) })),
     ...trial.tracker.violations,
     ...secondTriggerViolations(trial),
     ...deadlockViolations(trial),
@@ -134,11 +133,10 @@ function describe(
 function valuesOf(trial: TrialExecutor, { request }: Exchange): number | undefined {
   const { payloads, records } = request;
   if (!isApparentLock(request)) return undefined;
-  const hash = createHash('sha256');
-  for (const part of payloads ?? records ?? []) hash.update(part);
-  const digest = hash.digest('hex');
-  if (!trial.valueNumbers.has(digest)) trial.valueNumbers.set(digest, trial.valueNumbers.size);
-  return trial.valueNumbers.get(digest);
+  const digest = sha256(
+    Buffer.concat((payloads ?? records ?? []).map((part) => Buffer.from(part))),
+  );
+  return getOrInsert(trial.valueNumbers, digest, () => trial.valueNumbers.size);
 }
 
 function recordedGrants(trial: TrialExecutor): readonly RecordedGrant[] {
@@ -220,7 +218,7 @@ function roleOf(trial: TrialExecutor, exchange: Exchange): RequestRole {
   if (ordinal === 0) return 'setup';
   if (trial.baseline.background.has(signature)) return 'timer';
   if (isTransactionControl(exchange)) return 'transaction';
-  return trial.isData(exchange) ? 'data' : 'lock';
+  return isData(exchange, trial.baseline) ? 'data' : 'lock';
 }
 
 function objectsOf({ baseline }: TrialExecutor, { request }: Exchange): readonly string[] {

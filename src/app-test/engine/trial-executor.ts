@@ -2,7 +2,6 @@
 import type { UsualRequests } from './at-most-once.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
 import type { Basis, SerialRuns } from './serial-runs.ts';
-import { isData } from './lock-model.ts';
 import { expectedError, InternalError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
@@ -181,11 +180,6 @@ export class TrialExecutor extends Executor {
 
   heldBy(name: InstanceName): readonly InstanceGrant[] {
     return this.tracker.grantsToActor(name).filter(({ toMs }) => toMs === undefined);
-  }
-
-  /** Whether a request concerns more than a recognized lock. */
-  isData(exchange: Exchange): boolean {
-    return isData(exchange, this.baseline);
   }
 
   /** Whether a request may be an attempt to get a contested record. */

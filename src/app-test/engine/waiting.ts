@@ -10,6 +10,7 @@ import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { blockerValidMs, drainMs, lockWaitMs, slowRequestMs } from '../testbed/timing.ts';
+import { isData } from './lock-model.ts';
 
 /** A request that is repeated this often is a retry loop. */
 const attemptsOfWaiter = 3;
@@ -117,7 +118,7 @@ function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exch
     // Some libraries send a release after every failed attempt, and a worker goes on polling.
     if (releases.includes(one.signature) || trial.baseline.idle.has(one.signature)) continue;
     if (isAttempt) attempts.push(one);
-    else if (!reachedLockServer(one) || trial.isData(one)) break;
+    else if (!reachedLockServer(one) || isData(one, trial.baseline)) break;
     if (attempts.length > attemptsOfWaiter) break;
   }
   // The latest one may yet succeed.

@@ -6,7 +6,7 @@ import type { Reference } from '../verdict/reference.ts';
 import type { Access } from './accesses.ts';
 import { storesValue } from './caches.ts';
 import { isRefusedDuplicate, type ConflictGraph, type Cycle } from './cycles.ts';
-import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
+import { anomalyOf, nameOf, type Diagnosis, unlocked } from './diagnosis.ts';
 import type { Focus } from './focus.ts';
 
 export interface TrialConflicts {
@@ -31,25 +31,15 @@ export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
   const others = isRepeat ? [] : [back.first.request.atMs, back.first.request.committedMs];
   const accesses = code === 'stale-cache' ? [own] : [read, own];
   const source = code === 'lost-update' ? otherSource(cycle, trial) : undefined;
-  const notes = sourceText(source) + refusalText(refusal);
-  return {
-    cause: { code: 'no-lock', text: textOf(code, cycle) + notes },
-    anomaly: code && {
-      ...anomalyOf(code, accesses, [own]),
-      read: read.request.signature,
-      form: formOf(read, own, trial.graph),
-      ...(refusal && { refused: true }),
-    },
-    stepsMs: [
-      read.request.atMs,
-      theirs.request.atMs,
-      theirs.request.committedMs,
-      own.request.atMs,
-      refusal?.atMs,
-      source?.request.atMs,
-      ...others,
-    ],
+  const anomaly: Anomaly | undefined = code && {
+    ...anomalyOf(code, accesses, [own]),
+    read: read.request.signature,
+    form: formOf(read, own, trial.graph),
+    ...(refusal && { refused: true }),
   };
+  const stepsMs = [read, theirs, own, source].map((one) => one?.request.atMs);
+  const text = textOf(code, cycle) + sourceText(source) + refusalText(refusal);
+  return unlocked(text, anomaly, ...stepsMs, theirs.request.committedMs, refusal?.atMs, ...others);
 }
 
 /** A cache in another server, or in the memory of a process, keeps what a database had before a write. */
@@ -64,11 +54,8 @@ export function diagnoseCache(
   if (!focus.isOnlyAfter || stale === undefined) return undefined;
   const [read, write] = [stale.first.request, stale.second.request];
   const text = `${read.instance} read ${nameOf(stale.first)} before ${write.instance} changed it. The stored data is right, but a later request got another answer, so a process has kept the old value.`;
-  return {
-    cause: { code: 'no-lock', text },
-    anomaly: anomalyOf('stale-cache', [stale.first]),
-    stepsMs: [read.atMs, write.atMs, write.committedMs],
-  };
+  const anomaly = anomalyOf('stale-cache', [stale.first]);
+  return unlocked(text, anomaly, read.atMs, write.atMs, write.committedMs);
 }
 
 /** @param cycles the likeliest first */
@@ -132,11 +119,9 @@ function diagnoseRepeatedCheck({ graph }: TrialConflicts): Diagnosis | undefined
     if (kind !== 'missed' || !isLast || !graph.writesShared(check)) continue;
     const text = `${instance} checked ${nameOf(check)} before ${write.instance} changed it. It then repeated the check, got another answer, and stopped.`;
     const anomaly = anomalyOf('check-then-act', [check], [again]);
-    return {
-      cause: { code: 'no-lock', text },
-      anomaly: { ...anomaly, read: signature, form: formOf(check, again, graph) },
-      stepsMs: [check.request.atMs, write.atMs, write.committedMs, again.request.atMs],
-    };
+    const form = formOf(check, again, graph);
+    const stepsMs = [check.request.atMs, write.atMs, write.committedMs, again.request.atMs];
+    return unlocked(text, { ...anomaly, read: signature, form }, ...stepsMs);
   }
   return undefined;
 }

@@ -3,13 +3,15 @@ import { createHash } from 'node:crypto';
 import type { Anomaly, AnomalyCode, ViolationCause } from '../../domain/run/violation.ts';
 import type { Access } from './accesses.ts';
 
+type StepMs = number | undefined;
+
 export interface Diagnosis {
   readonly cause: ViolationCause;
   readonly anomaly?: Anomaly | undefined;
   /** What `serial` could ignore to accept it. */
   readonly ignore?: readonly string[];
   /** The times of the steps that conflict. */
-  readonly stepsMs: readonly (number | undefined)[];
+  readonly stepsMs: readonly StepMs[];
 }
 
 /** The table, key or request, for a sentence. */
@@ -29,4 +31,13 @@ export function anomalyOf(
     ({ object, request }) => object !== '' || request.sql === undefined,
   );
   return { code, objects: [...new Set(named.map(nameOf))], id: `${code}:${digest}` };
+}
+
+/** That of a race which no lock was meant to prevent. */
+export function unlocked(
+  text: string,
+  anomaly: Anomaly | undefined,
+  ...stepsMs: StepMs[]
+): Diagnosis {
+  return { cause: { code: 'no-lock', text }, anomaly, stepsMs };
 }

@@ -2,7 +2,7 @@
 import type { RecordedRequest } from '../record/trial.ts';
 import { accessesIn, type Access } from './accesses.ts';
 import type { TrialConflicts } from './anomalies.ts';
-import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
+import { anomalyOf, nameOf, type Diagnosis, unlocked } from './diagnosis.ts';
 
 const maxEffects = 50;
 
@@ -104,9 +104,6 @@ function whatOf({ object, request }: Access): string {
 }
 
 function found(effect: Access, text: string, stepsMs: Diagnosis['stepsMs']): Diagnosis {
-  return {
-    cause: { code: 'no-lock', text },
-    anomaly: anomalyOf('effect-before-commit', [effect]),
-    stepsMs: [effect.request.atMs, ...stepsMs],
-  };
+  const anomaly = anomalyOf('effect-before-commit', [effect]);
+  return unlocked(text, anomaly, effect.request.atMs, ...stepsMs);
 }

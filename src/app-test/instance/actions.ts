@@ -55,7 +55,7 @@ export async function runToEnd(
   testbed: Testbed,
   command: CommandLine,
   variables: Variables,
-  timeoutMs: number,
+  timeoutMs = Infinity,
   container?: Container,
 ): Promise<CommandResult> {
   const program = new Program(testbed, command, variables, container);
@@ -81,17 +81,13 @@ export async function startAndStop(shared: Testbed): Promise<string | undefined>
   const { command, ready, timeout } = testbed.file.app;
   const program = new Program(testbed, command, variables, workspace.container);
   const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout)]);
+  const isSettled = async (): Promise<boolean> => program.closed || (await checkReady()).ok;
   const checkReady = (): Promise<ActionResult> =>
     ready
       ? runAction({ ...testbed, signal }, ready, variables)
       : canConnect(firstRequest(testbed.file.app), variables);
   try {
-    const settled = await untilTrue(
-      async () => program.closed || (await checkReady()).ok,
-      timeout,
-      testbed.signal,
-      readyPollMs,
-    );
+    const settled = await untilTrue(isSettled, timeout, testbed.signal, readyPollMs);
     return settled && !program.closed ? undefined : program.summary;
   } catch (error) {
     if (testbed.signal.aborted || !signal.aborted) throw error;
@@ -170,12 +166,7 @@ export async function runAction(
   client: HttpClient = { request: () => requestOf(action, variables) },
 ): Promise<ActionResult> {
   if (action.command !== undefined) {
-    const { exitCode, summary, stdout } = await runToEnd(
-      testbed,
-      action.command,
-      variables,
-      Infinity,
-    );
+    const { exitCode, summary, stdout } = await runToEnd(testbed, action.command, variables);
     return { ok: exitCode === 0, text: summary, exitCode, stdout };
   }
   try {

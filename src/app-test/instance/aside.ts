@@ -21,14 +21,12 @@ export interface Aside {
  * @throws {Inconclusive} the service did not answer
  */
 export async function performAside(
-  {
-    gate,
-    process: { testbed, variables, program },
-  }: { readonly gate: InstanceGate; readonly process: AppProcess },
+  { gate, process }: { readonly gate: InstanceGate; readonly process: AppProcess },
   caller: Caller,
   steps: CallerSteps,
   quietMs: number,
 ): Promise<Aside> {
+  const { testbed, variables, program } = process;
   const { timeout } = testbed.file.app;
   const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout * steps.length)]);
   const trace = Object.assign(new Trace(), { housekeeping: gate.trace.housekeeping });

@@ -35,7 +35,7 @@ export function watchDirectConnections(instance: Instance): () => void {
 
 function withoutProxies(
   remotes: readonly Endpoint[],
-  { program, proxies, process: { testbed } }: Instance,
+  { program, process: { testbed, proxies } }: Instance,
 ): readonly Endpoint[] {
   // The connections of a launcher are not those of its container.
   if (program.container !== undefined) return [];

@@ -11,6 +11,7 @@ import { runAction, type ActionResult, type HttpClient, type HttpResponse } from
 import { captured, fromJson } from './capture.ts';
 import { requestOf, type ActionRequest } from './http-request.ts';
 import { maskName } from '../../proxy/mask.ts';
+import { unescape } from 'node:querystring';
 
 /** The result of the last action that was performed. */
 export interface StepsResult extends ActionResult {
@@ -102,7 +103,7 @@ export class Caller {
   ): string | undefined {
     for (const [name, rule] of Object.entries(capture)) {
       const cookies = this.state.cookies?.cookies ?? [];
-      const values = new Map(cookies.map(({ key = '', value = '' }) => [key, decoded(value)]));
+      const values = new Map(cookies.map(({ key = '', value = '' }) => [key, cookieText(value)]));
       const value = captured(rule, response ?? { headers: {}, body: stdout.trim() }, values);
       if (value === undefined) return name;
       this.#variables.set(`vars.${name}`, value);
@@ -130,7 +131,7 @@ export class Caller {
       // The service names the domain of its deployment.
       cookie.domain = null;
       this.#jar.setCookieSync(cookie, secureUrl(url), { ignoreError: true });
-      for (const value of [cookie.value, decoded(cookie.value)]) this.#secrets.add(value);
+      for (const value of [cookie.value, cookieText(cookie.value)]) this.#secrets.add(value);
     }
   }
 }
@@ -141,12 +142,8 @@ function secureUrl({ hostname, pathname }: URL): string {
 }
 
 /** As a script in a page reads a cookie. */
-function decoded(value: string): string {
-  return (
-    new URLSearchParams(
-      `v=${value.replace(/^"(.*)"$/, '$1').replaceAll(/[+&]/g, encodeURIComponent)}`,
-    ).get('v') ?? value
-  );
+export function cookieText(value: string): string {
+  return unescape(value.replace(/^"(.*)"$/, '$1'));
 }
 
 /** The headers, the parameters and the fields of a request. */

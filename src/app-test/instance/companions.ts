@@ -42,11 +42,7 @@ export class Companions {
       const sinceMs = Math.max(this.#busyMs ?? 0, this.#trace.progressMs);
       return this.#program.closed || performance.now() - sinceMs > companionStartMs;
     };
-    await untilTrue(
-      hasStarted,
-      this.#testbed.file.app.timeout / 3,
-      this.#testbed.signal,
-      readyPollMs,
-    );
+    const { file, signal } = this.#testbed;
+    await untilTrue(hasStarted, file.app.timeout / 3, signal, readyPollMs);
   }
 }

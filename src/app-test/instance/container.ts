@@ -103,13 +103,8 @@ export class Container {
         return relay.endpoint;
       };
       const [first, ...rest] = service.relays ?? topologyOfConnection(service).seeds;
-      Object.assign(
-        variables,
-        addressVariables(channel, service, [
-          await expose(first),
-          ...(await Promise.all(rest.map(expose))),
-        ]),
-      );
+      const exposed = [await expose(first), ...(await Promise.all(rest.map(expose)))] as const;
+      Object.assign(variables, addressVariables(channel, service, exposed));
     }
     return variables;
   }
@@ -136,14 +131,9 @@ export class Container {
     const before = this.bytesSent;
     return () => {
       const sent = this.bytesSent - before;
-      return Promise.resolve([
-        {
-          source: 'container',
-          fact: failure ?? `${sent} bytes sent during the pause`,
-          proves: 'the container was paused',
-          holds: failure === undefined && sent === 0,
-        },
-      ]);
+      const fact = failure ?? `${sent} bytes sent during the pause`;
+      const [proves, holds] = ['the container was paused', failure === undefined && sent === 0];
+      return Promise.resolve([{ source: 'container', fact, proves, holds }]);
     };
   }
 

@@ -45,7 +45,7 @@ export function mayRenew(
   if (channel !== rules.channel || occurrence === 0) return false;
   if (rules.usual?.renewals.includes(signature) === true) return true;
   if (rules.usual?.requests.has(signature) === true) return false;
-  const held = tracker.heldBy(instance).map(({ record }) => record);
+  const held = tracker.recordsOf(instance);
   return (
     rules.tables?.useOf(request).writesLease ??
     (request.records ?? []).some((record) => held.includes(record))

@@ -5,7 +5,6 @@ import type { Exchange } from '../traffic/trace.ts';
 import type { Caller, StepsResult } from './caller.ts';
 import { Companions, startsCompanionsLate } from './companions.ts';
 import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
-import type { Listener } from '../../proxy/listen.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -32,7 +31,6 @@ export class Instance {
   readonly isReused: boolean;
   readonly program: Program;
   readonly companions: Companions;
-  readonly proxies: readonly Listener[];
   readonly startedMs = performance.now();
   /** The latest result of `ready`. */
   readiness: ActionResult | undefined;
@@ -65,7 +63,6 @@ export class Instance {
     this.gate = gate;
     this.process = process;
     this.isReused = isReused;
-    this.proxies = process.proxies;
     this.program = process.program;
     this.#callerOf = callerOf;
     this.companions = new Companions(this.#testbed, process.program, gate.trace, isReused);
@@ -124,12 +121,8 @@ export class Instance {
     const log = `${folder}/${fileName}.log`;
     writeRunFile(this.#testbed.folder, log, program.output);
     if (keep) program.clearOutput();
-    return {
-      name,
-      ended: program.ended ?? 'kept running',
-      log,
-      ...(this.isReused && { reused: true }),
-    };
+    const ended = program.ended ?? 'kept running';
+    return { name, ended, log, ...(this.isReused && { reused: true }) };
   }
 
   #track(action: Promise<void>): void {

@@ -134,6 +134,10 @@ export class Program {
     return this.#stdout;
   }
 
+  get hasCrashed(): boolean {
+    return this.ended !== undefined && this.exitCode !== 0;
+  }
+
   /** It did not start, or it ended after an error of its shell. A script may exit 0 even then. */
   get couldNotRun(): boolean {
     return this.ended !== undefined && (this.pid === undefined || hasShellError(this.output));

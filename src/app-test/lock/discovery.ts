@@ -6,6 +6,7 @@ import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { LockStore, RecordKind } from '../../services/services.ts';
 import { type InstanceGrant, type LockScope, lockInUse } from './grant.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 
 export interface IdentifiedLock {
   readonly scope: LockScope;
@@ -36,7 +37,7 @@ export class LockDiscovery {
   readonly #store: LockStore;
   readonly #pattern: string | undefined;
   readonly #matches: (record: string) => boolean;
-  readonly #labels = new WeakMap<InstanceGrant, Label>();
+  readonly #labels = new Map<InstanceGrant, Label>();
   #records: readonly string[] = [];
 
   /** @param pattern `lock.name` */
@@ -154,14 +155,9 @@ export class LockDiscovery {
   /** What its name and the inspector's conventions say. */
   #labelOf(grant: InstanceGrant): Label {
     const { record, entry } = grant;
-    const hasLockName = (): boolean =>
-      hasLockWord(stringToText(record), true) || /semaphore/i.test(record);
-    const label =
-      this.#labels.get(grant) ??
-      this.#store.kindOf?.(record, entry) ??
-      (hasLockName() ? 'named' : 'other');
-    this.#labels.set(grant, label);
-    return label;
+    const guess = (): Label =>
+      hasLockWord(stringToText(record), true) || /semaphore/i.test(record) ? 'named' : 'other';
+    return getOrInsert(this.#labels, grant, () => this.#store.kindOf?.(record, entry) ?? guess());
   }
 }
 

@@ -13,30 +13,22 @@ export interface ForeignWrite {
   readonly hasEntry: boolean;
 }
 
-export function foreignWrite({
-  request: { actor, request, repliedMs },
-  owner,
-  lock,
-  effect,
-  hasEntry,
-}: ForeignWrite): RecordedViolation {
+export function foreignWrite(write: ForeignWrite): RecordedViolation {
+  const { owner, lock, effect, hasEntry } = write;
+  const { actor, request, repliedMs } = write.request;
   const verb = effect === 'renew' ? 'extended' : hasEntry ? 'overwrote' : 'deleted';
   const act = `${shortRequest(request.text)} ${verb} ${lock} without checking`;
   // Overwriting a lock with the same value looks like a renewal.
   const acquires = hasEntry || request.unconditional === true;
+  const code = effect === 'renew' ? 'unchecked-renewal' : 'unchecked-release';
+  const notAtomic = `The acquire is not atomic: ${act}, in the same step, that it was free.`;
   return {
     invariant: effect === 'renew' ? 'no-foreign-renewal' : 'no-foreign-release',
     kind: 'lock',
     detail: `${actor} ${verb} ${lock} with ${shortRequest(request.text)} while ${owner} held it`,
     atMs: repliedMs,
     cause: acquires
-      ? {
-          code: 'acquire-not-atomic',
-          text: `The acquire is not atomic: ${act}, in the same step, that it was free.`,
-        }
-      : {
-          code: effect === 'renew' ? 'unchecked-renewal' : 'unchecked-release',
-          text: `${act} that ${actor} owned it.`,
-        },
+      ? { code: 'acquire-not-atomic', text: notAtomic }
+      : { code, text: `${act} that ${actor} owned it.` },
   };
 }

@@ -7,7 +7,7 @@ import pLimit from 'p-limit';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import type { LockEntry, LockStore } from '../../services/services.ts';
+import type { LockStore } from '../../services/services.ts';
 import {
   attribute,
   effectOn,
@@ -77,6 +77,11 @@ export class LockTracker {
 
   heldBy(owner: InstanceName): readonly InstanceGrant[] {
     return this.#grants.heldBy(owner);
+  }
+
+  /** The records that it holds. */
+  recordsOf(owner: InstanceName): readonly string[] {
+    return this.heldBy(owner).map(({ record }) => record);
   }
 
   /** The grants to an actor, who may share a process with the other. */
@@ -154,11 +159,6 @@ export class LockTracker {
       }
       return ended;
     });
-  }
-
-  /** The longest time until an entry that is not renewed expires. */
-  leftMs(entry: LockEntry): number {
-    return this.#leaseMs(entry) ?? Infinity;
   }
 
   /** Lets the other instance reclaim the locks of `owner` that have no expiry. @returns whether there is one */
@@ -273,15 +273,10 @@ export class LockTracker {
     for (const record of this.#followed) if (followed.push(record) === maxFollowedRecords) break;
     const records = [...new Set([...named, ...this.#scope.records, ...followed])];
     const readMs = performance.now();
-    const reads = await this.#reading.map(records, async (record) => ({
-      record,
-      after: await this.#store.read(record),
-    }));
-    for (const { record, after } of reads) this.#apply({ record, after, cause }, readMs);
-    this.#policy.noteRead(
-      reads.flatMap(({ after }) => after),
-      readMs,
-    );
+    const reads = await this.#reading.map(records, (record) => this.#store.read(record));
+    for (const [at, record] of records.entries())
+      this.#apply({ record, after: reads[at] ?? [], cause }, readMs);
+    this.#policy.noteRead(reads.flat(), readMs);
     return records;
   }
 
@@ -305,13 +300,8 @@ export class LockTracker {
     readMs: number,
   ): void {
     const last = this.#records.get(record) ?? { entries: [], readMs };
-    const change = {
-      record,
-      before: last.entries,
-      after,
-      elapsedMs: performance.now() - last.readMs,
-      cause,
-    };
+    const elapsedMs = performance.now() - last.readMs;
+    const change = { record, before: last.entries, after, elapsedMs, cause };
     const creator =
       cause ?? [...this.#blocking].find(({ request }) => request.records?.includes(record));
     const entries = attribute({ ...change, cause: creator }, this.sessions);
@@ -349,7 +339,7 @@ export class LockTracker {
   }
 
   #updateLease(grant: InstanceGrant, entry: OwnedEntry): void {
-    grant.leaseMs ??= this.#leaseMs(entry);
+    grant.leaseMs ??= this.leaseMs(entry);
     grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
     this.#grants.classify(grant);
   }
@@ -367,11 +357,12 @@ export class LockTracker {
         acquiredBy?.committed?.find(({ tableUse }) => tableUse?.namesLease) ??
         lastStatementOf(acquiredBy),
       fromMs: performance.now(),
-      leaseMs: this.#leaseMs(entry),
+      leaseMs: this.leaseMs(entry),
     });
   }
 
-  #leaseMs({ sessionId, ttlMs }: OwnedEntry): number | undefined {
+  /** The longest time until an entry that is not renewed expires. */
+  leaseMs({ sessionId, ttlMs }: OwnedEntry): number | undefined {
     return this.sessions.find(({ id }) => id === sessionId)?.timeoutMs ?? ttlMs;
   }
 

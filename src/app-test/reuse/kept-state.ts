@@ -92,15 +92,9 @@ export function requestDifference(
     : undefined;
   const missing = first
     .slice(0, end)
-    .find(
-      (one) =>
-        (isWrite(one) || readsChanged(one)) &&
-        !actual.has(stepOf(one)) &&
-        ids.every((run) => run.has(stepOf(one))),
-    );
+    .filter((one) => isWrite(one) || readsChanged(one))
+    .find((one) => !actual.has(stepOf(one)) && ids.every((run) => run.has(stepOf(one))));
   const added = sent.find((one) => isWrite(one) && !ids.some((run) => run.has(stepOf(one))));
-  const textOf = ({ channel, request }: Exchange): string =>
-    `${channel} ${shortRequest(request.text)}`;
   if (added !== undefined && added.signature === missing?.signature)
     return `got another reply to ${textOf(added)}`;
   return missing ? `did not send ${textOf(missing)}` : added && `also sent ${textOf(added)}`;
@@ -131,9 +125,8 @@ export function skippedDeclarations(
   const writes = stepsOf(cold.coldRuns[name][0]?.exchanges ?? [], cold).filter(
     (one) => namesWrittenBy([one]).size > 0,
   );
-  const skipped = writes.filter(
-    ({ signature }) => !exchanges.some((one) => one.signature === signature),
-  );
+  const sent = new Set(exchanges.map(({ signature }) => signature));
+  const skipped = writes.filter(({ signature }) => !sent.has(signature));
   const names = [...namesWrittenBy(skipped)];
   const others = allWork(cold).filter(
     ({ signature }) => !skipped.some((one) => one.signature === signature),
@@ -152,10 +145,9 @@ export function skippedDeclarations(
     : [];
 }
 
-function comparedMatcher({
-  serialRuns,
-  declared = [],
-}: Pick<ColdBehavior, 'serialRuns' | 'declared'>): Covers {
+type Compared = Pick<ColdBehavior, 'serialRuns' | 'declared'>;
+
+function comparedMatcher({ serialRuns, declared = [] }: Compared): Covers {
   const rules = serialRuns.basis.reference.baseline.serial.map(({ ignore }) =>
     notIgnored([...ignore, ...declared]),
   );
@@ -163,9 +155,7 @@ function comparedMatcher({
 }
 
 /** Whether a request writes only what `serial` ignores. */
-export function ignoredWriteMatcher(
-  model: Pick<ColdBehavior, 'serialRuns' | 'declared'>,
-): (exchange: Exchange) => boolean {
+export function ignoredWriteMatcher(model: Compared): (exchange: Exchange) => boolean {
   const matters = comparedMatcher(model);
   return ({ channel, lockEffect, request: { access } }) =>
     lockEffect === undefined &&
@@ -184,9 +174,7 @@ export function afterDifference(instance: Instance, cold: ColdBehavior): string 
   const missing = stepsOf(cold.coldAfter, cold)
     .filter(changedDataMatcher(cold))
     .find(({ signature }) => !sent.has(signature));
-  return (
-    missing && `did not send ${missing.channel} ${shortRequest(missing.request.text)} for "after"`
-  );
+  return missing && `did not send ${textOf(missing)} for "after"`;
 }
 
 function namesWrittenBy(exchanges: readonly Exchange[]): ReadonlySet<string> {
@@ -291,4 +279,8 @@ export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBeh
     : Infinity;
   const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
   return requestDifference('A', before, cold, true) !== undefined;
+}
+
+function textOf({ channel, request }: Exchange): string {
+  return `${channel} ${shortRequest(request.text)}`;
 }

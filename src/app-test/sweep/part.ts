@@ -3,15 +3,13 @@ import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import type { RequestObserver } from '../instance/instance.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { lateRequestHints, sharingOf } from './speed-hints.ts';
-import { Scheduler, type SchedulerOptions } from './scheduler.ts';
+import { Scheduler, type SchedulerOptions, type SharedState } from './scheduler.ts';
 import { idsOf, type TestPart } from './test-plan.ts';
-import type { TimelineBudget } from '../explain/timeline.ts';
 import { baselineAfter, keepForNextPart, type CarryOver } from './carry-over.ts';
 
 export interface PartOptions extends SchedulerOptions {
@@ -22,14 +20,10 @@ export interface PartOptions extends SchedulerOptions {
 }
 
 /** What the parts of a test share. */
-export interface TestServers {
+export interface TestServers extends SharedState {
   /** Each index has its own temporary servers. */
   readonly testbedAt: (index: number) => Promise<Testbed>;
   readonly undoing: Undoing;
-  /** The deadline, from `performance.now()`. */
-  readonly endsAtMs: number;
-  readonly timelines: TimelineBudget;
-  readonly observer: RequestObserver;
   readonly carryOver: CarryOver;
 }
 
@@ -66,7 +60,8 @@ export async function runPart(
   servers: TestServers,
   label: string,
 ): Promise<void> {
-  const { file } = result.part;
+  const [{ part }, { carryOver }] = [result, servers];
+  const { file } = part;
   const pools: KeptProcesses[] = [];
   const openPool = async (index: number): Promise<KeptProcesses> => {
     const shared = await servers.testbedAt(index);
@@ -79,9 +74,7 @@ export async function runPart(
     return pool;
   };
   try {
-    const { baseline, pool } = await baselineAfter(servers.carryOver, result.part, () =>
-      openPool(0),
-    );
+    const { baseline, pool } = await baselineAfter(carryOver, part, () => openPool(0));
     Object.assign(result, { baseline, pool });
     result.speedHints.push(...lateRequestHints(baseline));
     if (!options.listOnly) {
@@ -98,14 +91,12 @@ export async function runPart(
     if (baseline.problems.length === 0)
       result.blindness = serialProblem(reference, baseline.faults);
     result.failure = maskedWorkProblem(reference, baseline.faults);
-    await keepForNextPart(servers.carryOver, result.part, pool);
+    await keepForNextPart(carryOver, part, pool);
   } catch (error) {
     if (!(error instanceof Inconclusive) || (await servers.testbedAt(0)).signal.aborted)
       throw error;
     result.failure = error.problem;
   }
   result.isFinished = true;
-  await Promise.all(
-    pools.filter((one) => one !== servers.carryOver.pool).map((one) => one.clear()),
-  );
+  await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
 }

@@ -40,15 +40,10 @@ export class TrialProgress {
 
   /** @param expectsPairs the results of these trials may call for pairs */
   plan(fault: AppFaultName, trials: number, expectsPairs: boolean): void {
-    const { done = 0, pairs = 0, allPairs } = this.#counts.get(fault) ?? {};
+    const { done = 0, pairs: known = 0, allPairs } = this.#counts.get(fault) ?? {};
     const maxPairs = this.#maxPairsOf(fault);
-    this.#counts.set(fault, {
-      planned: done + trials,
-      done,
-      pairs: expectsPairs && maxPairs > 0 ? pairs : undefined,
-      allPairs,
-      maxPairs,
-    });
+    const pairs = expectsPairs && maxPairs > 0 ? known : undefined;
+    this.#counts.set(fault, { planned: done + trials, done, pairs, allPairs, maxPairs });
   }
 
   /**
@@ -71,10 +66,8 @@ export class TrialProgress {
 
   text(): string {
     const counts = [...this.#counts.values()];
-    const sum = (valueOf: (one: FaultCounts) => number): number =>
-      counts.reduce((total, one) => total + valueOf(one), 0);
-    const done = sum((one) => one.done);
-    const total = sum((one) => one.planned + this.#expectedPairs(one));
+    const done = counts.reduce((sum, one) => sum + one.done, 0);
+    const total = counts.reduce((sum, one) => sum + one.planned + this.#expectedPairs(one), 0);
     const isExact = counts.every(({ pairs, allPairs }) => (pairs ?? allPairs) === undefined);
     const leftMs = this.#trialMs * (total - done);
     const parts = [

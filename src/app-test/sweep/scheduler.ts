@@ -41,21 +41,21 @@ import { restartNote } from './speed-hints.ts';
 import { runTrial } from './trial.ts';
 import { LiveNotes } from './live-notes.ts';
 import type { RequestObserver } from '../instance/instance.ts';
+import { groupBy } from '../../domain/group-by.ts';
 
 export interface SchedulerOptions extends TrialLimits {
-  /** Trial IDs, separated by commas. */
-  readonly only: string | undefined;
   readonly shard: Shard | undefined;
   readonly naturalExpiry: boolean;
   readonly failFast: boolean;
 }
 
-type Options = SchedulerOptions & {
+/** What the trials of all parts share. */
+export interface SharedState {
   /** The deadline, from `performance.now()`. */
   readonly endsAtMs: number;
   readonly timelines: TimelineBudget;
   readonly observer: RequestObserver;
-};
+}
 
 /** The same problem is likely to recur, and each timeout is expensive. */
 const maxTimeouts = 3;
@@ -74,7 +74,7 @@ export class Scheduler {
   readonly equivalent = { count: 0, points: [] as string[] };
   readonly #testbed: Testbed;
   readonly #baseline: Baseline;
-  readonly #options: Options;
+  readonly #options: SchedulerOptions & SharedState;
   readonly #takeovers = new TakeoverTimes();
   readonly #queue: TrialQueue<KeptProcesses>;
   readonly #progress: TrialProgress;
@@ -86,7 +86,7 @@ export class Scheduler {
   readonly #rankOf: (plan: TrialSpec) => number;
   #jobs = 1;
 
-  constructor(testbed: Testbed, baseline: Baseline, options: Options) {
+  constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState) {
     this.#testbed = testbed;
     this.#baseline = baseline;
     this.#options = options;
@@ -167,7 +167,12 @@ export class Scheduler {
     const planned = planTrials([fault], this.#baseline);
     const { maxPoints } = limitsFor(fault, this.#options, this.#baseline);
     const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
-    this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
+    this.#noteLimit(
+      planned.length - specs.length,
+      planned.length,
+      `${fault} point`,
+      '--max-points',
+    );
     const isStable = ({ point }: TrialSpec): boolean =>
       this.#baseline.stable.some((one) => isSamePoint(one, point));
     this.expected.push(...specs.filter(isStable).map(trialId));
@@ -192,12 +197,7 @@ export class Scheduler {
       if (arePairs) batch.limit(maxPairs);
       finished.push(...(await this.#runEach(fault, noun, batch)));
       if (batch.pending.length > 0) return;
-      this.#noteLimit(
-        plans.length - batch.excluded,
-        plans.length,
-        `${fault} ${noun}`,
-        '--max-pairs',
-      );
+      this.#noteLimit(batch.excluded, plans.length, `${fault} ${noun}`, '--max-pairs');
     }
   }
 
@@ -305,11 +305,9 @@ export class Scheduler {
       `no trial of this program has the ID ${id}`,
       "A trial ID changes when the program's request changes. List the current IDs with --list.",
     );
-    const underLock = [...otherPoints.filter(({ anywhere }) => !anywhere), ...points];
-    const anyPoints = [
-      ...this.#baseline.anyPoints,
-      ...otherPoints.filter(({ anywhere }) => anywhere),
-    ];
+    const others = groupBy(otherPoints, ({ anywhere }) => anywhere === true);
+    const underLock = [...(others.get(false) ?? []), ...points];
+    const anyPoints = [...this.#baseline.anyPoints, ...(others.get(true) ?? [])];
     const plan = [this.#baseline, { ...this.#baseline, points: underLock, anyPoints }]
       .flatMap((program) => planTrials([fault], program))
       .find((one) => trialId(one) === plannedId(id));
@@ -320,11 +318,10 @@ export class Scheduler {
     if (strategies[fault].followUps === undefined || plan.variant !== undefined) throw unknown;
     const isPair = (pair: PausePoint): boolean => trialId({ ...plan, pair }) === id;
     // The instance that runs second may send requests that no baseline sends.
-    const pair =
-      (plan.point.anywhere === true ? anyPoints : underLock).find(isPair) ??
-      (
-        await this.#queue.submit({ fault, rank: urgent }, (pool) => this.#runTrial(pool, plan))
-      ).outcome.pairs?.find(isPair);
+    const single = (): Promise<FinishedTrial> =>
+      this.#queue.submit({ fault, rank: urgent }, (pool) => this.#runTrial(pool, plan));
+    const known = (plan.point.anywhere === true ? anyPoints : underLock).find(isPair);
+    const pair = known ?? (await single()).outcome.pairs?.find(isPair);
     if (pair === undefined) throw unknown;
     return { ...plan, pair };
   }
@@ -370,11 +367,9 @@ export class Scheduler {
     }
   }
 
-  #noteLimit(kept: number, total: number, noun: string, flag: string): void {
-    if (kept < total)
-      this.notCovered.push(
-        `${total - kept} of ${amount(total, noun)} not run. Raise ${flag} to include them.`,
-      );
+  #noteLimit(left: number, total: number, noun: string, flag: string): void {
+    const note = `${left} of ${amount(total, noun)} not run. Raise ${flag} to include them.`;
+    if (left > 0) this.notCovered.push(note);
   }
 
   #noteUnreached(fault: AppFaultName, singles: readonly FinishedTrial[]): void {

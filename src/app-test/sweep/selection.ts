@@ -6,7 +6,12 @@ import { anyPointOf } from '../traffic/trace.ts';
 import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 /** Undefined: the user has set none. */
-export type TrialLimits = Readonly<Record<keyof typeof defaultTrialLimits, number | undefined>>;
+export interface TrialLimits extends Limits<number | undefined> {
+  /** Trial IDs, separated by commas. */
+  readonly only: string | undefined;
+}
+
+type Limits<Value> = Readonly<Record<keyof typeof defaultTrialLimits, Value>>;
 
 const lastRank = 100;
 
@@ -15,7 +20,7 @@ export function limitsFor(
   fault: AppFaultName,
   { maxPoints, maxPairs }: TrialLimits,
   { channels, restartsService }: Pick<Baseline, 'channels' | 'restartsService'>,
-): Readonly<Record<keyof TrialLimits, number>> {
+): Limits<number> {
   const isComplete = fault === 'overlap' && channels !== undefined && !restartsService;
   const defaults = isComplete ? { maxPoints: Infinity, maxPairs: Infinity } : defaultTrialLimits;
   return {

@@ -67,7 +67,7 @@ export function clusterFailure(failure: string): Inconclusive {
 export async function announceServerTrials(
   { servers, live, systems, onNote }: Testbed,
   baseline: Baseline,
-  limits: TrialLimits & { readonly only: string | undefined },
+  limits: TrialLimits,
 ): Promise<void> {
   if (!live || servers === undefined) return;
   const { source } = servers;
@@ -92,13 +92,10 @@ function killsServer(fault: FaultOn<never> | undefined, source: ServerSource): b
 function countTrials(
   fault: AppFaultName,
   baseline: Baseline,
-  limits: TrialLimits & { readonly only: string | undefined },
+  limits: TrialLimits,
 ): Readonly<Record<'singles' | 'pairs', number>> {
-  if (limits.only !== undefined)
-    return {
-      singles: limits.only.split(',').filter((id) => id.startsWith(`${fault}:`)).length,
-      pairs: 0,
-    };
+  const named = limits.only?.split(',').filter((id) => id.startsWith(`${fault}:`));
+  if (named !== undefined) return { singles: named.length, pairs: 0 };
   const { maxPoints, maxPairs } = limitsFor(fault, limits, baseline);
   const singles = Math.min(maxPoints, planTrials([fault], baseline).length);
   const hasPairs = strategies[fault].followUps !== undefined;

@@ -158,12 +158,8 @@ function judgeErrors(facts: TrialFacts, reference: Reference): readonly Invarian
   const { noErrors } = reference.baseline;
   const [first] = errors;
   if (first === undefined) return noErrors.map((checked) => ({ checked }));
-  if (noErrors.length === 0)
-    return [
-      {
-        warning: `an operation ended with ${first.text}, which no serial run has. To make that a violation, add the invariant "no-errors"`,
-      },
-    ];
+  const warning = `an operation ended with ${first.text}, which no serial run has. To make that a violation, add the invariant "no-errors"`;
+  if (noErrors.length === 0) return [{ warning }];
   const detail = `${errors.map(({ name, text }) => `${name} ended with ${text}`).join(' and ')}, which no serial run has`;
   return noErrors.map((invariant) => ({
     checked: invariant,
@@ -180,10 +176,8 @@ function judgeReruns(facts: TrialFacts, reference: Reference): InvariantResult {
   const isUnproven = ({ instance }: { readonly instance: InstanceName }): boolean =>
     result === undefined || mayRunAgain(reference, { result, oneProcess }, instance) !== 'yes';
   if (repaired === undefined) return {};
-  if (!reruns.some(isUnproven))
-    return {
-      warning: `${repaired} was satisfied only after an instance that had given up was run again`,
-    };
+  const warning = `${repaired} was satisfied only after an instance that had given up was run again`;
+  if (!reruns.some(isUnproven)) return { warning };
   return {
     problem: {
       code: 'invariant-unchecked',

@@ -105,7 +105,7 @@ interface Leftover {
 
 function leftBehind(check: SerialCheck, closestOrder: OrderComparison): Leftover | undefined {
   const { rule, trial, participation } = check;
-  const [first] = (['A', 'B'] as const).flatMap((name) => {
+  return (['A', 'B'] as const).flatMap((name) => {
     if (!participation.stoppedEarly(name)) return [];
     const writes = trial.result.operations[name]?.writes ?? [];
     const comparison = closestOf(check.compare(otherInstance(name), rule.bodies));
@@ -119,8 +119,7 @@ function leftBehind(check: SerialCheck, closestOrder: OrderComparison): Leftover
     const written = writes.flatMap(({ objects = [] }) => objects.map((one) => one.name));
     const options = [tables.map((table) => table.name), [...new Set(written)]];
     return { name, comparison, options };
-  });
-  return first;
+  })[0];
 }
 
 /** Whether the trial holds if these names are ignored too, and some work is still compared. */

@@ -4,11 +4,11 @@ import { inheritedEnv } from '../../file/read.ts';
 import { Inconclusive, ignoreInconclusive } from '../../../services/inconclusive.ts';
 import { withTables, type RequestFor, onlyLock, possibleLockServers } from '../detect.ts';
 import {
-  channelsOf,
   namedOperations,
   stepText,
   type AppFileDraft,
   type WrittenStep,
+  serversAt,
 } from '../draft.ts';
 import { withTestbed } from '../session.ts';
 import { describeSession } from './describe.ts';
@@ -28,6 +28,7 @@ import { expectedInstead } from './refusal.ts';
 import { withReplay, type ReplaySteps } from './replay.ts';
 import type { HarRecording } from './select.ts';
 import { SessionTranslator } from './translator.ts';
+import { without } from '../../../domain/multiset.ts';
 
 export interface RecordingInput {
   readonly recording: HarRecording;
@@ -78,17 +79,14 @@ export function learnSession(
           exports: new Map(secrets.map(({ variable, meaning }) => [variable, meaning])),
         };
       };
-      const choose = async (session: FullReplay, replay: ReplaySteps): Promise<LearnedSession> =>
-        learned(
-          session,
-          await choosePlan(testbed, session, replay, (plan) => {
-            const early = learned(session, plan);
-            onFirstReplay({
-              ...early,
-              draft: withUsedServers({ ...early.draft, lockSystem: draft.lockSystem }, plan),
-            });
-          }),
-        );
+      const choose = async (session: FullReplay, replay: ReplaySteps): Promise<LearnedSession> => {
+        const chosen = await choosePlan(testbed, session, replay, (plan) => {
+          const early = learned(session, plan);
+          const own = withUsedServers({ ...early.draft, lockSystem: draft.lockSystem }, plan);
+          onFirstReplay({ ...early, draft: own });
+        });
+        return learned(session, chosen);
+      };
       // Only a program that remembers the first replay needs a new process for each further one.
       const [session, result] = await replayAll(testbed, input, (full, again) =>
         choose(full, again).catch(ignoreInconclusive),
@@ -117,17 +115,13 @@ function withPlan(draft: AppFileDraft, plan: SessionPlan, session: ReplayedSessi
     vars: Object.fromEntries(vars),
     before: written(plan.before),
     operations: namedOperations(plan.operations.map(written)),
-    usedBefore: [...channelsOf(draft)].flatMap(([server, channel]) =>
-      channels.includes(channel) ? server : [],
-    ),
+    usedBefore: serversAt(draft, channels),
   };
 }
 
 function withUsedServers(draft: AppFileDraft, { operations }: SessionPlan): AppFileDraft {
   const used = operations.flat().flatMap(({ outcome }) => outcome.channels);
-  const idle = [...channelsOf(draft)].flatMap(([server, channel]) =>
-    used.includes(channel) ? [] : server,
-  );
+  const idle = without(draft.servers, serversAt(draft, used));
   const lockSystem = onlyLock.test(draft.lockSystem ?? '') ? draft.lockSystem : undefined;
   return { ...draft, idle, lockSystem, final: true };
 }

@@ -1,11 +1,11 @@
 /** Lists the values in a response that a later request may send, each with the capture that takes it. */
 import { decodeHTMLAttribute } from 'entities/decode';
 import { Cookie } from 'tough-cookie';
-import { unescape } from 'node:querystring';
 import { parseJsonExactly } from '../../../domain/json.ts';
 import { escapeRegExp } from '../../../domain/glob.ts';
 import type { CaptureRule } from '../../file/actions.ts';
 import type { HarResponse } from './read.ts';
+import { cookieText } from '../../instance/caller.ts';
 
 export interface OfferedValue {
   readonly name: string;
@@ -26,10 +26,9 @@ export function offersIn({ headers, body = '' }: HarResponse): readonly OfferedV
         ? [{ name, value, rule: { header: name }, isOneOfMany: false }]
         : [];
     const { key = '', value: text = '' } = Cookie.parse(value, { loose: true }) ?? {};
-    const plain = unescape(text.replace(/^"(.*)"$/, '$1'));
     return key === ''
       ? []
-      : [{ name: key, value: plain, rule: { cookie: key }, isOneOfMany: false }];
+      : [{ name: key, value: cookieText(text), rule: { cookie: key }, isOneOfMany: false }];
   });
   const inBody = /^\s*[[{]/.test(body) ? jsonOffers(body) : pageOffers(body);
   return [...inBody, ...inHeaders].filter(({ value }) => value !== '');

@@ -11,7 +11,7 @@ import { performAside } from '../../instance/aside.ts';
 import { Caller } from '../../instance/caller.ts';
 import type { Instance } from '../../instance/instance.ts';
 import { LockDiscovery } from '../../lock/discovery.ts';
-import type { Exchange } from '../../traffic/trace.ts';
+import { type Exchange, signaturesOf } from '../../traffic/trace.ts';
 import { durableWrites } from '../../traffic/transactions.ts';
 import type { WrittenStep } from '../draft.ts';
 import { startFailure, wrongPortMs } from '../probe.ts';
@@ -85,7 +85,7 @@ function sender(testbed: Testbed, instance: Instance): SendStep {
     const known = cookieNames();
     state = caller.state;
     const { status = 0, headers = {}, body = '' } = result.response ?? {};
-    const own = instance.gate.trace.exchanges.filter(({ repetition }) => repetition > 1);
+    const own = signaturesOf(instance.gate.trace.exchanges, ({ repetition }) => repetition > 1);
     return {
       response: {
         ...{ status, body, type: headers['content-type'] ?? '' },
@@ -97,8 +97,7 @@ function sender(testbed: Testbed, instance: Instance): SendStep {
       lacksCapture: result.uncaptured !== undefined,
       setsNewCookie: cookieNames().some((name) => !known.includes(name)),
       writes: [...durableWrites(exchanges).keys()].filter(
-        ({ signature, request }) =>
-          request.transactional !== true && !own.some((one) => one.signature === signature),
+        ({ signature, request }) => request.transactional !== true && !own.includes(signature),
       ),
       channels: exchanges.map(({ channel }) => channel),
     };
