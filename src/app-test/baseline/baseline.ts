@@ -119,6 +119,7 @@ export class BaselineRuns {
 
     const { reference } = model.serialRuns.basis;
     if (faults.includes('pause')) await this.#checkPause(model, points);
+    const hasKeys = faultFree.some(({ request }) => idempotencyKeyOf(this.#testbed, request.http));
     const needsLock = faults.some((fault) => strategies[fault].needsLock);
     const noWork = missingWork(file, faultFree, instance, model, needsLock);
     return {
@@ -139,7 +140,7 @@ export class BaselineRuns {
       notCovered: [
         ...limitsOf(this.#testbed, a, both, periodic),
         ...notCovered,
-        ...serialGaps(reference, faults, this.#hasKeys(faultFree)).map(redact),
+        ...serialGaps(reference, faults, hasKeys).map(redact),
       ],
       problems: [
         unproxiedDatabase(direct, this.#testbed),
@@ -263,12 +264,6 @@ export class BaselineRuns {
     );
     const shared = [...timers].filter((one) => housekeeping?.has(one) && !idle.has(one));
     return { idle, timers, recurring, periodic, shared };
-  }
-
-  #hasKeys(exchanges: readonly Exchange[]): boolean {
-    return exchanges.some(
-      ({ request }) => idempotencyKeyOf(this.#testbed, request.http) !== undefined,
-    );
   }
 
   #facts(): Pick<

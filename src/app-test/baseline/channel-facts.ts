@@ -7,7 +7,7 @@ import type { TimingProfile } from '../instance/profile.ts';
 import { mayCheckFiles } from '../instance/sharing.ts';
 import type { SchemaLinks } from '../../services/schema-links.ts';
 import type { ChannelFacts } from '../traffic/footprints.ts';
-import { isLooping } from '../file/schema.ts';
+import { isLooping, customCheckOf } from '../file/schema.ts';
 
 /** Whether a schedule depends on nothing but the order of the requests. */
 function isOrderEnough(file: AppFile, profile: TimingProfile): boolean {
@@ -15,9 +15,7 @@ function isOrderEnough(file: AppFile, profile: TimingProfile): boolean {
   const followsTimers = isLooping(file) || profile.consumesQueue;
   const sharesMore =
     app.container !== undefined || mayCheckFiles(file) || unobservedNames(dependencies).length > 0;
-  const checksBetween = invariants.some(({ sql, command, http }) =>
-    (sql ?? command ?? http)?.when.includes('during'),
-  );
+  const checksBetween = invariants.some((one) => customCheckOf(one)?.when.includes('during'));
   const changesSchema = profile.changesSchema || profile.b?.changesSchema;
   return ![followsTimers, sharesMore, checksBetween, changesSchema].includes(true);
 }

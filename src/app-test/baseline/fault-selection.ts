@@ -12,6 +12,7 @@ import {
 import type { ServersRequest } from '../testbed/servers.ts';
 import { strategies } from '../strategies/registry.ts';
 import { serverFaultsFor } from '../../services/server-faults.ts';
+import { isLooping } from '../file/schema.ts';
 
 export interface FaultSelection {
   readonly faults: readonly AppFaultName[];
@@ -54,18 +55,12 @@ function notApplicable(fault: AppFaultName, reason: string): UsageError {
 const noLock = 'the application file declares no lock';
 
 /** The temporary databases in which a worker without a declared lock may have leases. */
-export function leaseDatabases({
-  file: { app, dependencies },
-  lockSystem,
-  systems,
-}: Pick<ServersRequest, 'file' | 'lockSystem' | 'systems'>): readonly (readonly [
-  channel: string,
-  type: string,
-])[] {
-  if (app.mode === 'job' || (lockSystem ?? app.trigger ?? app.operations ?? app.b) !== undefined)
+export function leaseDatabases(request: Omit<ServersRequest, 'servers'>): readonly string[] {
+  const { file, lockSystem, systems } = request;
+  if (!isLooping(file) || (lockSystem ?? file.app.operations ?? file.app.b) !== undefined)
     return [];
-  return Object.entries(dependencies).flatMap(([channel, { type, url }]) =>
-    url === undefined && systems.get(type)?.openJobLeases ? [[channel, type] as const] : [],
+  return Object.entries(file.dependencies).flatMap(([channel, { type, url }]) =>
+    url === undefined && systems.get(type)?.openJobLeases ? channel : [],
   );
 }
 

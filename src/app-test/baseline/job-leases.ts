@@ -7,11 +7,13 @@ import { warmUp } from './warm-up.ts';
 
 /** Column names are only a guess, so a run must take such a lease and release it. @throws {Inconclusive} */
 export async function withJobLeases(testbed: Testbed, undoing: Undoing): Promise<Testbed> {
-  const { variables, systems, parseTarget } = testbed;
-  for (const [channel, type] of leaseDatabases(testbed)) {
+  const { file, variables, systems, parseTarget } = testbed;
+  for (const channel of leaseDatabases(testbed)) {
     await resetServers(testbed);
     const target = parseTarget(variables[`${channel}.url`] ?? '');
-    const store = await systems.get(type)?.openJobLeases?.(target);
+    const store = await systems
+      .get(file.dependencies[channel]?.type ?? '')
+      ?.openJobLeases?.(target);
     if (store === undefined) continue;
     undoing.push(`leases in ${channel}`, () => {
       store.close();

@@ -132,10 +132,8 @@ async function performAll(
     const caller = executor.callers.copyOf(key === 'b' ? 'B' : 'A');
     const { result, exchanges } = await performAside(host, caller, steps, quietMs);
     await requireProxies(testbed, directConnections(host));
-    asides.push({
-      result,
-      exchanges: workOf(exchanges).filter(({ signature }) => !own.includes(signature)),
-    });
+    const work = workOf(exchanges).filter(({ signature }) => !own.includes(signature));
+    asides.push({ result, exchanges: work });
   }
   return asides;
 }

@@ -75,12 +75,8 @@ export class Callers {
       return;
     }
     const caller = new Caller(this.#initialState(name), secrets);
-    const { result, exchanges } = await performAside(
-      host,
-      caller,
-      before,
-      quietMs ?? (companions ? idleMs : drainMs),
-    );
+    const waitMs = quietMs ?? (companions ? idleMs : drainMs);
+    const { result, exchanges } = await performAside(host, caller, before, waitMs);
     if (!result.ok) throw this.#loginFailure(name, result, host);
     this.#states.set(name, caller.state);
     const isLasting =

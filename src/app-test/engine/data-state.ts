@@ -203,10 +203,8 @@ export function commonRows(states: readonly DataState[]): DataState {
 }
 
 /** A row may have moved, for example to another partition. */
-function netOf({ rows = [], removed = [] }: Partial<StateTable> = {}): Record<
-  'rows' | 'removed',
-  readonly DataRow[]
-> {
+function netOf(table?: StateTable): Record<'rows' | 'removed', readonly DataRow[]> {
+  const { rows = [], removed = [] } = table ?? {};
   return { rows: without(rows, removed), removed: without(removed, rows) };
 }
 
@@ -230,13 +228,7 @@ export function changesOf(
     );
     if (added.length + removed.length === 0) return [];
     const { channel, name, keys, isLock } = table;
-    return {
-      channel,
-      name,
-      keys,
-      isLock,
-      added: without(added, removed),
-      removed: without(removed, added),
-    };
+    const net = { added: without(added, removed), removed: without(removed, added) };
+    return { channel, name, keys, isLock, ...net };
   });
 }

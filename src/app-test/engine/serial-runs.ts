@@ -73,11 +73,8 @@ export class SerialRuns {
     }));
     const baseline = { ...this.#settings, compared: this.#compared(), runs };
     const file = runPath(this.#testbed, `baselines/serial-${(this.#saved += 1)}.json`);
-    writeRunFile(
-      this.#testbed.folder,
-      file,
-      `${toJsonText({ schemaVersion: 1, ...this.#testbed.secrets.hideInNames(baseline) })}\n`,
-    );
+    const saved = { schemaVersion: 1, ...this.#testbed.secrets.hideInNames(baseline) };
+    writeRunFile(this.#testbed.folder, file, `${toJsonText(saved)}\n`);
     return {
       reference: new Reference(baseline),
       file,

@@ -21,12 +21,9 @@ const hints = {
 
 /** @throws {Inconclusive} */
 export async function runSteps(testbed: Testbed, section: keyof typeof hints): Promise<void> {
+  const minMs = section === 'prepare' ? prepareTimeoutMs : 0;
   for (const [index, step] of testbed.file[section].entries()) {
-    const defaultMs = Math.max(
-      testbed.file.app.timeout,
-      section === 'prepare' ? prepareTimeoutMs : 0,
-    );
-    const timeoutMs = step.timeout ?? defaultMs;
+    const timeoutMs = step.timeout ?? Math.max(testbed.file.app.timeout, minMs);
     if (section === 'prepare') testbed.onProgress(`prepare step ${index + 1}`);
     const failure = await runStep(testbed, step, timeoutMs);
     if (failure === undefined) continue;
@@ -52,11 +49,8 @@ async function runStep(
 ): Promise<string | undefined> {
   if (sql !== undefined) return runSql(testbed, sql, timeoutMs);
   const { file, variables } = testbed;
-  if (command === undefined)
-    return startAndStop({
-      ...testbed,
-      file: { ...file, app: { ...file.app, timeout: timeoutMs } },
-    });
+  const app = { ...file.app, timeout: timeoutMs };
+  if (command === undefined) return startAndStop({ ...testbed, file: { ...file, app } });
   const { exitCode, summary, output } = await runCommand(testbed, command, variables, timeoutMs);
   if (exitCode === 0) return undefined;
   if (!output.trim().includes('\n')) return summary;

@@ -1,5 +1,5 @@
 /** The `check` action: it checks the invariants, and records what a trial left behind and told its callers. */
-import { appInvariantName } from '../file/schema.ts';
+import { appInvariantName, customCheckOf } from '../file/schema.ts';
 import { mayRunAgain } from '../verdict/participation.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { disturbanceOf, judgeVacancy } from './leases.ts';
@@ -32,7 +32,7 @@ export async function checkAfter(trial: TrialExecutor): Promise<void> {
 
 function markChecked(trial: TrialExecutor, time: 'during' | 'after'): void {
   for (const invariant of trial.testbed.file.invariants) {
-    const { when = ['after'] } = invariant.sql ?? invariant.command ?? invariant.http ?? {};
+    const { when = ['after'] } = customCheckOf(invariant) ?? {};
     if (when.includes(time) && (invariant.serial ?? invariant['no-errors']) === undefined)
       trial.checked.add(appInvariantName(invariant));
   }

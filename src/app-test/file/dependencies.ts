@@ -1,7 +1,7 @@
 /** The entries under `dependencies`: their shape, their templates and their problems. */
 import { z } from 'zod';
 import { lockChannel } from '../../domain/run/app-report.ts';
-import type { FileProblem } from '../../platform/files/yaml-source.ts';
+import type { FileProblem, Path } from '../../platform/files/yaml-source.ts';
 import { type AppSystems, systemsFor } from '../../services/services.ts';
 import { body, command, headers, scalar, status, text } from './shapes.ts';
 import { addressesOf, templateProblems } from './template-problems.ts';
@@ -12,6 +12,7 @@ import {
   variablesUnder,
   type Variables,
 } from './templates.ts';
+import { without } from '../../domain/multiset.ts';
 
 export const dependency = z.strictObject({
   type: z.string(),
@@ -36,6 +37,7 @@ export const dependency = z.strictObject({
     .describe('Added to the environment of these three commands.'),
 });
 export type Dependency = z.infer<typeof dependency>;
+type Dependencies = Readonly<Record<string, Dependency>>;
 
 export function dependencyTypes(systems: AppSystems): string[] {
   return [
@@ -55,9 +57,7 @@ export function isStub({ type, url }: Dependency): boolean {
 }
 
 /** The names of the dependencies whose requests and data fencepost cannot see. */
-export function unobservedNames(
-  dependencies: Readonly<Record<string, Dependency>>,
-): readonly string[] {
+export function unobservedNames(dependencies: Dependencies): readonly string[] {
   return Object.keys(dependencies).filter((name) => dependencies[name]?.type === 'process');
 }
 
@@ -71,11 +71,8 @@ export function portVariablesOf(name: string, own: Dependency): readonly string[
 }
 
 /** The template variables that these dependencies provide, apart from the login of a database. */
-export function dependencyVariables(
-  dependencies: Readonly<Record<string, Dependency>>,
-): readonly string[] {
-  const unobserved = unobservedNames(dependencies);
-  const proxied = Object.keys(dependencies).filter((name) => !unobserved.includes(name));
+export function dependencyVariables(dependencies: Dependencies): readonly string[] {
+  const proxied = without(Object.keys(dependencies), unobservedNames(dependencies));
   const ofProcesses = Object.entries(dependencies).flatMap(([name, own]) =>
     own.type === 'process'
       ? [...portVariablesOf(name, own), `${name}.host`, `${name}.hosts`, `${name}.dir`]
@@ -93,14 +90,9 @@ export function* processProblems(
 ): Iterable<FileProblem> {
   const path = ['dependencies', name];
   for (const key of processKeys.filter((one) => own[one] !== undefined)) {
+    const message = `"${key}" requires "type: process", but "${name}" has the type ${own.type}`;
     if (own.type === 'process') yield* templateProblems(own[key], [...path, key], known, env);
-    else
-      yield {
-        path: [...path, key],
-        atKey: true,
-        message: `"${key}" requires "type: process", but "${name}" has the type ${own.type}`,
-        hint: `remove "${key}"`,
-      };
+    else yield misplacedKey(path, key, message);
   }
   if (own.type !== 'process' || own.command !== undefined) return;
   yield {
@@ -127,21 +119,14 @@ export function* dependencyProblems(
     };
   }
   if (respond !== undefined && (type !== 'http' || url !== undefined)) {
-    yield {
-      path: [...path, 'respond'],
-      atKey: true,
-      message: '"respond" configures an HTTP stub, so it requires "type: http" and no url',
-      hint: 'remove "respond"',
-    };
+    const message = '"respond" configures an HTTP stub, so it requires "type: http" and no url';
+    yield misplacedKey(path, 'respond', message);
   }
   if (url === undefined) return;
   if (type === 'smtp' || type === 'process') {
-    yield {
-      path: [...path, 'url'],
-      atKey: true,
-      message: `a dependency with "type: ${type}" cannot be your own server`,
-      hint: `remove "url", and pass \${${name}.host} and \${${name}.port} to the program`,
-    };
+    const message = `a dependency with "type: ${type}" cannot be your own server`;
+    const remedy = `, and pass \${${name}.host} and \${${name}.port} to the program`;
+    yield misplacedKey(path, 'url', message, remedy);
     return;
   }
   yield* templateProblems(url, [...path, 'url'], addressesOf([lockChannel]), env);
@@ -155,4 +140,9 @@ export function* dependencyProblems(
       hint: `write ${type}://HOST:PORT, and percent-encode special characters in a password`,
     };
   }
+}
+
+/** A key that the type of a dependency does not allow. @param remedy continues the hint */
+export function misplacedKey(path: Path, key: string, message: string, remedy = ''): FileProblem {
+  return { path: [...path, key], atKey: true, message, hint: `remove "${key}"${remedy}` };
 }

@@ -290,11 +290,12 @@ export function isLooping({ app }: AppSpec): boolean {
   return app.mode === 'service' && app.trigger === undefined;
 }
 
+export function customCheckOf(one: Invariant): Invariant['sql' | 'command' | 'http'] {
+  return one.sql ?? one.command ?? one.http;
+}
+
 export function appInvariantName(one: Invariant): string {
-  return (
-    (one.sql ?? one.command ?? one.http ?? one['at-most-once'] ?? one.serial ?? one['no-errors'])
-      ?.name ?? ''
-  );
+  return (customCheckOf(one) ?? one['at-most-once'] ?? one.serial ?? one['no-errors'])?.name ?? '';
 }
 
 export function serialRules({ invariants }: Pick<AppSpec, 'invariants'>): readonly SerialRule[] {

@@ -1,7 +1,12 @@
 /** Checks the references within an application file: dependencies, templates and URLs. */
 import { firstRequest } from './actions.ts';
 import { callerProblems, httpUrlProblems } from './caller-problems.ts';
-import { dependencyProblems, dependencyVariables, processProblems } from './dependencies.ts';
+import {
+  dependencyProblems,
+  dependencyVariables,
+  processProblems,
+  misplacedKey,
+} from './dependencies.ts';
 import { templateProblems } from './template-problems.ts';
 import { lockChannel, reservedInvariants } from '../../domain/run/app-report.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
@@ -13,6 +18,7 @@ import {
   serialRules,
   type AppSpec,
   type Invariant,
+  customCheckOf,
 } from './schema.ts';
 import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../../services/services.ts';
@@ -35,16 +41,9 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
   }
   yield* conventionProblems(spec, systems);
   const { addresses, shared, perInstance } = knownVariables(spec, systems);
-  const { command, env: settings, ready, container, companions, vars, b } = spec.app;
-  const ofProcess = {
-    command,
-    env: settings,
-    ready,
-    container,
-    companions,
-    vars,
-    b: { ...b, trigger: undefined },
-  };
+  const { command, ready, container, companions, vars } = spec.app;
+  const b = { ...spec.app.b, trigger: undefined };
+  const ofProcess = { command, env: spec.app.env, ready, container, companions, vars, b };
   yield* templateProblems(ofProcess, ['app'], perInstance, env);
   yield* callerProblems(spec.app, perInstance, env);
   yield* (['prepare', 'setup', 'invariants'] as const)
@@ -191,12 +190,8 @@ function* atMostOnceProblems(
     };
   }
   if (type === 'smtp' && request !== undefined) {
-    yield {
-      path: [...path, 'request'],
-      atKey: true,
-      message: `"request" does not apply to the SMTP dependency "${on}"`,
-      hint: 'remove "request"; every message counts',
-    };
+    const message = `"request" does not apply to the SMTP dependency "${on}"`;
+    yield misplacedKey(path, 'request', message, '; every message counts');
   }
 }
 
@@ -215,11 +210,7 @@ function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterab
     yield* referenceProblems(spec, invariant.sql?.on, databases, [...path, 'sql', 'on']);
     yield* atMostOnceProblems(spec, invariant, [...path, 'at-most-once']);
     yield* httpUrlProblems(invariant.http?.url, [...path, 'http', 'url']);
-    if (
-      Object.values(invariant).some(
-        (one) => one !== undefined && 'when' in one && one.when.every((time) => time === 'before'),
-      )
-    ) {
+    if (customCheckOf(invariant)?.when.every((time) => time === 'before') === true) {
       yield {
         path,
         message: `invariant "${name}" would be checked only before the program starts, so it could not detect a bug`,

@@ -5,6 +5,7 @@ import type { CellEncoder } from './cells.ts';
 import type { EncodedCell, EncodedRow } from './result.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
+type Cells = Record<string, EncodedCell>;
 
 const maxJsonDepth = 8;
 /** The column that has the exact name of a Redis key. */
@@ -26,21 +27,16 @@ export function encodeRow(
   key?: string | null,
 ): readonly EncodedRow[] {
   const owner = key === undefined ? Object.entries(row).slice(0, 1) : [[keyColumn, key] as const];
-  const rows: Record<string, EncodedCell>[] = [];
-  const newRow = (): Record<string, EncodedCell> => {
+  const rows: Cells[] = [];
+  const newRow = (): Cells => {
     const cells = owner
       .filter(([, value]) => typeof parsed(value) !== 'object')
       .map(([name, value]) => [name, encoder.encode(textOf(value))]);
-    const created = Object.fromEntries(cells) as Record<string, EncodedCell>;
+    const created = Object.fromEntries(cells) as Cells;
     rows.push(created);
     return created;
   };
-  const addField = (
-    to: Record<string, EncodedCell>,
-    path: readonly string[],
-    name: string,
-    value: unknown,
-  ): void => {
+  const addField = (to: Cells, path: readonly string[], name: string, value: unknown): void => {
     if (!isDataName(name)) {
       add(to, [...path, name], value);
       return;
@@ -49,7 +45,7 @@ export function encodeRow(
     own[[...path, '*'].join('.')] = encoder.encode(name);
     add(own, [...path, '*', 'value'], value);
   };
-  const add = (to: Record<string, EncodedCell>, path: readonly string[], text: unknown): void => {
+  const add = (to: Cells, path: readonly string[], text: unknown): void => {
     const value = path.length === 1 ? parsed(text) : text;
     const isOpen = typeof value === 'object' && value !== null && path.length <= maxJsonDepth;
     const entries = isOpen ? Object.entries(value) : [];

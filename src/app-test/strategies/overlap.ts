@@ -82,10 +82,8 @@ function hasPairs({ point }: TrialSpec, program: ProgramFacts): boolean {
 }
 
 function* inOneProcess(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield* runTo({
-    point: plan.point,
-    at: plan.timing === 'after' ? 'reply' : 'request',
-  });
+  const at = plan.timing === 'after' ? 'reply' : 'request';
+  const held = yield* runTo({ point: plan.point, at });
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'start', instance: 'B', sameProcess: true };
   yield wait('B', 'turn');

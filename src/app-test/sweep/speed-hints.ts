@@ -32,25 +32,20 @@ function frequentRestarts({ restarts }: ReuseEvidence): readonly (readonly [stri
   return [...restarts].filter(([, count]) => count >= minRestarts).sort(([, a], [, b]) => b - a);
 }
 
-const restartRemedy =
-  'If it caches data in memory, such as sessions, turn that off for the test. If that data does not matter, add its tables or keys to "ignore".';
+function restartCause(reason: string): string {
+  return `because a process that had run before ${reason}. If it caches data in memory, such as sessions, turn that off for the test. If that data does not matter, add its tables or keys to "ignore".`;
+}
 
 /** For the user who is waiting. */
 export function restartNote(evidence: ReuseEvidence): string | undefined {
   const [[reason] = []] = frequentRestarts(evidence);
-  return (
-    reason &&
-    `restarting the service, because a process that had run before ${reason}. ${restartRemedy}`
-  );
+  return reason && `restarting the service, ${restartCause(reason)}`;
 }
 
 export function restartHints(evidence: ReuseEvidence): readonly string[] {
   return frequentRestarts(evidence)
     .slice(0, maxRestartHints)
-    .map(
-      ([reason, count]) =>
-        `The service was restarted ${count} times, because a process that had run before ${reason}. ${restartRemedy}`,
-    );
+    .map(([reason, count]) => `The service was restarted ${count} times, ${restartCause(reason)}`);
 }
 
 export function lateRequestHints({ profile }: Baseline): readonly string[] {

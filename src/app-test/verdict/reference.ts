@@ -53,10 +53,8 @@ export class Reference {
   runsOf(order: SerialOrder, oneProcess = false): readonly SerialRun[] {
     const shared = oneProcess ? this.#alike(order, true) : [];
     const own = shared.length > 0 ? shared : this.#alike(order);
-    const prefer = (
-      runs: readonly SerialRun[],
-      test: (run: SerialRun) => unknown,
-    ): readonly SerialRun[] => (runs.some(test) ? runs.filter(test) : runs);
+    const prefer = (runs: typeof own, test: (run: SerialRun) => unknown): typeof own =>
+      runs.some(test) ? runs.filter(test) : runs;
     const ended = prefer(own, (run) => callersOf(run).some((one) => one?.after));
     return prefer(ended, (run) => run.advanced);
   }
