@@ -1,12 +1,9 @@
 /** Runs the program without a fault, to find its lock and its points. */
-import { requireBothCallers } from './idle-caller.ts';
-import { requireDependenciesUsed } from './dependency-use.ts';
 import { PlainRuns, type Sequence } from './plain-runs.ts';
 import { readChannelFacts } from './channel-facts.ts';
 import type { ChannelFacts } from '../traffic/footprints.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { type ColdBehavior, ignoredWriteMatcher } from '../reuse/kept-state.ts';
-import { confirmTimers } from './held-timers.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { TriggeredRun } from '../traffic/housekeeping.ts';
 import {
@@ -16,6 +13,7 @@ import {
   triggeredRun,
   type Background,
   type Operation,
+  confirmTimers,
 } from './background.ts';
 import { recordOperation } from '../engine/operations.ts';
 import { workOf } from '../traffic/transactions.ts';
@@ -43,7 +41,6 @@ import type { FaultSelection } from './fault-selection.ts';
 import { unproxiedDatabase } from '../instance/bypass.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { joinScopes } from '../lock/grant.ts';
-import { missingLock, type RunnableFaults } from './missing-lock.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { strategies } from '../strategies/registry.ts';
@@ -51,6 +48,12 @@ import { warmUp } from './warm-up.ts';
 import { serialSettings, FurtherRuns } from './further-runs.ts';
 import { rulesUnder } from '../record/result.ts';
 import { type SerialModel, baselineRun } from './serial-sequences.ts';
+import {
+  requireDependenciesUsed,
+  requireBothCallers,
+  missingLock,
+  type RunnableFaults,
+} from './survey-checks.ts';
 
 export interface Baseline
   extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {

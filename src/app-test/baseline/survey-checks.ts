@@ -1,17 +1,20 @@
-/** What the first runs of all `operations` show about the application as a whole. */
-import { requireBothCallers, type CallerRuns } from './idle-caller.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
+/** What the first runs of its operations show about the application as a whole. */
+import { type AppProblem, lockChannel } from '../../domain/run/app-report.ts';
 import { isSentBy, neverSent } from '../engine/at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { actionText } from '../file/actions.ts';
 import { resultText } from '../instance/actions.ts';
 import { joinScopes } from '../lock/grant.ts';
-import { durableWrites } from '../traffic/transactions.ts';
+import { durableWrites, workOf } from '../traffic/transactions.ts';
 import { missingWork } from './checks.ts';
-import { requireDependenciesUsed } from './dependency-use.ts';
 import type { FaultSelection } from './fault-selection.ts';
-import { missingLock } from './missing-lock.ts';
 import type { SurveyedOperation } from './survey.ts';
+import type { AppFile } from '../file/read.ts';
+import { Inconclusive } from '../../services/inconclusive.ts';
+import type { WarmUp } from './warm-up.ts';
+import { answerOf } from '../instance/caller.ts';
+import type { Instance } from '../instance/instance.ts';
+import { strategies } from '../strategies/registry.ts';
 
 export interface SurveyResult {
   readonly selection: FaultSelection;
@@ -46,18 +49,18 @@ export function checkSurvey(
   const runs = all.map(({ run }) => run);
   const work = all.flatMap((one) => one.work);
   const first = runs.find(({ lockNames }) => lockNames.length > 0) ?? runs[0];
-  const answerOf = ({ run }: SurveyedOperation): string =>
+  const resultOf = ({ run }: SurveyedOperation): string =>
     run.instance.triggered ? resultText(run.instance.triggered, redact) : 'no answer';
   const failed = all.filter(isRefused);
   const working = all.flatMap((one) => (failed.includes(one) ? [] : one.name));
   const refused = failed.filter((one) => !one.isSecondCaller && !working.includes(one.name));
-  const refusals = new Map(refused.map((one) => [one.name, refusal(one, answerOf(one))]));
+  const refusals = new Map(refused.map((one) => [one.name, refusal(one, resultOf(one))]));
   const notCovered = all.flatMap((one) => {
     if (failed.includes(one))
-      return `${one.label} fails when it runs alone (${answerOf(one)}), so its work was tested only after another operation. Create what it needs in "prepare" or "before".`;
+      return `${one.label} fails when it runs alone (${resultOf(one)}), so its work was tested only after another operation. Create what it needs in "prepare" or "before".`;
     return onlyGets(one) || changesData(one)
       ? []
-      : `${one.label} changes no data when it runs alone (${answerOf(one)}).`;
+      : `${one.label} changes no data when it runs alone (${resultOf(one)}).`;
   });
   // Every other check would blame the setup for what is one refused request.
   if (first === undefined || failed.length === all.length)
@@ -88,4 +91,110 @@ function refusal({ name, steps, run }: SurveyedOperation, answer: string): AppPr
     message: `operation ${name} never succeeded: ${step ? actionText(step) : 'it'} got ${answer}`,
     hint: 'Correct its request, log in under "before", and create the data that it needs in "prepare".',
   };
+}
+
+/** A dependency that receives no request is probably reached without its proxy. @throws {Inconclusive} */
+export function requireDependenciesUsed({ dependencies }: AppFile, runs: readonly WarmUp[]): void {
+  const exchanges = runs.flatMap(({ instance }) => instance.gate.trace.exchanges);
+  for (const [name, { optional, type }] of Object.entries(dependencies)) {
+    if (optional === true || type === 'process') continue;
+    const sent = exchanges.filter(({ channel }) => channel === name);
+    if (sent.length === 0) {
+      throw new Inconclusive(
+        'dependency-unused',
+        `the program sent nothing to the dependency "${name}" (${runs[0]?.instance.summary ?? ''})`,
+        `It may bypass the proxy. Pass \${${name}.url} in app.env, ${type === 'smtp' ? 'turn off TLS and STARTTLS in the program, ' : ''}and check that "setup" gives it work to do. If it needs no request, add "optional: true" to the dependency.`,
+      );
+    }
+    if (sent.every(({ reply }) => reply === undefined)) {
+      throw new Inconclusive(
+        'service-failed',
+        `the dependency "${name}" answered no request`,
+        'Check its url, and that the server is running.',
+      );
+    }
+  }
+}
+
+/** One operation, performed alone by the first caller and by the second. */
+type CallerRuns = readonly [first: Instance, second: Instance];
+
+function writesOf({ triggered, gate }: Instance): readonly string[] {
+  if (triggered?.ok !== true) return [];
+  return [...durableWrites(workOf(gate.trace.exchanges)).keys()].map(({ signature }) => signature);
+}
+
+/** A refusal may write a session, but it has another answer, and leaves out writes. */
+function works(own: Instance, other: Instance): boolean {
+  const writes = writesOf(own);
+  const [answer, otherAnswer] = [own, other].map(
+    ({ triggered }) => triggered && answerOf(triggered),
+  );
+  return (
+    writes.length > 0 &&
+    (answer === otherAnswer || writesOf(other).every((one) => writes.includes(one)))
+  );
+}
+
+/** A login form may refuse a password with status 200. @throws {Inconclusive} the operations work for only one of the two callers */
+export function requireBothCallers(operations: readonly CallerRuns[], { redact }: Testbed): void {
+  for (const [name, runs] of [
+    ['second', operations.map(([first, second]) => [second, first] as const)],
+    ['first', operations],
+  ] as const) {
+    const [refused] = runs.find(([, other]) => writesOf(other).length > 0) ?? [];
+    if (refused?.triggered === undefined || runs.some(([own, other]) => works(own, other)))
+      continue;
+    throw new Inconclusive(
+      'no-work',
+      `no operation did its work for the ${name} caller, who got ${resultText(refused.triggered, redact)}`,
+      `The login may have been refused. Check ${name === 'first' ? 'app.vars' : 'app.b.vars'}, and create that account and its data in "prepare".`,
+    );
+  }
+}
+
+export interface RunnableFaults extends Pick<FaultSelection, 'faults' | 'skippedFaults'> {
+  /** Prevents a pass. */
+  readonly problem?: AppProblem | undefined;
+}
+
+/**
+ * Decides what a test can still run if the instances take no known lock, or different ones.
+ * @param b the same as `a` unless B has its own command, environment or trigger
+ * @throws {Inconclusive} no fault can run
+ */
+export function missingLock(
+  { file, lock }: Testbed,
+  { faults, namedFaults, skippedFaults }: FaultSelection,
+  a: WarmUp,
+  b: WarmUp,
+): RunnableFaults {
+  const shared = a.lockNames.some((name) => b.lockNames.includes(name));
+  if (shared || lock === undefined) return { faults, skippedFaults };
+  const impossible = faults.filter((fault) => strategies[fault].needsLock);
+  const noLock = b.noLock && a.noLock;
+  const failure = noLock ?? differentLocks(a, b);
+  if (impossible.length === faults.length) throw failure;
+  const isUsed = [a, b].some((one) =>
+    one.instance.gate.trace.exchanges.some(({ channel }) => channel === lockChannel),
+  );
+  const preventsPass =
+    noLock === undefined
+      ? impossible.some((fault) => namedFaults.includes(fault))
+      : impossible.length > 0 || file.lock.name !== undefined || !isUsed;
+  const reason = noLock === undefined ? failure.message : 'no lock was recognized';
+  return {
+    faults: faults.filter((fault) => !impossible.includes(fault)),
+    skippedFaults: [...skippedFaults, ...impossible.map((fault) => ({ fault, reason }))],
+    problem: preventsPass ? failure.problem : undefined,
+  };
+}
+
+function differentLocks(a: WarmUp, b: WarmUp): Inconclusive {
+  const [ofA, ofB] = [a, b].map(({ lockNames }) => lockNames.join(', ') || 'no lock');
+  return new Inconclusive(
+    'no-takeover',
+    `program instance A takes ${ofA ?? ''}, but instance B takes ${ofB ?? ''}`,
+    'B cannot take over the lock of A. Make them use the same lock, or use --fault overlap.',
+  );
 }

@@ -2,11 +2,10 @@
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../domain/target.ts';
 import { childrenOf, watchConnections } from '../../platform/processes/connections.ts';
-import { killProcesses, openTestbed, type Testbed } from '../testbed/testbed.ts';
+import { killProcesses, openTestbed, type Testbed, openCleanup } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { unproxiedDatabase } from '../instance/bypass.ts';
 import type { TestbedRequest } from '../testbed/servers.ts';
-import { openCleanup } from '../testbed/cleanup.ts';
 import { databaseAddresses } from '../../domain/database-addresses.ts';
 
 /** @throws {Inconclusive} */

@@ -1,8 +1,11 @@
-/** One line about the whole sweep: the trials done, the violations so far and the time left. */
+/** What the user sees before the report: a line with the trials done and the time left, and notes. */
 import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
+import type { TrialReport } from '../../domain/run/app-report.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import { failures } from './confirmations.ts';
 
 interface FaultCounts {
   /** The trials that are known so far. */
@@ -90,5 +93,30 @@ export class TrialProgress {
   #expectedPairs({ planned, done, pairs, allPairs, maxPairs }: FaultCounts): number {
     if (pairs === undefined) return 0;
     return Math.min(maxPairs, allPairs ?? Math.round((planned * pairs) / Math.max(1, done)));
+  }
+}
+
+/** Prints each note once. */
+export class LiveNotes {
+  readonly #testbed: Testbed;
+  readonly #topics = new Set<string>();
+
+  constructor(testbed: Testbed) {
+    this.#testbed = testbed;
+  }
+
+  add(topic: string, text: string | undefined): void {
+    if (text === undefined || this.#topics.has(topic)) return;
+    this.#topics.add(topic);
+    const { onNote, secrets, redact } = this.#testbed;
+    onNote?.(redact(secrets.hideInNames(text)));
+  }
+
+  addFindings(trial: TrialReport): void {
+    for (const { invariant, summary, detail } of trial.shared === true ? [] : failures([trial]))
+      this.add(
+        `${trial.fault} ${invariant}`,
+        `${trial.id} violated ${invariant}: ${summary ?? detail}`,
+      );
   }
 }

@@ -31,7 +31,7 @@ import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
 import { afterRepeat, isBestEvidence, needsRepeat, withoutSerial } from './repeats.ts';
 import { planTrials, strategies } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
-import { TrialProgress } from './progress.ts';
+import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialQueue } from './trial-queue.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
 import { KnownCauses } from './known-causes.ts';
@@ -39,7 +39,6 @@ import { announceServerTrials } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { restartNote } from './speed-hints.ts';
 import { runTrial } from './trial.ts';
-import { LiveNotes } from './live-notes.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { groupBy } from '../../domain/group-by.ts';
 
