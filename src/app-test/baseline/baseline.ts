@@ -26,7 +26,6 @@ import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
 import { requireNoneInSequence } from './serial-violation.ts';
-import { chooseSecondStart } from './second-start.ts';
 import { limitsOf } from './limits.ts';
 import {
   idleSignatures,
@@ -45,7 +44,7 @@ import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { strategies } from '../strategies/registry.ts';
 import { warmUp } from './warm-up.ts';
-import { serialSettings, FurtherRuns } from './further-runs.ts';
+import { serialSettings, type FurtherRuns, chooseSecondStart } from './further-runs.ts';
 import { rulesUnder } from '../record/result.ts';
 import { type SerialModel, baselineRun } from './serial-sequences.ts';
 import {

@@ -11,6 +11,7 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { labelOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
+import { isLooping } from '../file/schema.ts';
 
 export function changedData(exchange: Exchange, scope: LockScope): boolean {
   const { request, reply } = exchange;
@@ -31,27 +32,24 @@ export function crashed({ name, summary, program }: Instance): Inconclusive {
 }
 
 /** @param otherNames records that the program used like a lock */
-export function lockNotTaken(
-  instance: Instance,
-  { file: { lock, app }, lock: lockService, store }: Testbed,
-  otherNames: readonly string[],
-): Inconclusive {
+export function lockNotTaken(instance: Instance, otherNames: readonly string[]): Inconclusive {
+  const { file, lock: lockService, store } = instance.process.testbed;
+  const { lock, app } = file;
   const { program, gate } = instance;
   // Such a run says nothing about the lock.
   if (program.couldNotRun || (program.hasCrashed && gate.trace.exchanges.length === 0))
     return crashed(instance);
-  if (lockService === undefined) return didNothing(instance, app);
+  if (lockService === undefined) return didNothing(instance);
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
   const problem = (text: string, hint: string): Inconclusive =>
     new Inconclusive('lock-not-taken', text, hint);
   const names = otherNames.join(', ');
-  if (names && lock.name)
-    return problem(message, `It took ${names}. Correct lock.name, or remove it.`);
+  const doubt = `cannot tell whether the program takes a lock. The candidates are ${names}`;
+  const remedy = `Set lock.name to the lock, such as "name: '${otherNames.slice(0, 1).join()}'". To test without one, use --fault overlap.`;
   if (names)
-    return problem(
-      `cannot tell whether the program takes a lock. The candidates are ${names}`,
-      `Set lock.name to the lock, such as "name: '${otherNames.slice(0, 1).join()}'". To test without one, use --fault overlap.`,
-    );
+    return lock.name
+      ? problem(message, `It took ${names}. Correct lock.name, or remove it.`)
+      : problem(doubt, remedy);
   const reason = store.tables?.whyNoLock(gate.trace.exchanges.map(({ request }) => request));
   if (reason === undefined && program.hasCrashed) return crashed(instance);
   return problem(`${message} (${instance.summary})`, reason ?? hintForNoLock(instance, app));
@@ -60,16 +58,16 @@ export function lockNotTaken(
 function hintForNoLock(instance: Instance, app: AppFile['app']): string {
   const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
   const hints = [
-    hintForTrigger(instance) ?? hintForIdle(instance, app),
+    hintForTrigger(instance) ?? hintForIdle(instance),
     mayBeStarting && 'If the program starts slowly, raise app.timeout, such as "timeout: 2m".',
     app.container && 'Run the container in the foreground, and check app.container.proxyAddress.',
   ];
   return hints.filter(Boolean).join(' ');
 }
 
-function didNothing(instance: Instance, { mode, trigger }: AppFile['app']): Inconclusive {
+function didNothing(instance: Instance): Inconclusive {
   if (instance.program.hasCrashed) return crashed(instance);
-  const untriggered = mode === 'service' && trigger === undefined;
+  const untriggered = isLooping(instance.process.testbed.file);
   return new Inconclusive(
     'no-work',
     `the program sent no request to its dependencies (${instance.summary})`,
@@ -86,11 +84,10 @@ function hintForTrigger({ readiness, triggered }: Instance): string | undefined 
     : undefined;
 }
 
-function hintForIdle({ gate }: Instance, { mode, trigger }: AppFile['app']): string {
-  const untriggered =
-    mode === 'service' && trigger === undefined
-      ? 'If the service acts on request, set app.trigger, such as "trigger: POST /path". '
-      : '';
+function hintForIdle({ gate, process }: Instance): string {
+  const untriggered = isLooping(process.testbed.file)
+    ? 'If the service acts on request, set app.trigger, such as "trigger: POST /path". '
+    : '';
   return gate.trace.exchanges.some(({ channel }) => channel === lockChannel)
     ? `${untriggered}Check that "setup" gives the program work to do, and set lock.name.`
     : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env. With several servers, as in a failover test, both list comma-separated addresses.`;
@@ -116,17 +113,12 @@ export function requireRepeatable(
 }
 
 /** Trials of a program that always fails would test only its error path. @param instance it ran first, alone */
-export function failsAlone(
-  { invariants, dependencies }: AppFile,
-  instance: Instance,
-): AppProblem | undefined {
+export function failsAlone(instance: Instance): AppProblem | undefined {
+  const { invariants, dependencies } = instance.process.testbed.file;
   const { triggered, name, gate } = instance;
   const isServerError = (triggered?.response?.status ?? 0) >= 500;
   // Other invariants say for themselves what the program must have done.
-  const exitsBadly =
-    instance.program.exitCode !== undefined &&
-    instance.program.hasCrashed &&
-    invariants.some(({ serial }) => serial);
+  const exitsBadly = Boolean(instance.program.exitCode) && invariants.some(({ serial }) => serial);
   if (!isServerError && !exitsBadly) return undefined;
   const stub = gate.trace.exchanges.findLast(
     ({ channel, request }) =>

@@ -61,7 +61,7 @@ export class PlainRuns {
 
   #recordAlone(instance: Instance, result: ColdRun['result']): void {
     const { file } = this.#testbed;
-    const failure = (this.failure ??= failsAlone(file, instance));
+    const failure = (this.failure ??= failsAlone(instance));
     // Trials can still violate another invariant, but `serial` would compare two failures.
     if (failure !== undefined && serialRules(file).length > 0)
       throw new Inconclusive(failure.code, failure.message, failure.hint);

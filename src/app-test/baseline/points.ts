@@ -44,13 +44,10 @@ export function startupSignatures(
   working: readonly Exchange[],
 ): readonly string[] {
   const counts = new Map(untriggered.map(({ signature, repetition }) => [signature, repetition]));
-  for (const one of working)
-    if (
-      one.repetition > (counts.get(one.signature) ?? 0) ||
-      one.lockEffect ||
-      isTransactionControl(one)
-    )
-      counts.delete(one.signature);
+  for (const one of working) {
+    const isMore = one.repetition > (counts.get(one.signature) ?? 0);
+    if (isMore || one.lockEffect || isTransactionControl(one)) counts.delete(one.signature);
+  }
   return [...counts.keys()];
 }
 

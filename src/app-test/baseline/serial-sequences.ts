@@ -5,7 +5,7 @@ import { Executor, type ProcessPool, type ProgramModel } from '../engine/executo
 import { without } from '../../domain/multiset.ts';
 import type { LockModel } from '../engine/lock-model.ts';
 import { recordOperation } from '../engine/operations.ts';
-import { type ObservedRun, SerialRuns } from '../engine/serial-runs.ts';
+import type { ObservedRun, SerialRuns } from '../engine/serial-runs.ts';
 import { serialRules } from '../file/schema.ts';
 import { instancesOf, type SerialOrder, type OperationRecord } from '../record/result.ts';
 import { wantsReuse } from '../instance/sharing.ts';

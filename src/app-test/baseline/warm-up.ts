@@ -9,7 +9,7 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import { ConnectionSampler } from '../../platform/processes/connections.ts';
 import { lockNotTaken, requireNone } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { Executor, type InstanceOptions, type ProgramModel } from '../engine/executor.ts';
+import type { Executor, InstanceOptions, ProgramModel } from '../engine/executor.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { directConnections, watchDirectConnections, requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
@@ -55,16 +55,16 @@ export async function warmUp(
   testbed: Testbed,
   name: InstanceName,
 
-  operation?: SurveyedRun,
+  { label: operation, patienceMs }: Partial<SurveyedRun> = {},
 ): Promise<WarmUp> {
   const { file, store } = testbed;
-  const label = ['warm-up', operation?.label, name === 'B' && 'b'].filter(Boolean).join('-');
+  const label = ['warm-up', operation, name === 'B' && 'b'].filter(Boolean).join('-');
   const discovery = new LockDiscovery(store, file.lock.name);
   let choice = { revision: -1, grants: [] as readonly InstanceGrant[] };
   const model: ProgramModel = {
     scope: await discovery.initialScope(),
     profile: undefined,
-    patienceMs: operation?.patienceMs,
+    patienceMs,
     choose(grants) {
       const { revision } = executor.tracker;
       if (revision !== choice.revision)
@@ -83,7 +83,7 @@ export async function warmUp(
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
     const { scope, grants, otherNames } = discovery.identify(executor.tracker.grants);
     const work = exchanges.filter(({ ordinal }) => ordinal > 0);
-    const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, testbed, otherNames);
+    const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, otherNames);
     const mayBeIdle = operation !== undefined && instance.triggered !== undefined;
     if (!mayBeIdle) requireCaptures(instance, testbed);
     if (noLock && ((work.length === 0 && !mayBeIdle) || instance.program.hasCrashed))
@@ -96,7 +96,7 @@ export async function warmUp(
       lockNames: discovery.namesOf(grants),
       otherLockNames: otherNames,
       noLock,
-      section: noLock === undefined ? work.filter((one) => isLocked(one, grants)) : work,
+      section: work.filter((one) => grants.length === 0 || isLocked(one, grants)),
     };
   } finally {
     await executor.close(discovery.identify(executor.tracker.grants).scope);

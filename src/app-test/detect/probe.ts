@@ -81,7 +81,7 @@ async function probeOnce(testbed: Testbed): Promise<ProbeResult> {
   return executor.run(['A'], async () => {
     const filled = await filledChannels(testbed);
     testbed.onProgress('running the program');
-    const run = new Run(testbed, await executor.start('A'));
+    const run = new Run(await executor.start('A'));
     const ofWork = (): readonly InstanceGrant[] =>
       executor.tracker.grants.filter((one) => run.isWork(one));
     await executor.waitFor(() => run.isDone(discovery.choose(ofWork()).grants), undefined, 200);
@@ -109,15 +109,13 @@ async function filledChannels({ services }: Testbed): Promise<readonly string[]>
 
 class Run {
   readonly instance: Instance;
-  readonly #testbed: Testbed;
   readonly #hasTrigger: boolean;
   readonly #sampler = new ConnectionSampler();
   readonly #remotePorts = new Set<number>();
   #listenedMs: number | undefined;
 
-  constructor(testbed: Testbed, instance: Instance) {
-    this.#testbed = testbed;
-    this.#hasTrigger = testbed.file.app.trigger !== undefined;
+  constructor(instance: Instance) {
+    this.#hasTrigger = instance.process.testbed.file.app.trigger !== undefined;
     this.instance = instance;
   }
 
@@ -138,11 +136,11 @@ class Run {
     return {
       used: [...new Set(gate.trace.exchanges.map(({ channel }) => channel))],
       // Each temporary server has one proxy.
-      connected: [...this.#testbed.services.keys()].filter(hasConnected),
+      connected: [...process.testbed.services.keys()].filter(hasConnected),
       isJob: program.closed && !this.#hasTrigger,
       listens: this.#listenedMs !== undefined,
       answer: triggered?.text,
-      fullAnswer: triggered && resultText(triggered, this.#testbed.redact),
+      fullAnswer: triggered && resultText(triggered, process.testbed.redact),
       summary,
     };
   }
@@ -185,13 +183,13 @@ class Run {
   }
 
   failure(): Inconclusive | undefined {
-    const { triggered, program } = this.instance;
+    const { triggered, program, process } = this.instance;
     if (program.couldNotRun || program.hasCrashed) return startFailure(this.instance);
     if (!this.#hasTrigger || triggered?.ok === true) return undefined;
     if (triggered === undefined) return startFailure(this.instance);
     return new Inconclusive(
       'no-work',
-      `the request got ${resultText(triggered, this.#testbed.redact)} (${program.summary})`,
+      `the request got ${resultText(triggered, process.testbed.redact)} (${program.summary})`,
       hintForStatus(triggered.text),
     );
   }

@@ -29,11 +29,14 @@ export function separateTriggers(trial: TrialExecutor): void {
     exchange.actor = arrivedMs >= fromMs || acquires.includes(signature) ? 'B' : 'A';
     exchange.actorUncertain = arrivedMs < firstAnswerMs;
   }
-  // A transaction belongs to the trigger that began it.
-  for (const statements of transactionsOf(gate.trace.exchanges)) {
-    const first = statements.findLast(({ arrivedMs }) => arrivedMs <= resumedMs) ?? statements[0];
-    for (const one of statements.filter(({ arrivedMs }) => arrivedMs > resumedMs))
-      Object.assign(one, { actor: first?.actor, actorUncertain: first?.actorUncertain === true });
+  for (const statements of transactionsOf(gate.trace.exchanges)) keepActor(statements, resumedMs);
+}
+
+/** A transaction belongs to the trigger that began it. */
+function keepActor(statements: readonly Exchange[], fromMs: number): void {
+  for (const [at, one] of statements.entries()) {
+    const { actor, actorUncertain = false } = statements[at - 1] ?? one;
+    if (one.arrivedMs > fromMs) Object.assign(one, { actor, actorUncertain });
   }
 }
 

@@ -45,8 +45,8 @@ export interface TrialSettings {
   readonly pool?: ProcessPool | undefined;
   readonly naturalExpiry: boolean;
   readonly takeovers: TakeoverTimes;
-  /** Even a known path gets the full wait. */
-  readonly waitsInFull?: boolean;
+  /** It has new processes, and even a known path gets the full wait. */
+  readonly isFresh?: boolean;
   /** Checks the invariants once more, between the delivery of A's request and A's next step. */
   readonly checksBeforeResume?: boolean;
 }
@@ -121,7 +121,7 @@ export class TrialExecutor extends Executor {
     this.settings = settings;
     this.basis = baseline.serialRuns.basis;
     this.encoder = baseline.serialRuns.newEncoder();
-    this.completion.waitsInFull = settings.waitsInFull === true;
+    this.completion.waitsInFull = settings.isFresh === true;
     this.completion.isFaultFree = settings.fault === 'overlap';
   }
 

@@ -38,7 +38,7 @@ export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
     ...(refusal && { refused: true }),
   };
   const stepsMs = [read, theirs, own, source].map((one) => one?.request.atMs);
-  const text = textOf(code, cycle) + sourceText(source) + refusalText(refusal);
+  const text = textOf(code, cycle) + notesOf(source, refusal);
   return unlocked(text, anomaly, ...stepsMs, theirs.request.committedMs, refusal?.atMs, ...others);
 }
 
@@ -199,12 +199,9 @@ function otherSource({ out, back }: Cycle, { graph }: TrialConflicts): Access | 
     : read;
 }
 
-function sourceText(source: Access | undefined): string {
-  return source ? ` Its last read, of ${nameOf(source)}, was also out of date.` : '';
-}
-
-function refusalText(refusal: RecordedRequest | undefined): string {
-  return refusal?.reply ? ` The database refused that write (${refusal.reply.text}).` : '';
+function notesOf(source: Access | undefined, { reply }: Partial<RecordedRequest> = {}): string {
+  const stale = source ? ` Its last read, of ${nameOf(source)}, was also out of date.` : '';
+  return stale + (reply ? ` The database refused that write (${reply.text}).` : '');
 }
 
 function textOf(code: AnomalyCode | undefined, { out, back }: Cycle): string {

@@ -52,12 +52,8 @@ function ifUndone(
   { focus }: TrialConflicts,
 ): Diagnosis | undefined {
   const writes = transaction.filter((one) => one.writes);
-  if (
-    writes.length === 0 ||
-    writes.some(({ committedMs }) => committedMs !== undefined) ||
-    !focus.has(effect)
-  )
-    return undefined;
+  const isUndone = writes.every(({ committedMs }) => committedMs === undefined);
+  if (writes.length === 0 || !isUndone || !focus.has(effect)) return undefined;
   const later = transaction.filter(({ atMs }) => atMs > effect.request.atMs);
   const failure = later.find(({ reply, writes }) => writes && reply?.status === 'rejected');
   const text = `${effect.request.instance} sent ${whatOf(effect)} inside a transaction that was never committed. A rollback cannot take it back.`;

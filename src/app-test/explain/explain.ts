@@ -123,10 +123,9 @@ function lockStepsMs(
   { grants, events, requests }: TrialRecord,
 ): readonly (number | undefined)[] {
   if (cause?.code === 'lease-too-long') return [atMs];
+  const endMs = atMs ?? Infinity;
   const heldMs = grants
-    .filter(
-      ({ fromMs, toMs = Infinity }) => fromMs < (atMs ?? Infinity) && toMs >= (atMs ?? Infinity),
-    )
+    .filter(({ fromMs, toMs = Infinity }) => fromMs < endMs && toMs >= endMs)
     .map(({ fromMs }) => fromMs);
   const eventsMs = (kind: string): number[] =>
     events.filter((event) => event.kind === kind).map((event) => event.atMs);

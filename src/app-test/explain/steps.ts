@@ -3,6 +3,7 @@ import { amount } from '../../domain/amount.ts';
 import type { LockEffect, ScheduleStep, TrialEvent } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+import { groupBy } from '../../domain/group-by.ts';
 
 interface Line extends ScheduleStep {
   readonly atMs: number;
@@ -105,8 +106,7 @@ function fold(lines: readonly Line[]): readonly ScheduleStep[] {
     else groups.push([line]);
   }
   return groups.flatMap((group) =>
-    [...new Set(group.map(({ instance }) => instance))].map((instance): ScheduleStep => {
-      const own = group.filter((line) => line.instance === instance);
+    [...groupBy(group, ({ instance }) => instance)].map(([instance, own]): ScheduleStep => {
       const [{ text, conflict, point } = { text: '' }] = own;
       if (own.length === 1) return { instance, text, ...(conflict && { conflict, point }) };
       return { instance, text: `sent ${amount(own.length, 'other request')}`, folded: own.length };

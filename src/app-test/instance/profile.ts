@@ -72,7 +72,7 @@ export function profileOf(
   housekeeping?: Housekeeping,
 ): TimingProfile {
   const all = instance.gate.trace.exchanges;
-  const isIdle = housekeepingMatcher(all, housekeeping ?? new Map());
+  const isIdle = housekeepingMatcher(all, housekeeping);
   const exchanges = all.filter((one) => one.lockEffect !== undefined || !isIdle(one));
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);
   const firstMs = work[0]?.arrivedMs ?? instance.startedMs;

@@ -35,10 +35,8 @@ export async function openWorkspace(testbed: Testbed, given: Variables): Promise
     (name) => !(name in given),
   );
   const ports = await assignPorts(names.length);
-  const variables = {
-    ...given,
-    ...Object.fromEntries(names.map((name, index) => [name, String(ports[index])])),
-  };
+  const variables = { ...given };
+  for (const [index, name] of names.entries()) variables[name] = String(ports[index]);
   const needsFolder = used.includes('dir') || Object.keys(app.files ?? {}).length > 0;
   let folder: Workspace | undefined;
   const remove = async (): Promise<void> => {

@@ -15,6 +15,7 @@ import { isTransactionControl } from '../traffic/transactions.ts';
 import { busyProcess, heldConnection } from '../record/trial.ts';
 import { labelOf, signatureOf } from '../traffic/trace.ts';
 import type { SchedulerOptions } from './scheduler.ts';
+import { groupBy } from '../../domain/group-by.ts';
 
 export function coverageGaps(
   baseline: Baseline,
@@ -32,16 +33,18 @@ export function coverageGaps(
 }
 
 function untested(trials: readonly TrialReport[]): readonly string[] {
-  const pairs = trials.filter(({ pair, note }) => pair !== undefined && note !== undefined);
+  const noted = trials.filter(({ note }) => note !== undefined);
+  const pairs = groupBy(
+    noted.filter(({ pair }) => pair),
+    ({ note = '' }) => note,
+  );
   return [
-    ...trials.flatMap((trial) =>
-      trial.pair === undefined && trial.note !== undefined
-        ? `${trial.fault}, ${channelText(trial.point)} ${placeText(trial)}: ${trial.note}.`
-        : [],
-    ),
-    ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(
-      (note) => `${amount(pairs.filter((one) => one.note === note).length, 'pair')}: ${note}.`,
-    ),
+    ...noted
+      .filter(({ pair }) => !pair)
+      .map(
+        (one) => `${one.fault}, ${channelText(one.point)} ${placeText(one)}: ${one.note ?? ''}.`,
+      ),
+    ...[...pairs].map(([note, { length }]) => `${amount(length, 'pair')}: ${note}.`),
   ];
 }
 
@@ -68,16 +71,11 @@ function unreachedWrites(
   const done = new Set([...trials.map(({ id }) => plannedId(id)), ...skipped]);
   if (planned.some((spec) => !done.has(trialId(spec)))) return [];
   const tried = new Set([...planned, ...trials].map(({ point }) => signatureOf(point)));
-  const writes = baseline.work.filter(
-    (one) =>
-      one.request.effect === 'write' &&
-      !isTransactionControl(one) &&
-      !tried.has(one.signature) &&
-      !baseline.idle.has(one.signature),
-  );
-  const texts = [
-    ...new Set(writes.map((one) => `${labelOf(one)} ${shortRequest(one.request.text)}`)),
-  ];
+  const writes = baseline.work
+    .filter((one) => one.request.effect === 'write' && !isTransactionControl(one))
+    .filter(({ signature }) => !tried.has(signature) && !baseline.idle.has(signature))
+    .map((one) => `${labelOf(one)} ${shortRequest(one.request.text)}`);
+  const texts = [...new Set(writes)];
   return texts.length > maxSimilarNotes
     ? [
         `No trial delayed or interrupted ${amount(texts.length, 'write')}, such as ${texts.slice(0, 2).join(' and ')}.`,

@@ -63,17 +63,13 @@ function isOpenViolation({ violations }: TrialReport): boolean {
   return violations.some(({ tolerated }) => tolerated === undefined);
 }
 
-function hasFailed({ trials, scheduler }: PartResult): boolean {
-  return failures([...trials, ...(scheduler?.confirmations ?? [])]).length > 0;
-}
-
 export function pairReports(
   request: TestRequest,
   state: TestState,
 ): readonly PairReport[] | undefined {
   const outcomeOf = (run: PartResult | undefined): PairReport['outcome'] => {
     if (run === undefined) return 'not-run';
-    if (hasFailed(run)) return 'violated';
+    if (failures(run.scheduler?.results ?? []).length > 0) return 'violated';
     if (run.trials.some(isOpenViolation) || (run.scheduler && !run.isFinished))
       return 'inconclusive';
     if (problemsOfPart(run, request).length > 0) return 'inconclusive';
@@ -93,8 +89,8 @@ export function problemsOfOperations(
   { file, shard, listOnly }: TestRequest,
   { plan, runs }: TestState,
 ): readonly AppProblem[] {
-  const hasEnded = plan?.unsurveyed === undefined && runs.every(({ isFinished }) => isFinished);
-  if (plan === undefined || file.app.operations === undefined || !hasEnded) return [];
+  if (!plan || plan.unsurveyed || !file.app.operations) return [];
+  if (!runs.every(({ isFinished }) => isFinished)) return [];
   const refusals = [...plan.refusals].flatMap(([name, problem]) =>
     runs.some((run) => hasWorked(name, run)) ? [] : problem,
   );

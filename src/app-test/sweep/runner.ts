@@ -21,6 +21,7 @@ import { primaryFaults } from '../../domain/run/app-faults.ts';
 import { isLeftBroken } from '../../domain/run/cluster-report.ts';
 import { clusterFailure } from './server-trials.ts';
 import { RuntimeSurvey } from '../locate/observers.ts';
+import { isExplainedFailure } from './confirmations.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {
@@ -118,7 +119,7 @@ async function runParts(
       const place = placeText(index, runs.length, performance.now() - startedMs);
       const label = `${pair ? pairName(pair) : 'one caller'} (${place}): `;
       await runPart(run, request, servers, state.runs.length === 1 ? '' : label);
-      if (request.failFast && run.scheduler?.hasExplainedFailure === true) return;
+      if (request.failFast && run.scheduler?.results.some(isExplainedFailure) === true) return;
       // Every further run could change the data of a server that the user did not choose.
       if (run.baseline === undefined && run.failure?.code === 'proxy-bypassed') return;
     }

@@ -40,7 +40,6 @@ import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { restartNote } from './speed-hints.ts';
 import { runTrial } from './trial.ts';
 import type { RequestObserver } from '../instance/instance.ts';
-import { groupBy } from '../../domain/group-by.ts';
 
 export interface SchedulerOptions extends TrialLimits {
   readonly shard: Shard | undefined;
@@ -104,8 +103,9 @@ export class Scheduler {
     return [...this.#reports.values()].flat();
   }
 
-  get hasExplainedFailure(): boolean {
-    return [...this.trials, ...this.confirmations].some(isExplainedFailure);
+  /** Including the confirmations. */
+  get results(): readonly TrialReport[] {
+    return [...this.trials, ...this.confirmations];
   }
 
   /** @param pools each runs trials as soon as it is ready */
@@ -120,10 +120,8 @@ export class Scheduler {
     });
     try {
       const announced = announceServerTrials(this.#testbed, this.#baseline, this.#options);
-      await this.#all([
-        ...opened,
-        ...faults.map((fault) => announced.then(() => this.#runFault(fault))),
-      ]);
+      const runs = faults.map((fault) => announced.then(() => this.#runFault(fault)));
+      await this.#settle([...opened, ...runs]);
     } finally {
       clearInterval(ticker);
       if (performance.now() >= this.#options.endsAtMs)
@@ -132,7 +130,7 @@ export class Scheduler {
   }
 
   /** After a failure, it starts no further trial, and waits for those that are running. */
-  async #all<T>(promises: readonly Promise<T>[]): Promise<T[]> {
+  async #settle<T>(promises: readonly Promise<T>[]): Promise<T[]> {
     try {
       return await Promise.all(promises);
     } catch (error) {
@@ -221,7 +219,7 @@ export class Scheduler {
       }
     };
     try {
-      await this.#all(Array.from({ length: this.#jobs }, work));
+      await this.#settle(Array.from({ length: this.#jobs }, work));
       return batch.finished;
     } finally {
       const { pending, skipped } = batch;
@@ -273,7 +271,6 @@ export class Scheduler {
     );
     const leftMs = this.#options.endsAtMs - performance.now();
     const options = {
-      waitsInFull: !shares,
       isFresh: !shares,
       observer: this.#options.observer,
       naturalExpiry,
@@ -292,7 +289,7 @@ export class Scheduler {
       return `${maxTimeouts} trials timed out`;
 
     const { failFast, maxPairs, only } = this.#options;
-    if (failFast && this.hasExplainedFailure) return '--fail-fast';
+    if (failFast && this.results.some(isExplainedFailure)) return '--fail-fast';
     const isOneOfMany = this.#testbed.file.pair !== undefined && (maxPairs ?? only) === undefined;
     return isOneOfMany && fault === 'overlap' ? this.#causes.reasonToStop : undefined;
   }
@@ -304,9 +301,9 @@ export class Scheduler {
       `no trial of this program has the ID ${id}`,
       "A trial ID changes when the program's request changes. List the current IDs with --list.",
     );
-    const others = groupBy(otherPoints, ({ anywhere }) => anywhere === true);
-    const underLock = [...(others.get(false) ?? []), ...points];
-    const anyPoints = [...this.#baseline.anyPoints, ...(others.get(true) ?? [])];
+    const others = otherPoints.filter(({ anywhere }) => anywhere);
+    const underLock = [...otherPoints.filter(({ anywhere }) => !anywhere), ...points];
+    const anyPoints = [...this.#baseline.anyPoints, ...others];
     const plan = [this.#baseline, { ...this.#baseline, points: underLock, anyPoints }]
       .flatMap((program) => planTrials([fault], program))
       .find((one) => trialId(one) === plannedId(id));
@@ -329,8 +326,7 @@ export class Scheduler {
     const { leaseMs } = this.#baseline.profile;
     const obstacle = ({ tookMs }: TrialReport): Unrepeated | undefined =>
       whyNotRepeat(leaseMs, this.#options.endsAtMs - performance.now() - tookMs);
-    const own = (): readonly TrialReport[] =>
-      [...this.trials, ...this.confirmations].filter((trial) => trial.fault === fault);
+    const own = (): readonly TrialReport[] => this.results.filter((trial) => trial.fault === fault);
     const repeat = async (trial: TrialReport | undefined): Promise<FinishedTrial | undefined> => {
       if (!trial || obstacle(trial) || this.confirmations.some(({ id }) => id === trial.id))
         return undefined;

@@ -3,6 +3,7 @@ import { ignoreExpected } from '../../domain/errors.ts';
 import type { TestedServer } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { DirectConnection } from '../../services/services.ts';
+import { listOf } from '../verdict/serial-findings.ts';
 
 export interface ServerNotes {
   readonly servers: readonly TestedServer[];
@@ -10,8 +11,6 @@ export interface ServerNotes {
   /** What `serial` leaves out. */
   readonly uncompared: readonly string[];
 }
-
-const maxListed = 8;
 
 /** @param earlier stands in for a server that no longer answers */
 export async function describeServers(
@@ -28,13 +27,8 @@ export async function describeServers(
       earlier?.servers.find((one) => one.name === name && one.version) ?? { name, ...answer },
     );
     if (caveat !== undefined) caveats.push(`In "${name}", ${caveat}.`);
-    uncompared.push(...uncomparedText(name, [...(data?.uncompared ?? [])]));
+    const list = stringToText(listOf([...(data?.uncompared ?? [])].sort()));
+    if (list !== '') uncompared.push(`Not compared in "${name}": ${list}.`);
   }
   return { servers, caveats, uncompared };
-}
-
-function uncomparedText(name: string, items: readonly string[]): readonly string[] {
-  const rest = items.length > maxListed ? ` and ${items.length - maxListed} more` : '';
-  const list = stringToText(items.toSorted().slice(0, maxListed).join(', '));
-  return list === '' ? [] : [`Not compared in "${name}": ${list}${rest}.`];
 }

@@ -88,11 +88,8 @@ function requestedScope(file: TestRequest['file']): TestScope {
   };
 }
 
-function textsOf(
-  state: TestState,
-  itemsOf: (run: PartResult) => readonly string[],
-): readonly string[] {
-  return acrossPairs(state, itemsOf, String).map(([text]) => text);
+function textsOf(state: TestState, of: (run: PartResult) => readonly string[]): readonly string[] {
+  return acrossPairs(state, of, String).map(([text]) => text);
 }
 
 function* gapsOf(request: TestRequest, state: TestState): Iterable<string> {

@@ -26,17 +26,18 @@ import { hasKeptState } from '../reuse/kept-state.ts';
 import { strategies } from '../strategies/registry.ts';
 import { requireProof } from '../strategies/steps.ts';
 import type { FinishedTrial, StrategyResult } from '../strategies/strategy.ts';
-import { withDetails } from './trial-details.ts';
 import { withWholeCluster } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { refusedRenewals } from '../explain/causes.ts';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { withCommentFrames } from '../locate/comments.ts';
 
 export interface TrialOptions extends TrialSettings {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
   readonly maxLeaseMs?: number | undefined;
   readonly observer?: RequestObserver;
-  /** It starts new processes. */
-  readonly isFresh: boolean;
   /** It repeats a trial to read stacks, and must not replace the files of that trial. */
   readonly isReplay?: boolean;
 }
@@ -60,7 +61,8 @@ export async function runTrial(
       execute(ready, baseline, plan, options),
     );
   }
-  await (pool.beginsFault(plan.fault) || options.isFresh ? pool.clear() : pool.prepare());
+  const isFresh = pool.beginsFault(plan.fault) || options.isFresh === true;
+  await (isFresh ? pool.clear() : pool.prepare());
   return execute(pool.testbed, baseline, plan, { ...options, pool });
 }
 
@@ -228,4 +230,36 @@ function saveRecord(
   const relative = (key: string, value: unknown): unknown =>
     typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value;
   writeRunFile(folder, name, `${toJsonText(secrets.hideInNames(whole), relative)}\n`);
+}
+
+const maxLines = 30;
+const maxChars = 3000;
+
+/** Adds what a reader needs to understand its failure without the run folder. */
+function withDetails(
+  trial: TrialReport,
+  testbed: Testbed,
+  exchanges: readonly Exchange[],
+): TrialReport {
+  const { file, folder, redact } = testbed;
+  if (trial.outcome !== 'violated' && trial.outcome !== 'inconclusive') return trial;
+  const queryOf = (name: string): string | undefined => {
+    const query = file.invariants.find(({ sql }) => sql?.name === name)?.sql?.query;
+    return query && redact(query.trim()).slice(0, maxChars);
+  };
+  return {
+    ...trial,
+    steps: trial.steps && withCommentFrames(trial.steps, exchanges, testbed),
+    violations: trial.violations.map((one) => ({ ...one, query: queryOf(one.invariant) })),
+    instances: trial.instances.map((one) => ({
+      ...one,
+      output: lastLines(readFileSync(join(folder, one.log), 'utf8')),
+    })),
+  };
+}
+
+function lastLines(output: string): string {
+  const text = stripVTControlCharacters(output).trimEnd();
+  const end = text.slice(-maxChars).split('\n').slice(-maxLines).join('\n');
+  return end.length < text.length ? `[earlier output omitted]\n${end}` : end;
 }

@@ -27,7 +27,7 @@ export function housekeepingIn(untriggered: readonly Exchange[]): Housekeeping {
 /** Whether a request belongs to the housekeeping, or only begins or ends one of its transactions. */
 export function housekeepingMatcher(
   exchanges: readonly Exchange[],
-  housekeeping: Housekeeping,
+  housekeeping: Housekeeping = new Map(),
 ): (exchange: Exchange) => boolean {
   const isIdle = (one: Exchange | undefined): boolean =>
     one !== undefined && housekeeping.has(one.signature) && !findsWork(one, housekeeping);
@@ -64,10 +64,7 @@ export function withoutWork(
     const { exchanges } = run;
     const isIdle = housekeepingMatcher(exchanges, housekeeping);
     const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
-    // If the work begins with a task from a queue, the trigger went to the queue, however long it took.
-    const takenMs = exchanges.find((one) => takesTask(one, housekeeping))?.repliedMs ?? Infinity;
-    const beganMs = sent.find(({ signature }) => !housekeeping.has(signature))?.arrivedMs ?? 0;
-    const answeredMs = takenMs < beganMs ? 0 : run.answeredMs;
+    const answeredMs = handledUntilMs(run, housekeeping);
     const endMs = Math.max(answeredMs, sent.findLast((one) => !isIdle(one))?.arrivedMs ?? 0);
     const places = new Set<string>();
     let after = '';
@@ -91,6 +88,13 @@ export function withoutWork(
     ),
   );
   return new Map([...housekeeping].filter(([signature]) => !work.has(signature)));
+}
+
+/** If the work begins with a task from a queue, no handler ran during the trigger, however long that took. */
+function handledUntilMs({ exchanges, answeredMs }: TriggeredRun, usual: Housekeeping): number {
+  const takenMs = exchanges.find((one) => takesTask(one, usual))?.repliedMs ?? Infinity;
+  const first = exchanges.find(({ ordinal, signature }) => ordinal > 0 && !usual.has(signature));
+  return takenMs < (first?.arrivedMs ?? 0) ? 0 : answeredMs;
 }
 
 /**

@@ -102,14 +102,10 @@ export class Participation {
     if (operation.outcome.kind !== 'status') return 'yes';
     if (!this.#covers({ channel: '', name: responseName })) return 'yes';
     if (!this.writes(name)) return 'no';
-    const isQueued = this.#reference
-      .alone(name)
-      .every(
-        (alone) =>
-          this.#work(alone).every(
-            ({ afterAnswer, role }) => afterAnswer || role === 'before-lock',
-          ) && this.#work(alone).some(({ afterAnswer }) => afterAnswer),
-      );
+    const isQueued = this.#reference.alone(name).every((alone) => {
+      const work = this.#work(alone).filter((one) => one.afterAnswer || one.role !== 'before-lock');
+      return work.length > 0 && work.every(({ afterAnswer }) => afterAnswer);
+    });
     if (isQueued) return 'yes';
     const worked = this.#reference
       .usual(name)
