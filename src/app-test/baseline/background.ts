@@ -43,8 +43,9 @@ export interface Operation extends WarmUp {
 
 type UntriggeredRun = Pick<Background, 'untriggered' | 'watchedMs'>;
 
-export function triggeredRun({ gate, triggered }: WarmUp['instance']): TriggeredRun {
-  return { exchanges: [...gate.trace.exchanges], answeredMs: triggered?.atMs ?? Infinity };
+export function triggeredRun({ gate, triggered, isWorker }: Instance): TriggeredRun {
+  const answeredMs = triggered?.atMs ?? Infinity;
+  return { exchanges: [...gate.trace.exchanges], answeredMs, isWorker };
 }
 
 /**

@@ -11,7 +11,7 @@ import {
 } from '../../domain/run/app-report.ts';
 import { exactDuration, formatDuration } from '../../domain/duration.ts';
 import { Wakeups } from './wakeups.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue, untilEvent } from '../../platform/until-true.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { resetServers } from './reset.ts';
@@ -287,6 +287,11 @@ export class Executor {
     everyMs = tickMs,
   ): Promise<boolean> {
     return untilTrue(this.#unlessFailed(condition), timeoutMs, this.testbed.signal, everyMs);
+  }
+
+  /** Like `until`, but it does not wait for a tick. Only an event may make the condition true. */
+  waitForEvent(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    return untilEvent(this.#unlessFailed(condition), timeoutMs, this.wakeups);
   }
 
   #unlessFailed<T>(condition: () => T): () => T | false {

@@ -32,14 +32,14 @@ export async function pause(
     if (beforeRequest || !gate.isHolding) gate.proceed();
     else gate.suspend(undefined);
     // It stays stopped until the reply, so that it cannot cancel the request.
-    await trial.until(
+    await trial.waitForEvent(
       () => hold?.exchange.sentMs !== undefined && !trace.inFlight.has(hold.exchange),
       promptReplyMs,
     );
     await checkBeforeResume(trial);
     await program.resume();
     if (timersFirst === true) {
-      await trial.until(() => !gate.partition.delaysIncoming, reactionMs);
+      await trial.waitForEvent(() => !gate.partition.delaysIncoming, reactionMs);
       gate.partition.heal();
     }
     // The time that a container takes to resume is not idle time.
@@ -56,7 +56,7 @@ export async function crash(
   trial.addFault(name, 'fault', `was killed${gate.isHolding ? ` ${side} ${heldPlace(gate)}` : ''}`);
   await program.kill();
   const isDead = (): boolean => program.closed && process.gates.openConnections === 0;
-  await trial.until(isDead, disconnectMs);
+  await trial.waitForEvent(isDead, disconnectMs);
   const fact = `${amount(process.gates.openConnections, 'connection')} open after the kill (${program.ended ?? 'still running'})`;
   trial.addEvidence(`${name} is dead`, isDead(), fact);
   gate.close();

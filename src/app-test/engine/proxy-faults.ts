@@ -63,7 +63,7 @@ export async function fail(
   trial.addFault(instance, 'fault', `received an error for ${heldPlace(gate)}`);
   gate.breakpoint = breakpoint;
   gate.proceed('fail');
-  await trial.until(() => exchange?.repliedMs !== undefined, proxyActionMs);
+  await trial.waitForEvent(() => exchange?.repliedMs !== undefined, proxyActionMs);
   const { text = 'no reply', injected = false } = exchange?.reply ?? {};
   const fact = `${exchange?.request.text ?? 'the request'} ${injected ? 'failed' : 'did not fail'} (${text})`;
   trial.addEvidence('the request was not executed', injected, fact);
@@ -82,7 +82,7 @@ export async function loseReply(
       trial.wakeups.up();
     },
   });
-  const holds = await trial.until(() => closed, proxyActionMs);
+  const holds = await trial.waitForEvent(() => closed, proxyActionMs);
   const fact = holds
     ? 'the connection was closed before the reply'
     : 'the connection was not closed';

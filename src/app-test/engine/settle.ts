@@ -39,7 +39,7 @@ const checks: Readonly<Record<Condition, Check>> = {
   led: (trial) => {
     const { events, baseline } = trial;
     const hasExited = trial.instances.every(({ program }) => program.closed);
-    return hasExited || isLedAgain({ events, requests: trial.exchanges }, baseline.leaderWork);
+    return hasExited || isLedAgain(events, trial.exchanges, baseline.leaderWork);
   },
   finished: async (trial, name) => {
     await refresh(trial);

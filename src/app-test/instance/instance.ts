@@ -14,6 +14,7 @@ import { canConnect, runAction, type ActionResult } from './actions.ts';
 import type { AppProcess } from './app-process.ts';
 import type { Program } from './program.ts';
 import { readyPollMs } from '../testbed/timing.ts';
+import { variablesUnder } from '../file/templates.ts';
 
 export type TriggerResult = StepsResult & { readonly atMs: number };
 
@@ -77,6 +78,13 @@ export class Instance {
     const results = [...this.triggers.values()];
     if (results.includes(undefined)) return undefined;
     return results.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0];
+  }
+
+  /** It has no port, and waits in a blocking read. Its trigger only queues a task, however late it exits. */
+  get isWorker(): boolean {
+    const { app } = this.#testbed.file;
+    if (firstRequest(app) || variablesUnder(app).some((name) => /^port\b/.test(name))) return false;
+    return this.gate.trace.exchanges.some(({ request }) => request.blocking === true);
   }
 
   /** Lets a service be triggered as soon as it is ready. Idempotent. */

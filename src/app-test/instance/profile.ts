@@ -106,10 +106,11 @@ export function profileOf(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
     changesSchema: work.some(({ request }) => request.sql?.changesSchema),
-    triggerWaits: answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
+    triggerWaits: !instance.isWorker && answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,
     requests: new Map(work.map(({ signature, ordinal }) => [signature, ordinal])),
-    ...(housekeeping && { housekeeping, blocksWhenIdle: blocksWhenIdle(all, housekeeping) }),
+    housekeeping,
+    blocksWhenIdle: blocksWhenIdle(all, housekeeping),
   };
 }
 
@@ -122,7 +123,8 @@ function lateRequestIn(
   return last && afterMs > idleMs ? { text: last.request.text, afterMs } : undefined;
 }
 
-function blocksWhenIdle(exchanges: readonly Exchange[], housekeeping: Housekeeping): boolean {
+function blocksWhenIdle(exchanges: readonly Exchange[], housekeeping?: Housekeeping): boolean {
+  if (housekeeping === undefined) return false;
   const isIdle = housekeepingMatcher(exchanges, housekeeping);
   const taken = exchanges.findIndex((one) => takesTask(one, housekeeping));
   const next = exchanges.findIndex(({ request }, at) => at > taken && request.blocking === true);

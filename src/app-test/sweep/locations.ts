@@ -23,9 +23,8 @@ const maxReplays = 5;
 const readMs = 2000;
 const manual = 'See "Where in the code" in docs/app-test-method.md.';
 
-const isMarked = ({ point }: ScheduleStep): boolean => point !== undefined;
 const lacksLine = (step: ScheduleStep): boolean =>
-  isMarked(step) && step.frames?.[0]?.line === undefined;
+  step.point !== undefined && step.frames?.[0]?.line === undefined;
 
 /** @param endsAtMs the deadline, from `performance.now()` */
 export async function locateFindings(

@@ -73,14 +73,13 @@ function execute(
   options: TrialOptions,
 ): Promise<FinishedTrial> {
   const plan = { fault, point, timing, variant, pair, operations: baseline.operations };
-  const { maxLeaseMs } = options;
   const startedMs = performance.now();
   const folder = folderOf(plan, options);
   const trial = new TrialExecutor(testbed, baseline, { ...options, fault: plan.fault, folder });
   trial.observer = options.observer;
   return trial.run(plan.variant === 'same-process' ? ['A'] : ['A', 'B'], async () => {
     const outcome = await play(trial, plan);
-    const facts = { ...completed(recordTrial(trial), outcome), maxLeaseMs };
+    const facts = { ...completed(recordTrial(trial), outcome), maxLeaseMs: options.maxLeaseMs };
     const verdict = judgeTrial(facts, trial.basis.reference, (cell) => trial.reveal(cell));
     const { violations } = verdict;
     const requests = violations.length > 0 ? withRows(trial, facts.requests) : facts.requests;
@@ -168,7 +167,7 @@ function interferenceIn(
   const isParked = ({ signature, ordinal, sentMs }: Exchange): boolean =>
     leaderWork.includes(signature) && ordinal === 0 && sentMs === undefined;
   return outcome === 'passed' &&
-    !isLedAgain({ events, requests }, leaderWork) &&
+    !isLedAgain(events, requests, leaderWork) &&
     requests.some(isParked)
     ? notReached('fencepost had stopped the loop of the leader before the fault')
     : undefined;

@@ -254,7 +254,8 @@ async function openLockService(
   url: string | undefined,
 ): Promise<Servers['lock']> {
   if (lockSystem === undefined) return undefined;
-  const target = ownTarget ?? withAddressesOf(copiedLock, parseTarget(url ?? ''));
+  const given = ownTarget ?? parseTarget(url ?? '');
+  const target = copiedLock && !ownTarget ? { ...copiedLock.target, path: given.path } : given;
   const service = await openService(
     [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
     ({ openLock }) => openLock(target, file.lock.convention, ownTarget ? 'user' : 'temporary'),
@@ -266,10 +267,6 @@ async function openLockService(
     target,
     ...(isMapped && { topology: { seeds: target.endpoints, discovered: target.natMap } }),
   };
-}
-
-function withAddressesOf(copy: ComposeServers | undefined, target: Target): Target {
-  return copy === undefined ? target : { ...copy.target, path: target.path };
 }
 
 function openDependency(

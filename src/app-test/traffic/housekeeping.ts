@@ -1,11 +1,13 @@
 /** Separates what a service sends on its own, such as polls and heartbeats, from the work of a trigger. */
-import { connectionOf, findsWork, type Exchange, type Housekeeping, takesTask } from './trace.ts';
+import { connectionOf, findsWork, type Exchange, type Housekeeping } from './trace.ts';
 import { effectOf, isTransactionControl, transactionsOf } from './transactions.ts';
 
 /** A run in which one trigger was sent to a new process. */
 export interface TriggeredRun {
   readonly exchanges: readonly Exchange[];
   readonly answeredMs: number;
+  /** No handler of the process ran during the trigger. */
+  readonly isWorker?: boolean;
 }
 
 /** The share of its period by which a timer may be early or late. A further request halves a period. */
@@ -60,11 +62,10 @@ export function withoutWork(
   const timed = new Set(
     [...recurring].filter((one) => confirmed.includes(one) || isOnlyTimed(one, runs, untriggered)),
   );
-  const [first = new Set<string>(), ...others] = runs.map((run) => {
-    const { exchanges } = run;
+  const [first = new Set<string>(), ...others] = runs.map(({ exchanges, answeredMs, isWorker }) => {
     const isIdle = housekeepingMatcher(exchanges, housekeeping);
     const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
-    const answeredMs = handledUntilMs(run, housekeeping);
+    const handledMs = isWorker === true ? 0 : answeredMs;
     const endMs = Math.max(answeredMs, sent.findLast((one) => !isIdle(one))?.arrivedMs ?? 0);
     const places = new Set<string>();
     let after = '';
@@ -75,7 +76,7 @@ export function withoutWork(
         places.add(signature);
       else if (
         request.blocking !== true &&
-        exchange.arrivedMs <= answeredMs &&
+        exchange.arrivedMs <= handledMs &&
         !timed.has(signature)
       )
         places.add(`${signature} ${after}`);
@@ -88,13 +89,6 @@ export function withoutWork(
     ),
   );
   return new Map([...housekeeping].filter(([signature]) => !work.has(signature)));
-}
-
-/** If the work begins with a task from a queue, no handler ran during the trigger, however long that took. */
-function handledUntilMs({ exchanges, answeredMs }: TriggeredRun, usual: Housekeeping): number {
-  const takenMs = exchanges.find((one) => takesTask(one, usual))?.repliedMs ?? Infinity;
-  const first = exchanges.find(({ ordinal, signature }) => ordinal > 0 && !usual.has(signature));
-  return takenMs < (first?.arrivedMs ?? 0) ? 0 : answeredMs;
 }
 
 /**

@@ -19,12 +19,8 @@ export function endedWritingSession({ events, requests }: TrialFacts): boolean {
 
 /** Whether any instance has begun a leader's work since the fault, or there was no fault or no leader. */
 export function isLedAgain(
-  {
-    events,
-    requests,
-  }: Pick<TrialFacts, 'events'> & {
-    readonly requests: readonly Pick<RecordedRequest, 'signature' | 'arrivedMs'>[];
-  },
+  events: TrialFacts['events'],
+  requests: readonly Pick<RecordedRequest, 'signature' | 'arrivedMs'>[],
   leaderWork: readonly string[],
 ): boolean {
   const fault = events.find(({ kind }) => kind === 'fault' || kind === 'pause');

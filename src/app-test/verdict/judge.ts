@@ -96,7 +96,8 @@ function judgementsOf(
     ...judgeErrors(facts, reference),
     ...observed.filter(({ violation }) => violation.kind === 'lock'),
     judgeReruns(facts, reference),
-    facts.ending.outcome !== 'passed' || isLedAgain(facts, reference.baseline.leaderWork)
+    facts.ending.outcome !== 'passed' ||
+    isLedAgain(facts.events, facts.requests, reference.baseline.leaderWork)
       ? {}
       : { problem: leaderless },
   ];

@@ -77,9 +77,7 @@ function isAmount(cell: EncodedCell | undefined): cell is string {
 }
 
 /** The writes that changed data, other than those of the housekeeping. */
-export function workWrites({
-  operations,
-}: Pick<SerialRun, 'operations'>): readonly RecordedWrite[] {
+export function workWrites({ operations }: SerialRun): readonly RecordedWrite[] {
   return Object.values(operations)
     .flatMap(({ writes }) => writes)
     .filter(({ role }) => role === 'data' || role === 'before-lock')
