@@ -44,10 +44,16 @@ it('token-checked passes overlap, pause and crash', async () => {
 describe('under lose-primary on Sentinel', () => {
   const trial = ['--only', `lose-primary:${beforeUpdate}`];
 
-  it('Redisson gives up a lock that no replica confirmed', async () => {
-    const { codes, trials } = await expectExit(3, variant('sentinel'), ...trial);
-    expect(codes).toEqual(['no-takeover']);
-    expect(trials).toMatchObject([{ outcome: 'not-reached', violations: [] }]);
+  it('Redisson waits for no replica once all have disconnected, and loses its lock', async () => {
+    const { findings, trials } = await expectExit(1, variant('sentinel'), ...trial);
+    expect(findings).toMatchObject([{ invariant, fault: 'lose-primary' }]);
+    const events = trials[0]?.events ?? [];
+    const untilHold = events.slice(
+      0,
+      events.findIndex(({ kind }) => kind === 'hold'),
+    );
+    expect(untilHold.map(({ kind }) => kind)).toContain('acquire');
+    expect(untilHold.map(({ text }) => text)).not.toContain('WAIT');
   });
 
   it('the stock is returned twice without checkLockSyncedSlaves', async () => {

@@ -1,5 +1,5 @@
 /** `before`, `after`, `operations`, `replicas` and `companions`, each with a faulty and a correct shop. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
@@ -221,4 +221,14 @@ it('reports a companion that crashes', async () => {
   const { problems } = await expectExit(3, spec);
   expect(problems.map(({ code }) => code)).toEqual(['program-crashed']);
   expect(problems[0]?.message).toMatch('companion worker: exit code 2');
+});
+
+it('--fail-fast tests the first operation before it starts the service for the others', async () => {
+  const operations = { buy: 'POST /buy', later: 'POST /buy' };
+  const report = await expectExit(1, shop('racy-cart', { ...login, operations }, 5), '--fail-fast');
+  expect(tested(report)).toEqual({ 'buy/buy': 'violated', 'later/later': 'not-run' });
+  expect(report.notCovered).toContain('Operations not run (the test ended early): later.');
+  expect(report.problems).toEqual([]);
+  const runs = readdirSync(join(report.out, 'latest/baselines'));
+  expect(runs.filter((name) => name.startsWith('warm-up'))).toEqual(['warm-up-buy']);
 });

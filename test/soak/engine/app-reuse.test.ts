@@ -1,5 +1,5 @@
 /** Process reuse, snapshots and `--jobs` must not change a verdict. */
-import { readFileSync, writeFileSync, existsSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
@@ -243,20 +243,6 @@ it('compares the declarations of a process that fails its probe', async () => {
   const { notCovered, speedHints } = await expectExit(0, slots('declares tires').spec);
   expect(speedHints).toContainEqual(expect.stringContaining('also sent'));
   expect(notCovered.join()).not.toContain('ignores queue');
-});
-
-it('--fail-fast tests the first operation before it starts the service for the others', async () => {
-  const operations = { take: 'POST /slot', grab: 'POST /grab' };
-  const { spec } = slots('racy', { app: { trigger: undefined, operations } });
-  const report = await expectExit(1, spec, '--fail-fast');
-  expect(report.operations).toMatchObject([
-    { A: 'take', B: 'take', outcome: 'violated' },
-    { A: 'grab', B: 'grab', outcome: 'not-run' },
-  ]);
-  expect(report.notCovered).toContain('Operations not run (the test ended early): grab.');
-  expect(report.problems).toEqual([]);
-  expect(existsSync(join(report.out, 'latest/baselines/warm-up-take'))).toBe(true);
-  expect(existsSync(join(report.out, 'latest/baselines/warm-up-grab'))).toBe(false);
 });
 
 it('--fail-fast runs the same trials, each once, if the first operation passes', async () => {
