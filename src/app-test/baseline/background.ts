@@ -43,9 +43,9 @@ export interface Operation extends WarmUp {
 
 type UntriggeredRun = Pick<Background, 'untriggered' | 'watchedMs'>;
 
-export function triggeredRun({ gate, triggered, isWorker }: Instance): TriggeredRun {
+export function triggeredRun({ gate, triggered, hasNoAddress }: Instance): TriggeredRun {
   const answeredMs = triggered?.atMs ?? Infinity;
-  return { exchanges: [...gate.trace.exchanges], answeredMs, isWorker };
+  return { exchanges: [...gate.trace.exchanges], answeredMs, hasNoAddress };
 }
 
 /**

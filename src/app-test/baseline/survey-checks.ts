@@ -49,18 +49,18 @@ export function checkSurvey(
   const runs = all.map(({ run }) => run);
   const work = all.flatMap((one) => one.work);
   const first = runs.find(({ lockNames }) => lockNames.length > 0) ?? runs[0];
-  const resultOf = ({ run }: SurveyedOperation): string =>
+  const answerText = ({ run }: SurveyedOperation): string =>
     run.instance.triggered ? resultText(run.instance.triggered, redact) : 'no answer';
   const failed = all.filter(isRefused);
   const working = all.flatMap((one) => (failed.includes(one) ? [] : one.name));
   const refused = failed.filter((one) => !one.isSecondCaller && !working.includes(one.name));
-  const refusals = new Map(refused.map((one) => [one.name, refusal(one, resultOf(one))]));
+  const refusals = new Map(refused.map((one) => [one.name, refusal(one, answerText(one))]));
   const notCovered = all.flatMap((one) => {
     if (failed.includes(one))
-      return `${one.label} fails when it runs alone (${resultOf(one)}), so its work was tested only after another operation. Create what it needs in "prepare" or "before".`;
+      return `${one.label} fails when it runs alone (${answerText(one)}), so its work was tested only after another operation. Create what it needs in "prepare" or "before".`;
     return onlyGets(one) || changesData(one)
       ? []
-      : `${one.label} changes no data when it runs alone (${resultOf(one)}).`;
+      : `${one.label} changes no data when it runs alone (${answerText(one)}).`;
   });
   // Every other check would blame the setup for what is one refused request.
   if (first === undefined || failed.length === all.length)

@@ -54,7 +54,6 @@ const maxRequests = 5000;
 export async function warmUp(
   testbed: Testbed,
   name: InstanceName,
-
   { label: operation, patienceMs }: Partial<SurveyedRun> = {},
 ): Promise<WarmUp> {
   const { file, store } = testbed;
@@ -192,7 +191,6 @@ export async function untilSettled(
 export function startWatched(
   executor: Executor,
   name: InstanceName,
-
   { delayMs, untriggered = false }: InstanceOptions = {},
 ): Promise<Instance> {
   const sampler = new ConnectionSampler();

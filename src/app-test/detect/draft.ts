@@ -128,15 +128,11 @@ function contentOf(draft: AppFileDraft): object {
     ...Object.fromEntries(redirected(draft).map(({ variable, value }) => [variable, value])),
     ...Object.fromEntries(draft.ownPorts.map((variable) => [variable, ownPortOf(variable)])),
   };
-  const dependencies = channels
-    .filter(([, channel]) => channel !== lockChannel)
-    .map(
-      ([server, channel]) =>
-        [
-          channel,
-          { type: server.replace(/:.*/, ''), optional: draft.idle.includes(server) || undefined },
-        ] as const,
-    );
+  const dependencies = channels.flatMap(([server, channel]) => {
+    const optional = draft.idle.includes(server) || undefined;
+    const own = { type: server.replace(/:.*/, ''), optional };
+    return channel === lockChannel ? [] : [[channel, own] as const];
+  });
   const steps = draft.steps.map((step) =>
     isSqlFile(step) ? { sql: { on, file: step } } : { command: literal(step) },
   );

@@ -152,7 +152,7 @@ export class Executor {
     }
   }
 
-  /** The same, with the times to which those in the data relate. */
+  /** The data, with the times at which the run began and ended. */
   async readResult(isRequired: boolean): Promise<RunData> {
     const state = await this.readData(isRequired);
     return { state, fromEpochMs: this.fromEpochMs, toEpochMs: Date.now() };

@@ -2,13 +2,12 @@
  * Two triggers to one process. While the first is held, every new request belongs to the second.
  * Afterwards a proxy cannot tell them apart, so their order decides.
  */
-import type { Exchange } from '../traffic/trace.ts';
+import { connectionOf, type Exchange } from '../traffic/trace.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { TrialExecutor } from './trial-executor.ts';
-import { transactionsOf } from '../traffic/transactions.ts';
 
 /** If B was still waiting when A resumed, its requests begin with the next acquire or A's answer. */
 export function separateTriggers(trial: TrialExecutor): void {
@@ -29,14 +28,19 @@ export function separateTriggers(trial: TrialExecutor): void {
     exchange.actor = arrivedMs >= fromMs || acquires.includes(signature) ? 'B' : 'A';
     exchange.actorUncertain = arrivedMs < firstAnswerMs;
   }
-  for (const statements of transactionsOf(gate.trace.exchanges)) keepActor(statements, resumedMs);
+  followTransactions(gate.trace.exchanges, resumedMs);
 }
 
 /** A transaction belongs to the trigger that began it. */
-function keepActor(statements: readonly Exchange[], fromMs: number): void {
-  for (const [at, one] of statements.entries()) {
-    const { actor, actorUncertain = false } = statements[at - 1] ?? one;
-    if (one.arrivedMs > fromMs) Object.assign(one, { actor, actorUncertain });
+function followTransactions(exchanges: readonly Exchange[], fromMs: number): void {
+  const previous = new Map<string, Exchange>();
+  for (const exchange of exchanges) {
+    const connection = connectionOf(exchange);
+    const before = previous.get(connection);
+    previous.set(connection, exchange);
+    if (exchange.arrivedMs <= fromMs || before?.reply?.uncommitted !== true) continue;
+    exchange.actor = before.actor;
+    exchange.actorUncertain = before.actorUncertain === true;
   }
 }
 

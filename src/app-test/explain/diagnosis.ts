@@ -33,7 +33,7 @@ export function anomalyOf(
   return { code, objects: [...new Set(named.map(nameOf))], id: `${code}:${digest}` };
 }
 
-/** That of a race which no lock was meant to prevent. */
+/** The diagnosis of a race in a program without a lock. */
 export function unlocked(
   text: string,
   anomaly: Anomaly | undefined,

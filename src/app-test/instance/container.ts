@@ -132,7 +132,8 @@ export class Container {
     return () => {
       const sent = this.bytesSent - before;
       const fact = failure ?? `${sent} bytes sent during the pause`;
-      const [proves, holds] = ['the container was paused', failure === undefined && sent === 0];
+      const holds = failure === undefined && sent === 0;
+      const proves = 'the container was paused';
       return Promise.resolve([{ source: 'container', fact, proves, holds }]);
     };
   }

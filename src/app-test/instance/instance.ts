@@ -80,11 +80,11 @@ export class Instance {
     return results.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0];
   }
 
-  /** It has no port, and waits in a blocking read. Its trigger only queues a task, however late it exits. */
-  get isWorker(): boolean {
+  /** The file gives it no port or socket of its own, so no trigger can call a handler in it. */
+  get hasNoAddress(): boolean {
     const { app } = this.#testbed.file;
-    if (firstRequest(app) || variablesUnder(app).some((name) => /^port\b/.test(name))) return false;
-    return this.gate.trace.exchanges.some(({ request }) => request.blocking === true);
+    const isNamed = variablesUnder(app).some((name) => /^(?:port|dir|instance)\b/.test(name));
+    return !isNamed && app.replicas > 1 && firstRequest(app) === undefined;
   }
 
   /** Lets a service be triggered as soon as it is ready. Idempotent. */

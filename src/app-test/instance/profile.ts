@@ -4,7 +4,7 @@ import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
-import { housekeepingMatcher } from '../traffic/housekeeping.ts';
+import { housekeepingMatcher, isQueued } from '../traffic/housekeeping.ts';
 import {
   takesTask,
   isNovel,
@@ -45,7 +45,7 @@ export interface TimingProfile {
   readonly startupLeavesData?: boolean;
   /** It creates or alters tables, so what it reads from the catalog depends on the other instance. */
   readonly changesSchema: boolean;
-  /** The trigger returns only after the release. */
+  /** The trigger returns only after the release, and does more than queue a task. */
   readonly triggerWaits: boolean;
   /** Its trigger does not wait, and it polls a server, where the trigger may leave a task for any instance. */
   readonly consumesQueue?: boolean;
@@ -90,6 +90,7 @@ export function profileOf(
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
     .map(({ arrivedMs }) => arrivedMs);
+  const isWorker = isQueued({ exchanges: all, hasNoAddress: instance.hasNoAddress }, housekeeping);
   const answeredMs = instance.triggered?.atMs ?? 0;
   const doneMs = Math.max(Math.min(...releasesMs), answeredMs);
   return {
@@ -106,7 +107,7 @@ export function profileOf(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
     changesSchema: work.some(({ request }) => request.sql?.changesSchema),
-    triggerWaits: !instance.isWorker && answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
+    triggerWaits: !isWorker && answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,
     requests: new Map(work.map(({ signature, ordinal }) => [signature, ordinal])),
     housekeeping,

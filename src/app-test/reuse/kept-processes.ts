@@ -113,8 +113,8 @@ export class KeptProcesses implements ProcessPool {
   async adopt(previous: KeptProcesses): Promise<void> {
     if (!this.#names.every((name) => previous.#isUsable(name))) return;
     for (const [name, { process }] of previous.#spares) {
-      const { file } = await instanceTestbed(this.testbed, name);
-      const own = { ...process, testbed: { ...process.testbed, file }, callers: new Map() };
+      const { file, direct } = await instanceTestbed(this.testbed, name);
+      const own = { ...process, testbed: { ...process.testbed, file, direct }, callers: new Map() };
       this.#spares.set(name, { process: own, path: undefined });
       previous.#spares.delete(name);
     }

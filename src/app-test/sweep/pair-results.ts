@@ -2,27 +2,31 @@
 import { amount } from '../../domain/amount.ts';
 import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
 import { isAcceptable, untestedFaults } from '../../domain/run/app-verdicts.ts';
-import { operationName, pairName, type PairReport } from '../../domain/run/operation-pairs.ts';
+import {
+  operationName,
+  pairName,
+  type PairReport,
+  isOfSecondCaller,
+} from '../../domain/run/operation-pairs.ts';
 import { codeText, isError } from '../verdict/outcomes.ts';
 import { listOf } from '../verdict/serial-findings.ts';
 import { failures } from './confirmations.ts';
 import type { PartResult } from './part.ts';
-import { type TestRequest, type TestState, resultOf } from './test-state.ts';
+import { type TestRequest, type TestState, runOf } from './test-state.ts';
 import type { PlannedPair } from './test-plan.ts';
 
 const minIncidentalPairs = 4;
 
 /** Each distinct item once. One that only some of several pairs have is preceded by their names. */
 export function acrossPairs<T>(
-  state: TestState,
+  { plan, runs }: TestState,
   itemsOf: (run: PartResult) => readonly T[],
   textOf: (item: T) => string,
 ): readonly (readonly [text: string, item: T])[] {
-  const { plan, runs } = state;
   const begun = runs.filter((run) => run.isFinished || run.baseline);
   const groups = new Map<string, { readonly item: T; readonly names: Set<string> }>();
   for (const run of begun) {
-    const pair = plan?.pairs?.find(({ part }) => part && resultOf(state, part) === run);
+    const pair = run.part.file.pair ?? plan?.pairs?.find(({ part }) => part === run.part);
     for (const item of itemsOf(run)) {
       const group = groups.get(textOf(item)) ?? { item, names: new Set<string>() };
       groups.set(textOf(item), group);
@@ -76,12 +80,16 @@ export function pairReports(
     return run.trials.some(isAcceptable) ? 'passed' : 'not-run';
   };
   const { pairs, unsurveyed = [] } = state.plan ?? {};
+  const labels = [pairs?.[0]?.A ?? '', ...unsurveyed];
+  const [, ...unplanned] = labels
+    .filter((A) => !isOfSecondCaller(A))
+    .flatMap((A) => labels.map((B): PairReport => ({ A, B, conflicts: [], outcome: 'not-run' })));
   return pairs
     ?.map(({ part, ...pair }): PairReport => ({
       ...pair,
-      outcome: part === undefined ? 'no-conflict' : outcomeOf(resultOf(state, part)),
+      outcome: part === undefined ? 'no-conflict' : outcomeOf(runOf(state, part)),
     }))
-    .concat(unsurveyed.map((A) => ({ A, B: A, conflicts: [], outcome: 'not-run' })));
+    .concat(unplanned);
 }
 
 /** What prevents a pass of the `operations` as a whole. */

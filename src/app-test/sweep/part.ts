@@ -60,15 +60,16 @@ export async function runPart(
   servers: TestServers,
   label: string,
 ): Promise<void> {
-  const [{ part }, { carryOver }] = [result, servers];
-  const { file } = part;
+  const { part } = result;
+  const { carryOver } = servers;
   const pools: KeptProcesses[] = [];
   const openPool = async (index: number): Promise<KeptProcesses> => {
     const shared = await servers.testbedAt(index);
     const onProgress = (text: string): void => {
       shared.onProgress(label + text);
     };
-    const pool = new KeptProcesses({ ...shared, file, onProgress }, result.pool?.evidence);
+    const own = { ...shared, file: part.file, direct: [...shared.direct], onProgress };
+    const pool = new KeptProcesses(own, result.pool?.evidence);
     servers.undoing.push('processes between trials', () => pool.clear());
     pools.push(pool);
     return pool;
@@ -79,7 +80,7 @@ export async function runPart(
     result.speedHints.push(...lateRequestHints(baseline));
     if (!options.listOnly) {
       const { jobs, hints } = sharingOf(pool.testbed, baseline, options.jobs ?? 1);
-      const only = options.only && idsOf(options.only, file.pair).join();
+      const only = options.only && idsOf(options.only, part.file.pair).join();
       result.speedHints.unshift(...hints);
       result.scheduler = new Scheduler(pool.testbed, baseline, { ...options, ...servers, only });
       await result.scheduler.run(

@@ -13,7 +13,7 @@ import { locateFindings, withLocations, withoutReplay } from './locations.ts';
 import { type TestServers, runPart, emptyResult } from './part.ts';
 import { planTest } from './test-plan.ts';
 import { reportOf } from './test-report.ts';
-import { type TestRequest, type TestState, resultOf } from './test-state.ts';
+import { type TestRequest, type TestState, runOf } from './test-state.ts';
 import { TimelineBudget } from '../explain/timeline.ts';
 import { roughDuration } from './progress.ts';
 import type { CarryOver } from './carry-over.ts';
@@ -110,7 +110,7 @@ async function runParts(
     state.plan = plan;
     const runs = plan.parts
       .filter((part) => part.selection.faults.length > 0 || plan.pairs === undefined)
-      .filter((part) => resultOf(state, part) === undefined)
+      .filter((part) => runOf(state, part) === undefined)
       .map(emptyResult);
     state.runs.push(...runs);
     const startedMs = performance.now();
@@ -123,6 +123,7 @@ async function runParts(
       // Every further run could change the data of a server that the user did not choose.
       if (run.baseline === undefined && run.failure?.code === 'proxy-bypassed') return;
     }
+    await servers.carryOver.pool?.clear();
   }
 }
 

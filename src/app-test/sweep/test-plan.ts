@@ -52,7 +52,7 @@ export function idsOf(only: string, pair: OperationPair | undefined): readonly s
   return only.split(',').filter((id) => id.split('@')[1] === (pair && pairName(pair)));
 }
 
-/** Each plan includes the parts of the one before. The last is complete. @throws {Inconclusive} */
+/** Each plan covers more combinations than the one before. The last is complete. @throws {Inconclusive} */
 export async function* planTest(
   testbed: Testbed,
   selection: FaultSelection,
@@ -61,16 +61,18 @@ export async function* planTest(
   const { file, lock, leaseChannel } = testbed;
   const named = only?.split(',').flatMap((id) => id.split('@')[1]?.split('/') ?? []);
   const called = calledOperations(file).filter(({ label }) => named?.includes(label) ?? true);
-  const planFor = planOperations.bind(undefined, new Survey(testbed), selection, only);
+  const survey = new Survey(testbed);
   // Each operation costs a start, and the first is the likeliest to race.
   if (failFast && only === undefined && called.length > 1) {
-    const first = await planFor(called.slice(0, 1)).catch(ignoreInconclusive);
+    // The survey keeps a failed run, so the complete plan reports it without repeating it.
+    const early = planOperations(survey, selection, only, called.slice(0, 1));
+    const first = await early.catch(ignoreInconclusive);
     if (first?.problems.length === 0 && first.refusals.size === 0)
       yield { ...first, unsurveyed: called.slice(1).map(({ label }) => label) };
   }
   const hasLock = (lock ?? leaseChannel) !== undefined;
   const whole = file.app.operations
-    ? await planFor(called)
+    ? await planOperations(survey, selection, only, called)
     : planTrigger(file, hasLock ? selection : withoutPause(selection));
   yield only === undefined ? whole : restricted(whole, only);
 }

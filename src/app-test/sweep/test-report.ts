@@ -180,11 +180,8 @@ function problemsOf(
       message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed${unrepeated === undefined ? ' with natural expiry' : `: ${unrepeatedTexts[unrepeated]}`}`,
       hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'run the test with --natural-expiry'}.`,
     }));
-  const ofParts = acrossPairs(
-    state,
-    (run) => problemsOfPart(run, request),
-    ({ message }) => message,
-  );
+  const own = (run: PartResult): readonly AppProblem[] => problemsOfPart(run, request);
+  const ofParts = acrossPairs(state, own, ({ message }) => message);
   const problems = [
     ...state.problems,
     ...problemsOfOperations(request, state),

@@ -37,6 +37,7 @@ export interface TestState {
   readonly runs: PartResult[];
 }
 
-export function resultOf({ runs }: TestState, { file }: TestPart): PartResult | undefined {
+/** A later plan has new parts, so a part is identified by its operations. */
+export function runOf({ runs }: TestState, { file }: TestPart): PartResult | undefined {
   return runs.find(({ part }) => isDeepStrictEqual(part.file.pair, file.pair));
 }

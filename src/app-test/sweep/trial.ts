@@ -61,8 +61,8 @@ export async function runTrial(
       execute(ready, baseline, plan, options),
     );
   }
-  const isFresh = pool.beginsFault(plan.fault) || options.isFresh === true;
-  await (isFresh ? pool.clear() : pool.prepare());
+  const needsNewProcesses = pool.beginsFault(plan.fault) || options.isFresh === true;
+  await (needsNewProcesses ? pool.clear() : pool.prepare());
   return execute(pool.testbed, baseline, plan, { ...options, pool });
 }
 

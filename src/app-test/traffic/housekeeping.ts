@@ -1,17 +1,21 @@
 /** Separates what a service sends on its own, such as polls and heartbeats, from the work of a trigger. */
-import { connectionOf, findsWork, type Exchange, type Housekeeping } from './trace.ts';
+import { connectionOf, findsWork, type Exchange, type Housekeeping, takesTask } from './trace.ts';
 import { effectOf, isTransactionControl, transactionsOf } from './transactions.ts';
 
 /** A run in which one trigger was sent to a new process. */
 export interface TriggeredRun {
   readonly exchanges: readonly Exchange[];
   readonly answeredMs: number;
-  /** No handler of the process ran during the trigger. */
-  readonly isWorker?: boolean;
+  readonly hasNoAddress?: boolean;
 }
 
 /** The share of its period by which a timer may be early or late. A further request halves a period. */
 const periodTolerance = 0.4;
+
+/** Whether the trigger has only queued a task for a worker. It then does not matter when it exits. */
+export function isQueued(run: Omit<TriggeredRun, 'answeredMs'>, usual?: Housekeeping): boolean {
+  return run.hasNoAddress === true && run.exchanges.some((one) => usual && takesTask(one, usual));
+}
 
 /** A write counts only if it recurs. One from the start-up may also be part of the work. */
 export function housekeepingIn(untriggered: readonly Exchange[]): Housekeeping {
@@ -62,10 +66,11 @@ export function withoutWork(
   const timed = new Set(
     [...recurring].filter((one) => confirmed.includes(one) || isOnlyTimed(one, runs, untriggered)),
   );
-  const [first = new Set<string>(), ...others] = runs.map(({ exchanges, answeredMs, isWorker }) => {
+  const [first = new Set<string>(), ...others] = runs.map((run) => {
+    const { exchanges, answeredMs } = run;
     const isIdle = housekeepingMatcher(exchanges, housekeeping);
     const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
-    const handledMs = isWorker === true ? 0 : answeredMs;
+    const handledMs = isQueued(run, housekeeping) ? 0 : answeredMs;
     const endMs = Math.max(answeredMs, sent.findLast((one) => !isIdle(one))?.arrivedMs ?? 0);
     const places = new Set<string>();
     let after = '';

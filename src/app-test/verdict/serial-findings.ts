@@ -71,15 +71,11 @@ function changedFirst(rows: readonly DifferentRow[]): readonly DifferentRow[] {
 
 /** The fields of the responses that differ, as `ignore` names them. */
 export function responseFields({ rows }: OrderComparison): readonly string[] {
-  return [responseName, afterName].flatMap((name) =>
-    fieldsOf(
-      name,
-      rows.filter(({ table }) => isResponse(table) && table.name === name),
-    ),
-  );
+  return [responseName, afterName].flatMap((name) => fieldsOf(name, rows));
 }
 
-function fieldsOf(name: string, own: readonly DifferentRow[]): readonly string[] {
+function fieldsOf(name: string, rows: readonly DifferentRow[]): readonly string[] {
+  const own = rows.filter(({ table }) => isResponse(table) && table.name === name);
   const cells = (run: DifferentRow['run'], column: string): readonly unknown[] =>
     own.filter((one) => one.run === run).map(({ row }) => [row[callerColumn], row[column]]);
   const differs = (column: string): boolean =>
@@ -149,11 +145,8 @@ export function undecidedProblem({ name }: SerialRule, { doubt }: OrderCompariso
       'Give the program less work in "prepare".',
     ],
   }[doubt ?? 'too-similar'] as [string, string];
-  return {
-    code: 'invariant-unchecked',
-    message: `cannot decide invariant ${name}: ${reason}`,
-    hint,
-  };
+  const message = `cannot decide invariant ${name}: ${reason}`;
+  return { code: 'invariant-unchecked', message, hint };
 }
 
 /** One phrase for each table, such as `1 more row in ledger`. */

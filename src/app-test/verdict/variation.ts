@@ -109,10 +109,8 @@ export class Variation {
     const [inOurs, inTheirs] = [new Set(ours), new Set(theirs)];
     for (const token of [...inOurs, ...inTheirs]) {
       const key = `${slot} ${token}`;
-      this.#recurs.set(
-        key,
-        this.#recurs.get(key) !== false && inOurs.has(token) && inTheirs.has(token),
-      );
+      const isInBoth = inOurs.has(token) && inTheirs.has(token);
+      this.#recurs.set(key, isInBoth && this.#recurs.get(key) !== false);
     }
     const [left, right] = [without(ours, theirs).toSorted(), without(theirs, ours).toSorted()];
     if (left.length + right.length === 0) return;

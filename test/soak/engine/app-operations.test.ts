@@ -226,7 +226,12 @@ it('reports a companion that crashes', async () => {
 it('--fail-fast tests the first operation before it starts the service for the others', async () => {
   const operations = { buy: 'POST /buy', later: 'POST /buy' };
   const report = await expectExit(1, shop('racy-cart', { ...login, operations }, 5), '--fail-fast');
-  expect(tested(report)).toEqual({ 'buy/buy': 'violated', 'later/later': 'not-run' });
+  expect(tested(report)).toEqual({
+    'buy/buy': 'violated',
+    'buy/later': 'not-run',
+    'later/buy': 'not-run',
+    'later/later': 'not-run',
+  });
   expect(report.notCovered).toContain('Operations not run (the test ended early): later.');
   expect(report.problems).toEqual([]);
   const runs = readdirSync(join(report.out, 'latest/baselines'));

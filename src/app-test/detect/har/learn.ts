@@ -104,10 +104,8 @@ function withPlan(draft: AppFileDraft, plan: SessionPlan, session: ReplayedSessi
   );
   const channels = plan.before.flatMap(({ outcome }) => outcome.channels);
   // Each server that is tried as the lock service costs a start, so the likeliest comes first.
-  const likely = possibleLockServers(
-    draft,
-    plan.operations.flat().flatMap(({ outcome }) => outcome.writes),
-  );
+  const writes = plan.operations.flat().flatMap(({ outcome }) => outcome.writes);
+  const likely = possibleLockServers(draft, writes);
   return {
     ...draft,
     ...(draft.lockSystem === 'redis' &&
