@@ -97,6 +97,12 @@ export function effectOn(
   return isExtended(first, kept) ? 'renew' : undefined;
 }
 
+/** Whether a key may simply have expired during a request that does not name it. */
+export function mayHaveLapsed({ record, before, after, elapsedMs, cause }: RecordChange): boolean {
+  if (after.length > 0 || cause?.tableUse || cause?.request.records?.includes(record)) return false;
+  return before.every((one) => one.sessionId === undefined && mayHaveExpired(one, elapsedMs));
+}
+
 /** The exchange that represents a request, if `owner` sent it. */
 export function operationOf(
   owner: InstanceName,

@@ -15,6 +15,7 @@ import {
   type OwnedSession,
   type RecordChange,
   operationOf,
+  mayHaveLapsed,
 } from './attribution.ts';
 import { foreignWrite } from './foreign-write.ts';
 import { actorOf, expires, type InstanceGrant, type LockScope, lockInUse } from './grant.ts';
@@ -38,10 +39,7 @@ export class LockTracker {
   readonly #policy: ReadPolicy;
   readonly #exclusive = pLimit(1);
   readonly #reading = pLimit(8);
-  readonly #records = new Map<
-    string,
-    { readonly entries: readonly OwnedEntry[]; readonly readMs: number }
-  >();
+  readonly #records = new Map<string, { entries: readonly OwnedEntry[]; readMs: number }>();
   /** The request that created an entry, by owner and record. */
   readonly #creators = new Map<string, Exchange>();
   readonly #blocking = new Set<Exchange>();
@@ -302,6 +300,7 @@ export class LockTracker {
     const last = this.#records.get(record) ?? { entries: [], readMs };
     const elapsedMs = performance.now() - last.readMs;
     const change = { record, before: last.entries, after, elapsedMs, cause };
+    if (mayHaveLapsed(change)) change.cause = undefined;
     const creator =
       cause ?? [...this.#blocking].find(({ request }) => request.records?.includes(record));
     const entries = attribute({ ...change, cause: creator }, this.sessions);

@@ -125,7 +125,8 @@ it.each(['racy', 'racy loops late-loop', 'racy sweeps'])(
   async (variants) => {
     const { findings, equivalent } = await expectExit(1, slots(variants).spec);
     expect(findings).toMatchObject([{ invariant: 'same-as-serial', fault: 'overlap' }]);
-    expect(equivalent?.count).toBeGreaterThan(0);
+    // The read of a sweep counts as work. A trial in which it falls into the other's turn stands for no other.
+    if (!variants.includes('sweeps')) expect(equivalent?.count).toBeGreaterThan(0);
   },
 );
 

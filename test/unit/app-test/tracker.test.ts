@@ -16,11 +16,11 @@ function setUp() {
     { records: [], includes: () => true, isLock: () => true },
     true,
   );
-  const write = (instance: 'A' | 'B', after: LockEntry[]) => {
+  const write = (instance: 'A' | 'B', after: LockEntry[], records = ['lock']) => {
     const request = {
       text: 'write',
       effect: 'write',
-      records: ['lock'],
+      records,
       tokens: [instance],
     } as const;
     const exchange = new Trace().add(instance, 'lock', request, false);
@@ -70,3 +70,20 @@ it.each([
   await tracker.endLeases('A', () => true);
   expect(state.ended).toEqual(ended);
 });
+
+it.each([
+  [1, [], false],
+  [1, ['lock'], true],
+  [60_000, [], true],
+])(
+  'with %i ms left, a key that vanishes during a write to %j was released: %s',
+  async (ttlMs, records, isReleased) => {
+    const { tracker, write } = setUp();
+    await write('A', [entry('A', { ttlMs })]);
+    await write('A', [], records);
+    expect(tracker.heldBy('A')).toEqual([]);
+    expect(
+      tracker.grants.map(({ releasedBy, taken }) => [releasedBy !== undefined, taken]),
+    ).toEqual([[isReleased, undefined]]);
+  },
+);
