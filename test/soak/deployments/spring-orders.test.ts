@@ -48,12 +48,11 @@ describe('under lose-primary on Sentinel', () => {
     const { findings, trials } = await expectExit(1, variant('sentinel'), ...trial);
     expect(findings).toMatchObject([{ invariant, fault: 'lose-primary' }]);
     const events = trials[0]?.events ?? [];
-    const untilHold = events.slice(
-      0,
-      events.findIndex(({ kind }) => kind === 'hold'),
-    );
-    expect(untilHold.map(({ kind }) => kind)).toContain('acquire');
-    expect(untilHold.map(({ text }) => text)).not.toContain('WAIT');
+    const kinds = events.map(({ kind }) => kind);
+    // Before its first acquire, Redisson sends WAIT and WAITAOF to learn whether the server has them.
+    const fromAcquire = events.slice(kinds.indexOf('acquire'), kinds.indexOf('hold'));
+    expect(fromAcquire[0]?.kind).toBe('acquire');
+    expect(fromAcquire.map(({ text }) => text)).not.toContain('WAIT');
   });
 
   it('the stock is returned twice without checkLockSyncedSlaves', async () => {

@@ -6,10 +6,15 @@ import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { expectExit, startTest } from '../../e2e/app/harness.ts';
 import { knownVerdicts, readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 
+/** These rows use syntax that MySQL lacks, such as `WITH SYSTEM VERSIONING`. */
+const lacksServer = (name: string) =>
+  name.includes('/mariadb-') && (process.env.SOAK_SERVERS ?? '').includes('mysql-server');
+
 /** Registers a test for each row of one fixture folder, so that the folders can run side by side. */
 export function testRows(folder: 'verdicts' | 'reports' | 'timing'): void {
   for (const row of knownVerdicts)
-    if (row.name.startsWith(`${folder}/`)) it(row.name, () => expectVerdict(row));
+    if (row.name.startsWith(`${folder}/`))
+      it.skipIf(lacksServer(row.name))(row.name, () => expectVerdict(row));
 }
 
 async function expectVerdict(row: (typeof knownVerdicts)[number]): Promise<void> {
