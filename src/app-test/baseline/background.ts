@@ -32,7 +32,7 @@ export interface Background {
 }
 
 /** The first run of an operation, with what later runs have shown. All its pairs share it. */
-export interface Operation extends WarmUp {
+export interface SurveyRun extends WarmUp {
   background?: Background;
   /** By signature: whether only a timer sends the request. */
   timers?: Map<string, boolean>;
@@ -175,7 +175,7 @@ export function profileWith(
 export async function confirmTimers(
   testbed: Testbed,
   name: InstanceName,
-  operation: Operation,
+  operation: SurveyRun,
   doubtful: readonly string[],
 ): Promise<readonly string[]> {
   const { scope, profile, instance } = operation;

@@ -12,7 +12,7 @@ import {
   profileWith,
   triggeredRun,
   type Background,
-  type Operation,
+  type SurveyRun,
   confirmTimers,
 } from './background.ts';
 import { recordOperation } from '../engine/operations.ts';
@@ -86,8 +86,8 @@ type Usual = Pick<Baseline, 'idle' | 'timers' | 'periodic'> & {
 
 /** Two of several operations. What concerns the application as a whole has been checked. */
 export interface SurveyedPair {
-  readonly a: Operation;
-  readonly b: Operation | undefined;
+  readonly a: SurveyRun;
+  readonly b: SurveyRun | undefined;
 }
 
 export class BaselineRuns {
@@ -165,7 +165,7 @@ export class BaselineRuns {
   }
 
   /** Unless the pool has adopted processes, these are the runs with which a reused one is compared. @throws {Inconclusive} */
-  async #withNewProcesses(a: Operation, b: Operation | undefined): Promise<FirstRuns> {
+  async #withNewProcesses(a: SurveyRun, b: SurveyRun | undefined): Promise<FirstRuns> {
     const both = b === undefined ? [a] : [a, b];
     const scope = joinScopes(both.map((one) => one.scope));
     const background = (a.background ??= await findBackground(this.#testbed, a, scope));
@@ -201,7 +201,7 @@ export class BaselineRuns {
   /** @param runs those after the warm-up @throws {Inconclusive} */
   async #profileOf(
     name: InstanceName,
-    first: Operation,
+    first: SurveyRun,
     background: Background,
     runs: readonly TriggeredRun[],
   ): Promise<TimingProfile> {
@@ -212,7 +212,7 @@ export class BaselineRuns {
     return profileWith(background, first, runs, timers);
   }
 
-  #addColdRun(name: InstanceName, { instance, result }: Operation, model: SerialModel): void {
+  #addColdRun(name: InstanceName, { instance, result }: SurveyRun, model: SerialModel): void {
     if (result === undefined) return;
     const operation = recordOperation(instance.name, instance, model, model.serialRuns.encoder);
     this.#runs.cold.coldRuns[name].push({
@@ -241,7 +241,7 @@ export class BaselineRuns {
   /** Separates the work from what a service sends on its own. @throws {Inconclusive} */
   async #compareRuns(
     model: SerialModel,
-    { profile, section, scope }: Operation,
+    { profile, section, scope }: SurveyRun,
     { first, second, faultFree, violations }: Sequence,
     slow: readonly Exchange[],
     { untriggered, housekeeping, recurring: timers }: Background,

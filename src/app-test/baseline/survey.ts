@@ -9,7 +9,7 @@ import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
-import { findBackground, profileWith, type Operation, type Background } from './background.ts';
+import { findBackground, profileWith, type SurveyRun, type Background } from './background.ts';
 import { withoutTimers } from '../traffic/housekeeping.ts';
 import { warmUp } from './warm-up.ts';
 import { getOrInsert } from '../../domain/get-or-insert.ts';
@@ -24,7 +24,7 @@ export interface CalledOperation {
 }
 
 export interface SurveyedOperation extends CalledOperation {
-  readonly run: Operation;
+  readonly run: SurveyRun;
   /** Without what the service sends on its own. */
   readonly work: readonly Exchange[];
 }

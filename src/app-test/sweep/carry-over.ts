@@ -1,6 +1,6 @@
 /** Passes the processes of one pair of operations on to the next, which saves three starts for each pair. */
 import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
-import { profileWith, type Operation } from '../baseline/background.ts';
+import { profileWith, type SurveyRun } from '../baseline/background.ts';
 import { isOtherProgram } from '../file/schema.ts';
 import { leavesStartupData } from '../instance/sharing.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
@@ -52,7 +52,7 @@ export async function keepForNextPart(
   next.pool = pool;
 }
 
-function operationsOf({ surveyed }: TestPart): readonly Operation[] {
+function operationsOf({ surveyed }: TestPart): readonly SurveyRun[] {
   return [surveyed?.a, surveyed?.b].filter((one) => one !== undefined);
 }
 
@@ -61,7 +61,7 @@ function canCarryOver(part: TestPart): boolean {
   const { app } = part.file;
   const isPlain =
     (app.after ?? app.companions) === undefined && app.replicas > 1 && !isOtherProgram(app);
-  const isQuiet = (one: Operation): boolean => {
+  const isQuiet = (one: SurveyRun): boolean => {
     const profile = one.background && profileWith(one.background, one, []);
     return profile !== undefined && profile.consumesQueue !== true && !leavesStartupData(profile);
   };
