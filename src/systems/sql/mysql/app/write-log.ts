@@ -18,9 +18,12 @@ const restartCounting = [
   `CREATE TABLE IF NOT EXISTS ${probe} AS SELECT 0 AS n`,
   `TRUNCATE TABLE ${summary}`,
 ];
-/** A statement that is running, or a transaction that has written, takes effect after it was counted. */
+/**
+ * A statement that is running, or a transaction that has written, takes effect after it was counted. A SHARED lock allows
+ * no write. InnoDB takes it in the background after a large insert.
+ */
 const unfinished = `SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL AND ID <> CONNECTION_ID()
-  UNION ALL SELECT 1 FROM performance_schema.metadata_locks WHERE OBJECT_TYPE = 'TABLE' AND LOCK_TYPE <> 'SHARED_READ'`;
+  UNION ALL SELECT 1 FROM performance_schema.metadata_locks WHERE OBJECT_TYPE = 'TABLE' AND LOCK_TYPE NOT IN ('SHARED', 'SHARED_READ')`;
 
 interface Status {
   /** The number of statements that may change the schema, or replace a table. */
