@@ -56,11 +56,11 @@ export class BypassCheck {
 
   #finding({ id, proxies }: Actor): string | undefined {
     if (workerBytes(proxies.service) === 0) return 'the proxies received nothing from the worker';
-    const grant = this.#watches
-      .flatMap(({ grants }) => grants)
-      .find(({ owner }) => proxies.traffic.lacksToken(owner));
-    if (grant !== undefined)
-      return `the lock was granted to ${grant.owner}, but no request with that owner token went through the proxies`;
+    const owner = this.#watches
+      .flatMap(({ owners }) => owners)
+      .find((one) => proxies.traffic.lacksToken(one));
+    if (owner !== undefined)
+      return `the lock was granted to ${owner}, but no request with that owner token went through the proxies`;
     const action = this.#unsentActions.get(id);
     return action === undefined
       ? undefined

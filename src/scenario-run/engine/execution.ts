@@ -104,10 +104,17 @@ async function check(
 ): Promise<Observed> {
   const { initialFailures } = executed;
   const ran = initialFailures.length === 0;
-  const problems = ran ? notesOf(environment, request) : coded('no-steady-state', initialFailures);
+  const problems = ran ? notesOf(environment) : coded('no-steady-state', initialFailures);
   const unread: string[] = [];
   const { ledger, grantOwners } = await readWitnesses(environment, unread);
-  const notes = [...environment.notes, ...problems, ...coded('evidence-missing', unread)];
+  // Only the final read shows a grant that began and ended between two polls.
+  const bypasses = ran ? environment.bypass.problems(request.scenario) : [];
+  const notes = [
+    ...environment.notes,
+    ...problems,
+    ...coded('proxy-bypassed', bypasses),
+    ...coded('evidence-missing', unread),
+  ];
   if (ran) await environment.customChecks.run('after', 'at the end');
   const expiredOwners = (grantOwners ?? []).filter(
     (owner) => environment.watch.endOf(owner)?.cause === 'expired',
@@ -191,16 +198,12 @@ function silentTimes({ faults, recorder }: ExecutionEnvironment): readonly Silen
   }));
 }
 
-function notesOf(
-  { actors, bypass, routes, faults }: ExecutionEnvironment,
-  { scenario }: ExecutionRequest,
-): readonly ExecutionProblem[] {
+function notesOf({ actors, routes, faults }: ExecutionEnvironment): readonly ExecutionProblem[] {
   const errors = [...actors.values()].flatMap(({ handle }) =>
     handle.problems().map(({ message }) => message),
   );
   return [
     ...coded('worker-error', errors),
-    ...coded('proxy-bypassed', bypass.problems(scenario)),
     ...routes.problems,
     ...coded('undo-failed', faults.failures),
   ];

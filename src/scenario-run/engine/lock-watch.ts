@@ -70,6 +70,11 @@ export class LockWatch {
     return owner === undefined ? undefined : this.#holds.get(owner);
   }
 
+  /** Every owner so far. One may hold the lock before its grant is logged, as under Redlock. */
+  get owners(): readonly OwnerToken[] {
+    return [...new Set([...this.grants.map(({ owner }) => owner), ...this.#holds.keys()])];
+  }
+
   get grants(): readonly ObservedGrant[] {
     return [...this.#grants.values()];
   }
