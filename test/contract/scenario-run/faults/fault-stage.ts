@@ -29,7 +29,6 @@ export interface FaultStage {
   close(): Promise<void>;
 }
 
-const requestTimeoutMs = 1500;
 const lifetimeMs = 20_000;
 
 export async function openFaultStage(
@@ -53,6 +52,8 @@ export async function openFaultStage(
   const clientName = `${prefix}-A`;
   // Server faults are slow, and the lease must outlast them.
   const leaseMs = deployment === undefined ? 4000 : 30_000;
+  // Several labs run at once for those, and Redlock gives each server only a third of this time.
+  const requestTimeoutMs = deployment === undefined ? 1500 : 6000;
   const renewEveryMs = 300;
   const init = {
     type: 'init',

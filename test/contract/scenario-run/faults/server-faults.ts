@@ -52,7 +52,8 @@ export function describeServerFault(
         expect(unproven(await played(before, stage.context, () => Promise.resolve()))).toEqual([]);
       }
       const sent = stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined);
-      expect(await sent.result).toMatchObject({ outcome: 'ok' });
+      const result = await sent.result;
+      expect(result, JSON.stringify(result)).toMatchObject({ outcome: 'ok' });
     };
     beforeEach(open);
     afterEach(() => stage.close());
