@@ -242,7 +242,7 @@ export class RedisConnection implements Sender {
   }
 
   async #greet(commands: readonly Command[], timeoutMs: number): Promise<Connected> {
-    const { client, cause } = this.#client();
+    const { client, cause } = this.#client(timeoutMs);
     const at = this.#context('connect');
     try {
       const connectAndGreet = async (): Promise<unknown[]> => {
@@ -268,7 +268,7 @@ export class RedisConnection implements Sender {
     return this.#target.tls?.serverName ?? (isIP(host) === 0 ? host : '');
   }
 
-  #client(): Connected {
+  #client(connectTimeoutMs: number): Connected {
     const { host, port } = this.#endpoint;
     const client = new Redis({
       host,
@@ -284,7 +284,7 @@ export class RedisConnection implements Sender {
       enableOfflineQueue: false,
       enableReadyCheck: false,
       disableClientInfo: true,
-      connectTimeout: this.#options.connectTimeoutMs,
+      connectTimeout: connectTimeoutMs,
     });
     let first: Error | undefined;
     // ioredis reports why a connection failed in this event, not in the rejection.
