@@ -20,7 +20,8 @@ export interface Mismatch {
 
 /** Undefined if the check passed. A check that cannot run is inconclusive. */
 export type CheckFailure =
-  (Mismatch & { readonly verdict: 'violated' | 'inconclusive' }) | undefined;
+  | (Mismatch & { readonly verdict: 'violated' | 'inconclusive' })
+  | undefined;
 
 export interface CommandOutcome {
   /** Undefined if the command did not start, or was killed. */

@@ -1,6 +1,6 @@
 /** Renders docs/lock-libraries.md. */
 import { availableParallelism } from 'node:os';
-import { format } from 'prettier';
+import { format } from 'oxfmt';
 import {
   afterCrash,
   harmsOther,
@@ -49,7 +49,7 @@ function table(headings: readonly string[], rows: readonly (readonly string[])[]
     .join('\n');
 }
 
-export function renderPage(measurements: readonly Measurement[], previous: string) {
+export async function renderPage(measurements: readonly Measurement[], previous: string) {
   const answers = (tableIndex: number, columns: Record<string, Answer>) =>
     table(
       ['Library', ...Object.keys(columns)],
@@ -126,5 +126,5 @@ faults are not part of this comparison.
 
 Measured by \`npm run libraries\` with Node.js ${process.versions.node} on ${process.platform} ${process.arch} with ${availableParallelism()} cores.
 `;
-  return format(page, { parser: 'markdown' });
+  return (await format('page.md', page)).code;
 }

@@ -51,11 +51,18 @@ export type Condition =
 
 /** The faults that a held instance only has to sit out. */
 export type OutageName =
-  'lose-replica' | 'crash-primary' | 'freeze-primary' | 'failover' | 'change-leader';
+  | 'lose-replica'
+  | 'crash-primary'
+  | 'freeze-primary'
+  | 'failover'
+  | 'change-leader';
 
 /** `restore-replication` ends `hold-replication` or `lose-replica`. */
 export type ServerFaultName =
-  OutageName | 'hold-replication' | 'lose-primary' | 'restore-replication';
+  | OutageName
+  | 'hold-replication'
+  | 'lose-primary'
+  | 'restore-replication';
 
 interface InstanceActions {
   readonly start: {

@@ -35,7 +35,8 @@ export interface Context {
   readonly password: PasswordPlace | undefined;
   /** An optional separate account for releases. */
   readonly release:
-    { readonly username: string; readonly password: PasswordPlace | undefined } | undefined;
+    | { readonly username: string; readonly password: PasswordPlace | undefined }
+    | undefined;
   /** Globs over the IDs of the conventions to recognize. Undefined means all. */
   readonly conventions: readonly string[] | undefined;
   /** Name patterns that make a plain record a lock. Undefined means the defaults. */

@@ -14,7 +14,8 @@ export interface ContextEntry {
   readonly username?: string | undefined;
   readonly password?: PasswordPlace | undefined;
   readonly release?:
-    { readonly username: string; readonly password?: PasswordPlace | undefined } | undefined;
+    | { readonly username: string; readonly password?: PasswordPlace | undefined }
+    | undefined;
   readonly conventions?: readonly string[] | undefined;
   readonly patterns?: readonly string[] | undefined;
   readonly fenceKeys?: Readonly<Record<string, string>> | undefined;

@@ -59,7 +59,12 @@ export interface RenewalSample {
   /** Number of times the deadline moved forward beyond jitter. Unknown where nothing renews. */
   readonly renewals: Known<number>;
   readonly outcome:
-    'renewed' | 'not-renewed' | 'changed-hands' | 'gone' | 'not-applicable' | 'discarded';
+    | 'renewed'
+    | 'not-renewed'
+    | 'changed-hands'
+    | 'gone'
+    | 'not-applicable'
+    | 'discarded';
   /** One sentence, such as "TTL fell from 30 s to 11 s without a renewal". */
   readonly note: string;
 }

@@ -39,7 +39,13 @@ export interface LockRef {
 }
 
 export type LockState =
-  'held' | 'free' | 'no-ttl' | 'orphan-waiters' | 'partial' | 'split' | 'unknown';
+  | 'held'
+  | 'free'
+  | 'no-ttl'
+  | 'orphan-waiters'
+  | 'partial'
+  | 'split'
+  | 'unknown';
 
 export type LockMode = 'exclusive' | 'shared' | 'semaphore' | 'latch';
 

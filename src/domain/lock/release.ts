@@ -23,7 +23,8 @@ export interface ReleasePreview {
   readonly next: Known<Waiter | 'nobody'>;
   /** The fence that would be raised in the same step, if there is one. */
   readonly raisesFence:
-    { readonly from: FencingToken; readonly to: FencingToken; readonly record: Text } | undefined;
+    | { readonly from: FencingToken; readonly to: FencingToken; readonly record: Text }
+    | undefined;
   /** Set only if `fenceFloor` was requested and the target supports it. */
   readonly fenceFloor?: FloorPreview;
   /** How the server makes it atomic, one sentence. */

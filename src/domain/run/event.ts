@@ -16,7 +16,13 @@ import type { InvariantSpec } from './scenario.ts';
 export type Outcome = 'ok' | 'fail' | 'unknown';
 
 export type HistoryAction =
-  'acquire' | 'confirm' | 'renew' | 'release' | 'write' | 'effect' | 'checkpoint';
+  | 'acquire'
+  | 'confirm'
+  | 'renew'
+  | 'release'
+  | 'write'
+  | 'effect'
+  | 'checkpoint';
 
 export type EventSource = 'worker' | 'proxy' | 'service' | 'resource' | 'driver';
 
@@ -170,7 +176,11 @@ export interface ObservationEvent extends EventBase {
 }
 
 export type HistoryEvent =
-  InvokeEvent | CompleteEvent | NoticeEvent | FaultEvent | ObservationEvent;
+  | InvokeEvent
+  | CompleteEvent
+  | NoticeEvent
+  | FaultEvent
+  | ObservationEvent;
 
 export interface History {
   readonly header: HistoryHeader;

@@ -135,7 +135,12 @@ export interface ControlReport {
   readonly mutate: string;
   /** `not-needed`: the user's statements violate nothing without the lock. */
   readonly result:
-    'went-red' | 'not-needed' | 'stayed-green' | 'prevented' | 'not-run' | 'inconclusive';
+    | 'went-red'
+    | 'not-needed'
+    | 'stayed-green'
+    | 'prevented'
+    | 'not-run'
+    | 'inconclusive';
   readonly note: string;
   readonly arm?: ExecutionReport | undefined;
 }

@@ -34,7 +34,8 @@ export class LoggerFields {
   /** Pairs of a kind and a key that resembles no field of that kind. */
   readonly #unrelated = new Set<string>();
   #firstTimestamp:
-    { readonly line: HistoryLine; readonly field: string; readonly hasZone: boolean } | undefined;
+    | { readonly line: HistoryLine; readonly field: string; readonly hasZone: boolean }
+    | undefined;
   #timestamps = 0;
 
   /** @throws {InputFileError} a misspelled or repeated field, or an invalid timestamp */

@@ -81,8 +81,7 @@ export async function notify(
 }
 
 function documentOf(notice: FloorNotice): string {
-  return JSON.stringify(
-    { schemaVersion: 1, kind: 'fence-floor', ...notice },
-    (_, value: unknown) => (typeof value === 'bigint' ? value.toString() : value),
+  return JSON.stringify({ schemaVersion: 1, kind: 'fence-floor', ...notice }, (_, value: unknown) =>
+    typeof value === 'bigint' ? value.toString() : value,
   );
 }

@@ -137,7 +137,8 @@ export async function showText(
 function endedMeanwhile({
   sample,
 }: ShownLock):
-  { readonly state: string; readonly note: string; readonly next: string } | undefined {
+  | { readonly state: string; readonly note: string; readonly next: string }
+  | undefined {
   if (sample?.outcome === 'gone') {
     const next = 'nothing to release: the lock became free during the observation';
     return { state: 'NOW FREE', note: sample.note, next };

@@ -12,7 +12,8 @@ interface Life {
   parkedBy: string | undefined;
   /** Step and name of the fault that silences it. */
   silencedBy:
-    { readonly id: string; readonly fault: string; readonly forGood: boolean } | undefined;
+    | { readonly id: string; readonly fault: string; readonly forGood: boolean }
+    | undefined;
 }
 
 /** Appends errors to `problems`. `steps` must be complete, because indexes are file positions. */

@@ -64,7 +64,8 @@ export interface WorkerHandle {
   /** Every message in order of arrival, from the first on. Returns the unsubscribe function. */
   onMessage(listener: (received: Received) => void): () => void;
   readonly lastHeartbeat:
-    { readonly message: HeartbeatMessage; readonly receivedAtNs: bigint } | undefined;
+    | { readonly message: HeartbeatMessage; readonly receivedAtNs: bigint }
+    | undefined;
   /** Signals the whole process group. Returns false if the original process has exited. */
   signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): Promise<boolean>;
   /** Settles when the process has ended. */

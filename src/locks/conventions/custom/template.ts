@@ -20,7 +20,8 @@ export type Captures = ReadonlyMap<string, Text>;
 
 /** A template or a parse error. */
 export type ParsedTemplate =
-  { readonly ok: true; readonly template: Template } | { readonly ok: false; readonly why: string };
+  | { readonly ok: true; readonly template: Template }
+  | { readonly ok: false; readonly why: string };
 
 const pieces = /\\<|<([^<>]*)>|[<>]|[^<>\\]+|\\/g;
 const captureName = /^[a-z][a-z0-9-]{0,30}$/;

@@ -15,7 +15,8 @@ const keyAtSecond = new Set('OBJECT MEMORY XINFO'.split(' '));
 
 /** The first key of a command. The server requires all of its keys to be in one slot. */
 export function keyOf([name, ...args]: readonly [string, ...(string | number | Uint8Array)[]]):
-  Text | undefined {
+  | Text
+  | undefined {
   const isScript = name.startsWith('EVAL');
   if (keyless.has(name) || (isScript && Number(args[1]) === 0)) return undefined;
   const key = isScript ? args[2] : args[keyAtSecond.has(name) ? 1 : 0];

@@ -9,7 +9,14 @@ export interface SqlColumn {
   readonly sql: string;
   /** An `instant` has a time zone; a `local-time` has none. */
   readonly kind:
-    'instant' | 'local-time' | 'interval' | 'number' | 'boolean' | 'binary' | 'text' | 'other';
+    | 'instant'
+    | 'local-time'
+    | 'interval'
+    | 'number'
+    | 'boolean'
+    | 'binary'
+    | 'text'
+    | 'other';
   readonly nullable: boolean;
 }
 

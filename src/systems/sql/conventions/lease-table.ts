@@ -45,7 +45,8 @@ export interface TableDescription {
   readonly 'row-is-lock'?: boolean | undefined;
   /** For a status column as `held`: its value while the row is held, and after a release. */
   readonly values?:
-    { readonly held: string | readonly string[]; readonly free: string } | undefined;
+    | { readonly held: string | readonly string[]; readonly free: string }
+    | undefined;
   /** How long a grant lasts after its heartbeat or its start, in ms. `columns.lease` is added to it. */
   readonly lease?: number | undefined;
   /** The unit of a numeric `columns.lease`. Default: seconds. */

@@ -71,7 +71,13 @@ export const claimWords = {
 
 /** `working` is said of programs, and `ongoing` also of people. */
 export type RowPhase =
-  'working' | 'ongoing' | 'active' | 'waiting' | 'paused' | 'finished' | 'unknown';
+  | 'working'
+  | 'ongoing'
+  | 'active'
+  | 'waiting'
+  | 'paused'
+  | 'finished'
+  | 'unknown';
 
 const phases: readonly (readonly [RowPhase, RegExp])[] = [
   [
