@@ -1,4 +1,5 @@
 /** What a strategy can do to a trial. Actions are plain data, and are saved in its record. */
+import type { AppServerFault } from '../../domain/run/app-faults.ts';
 import type { InstanceName, PausePoint, TrialEvent } from '../../domain/run/app-report.ts';
 
 /**
@@ -50,19 +51,10 @@ export type Condition =
   | 'end';
 
 /** The faults that a held instance only has to sit out. */
-export type OutageName =
-  | 'lose-replica'
-  | 'crash-primary'
-  | 'freeze-primary'
-  | 'failover'
-  | 'change-leader';
+export type OutageName = Exclude<AppServerFault, 'lose-primary'>;
 
 /** `restore-replication` ends `hold-replication` or `lose-replica`. */
-export type ServerFaultName =
-  | OutageName
-  | 'hold-replication'
-  | 'lose-primary'
-  | 'restore-replication';
+export type ServerFaultName = AppServerFault | 'hold-replication' | 'restore-replication';
 
 interface InstanceActions {
   readonly start: {

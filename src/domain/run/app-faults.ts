@@ -1,5 +1,15 @@
 /** The faults of `fencepost test`, and how reports name them. `app-test/strategies` implements them. */
 
+const serverFaultNames = [
+  'lose-replica',
+  'lose-primary',
+  'crash-primary',
+  'freeze-primary',
+  'failover',
+  'change-leader',
+] as const;
+export type AppServerFault = (typeof serverFaultNames)[number];
+
 /** In the order in which they run. */
 export const appFaultNames = [
   'overlap',
@@ -9,12 +19,7 @@ export const appFaultNames = [
   'stop',
   'lose-reply',
   'cut',
-  'lose-replica',
-  'lose-primary',
-  'crash-primary',
-  'freeze-primary',
-  'failover',
-  'change-leader',
+  ...serverFaultNames,
 ] as const;
 export type AppFaultName = (typeof appFaultNames)[number];
 
@@ -29,11 +34,7 @@ export const primaryFaults: readonly AppFaultName[] = [
 ];
 
 /** These act on the lock servers. On a live target, that requires permission. */
-export const serverFaults: readonly AppFaultName[] = [
-  'lose-replica',
-  ...primaryFaults,
-  'change-leader',
-];
+export const serverFaults: readonly AppFaultName[] = serverFaultNames;
 /** For those: a primary with two replicas, or an ensemble that keeps its quorum without one member. */
 export const minServers = 3;
 
