@@ -1,6 +1,5 @@
 /** test/soak/engine/app-reuse.test.ts has more kinds of state, and the other servers. */
 import { expect, it } from 'vitest';
-import { carts, sawBothTouches } from './carts.ts';
 import { expectExit } from './harness.ts';
 import { slots, wallet } from './wallet.ts';
 
@@ -32,11 +31,4 @@ it('tests only the distinct schedules of the work, in processes with caches and 
   expect(stdout).toMatch(/^Covered:$/m);
   expect(notCovered).toContainEqual(expect.stringContaining('SELECT * FROM site'));
   expect(starts()).toBeLessThanOrEqual(5);
-});
-
-it('skips pairs whose reads return the same, but not one that reads a later time', async () => {
-  const spec = carts('postgres', 'peeks', sawBothTouches);
-  const { findings, trials, equivalent } = await expectExit(1, spec);
-  expect(findings[0]?.trial).toContain('+');
-  expect(equivalent?.count).toBeGreaterThan(trials.filter(({ pair }) => pair).length);
 });

@@ -22,6 +22,13 @@ describe.each([
   });
 });
 
+it('skips pairs whose reads return the same, but not one that reads a later time', async () => {
+  const spec = carts('postgres', 'peeks', sawBothTouches);
+  const { findings, trials, equivalent } = await expectExit(1, spec);
+  expect(findings[0]?.trial).toContain('+');
+  expect(equivalent?.count).toBeGreaterThan(trials.filter(({ pair }) => pair).length);
+});
+
 it('sees a late write that only a value in a reply causes', async () => {
   const { trials } = await expectExit(1, carts('postgres', 'reports-late', 'SELECT 1 FROM seen'));
   const singles = trials.filter(({ pair, variant }) => !pair && !variant);

@@ -1,7 +1,7 @@
 /** A sample of test/soak/schedules/generated-programs.test.ts, and the oracle on programs whose truth is well known. */
 import { expect, it } from 'vitest';
-import { useComparer } from './compare.ts';
-import { generate } from './generate.ts';
+import { useComparer } from '../../generated/compare.ts';
+import { generate } from '../../generated/generate.ts';
 
 const { truthOf, compare } = useComparer();
 

@@ -1,6 +1,6 @@
-/** The first example of the manual. The soak group `engine` runs the others. */
+/** The first example of the manual. The soak group `verdicts` runs the others. */
 import { expect, it } from 'vitest';
-import { example, exampleViolations, expectExit } from './harness.ts';
+import { example, exampleViolations, expectExit } from '../../e2e/app/harness.ts';
 
 it('fails the order service, and passes its fixed version', async () => {
   const pause = ['--fault', 'pause', '--max-pairs', '0'];
