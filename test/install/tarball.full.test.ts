@@ -1,4 +1,4 @@
-/** Installs the packed tarball. CI runs one test on Node 20, and one on Node 24. Needs the npm registry. */
+/** Installs the packed tarball. Needs the npm registry. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
