@@ -121,7 +121,10 @@ export interface FaultOn<Context> {
 }
 
 /** A fault that acts only on servers, so both `run` and `test` can inject it. */
-export type ServerFault = FaultOn<ServerFaultContext>;
+export interface ServerFault extends FaultOn<ServerFaultContext> {
+  /** Required, because a fault without it needs no permission on a live target. */
+  live(place: FaultPlace): string | readonly LiveNeed[];
+}
 
 /** Returns the reason why a fault cannot run on this target, if any. */
 export function whyUnavailable(
