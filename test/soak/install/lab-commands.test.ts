@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { listRecords, type LabRecord } from '../../src/lab/records.ts';
-import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
-import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
-import { until } from '../helpers/until.ts';
-import { queryRedis } from '../../src/systems/redis/lab/query.ts';
-import { removeAfterCleanup } from '../helpers/state-folder.ts';
+import { listRecords, type LabRecord } from '../../../src/lab/records.ts';
+import { openProcessReader } from '../../../src/platform/processes/process-evidence.ts';
+import { fencepost, startFencepost, type Ran } from '../../helpers/fencepost.ts';
+import { until } from '../../helpers/until.ts';
+import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
+import { removeAfterCleanup } from '../../helpers/state-folder.ts';
 
 const reader = openProcessReader();
 let state: string;
@@ -223,7 +223,7 @@ describe('fencepost lab up, status and down', () => {
 
 describe('a lab of a run that is killed', () => {
   const ownerShape = z.object({ id: z.string(), folder: z.string(), pids: z.array(z.number()) });
-  const script = fileURLToPath(new URL('../fixtures/lab-owner.mjs', import.meta.url));
+  const script = fileURLToPath(new URL('../../fixtures/lab-owner.mjs', import.meta.url));
 
   async function startOwner(
     system: string,
