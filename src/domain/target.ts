@@ -201,3 +201,9 @@ export function sharesEndpoint(a: Target, b: Target): boolean {
     displayEndpoint({ host: host.toLowerCase().replace(/\.$/, ''), port });
   return a.endpoints.some((one) => b.endpoints.map(comparable).includes(comparable(one)));
 }
+
+/** Keeps the first of each address. */
+export function distinctEndpoints(endpoints: readonly Endpoint[]): readonly Endpoint[] {
+  const names = endpoints.map(displayEndpoint);
+  return endpoints.filter((one, at) => names.indexOf(displayEndpoint(one)) === at);
+}

@@ -101,13 +101,7 @@ async function whyNotOnServers(
   if (support.cluster === undefined) return `fencepost cannot act on the servers of ${kind}`;
   const protocol = await chaos.openProtocol('unfenced', kind);
   const why = whyUnavailable(fault, { support, protocol, kind, live: permissions, copy }, {});
-  if (copy !== undefined) return why;
-  if (target === undefined) return why ?? tooFewServers('lock.members is', file.lock.members);
-  return why ?? (support.members && tooFewServers('the target names', target.endpoints.length));
-}
-
-function tooFewServers(source: string, count = minServers): string | undefined {
-  return count < minServers
-    ? `this fault requires ${minServers} servers, but ${source} ${count}`
-    : undefined;
+  const { members = minServers } = file.lock;
+  if (why !== undefined || (copy ?? target) !== undefined || members >= minServers) return why;
+  return `this fault requires ${minServers} servers, but lock.members is ${members}`;
 }

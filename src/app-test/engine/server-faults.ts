@@ -35,7 +35,6 @@ async function begin(trial: TrialExecutor, name: ServerFaultName): Promise<void>
     throw new InternalError(`the lock service has no ${name}`, { code: 'bug' });
   const active = await trial.tracker.suspend(() => fault.begin(faultContext(trial, target)));
   evidence.push(...active.evidence);
-  trial.protection ??= active.protection;
   if (fault.kind === 'lasting')
     trial.undo.server = async () => evidence.push(...(await active.end()));
 }

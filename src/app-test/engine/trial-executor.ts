@@ -80,7 +80,6 @@ export class TrialExecutor extends Executor {
   /** Set once A has lost them, or has stopped while they had no expiry. */
   vacancy: Vacancy | undefined;
   unexpired: TrialState['unexpired'];
-  protection: TrialState['protection'];
 
   // Set by `wait`.
   readonly obstacles = new Map<InstanceName, BlockedBy | undefined>();

@@ -15,7 +15,6 @@ export function stateOf(trial: TrialExecutor): TrialState {
     A: instanceState(trial, 'A', requests),
     B: instanceState(trial, 'B', requests),
     timedOut: trial.timedOut,
-    protection: trial.protection,
     takeover: trial.takeoverMs !== undefined,
     takeoverMs: trial.takeoverMs,
     recovering: isRecovering(trial, trial.obstacles.get('B')),

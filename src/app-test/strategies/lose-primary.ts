@@ -1,10 +1,9 @@
 /** `lose-primary`: the primary dies before it replicates A's writes, and B acquires on a replica. */
 import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
-import { noTakeover, notReached, passed, pointNotReached, afterTakeover } from './outcomes.ts';
+import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
-import { finish, requireProof, takeOver, wait, conclude } from './steps.ts';
+import { finish, requireProof, takeOver, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
-import { refusalMs } from '../testbed/timing.ts';
 
 export const losePrimary: Strategy = {
   needsLock: true,
@@ -24,7 +23,6 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   }
   const cutOff = yield { type: 'server', instance: 'A', fault: 'hold-replication' };
   requireProof(cutOff, plan);
-  if (cutOff.protection !== undefined) return yield* refused(cutOff.protection, standby, program);
   const breakpoint = { point, at: 'request', suspends: 'requests' } as const;
   yield { type: standby ? 'deliver' : 'start', instance: 'A', breakpoint };
   const held = yield wait('A', 'point');
@@ -44,19 +42,4 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   // The loss of a request to the dead primary is part of the fault.
   const outcome = afterTakeover(plan, end, point.channel === lockChannel ? ['B'] : ['A', 'B']);
   return { ...outcome, pairs: pointsAfterTakeover(taken) };
-}
-
-/** The primary grants no lock that it could lose. A meets that refusal, and B runs once it is over. */
-function* refused(
-  protection: string,
-  standby: boolean,
-  program: ProgramFacts,
-): Script<StrategyResult> {
-  yield { type: standby ? 'deliver' : 'start', instance: 'A' };
-  yield wait('A', 'stuck', refusalMs);
-  const text = 'was refused the lock: the primary had no replicas';
-  yield { type: 'note', instance: 'A', kind: 'fault', text };
-  yield* takeOver(yield { type: 'server', instance: 'A', fault: 'restore-replication' });
-  yield* conclude(program);
-  return { ...passed, note: protection };
 }

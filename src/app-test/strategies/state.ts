@@ -57,8 +57,6 @@ export interface InstanceState {
 export interface TrialState extends Readonly<Record<InstanceName, InstanceState>> {
   /** The latest wait reached its limit. */
   readonly timedOut: boolean;
-  /** Why the lock servers refuse every acquire during their fault, if they do. */
-  readonly protection?: string | undefined;
   /** At the `during` check, B had acquired a record that A held when the fault began. */
   readonly takeover: boolean;
   readonly takeoverMs?: number | undefined;

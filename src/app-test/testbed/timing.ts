@@ -89,5 +89,3 @@ export const sessionGraceMs = 4000;
 export const maxNaturalLeaseMs = 10_000;
 /** `cut`: silence beyond the length of the critical section. A is then taken to wait for the lock service. */
 export const cutOffSilenceMs = 200;
-/** `lose-primary`: a primary without replicas refuses a program that keeps retrying. The replicas then return. */
-export const refusalMs = 3000;

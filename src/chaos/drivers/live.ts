@@ -49,6 +49,16 @@ export async function contextSource(
   };
 }
 
+/** The URL of a context may name only the server that a fault takes away. */
+export async function withEveryEntryPoint({
+  target,
+  access,
+  members,
+}: ServerSource): Promise<Target> {
+  const [first, ...rest] = await access.entryPoints(target, members);
+  return first === undefined ? target : { ...target, endpoints: [first, ...rest] };
+}
+
 /** A configured server keeps its own address, whose name is resolved for every connection. */
 async function findMembers(
   target: Target,
@@ -56,7 +66,7 @@ async function findMembers(
   configured: readonly Member[],
 ): Promise<readonly Member[]> {
   const addresses = configured.map(({ endpoint }) => endpoint);
-  const found = (await access.discover?.(target, addresses)) ?? target.endpoints;
+  const found = await access.discover(target, addresses);
   const unnamed = new Map<Endpoint, readonly string[]>();
   for (const endpoint of found) unnamed.set(endpoint, await aliasesOf(target, access, endpoint));
   const members: Member[] = [];

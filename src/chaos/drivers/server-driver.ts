@@ -21,6 +21,8 @@ import {
   type ServerSource,
 } from './server-source.ts';
 import { commandFailed, watchEffect } from './command-effect.ts';
+import { valueOf } from '../../domain/known.ts';
+import { quorumLoss } from '../protocol/quorum.ts';
 
 /** The run that has to leave these servers whole. */
 export interface DriverOwner {
@@ -52,6 +54,8 @@ export class ServerDriver {
   readonly #outages = new Map<string, Outage>();
   #promoted: Member | undefined;
   #hiddenReplicas = 0;
+  /** As of the last time that the cluster was whole. */
+  #voters: readonly string[] = [];
   #lastHealth: ClusterHealth | undefined;
   #failure: string | undefined;
   #isInUse = false;
@@ -83,7 +87,8 @@ export class ServerDriver {
    * Resolves when the process has ended. A supervisor may already have started another.
    * @throws {FaultNotApplied} if it has not ended
    */
-  async kill(name: string): Promise<void> {
+  async kill(name: string, { losesQuorum } = { losesQuorum: false }): Promise<void> {
+    if (!losesQuorum) this.#requireQuorumWithout([name]);
     const { access, target, recoveryMs } = this.source;
     const member = this.#member(name);
     const idBefore = await access.identify?.(target, member.endpoint);
@@ -98,11 +103,17 @@ export class ServerDriver {
     this.#countKills(1);
   }
 
-  /** @returns whether all of them fell silent @throws {FaultNotApplied} if a command failed */
-  async freeze(names: readonly string[]): Promise<boolean> {
+  /**
+   * @param areCutOff whether their peers miss them, because they may still be reachable from here
+   * @throws {FaultNotApplied} if a command failed
+   * @returns whether the effect was seen on all of them
+   */
+  async freeze(names: readonly string[], areCutOff?: () => Promise<boolean>): Promise<boolean> {
+    this.#requireQuorumWithout(names);
     const withinMs = Math.min(frozenWithinMs, this.source.recoveryMs);
     const freezing = names.map((name) => {
-      const isSilent = async (): Promise<boolean> => !(await this.answers(name, silenceMs));
+      const isSilent = async (): Promise<boolean> =>
+        !(await this.answers(name, silenceMs)) || (await areCutOff?.()) === true;
       return this.#takeDown('freeze', this.#member(name), isSilent, withinMs);
     });
     await Promise.allSettled(freezing);
@@ -206,7 +217,11 @@ export class ServerDriver {
     if (missing > 0)
       problems.push({ subject: 'the primary', text: `has lost ${amount(missing, 'replica')}` });
     if (problems.length > 0) await this.#followPromoted();
-    else [this.#promoted, this.#hiddenReplicas] = [undefined, health.hiddenReplicas ?? 0];
+    else {
+      this.#promoted = undefined;
+      this.#hiddenReplicas = health.hiddenReplicas ?? 0;
+      this.#voters = valueOf(health.voters) ?? this.#voters;
+    }
     return (this.#lastHealth = { ...health, problems });
   }
 
@@ -228,6 +243,11 @@ export class ServerDriver {
     this.#owner?.signal.throwIfAborted();
     if (this.#failure !== undefined)
       throw notApplied(`no further fault is injected: ${this.#failure}`);
+  }
+
+  #requireQuorumWithout(names: readonly string[]): void {
+    const loss = quorumLoss(this.#voters, [...this.#outages.keys(), ...names]);
+    if (loss !== undefined) throw notApplied(loss, 'add a voting member, or use lose-quorum');
   }
 
   async #takeDown(

@@ -14,11 +14,17 @@ import type { LivePermissions } from '../drivers/live-permissions.ts';
 import { amount } from '../../domain/amount.ts';
 
 /** Guards that the user can override with a recorded reason. */
-export const liveGuards = ['other-clients', 'many-records', 'production-name', 'way-back'] as const;
+export const liveGuards = [
+  'other-clients',
+  'many-records',
+  'production-name',
+  'membership',
+  'way-back',
+] as const;
 type LiveGuard = (typeof liveGuards)[number];
 
 export interface LiveFinding {
-  readonly guard: LiveGuard | 'permission-key' | 'cluster-whole';
+  readonly guard: LiveGuard | 'permission-key' | 'cluster-whole' | 'quorum';
   readonly state: 'ok' | 'refused' | 'unknown' | 'overridden';
   /** The observation. */
   readonly text: string;

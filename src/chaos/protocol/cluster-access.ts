@@ -1,5 +1,6 @@
 /** What the server driver asks a lock system about its servers. */
 import type { Endpoint, Target } from '../../domain/target.ts';
+import type { Known } from '../../domain/known.ts';
 
 /** A server that holds data. A sentinel is not a member. */
 export interface Member {
@@ -27,6 +28,13 @@ export interface ClusterHealth {
   readonly replicaSet: ReplicaSet | undefined;
   /** The replicas that a primary reports, but that have no known address. */
   readonly hiddenReplicas?: number;
+  /**
+   * Who votes in an election, as the cluster reports it: members by name, or sentinels. Empty without
+   * elections. If the cluster does not report its members, this is partial, and lists those seen.
+   */
+  readonly voters: Known<readonly string[]>;
+  /** Why no primary can be elected although every server is up. */
+  readonly whyNoFailover?: string | undefined;
 }
 
 /** What a run or a test is going to do with its account. */
@@ -53,8 +61,10 @@ export interface ClusterAccess {
   /** Changes nothing, and ignores servers that cannot be reached. */
   missingGrants(target: Target, use: AccountUse): Promise<readonly MissingGrant[]>;
   health(target: Target, members: readonly Member[], lock?: string): Promise<ClusterHealth>;
-  /** The addresses of the members. Default: those in the target's URL. */
-  discover?(target: Target, configured: readonly Endpoint[]): Promise<readonly Endpoint[]>;
+  /** The addresses of the members, for which the URL and the context are only ways in. */
+  discover(target: Target, configured: readonly Endpoint[]): Promise<readonly Endpoint[]>;
+  /** The addresses for a client's URL with which it can do without any one server. */
+  entryPoints(target: Target, members: readonly Member[]): Promise<readonly Endpoint[]>;
   /** An ID that is unique to a server, and changes when it restarts. */
   identify?(target: Target, server: Endpoint): Promise<string | undefined>;
   /** How long the service waits before it replaces a silent primary, if it reports that. */

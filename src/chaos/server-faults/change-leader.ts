@@ -66,6 +66,7 @@ async function beginChange(context: ServerFaultContext): Promise<ActiveFault> {
 async function transferLeadership({ access, servers }: Ensemble, leader: string): Promise<void> {
   const { target, members } = servers.source;
   const from = members.find(({ name }) => name === leader);
-  const to = members.find(({ name }) => name !== leader);
+  const [follower] = (await servers.untilWhole()).replicaSet?.replicas ?? [];
+  const to = members.find(({ name }) => name === follower);
   if (from && to) await access.moveLeader?.(target, from.endpoint, to.endpoint, requestTimeoutMs);
 }

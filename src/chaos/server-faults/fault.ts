@@ -65,8 +65,6 @@ export interface ActiveFault {
   readonly target: string;
   /** Evidence that the fault began. A failed check is included, with `holds: false`. */
   readonly evidence: readonly Evidence[];
-  /** Set if the deployment refuses every acquire during this fault: the setting, and its limit. */
-  readonly protection?: string | undefined;
   /** Undoes the fault and returns evidence that it lasted. Idempotent, and retried on failure. */
   end(): Promise<readonly Evidence[]>;
 }
@@ -103,6 +101,8 @@ export interface FaultOn<Context> {
   readonly needsReplica?: true;
   /** A lease must outlast the failover for the lock to show its effect. */
   readonly replacesPrimary?: true;
+  /** No other fault may leave the voters without a majority. */
+  readonly losesQuorum?: true;
   /** The lab must start its servers so that `advanceClock` works. */
   readonly needsMovableClocks?: boolean;
   /** The capability that the worker must declare in its `ready` message. */

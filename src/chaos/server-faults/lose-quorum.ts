@@ -20,6 +20,7 @@ export const loseQuorum: ServerFault = {
       .transform((span) => `${span}ms`),
   }),
   kind: 'instant',
+  losesQuorum: true,
   needsServers: minMembers,
   unavailable: withoutMembers,
   live: () => ['kill', 'start'],
@@ -40,7 +41,7 @@ async function beginLoss(context: ServerFaultContext): Promise<ActiveFault> {
   const isLeaderless = async (): Promise<boolean> =>
     [...(await ensemble.roles()).values()].every((role) => role === undefined);
   return context.withoutPolling(async () => {
-    for (const name of others) await servers.kill(name);
+    for (const name of others) await servers.kill(name, { losesQuorum: true });
     const wasLost = await untilTrue(
       isLeaderless,
       servers.source.recoveryMs,

@@ -29,7 +29,7 @@ export async function openEnsemble(context: ServerFaultContext): Promise<Ensembl
   if (access === undefined || members.length < minMembers) {
     throw notApplied(
       `this fault requires a cluster of ${minMembers} members`,
-      'list every member in the target, or use --lab',
+      'add members to the cluster, or use --lab',
     );
   }
   return {

@@ -2,8 +2,10 @@
 import { UsageError } from '../../domain/errors.ts';
 import type { ServerAbility } from '../../domain/run/server-command.ts';
 import type { ServerSource } from '../drivers/server-source.ts';
-import type { ReplicaSet } from '../protocol/cluster-access.ts';
+import type { ClusterHealth } from '../protocol/cluster-access.ts';
 import type { FaultOn, FaultOptions, ServerRole } from './fault.ts';
+import { valueOf } from '../../domain/known.ts';
+import { quorumLoss } from '../protocol/quorum.ts';
 
 export interface FaultBegin {
   readonly id: string;
@@ -30,6 +32,8 @@ export interface ScriptOutage {
   /** Those of one execution. */
   readonly actions: readonly PlannedAction[];
   readonly mostDown: number;
+  /** Set if a fault would cost the cluster its quorum, although that is not its purpose. */
+  readonly quorumLoss: string | undefined;
 }
 
 export interface OutagePlan {
@@ -42,23 +46,29 @@ export interface OutagePlan {
 type Source = Pick<ServerSource, 'target' | 'members' | 'can'>;
 
 /**
- * @param roles the current ones. They change with each failover, but the counts do not.
+ * @param health gives the current roles. They change with each failover, but the counts do not.
  * @throws {UsageError} `fault-unavailable` if a fault would begin while another has a server down
  */
 export function planOutages(
   scripts: readonly FaultScript[],
   source: Source,
-  roles: ReplicaSet,
+  health: ClusterHealth,
 ): OutagePlan {
   const planned = scripts.map((script) => {
-    const simulation = new Simulation(source, roles);
+    const simulation = new Simulation(source, health);
     for (const step of script.steps) {
       if ('ends' in step) simulation.end(step.ends);
       else simulation.begin(step, script.name);
     }
     simulation.end(undefined);
     const { actions, mostDown } = simulation;
-    return { name: script.name, executions: script.executions, actions, mostDown };
+    return {
+      name: script.name,
+      executions: script.executions,
+      actions,
+      mostDown,
+      quorumLoss: simulation.quorumLoss,
+    };
   });
   return {
     scripts: planned.filter(({ actions }) => actions.length > 0),
@@ -80,11 +90,15 @@ function killsOf({ actions }: ScriptOutage): number {
 class Simulation {
   readonly actions: PlannedAction[] = [];
   mostDown = 0;
+  quorumLoss: string | undefined;
+  readonly #voters: readonly string[];
   readonly #source: Source;
   readonly #names: Readonly<Record<ServerRole, readonly string[]>>;
   readonly #down = new Map<string, { readonly undo: ServerAbility; readonly stepId: string }>();
 
-  constructor(source: Source, { primary, replicas }: ReplicaSet) {
+  constructor(source: Source, { replicaSet, voters }: ClusterHealth) {
+    const { primary = '', replicas = [] } = replicaSet ?? {};
+    this.#voters = valueOf(voters) ?? [];
     this.#source = source;
     this.#names = {
       primary: [primary],
@@ -112,6 +126,8 @@ class Simulation {
     for (const [action, role] of actions) {
       if (role !== undefined) for (const server of this.#names[role]) this.#act(action, server, id);
       else if (this.#source.can(action)) this.actions.push({ action });
+      if (fault.losesQuorum !== true)
+        this.quorumLoss ??= quorumLoss(this.#voters, [...this.#down.keys()]);
     }
   }
 

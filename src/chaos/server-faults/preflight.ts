@@ -31,6 +31,31 @@ export function wholeFinding({ members }: ServerSource, health: ClusterHealth): 
   return { guard, state: 'refused', text: problemTexts(health).join('; '), remedy };
 }
 
+export function membershipFinding({ voters }: ClusterHealth): LiveFinding {
+  const guard = 'membership';
+  if (voters.kind !== 'known') {
+    const text = `cannot check for members that are down and not listed: ${voters.reason}`;
+    const { remedy } = voters;
+    return { guard, state: 'unknown', text, ...(remedy !== undefined && { remedy }) };
+  }
+  const { length } = voters.value;
+  const text =
+    length === 0
+      ? 'the servers hold no elections'
+      : `the cluster reports ${amount(length, 'voter')}`;
+  return { guard, state: 'ok', text };
+}
+
+/** Empty if every fault leaves the voters a majority. */
+export function quorumFindings({ scripts }: OutagePlan): readonly LiveFinding[] {
+  const script = scripts.find(({ quorumLoss }) => quorumLoss !== undefined);
+  if (script?.quorumLoss === undefined) return [];
+  const remedy = 'add a voting member; learners, observers and replicas do not vote';
+  return [
+    { guard: 'quorum', state: 'refused', text: `${script.name}: ${script.quorumLoss}`, remedy },
+  ];
+}
+
 /** The commands that undo the plan. Each is tried on every server, because the roles change. */
 export function recoveryActions({ scripts }: OutagePlan): readonly RecoveryAction[] {
   const planned = scripts.flatMap(({ actions }) => actions.map(({ action }) => action));
@@ -57,7 +82,8 @@ export async function tryRecoveryCommands(
   }
   if (failures.length === 0)
     return { guard, state: 'ok', text: `${actions.join(' and ')} exited 0 for every server` };
-  const remedy = 'correct the command: it must also exit 0 if the server is healthy';
+  const remedy =
+    'correct the command: it must also exit 0 if the server is healthy, as in: [ "$(docker inspect -f {{.State.Paused}} NAME)" = false ] || docker unpause NAME';
   return { guard, state: 'refused', text: failures.join('; '), remedy };
 }
 
@@ -110,6 +136,8 @@ function* failoverObstacles(
     if (needsReplica !== true) continue;
     if (health.replicaSet?.replicas[0] === undefined)
       yield `${name} requires a replica under \`servers\``;
+    if (replacesPrimary === true && health.whyNoFailover !== undefined)
+      yield `${name} requires a failover, but ${health.whyNoFailover}`;
     if (replacesPrimary === true && detectionMs >= recoveryMs)
       yield `a failover begins only after ${formatDuration(detectionMs)}, but ${name} waits ${formatDuration(recoveryMs)}: set \`recovery: ${exactDuration(3 * detectionMs)}\``;
   }

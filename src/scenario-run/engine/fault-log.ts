@@ -64,12 +64,11 @@ export class FaultLog {
     return new Map([...this.#entries].map(([id, { step }]) => [id, step]));
   }
 
-  /** What protects the lock, if an acquire that failed with this result was refused for lack of replicas. */
+  /** What protects the lock, if an acquire that failed with this result waited for a replica in vain. */
   protection({ code = '', detail = '' }: ResultMessage): string | undefined {
     const hold = [...this.#entries.values()].find(({ step }) => step.fault === 'hold-replication');
     if (hold === undefined) return undefined;
-    if (this.#options.context.protocol.shortfallCodes?.includes(code) !== true)
-      return hold.active.protection;
+    if (this.#options.context.protocol.shortfallCodes?.includes(code) !== true) return undefined;
     return `WAIT protected the lock: ${stringToText(detail)}. It does not if one replica confirms the lock and another is promoted`;
   }
 

@@ -21,7 +21,7 @@ export const chaos: ScenarioSupport = {
   ],
   faults: async () => [(await import('./faults/expire-session.ts')).expireSession],
   members: {
-    role: async (...args) => (await import('./faults/cluster-access.ts')).memberRole(...args),
+    role: async (...args) => (await import('./faults/membership.ts')).memberRole(...args),
   },
   cluster: async () => (await import('./faults/cluster-access.ts')).zooKeeperCluster,
   permissionCommand: (key, value, { target, exists }) =>

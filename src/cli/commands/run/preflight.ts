@@ -1,7 +1,7 @@
 /** Everything that `run` and `test` check on a live target before the first fault, in order. */
 import { requireCleanJournals } from '../../../chaos/dirty-journals.ts';
 import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
-import { contextSource } from '../../../chaos/drivers/live.ts';
+import { contextSource, withEveryEntryPoint } from '../../../chaos/drivers/live.ts';
 import type { ServerSource } from '../../../chaos/drivers/server-source.ts';
 import { overridden, queryPermission, type LiveFinding } from '../../../chaos/live/permission.ts';
 import { requireUnmarked } from '../../../chaos/live/run-marker.ts';
@@ -19,6 +19,8 @@ import {
   requireSuitable,
   tryRecoveryCommands,
   wholeFinding,
+  membershipFinding,
+  quorumFindings,
 } from '../../../chaos/server-faults/preflight.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { expectedError, PermissionError } from '../../../domain/errors.ts';
@@ -170,15 +172,15 @@ async function clearFaults(
     pass(overridden(await tryRecoveryCommands(source, actions, io.signal), overrides));
   return {
     permitted,
-    servers: { ...source, mostDown: plan.mostDown },
+    servers: { ...source, target: await withEveryEntryPoint(source), mostDown: plan.mostDown },
     commands: commandPlan(plan, source, permissions),
   };
 }
 
 async function checkCluster(
-  { scripts, permissions, isDryRun }: Live,
+  { scripts, permissions, isDryRun, overrides }: Live,
   source: ServerSource,
-  pass: (finding: LiveFinding) => void,
+  pass: (...findings: readonly LiveFinding[]) => void,
   io: Io,
 ): Promise<OutagePlan> {
   let health = await readHealth(source, 0, io.signal);
@@ -190,7 +192,8 @@ async function checkCluster(
     health = await readHealth(source, source.recoveryMs, io.signal);
   }
   pass(wholeFinding(source, health));
-  const plan = planOutages(scripts, source, health.replicaSet ?? { primary: '', replicas: [] });
+  const plan = planOutages(scripts, source, health);
+  pass(overridden(membershipFinding(health), overrides), ...quorumFindings(plan));
   const detectionMs = await source.access.detectionMs?.(source.target);
   requireSuitable(source, permissions, { faults: faultsIn(scripts), plan, health, detectionMs });
   return plan;

@@ -48,6 +48,7 @@ import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { createRequire } from 'node:module';
+import { liveDriver } from '../../../chaos/drivers/live.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
 export async function run(
@@ -120,7 +121,9 @@ async function runPlan(
   options: RunOptions,
   io: Io,
 ): Promise<ExitCode> {
-  const { driver, password, target, compose } = deployment;
+  const { password, compose } = deployment;
+  const target = servers?.target ?? deployment.target;
+  const driver = servers === undefined ? deployment.driver : liveDriver(servers.target);
   const { catalog, resourceUrl } = request;
   const tested = sourcesOf(sources.map(({ scenario }) => scenario));
   const runId = newRunId(new Date());

@@ -4,7 +4,8 @@ import type { ClusterAccess, Member } from '../../../chaos/protocol/cluster-acce
 import type { Endpoint, Target } from '../../../domain/target.ts';
 import { redisServers } from '../client/routing.ts';
 import { missingGrants } from './grants.ts';
-import { readHealth, sentinelFields } from './health.ts';
+import { readHealth } from './health.ts';
+import { everySentinel, sentinelFields } from './sentinels.ts';
 import {
   announcedAddress,
   factsAt,
@@ -19,6 +20,12 @@ export const redisCluster: ClusterAccess = {
   missingGrants,
   health: readHealth,
   discover,
+  async entryPoints(target, members) {
+    if (target.kind === 'redis-sentinel') return everySentinel(target);
+    return target.kind === 'redis-cluster'
+      ? members.map(({ endpoint }) => endpoint)
+      : target.endpoints;
+  },
   identify: async (target, server) => (await factsAt(target, server)).runId,
   async detectionMs(target) {
     if (target.kind !== 'redis-sentinel') return undefined;

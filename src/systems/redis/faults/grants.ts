@@ -9,18 +9,12 @@ import {
   type MissingGrant,
 } from '../../../chaos/protocol/cluster-access.ts';
 import { expectedError } from '../../../domain/errors.ts';
-import {
-  displayEndpoint,
-  reachableAt,
-  shownUser,
-  type Endpoint,
-  type Target,
-} from '../../../domain/target.ts';
+import { displayEndpoint, shownUser, type Endpoint, type Target } from '../../../domain/target.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { redisServers, sentinelConnection } from '../client/routing.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import { sentinelParams } from '../target.ts';
-import { sentinelFields } from './health.ts';
+import { addressIn, sentinelFields } from './sentinels.ts';
 import { connectionTo, faultClient } from './redis-servers.ts';
 
 /** In a probe, `KEY` is a key of a run that does not exist, and `?` is an invalid argument. */
@@ -131,9 +125,7 @@ async function dataServers(
     target.kind === 'redis-sentinel'
       ? await sentinelFields(target, target.endpoints[0], 'MASTER')
       : [];
-  const named = views.map((view) =>
-    reachableAt(target, { host: view.get('ip') ?? '', port: Number(view.get('port')) }),
-  );
+  const named = views.map((view) => addressIn(target, view));
   return [...target.endpoints, ...named, ...configured];
 }
 

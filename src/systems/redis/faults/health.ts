@@ -5,26 +5,19 @@ import type {
   Member,
   ReplicaSet,
 } from '../../../chaos/protocol/cluster-access.ts';
-import {
-  displayEndpoint,
-  reachableAt,
-  type Endpoint,
-  type Target,
-} from '../../../domain/target.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
-import { fieldsOf, items } from '../client/replies.ts';
-import { sentinelConnection } from '../client/routing.ts';
-import { primaryNameOf } from '../target.ts';
 import {
   connectionTo,
   factsAt,
   factsOf,
-  faultClient,
   ownersOfSlot,
   replyText,
   type DataServer,
   type ReplicationFacts,
 } from './redis-servers.ts';
+import { addressIn, readElectorate, sentinelFields } from './sentinels.ts';
+import { known, partial } from '../../../domain/known.ts';
 
 type Server = DataServer & ReplicationFacts;
 
@@ -51,14 +44,36 @@ export async function readHealth(
     const owners = lock === undefined ? primaries : await ownersOfSlot(lock, primaries);
     const sets = owners.map((primary) => replicaSetOf(primary, all));
     const links = primaries.flatMap((primary) => primary.links ?? []).length;
+    const electorate = await electorateOf(target, primaries);
     return {
-      problems,
+      ...electorate,
+      problems: problems.length > 0 ? problems : electorate.problems,
       replicaSet: sets.toSorted((a, b) => b.replicas.length - a.replicas.length)[0],
       hiddenReplicas: Math.max(0, links - all.filter(({ linkUp }) => linkUp).length),
     };
   } finally {
     for (const { connection } of open) connection.close();
   }
+}
+
+/** In a Cluster, the primaries that serve slots vote. */
+async function electorateOf(
+  target: Target,
+  primaries: readonly Server[],
+): Promise<Pick<ClusterHealth, 'problems' | 'voters'>> {
+  if (target.kind === 'redis-sentinel') return readElectorate(target);
+  if (target.kind !== 'redis-cluster') return { problems: [], voters: known([]) };
+  const lists = await Promise.all(
+    primaries.map(({ connection }) => replyText(connection, 'CLUSTER', 'NODES')),
+  );
+  if (lists.includes('')) {
+    const names = primaries.map(({ name }) => name);
+    return { problems: [], voters: partial(names, 'CLUSTER NODES failed', 'grant +cluster|nodes') };
+  }
+  const voters = primaries.filter((_, at) =>
+    /myself\S*(?: \S+){4} connected \d/.test(lists[at] ?? ''),
+  );
+  return { problems: [], voters: known(voters.map(({ name }) => name)) };
 }
 
 function replicaSetOf(primary: Server, all: readonly Server[]): ReplicaSet {
@@ -117,10 +132,7 @@ async function entryProblems(
     const [view] = await sentinelFields(target, sentinel, 'MASTER');
     if (view === undefined) return 'is down';
     if (view.get('flags') !== 'master') return `flags the primary as ${view.get('flags') ?? ''}`;
-    const named = reachableAt(target, {
-      host: view.get('ip') ?? '',
-      port: Number(view.get('port')),
-    });
+    const named = addressIn(target, view);
     if (!(await isPrimary(named))) return `names ${displayEndpoint(named)} as the primary`;
     const replicas = await sentinelFields(target, sentinel, 'REPLICAS');
     const count = replicas.filter((one) => one.get('flags') === 'slave').length;
@@ -154,17 +166,4 @@ export function gossipProblem(
   const count = healthy.filter(([, role]) => role === 'slave').length;
   if (count !== replicas) return `knows ${count} healthy replicas, not ${replicas}`;
   return healthy.length < members ? `reaches ${healthy.length} of ${members} nodes` : undefined;
-}
-
-/** What one sentinel reports about the primary, or about each replica. Empty if it does not answer. */
-export async function sentinelFields(
-  target: Target,
-  sentinel: Endpoint,
-  subject: 'MASTER' | 'REPLICAS',
-): Promise<readonly ReadonlyMap<string, string>[]> {
-  const connection = sentinelConnection(faultClient(target), sentinel);
-  const reply = await connection.send('SENTINEL', subject, primaryNameOf(target));
-  connection.close();
-  if (reply.outcome !== 'ok') return [];
-  return (subject === 'MASTER' ? [reply.value] : items(reply.value)).map(fieldsOf);
 }

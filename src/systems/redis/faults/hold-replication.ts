@@ -1,6 +1,6 @@
 /**
- * Stops replication from the lock's primary: freezes the replicas, and closes their connections.
- * Freezing alone would lose nothing, because later writes would wait in the sockets and arrive.
+ * Stops replication from the lock's primary, which does not notice: the replicas are frozen, and stay
+ * connected. Freezing alone would lose nothing, because later writes would wait in the sockets.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
@@ -14,20 +14,24 @@ import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import {
   cannotChoose,
-  factsAt,
   order,
   replicaOption,
-  settingOf,
   untilAcknowledged,
   withoutReplicas,
   withReplicated,
   type DataServer,
   type Replicated,
+  factsOf,
+  withServer,
 } from './redis-servers.ts';
 import { wholeEvidence } from '../../../chaos/server-faults/effects.ts';
+import { lacksReplicas } from './probe-writes.ts';
+import { countFlowingLinks, stallLinks } from './stall-links.ts';
 
 /** A replica that is not frozen connects again within a second. */
 const reconnectMs = 1500;
+/** A replica acknowledges every second, and the primary counts in whole seconds. */
+const missedLagS = 3;
 
 export const holdReplication: ServerFault = {
   name: 'hold-replication',
@@ -50,19 +54,29 @@ async function beginHold(nodes: Replicated, context: ServerFaultContext): Promis
   const names = (chosen === undefined ? replicas : [chosen]).map(({ name }) => name);
   const others = replicas.length - names.length;
   const cutEvidence = async (proves: string): Promise<Evidence> => {
-    const count = (await factsAt(target, primary.endpoint)).links?.length;
-    const fact = `${names.join(' and ')} frozen; ${count ?? '?'} of ${replicas.length} replicas connected to ${primary.name}`;
+    const count = await withServer(target, primary.endpoint, countFlowingLinks);
+    const fact = `${names.join(' and ')} frozen; ${primary.name} sends its writes to ${count ?? '?'} of ${replicas.length} replicas`;
     return { source: primary.name, atNs: nowNs(), fact, proves, holds: count === others };
   };
   await context.willDo(`replication of ${primary.name} blocked`, { type: 'ends-with-run' });
-  const areSilent = await servers.freeze(names);
-  await order(primary, 'CLIENT', 'KILL', 'TYPE', 'replica');
-  if (!areSilent) await delay(reconnectMs, undefined, { signal });
+  const areSilent = await servers.freeze(names, async () => {
+    const { links } = await factsOf(primary.connection);
+    return links?.filter(({ lagS }) => lagS < missedLagS).length === others;
+  });
+  const obstacle = areSilent
+    ? await stallLinks(primary.connection, others, signal)
+    : 'the replicas still answer';
+  if (obstacle !== undefined) {
+    await order(primary, 'CLIENT', 'KILL', 'TYPE', 'replica');
+    await delay(reconnectMs, undefined, { signal });
+  }
   await untilAcknowledged(primary, others, signal);
   return {
     target: primary.name,
-    evidence: [await cutEvidence('replication is blocked')],
-    protection: await protectionOf(primary, context.lock),
+    evidence: [
+      await cutEvidence('replication is blocked'),
+      ...(await refusalEvidence(primary, obstacle, context)),
+    ],
     end: endOnce(async () => {
       // A fault that kills the primary thaws the replicas, and proves what they lack.
       if (!names.some((name) => servers.frozen.includes(name))) return [];
@@ -73,19 +87,17 @@ async function beginHold(nodes: Replicated, context: ServerFaultContext): Promis
   };
 }
 
-async function protectionOf(
+/** In a real failure, the primary grants locks until it misses its replicas. A refusal is our doing. */
+async function refusalEvidence(
   { name, connection }: DataServer,
-  lock: string,
-): Promise<string | undefined> {
-  // The server checks its replicas before the arguments, so this invalid write changes nothing.
-  const reply = await connection.send('SET', lock, '', 'NX', 'XX');
-  if (reply.outcome !== 'fail' || reply.code !== 'NOREPLICAS') return undefined;
-  const count = await settingOf(connection, 'min-replicas-to-write');
-  const lagS = await settingOf(connection, 'min-replicas-max-lag');
-  const setting = ['min-replicas-to-write', count ?? []].flat().join(' ');
-  const window =
-    lagS === undefined
-      ? 'min-replicas-max-lag (10s by default)'
-      : `${lagS}s (min-replicas-max-lag)`;
-  return `${setting} protected the lock: ${name} refuses writes without its replicas. If they fall silent but stay connected, it grants locks that can be lost for ${window}`;
+  obstacle: string | undefined,
+  { nowNs }: ServerFaultContext,
+): Promise<readonly Evidence[]> {
+  if (!(await lacksReplicas(connection))) return [];
+  const cause =
+    obstacle === undefined
+      ? 'they reached min-replicas-max-lag or their output buffer limit'
+      : `fencepost disconnected them, because ${obstacle}`;
+  const fact = `${name} already refuses writes for lack of replicas: ${cause}. A real failure can still lose a lock; try the fault partition`;
+  return [{ source: name, atNs: nowNs(), fact, proves: 'a lock can be granted', holds: false }];
 }

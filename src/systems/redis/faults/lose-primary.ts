@@ -1,6 +1,6 @@
 /**
  * Kills the lock's primary after hold-replication, so that its successor lacks the lock. The old
- * primary stays down until the execution ends.
+ * primary stays down until the execution ends, unless its successor accepts no write without it.
  */
 import { z } from 'zod';
 import type {
@@ -17,6 +17,7 @@ import {
   promotionNeeds,
   requireSuccessor,
   type Successor,
+  untilWritable,
 } from './primary-change.ts';
 import {
   cannotChoose,
@@ -79,6 +80,11 @@ async function beginLoss(nodes: Replicated, context: ServerFaultContext): Promis
     const promoted = replicas.find(({ name }) => name === successor.name);
     if (promoted !== undefined && context.target.kind === 'redis')
       await untilAcknowledged(promoted, replicas.length - 1, context.signal);
+    if (promoted !== undefined && !(await untilWritable(promoted, nodes, context.signal))) {
+      await nodes.servers.recover([primary.name]);
+      await nodes.servers.untilWhole(context.signal);
+      await untilWritable(promoted, nodes, context.signal);
+    }
     return { target: primary.name, evidence: [granted, lost], end: () => Promise.resolve([]) };
   });
 }

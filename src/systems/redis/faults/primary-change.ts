@@ -18,7 +18,13 @@ import {
   withoutReplicas,
   type Replicated,
   type ReplicationFacts,
+  type DataServer,
 } from './redis-servers.ts';
+import { majoritySentinels } from './sentinels.ts';
+import { lacksReplicas } from './probe-writes.ts';
+
+/** A primary counts its good replicas once a second. */
+const replicaCountMs = 2000;
 
 /** The primary that clients reach after a fault. */
 export interface Successor {
@@ -71,8 +77,8 @@ export async function promoteIfManual({
 }
 
 /**
- * Waits until every entry point leads clients to the same new process. That can also be the old
- * primary after a restart. @returns undefined after `recovery`
+ * Waits until every entry point on the majority's side leads clients to the same new process. That
+ * can also be the old primary after a restart. @returns undefined after `recovery`
  */
 export async function awaitSuccessor(
   nodes: Replicated,
@@ -80,14 +86,15 @@ export async function awaitSuccessor(
   context: ServerFaultContext,
 ): Promise<Successor | undefined> {
   const { members, recoveryMs, target } = nodes.servers.source;
-  const seeds =
-    target.kind === 'redis-cluster'
-      ? members.filter(({ name }) => name !== nodes.primary.name).map(({ endpoint }) => endpoint)
-      : target.endpoints;
+  const survivors = members.filter(({ name }) => name !== nodes.primary.name);
+  const entries =
+    target.kind === 'redis-cluster' ? survivors.map(({ endpoint }) => endpoint) : target.endpoints;
   let views: ReplicationFacts[] = [];
   const isAgreed = async (): Promise<boolean> => {
     views = [];
-    for (const seed of seeds) {
+    for (const seed of target.kind === 'redis-sentinel'
+      ? await majoritySentinels(target)
+      : entries) {
       const view = await primaryThrough(seed, context);
       if (view?.role !== 'master' || view.runId === before.runId) return false;
       views.push(view);
@@ -112,6 +119,24 @@ export async function requireSuccessor(
     `clients were not led to a new primary within ${formatDuration(nodes.servers.source.recoveryMs)}`,
     "check the servers' logs; on a live cluster whose failover takes longer, raise `recovery` in the context",
   );
+}
+
+/**
+ * Under `min-replicas-to-write`, a new primary refuses writes until enough replicas follow it.
+ * @returns false if it still does with all the replicas that are left
+ */
+export async function untilWritable(
+  { connection }: DataServer,
+  { replicas, servers }: Replicated,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const isWritable = async (): Promise<boolean> => !(await lacksReplicas(connection));
+  const isSettled = async (): Promise<boolean> => {
+    const { links = [] } = await factsOf(connection);
+    return links.filter(({ isOnline }) => isOnline).length >= replicas.length - 1 || isWritable();
+  };
+  await untilTrue(isSettled, servers.source.recoveryMs, signal, pollIntervalMs);
+  return untilTrue(isWritable, replicaCountMs, signal, pollIntervalMs);
 }
 
 async function primaryThrough(

@@ -16,6 +16,13 @@ import { items } from '../client/replies.ts';
 import { wholeServers, pollIntervalMs } from '../../../chaos/server-faults/effects.ts';
 import type { ServerDriver } from '../../../chaos/drivers/server-driver.ts';
 
+interface ReplicaLink {
+  readonly isOnline: boolean;
+  /** The offset that the replica has acknowledged, and how long ago. It does so every second. */
+  readonly offset: bigint;
+  readonly lagS: number;
+}
+
 /** Replication state from INFO. Unreported fields are undefined. */
 export interface ReplicationFacts {
   readonly role: string | undefined;
@@ -27,8 +34,8 @@ export interface ReplicationFacts {
   readonly isLoading: boolean;
   /** A replica is receiving a snapshot. */
   readonly isSyncing: boolean;
-  /** The connected replicas, each with the offset that it has acknowledged. */
-  readonly links: readonly { readonly isOnline: boolean; readonly offset: bigint }[] | undefined;
+  /** The connected replicas. */
+  readonly links: readonly ReplicaLink[] | undefined;
   /** The offset of the server's last write. */
   readonly offset: bigint | undefined;
   readonly linkUp: boolean;
@@ -225,10 +232,13 @@ export async function factsOf(
 ): Promise<ReplicationFacts> {
   const reply = await connection.send('INFO');
   const text = reply.outcome === 'ok' ? String(reply.value) : '';
-  const links = [...text.matchAll(/,state=(\w+),offset=(\d+)/g)].map(([, state, offset = '0']) => ({
-    isOnline: state === 'online',
-    offset: BigInt(offset),
-  }));
+  const links = [...text.matchAll(/,state=(\w+),offset=(\d+)(?:,lag=(\d+))?/g)].map(
+    ([, state, offset = '0', lag = '0']) => ({
+      isOnline: state === 'online',
+      offset: BigInt(offset),
+      lagS: Number(lag),
+    }),
+  );
   const field = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1];
   const role = field(/role:([a-z]+)/);
   const offset = field(role === 'slave' ? /slave_repl_offset:(\d+)/ : /master_repl_offset:(\d+)/);

@@ -16,7 +16,7 @@ export interface EnsembleConfig {
 
 /** Undefined where it cannot be read: below a chroot, or hidden by an ACL. */
 export async function readConfig(
-  session: ZooKeeperSession,
+  session: { getData(path: string): Promise<{ readonly data: Buffer } | undefined> },
   chroot: string,
 ): Promise<EnsembleConfig | undefined> {
   if (chroot !== '') return undefined;

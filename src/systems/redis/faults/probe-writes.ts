@@ -1,0 +1,32 @@
+/** Writes that show what a primary accepts and replicates. They leave no key behind. */
+import { runKeyPrefix } from '../../../chaos/protocol/cluster-access.ts';
+import type { RedisReply, RedisSender } from '../client/outcomes.ts';
+
+type Sender = Pick<RedisSender, 'send'>;
+
+const maxKeysTried = 2000;
+
+const writeScript = `-- fencepost:probe
+redis.call('SET', KEYS[1], string.rep('0', ARGV[1]), 'PX', 1000)
+return redis.call('DEL', KEYS[1])`;
+
+/** A key of the run that this server does not redirect to another. */
+export async function probeKey(connection: Sender): Promise<string> {
+  for (let number = 0; ; number += 1) {
+    const key = `${runKeyPrefix}probe-${number}`;
+    const reply = await connection.send('EXISTS', key);
+    if (reply.outcome === 'ok' || reply.code !== 'MOVED' || number === maxKeysTried) return key;
+  }
+}
+
+/** Adds about this many bytes to the replication stream. */
+export function writeProbe(connection: Sender, key: string, bytes = 1): Promise<RedisReply> {
+  return connection.send('EVAL', writeScript, 1, key, bytes);
+}
+
+/** Whether `min-replicas-to-write` refuses writes now. */
+export async function lacksReplicas(connection: Sender): Promise<boolean> {
+  // The server checks its replicas before the arguments, so this invalid write changes nothing.
+  const reply = await connection.send('SET', await probeKey(connection), '', 'NX', 'XX');
+  return reply.outcome === 'fail' && reply.code === 'NOREPLICAS';
+}

@@ -1,0 +1,104 @@
+/** What the sentinels report about the primary and about each other. They are the voters of a failover. */
+import type { ClusterHealth } from '../../../chaos/protocol/cluster-access.ts';
+import { isMajority } from '../../../chaos/protocol/quorum.ts';
+import { known, partial } from '../../../domain/known.ts';
+import {
+  displayEndpoint,
+  distinctEndpoints,
+  reachableAt,
+  type Endpoint,
+  type Target,
+} from '../../../domain/target.ts';
+import { fieldsOf, items } from '../client/replies.ts';
+import { sentinelConnection } from '../client/routing.ts';
+import { primaryNameOf } from '../target.ts';
+import { faultClient } from './redis-servers.ts';
+
+type Fields = ReadonlyMap<string, string>;
+
+/** What one sentinel reports about the primary, each replica or each peer. Empty if it does not answer. */
+export async function sentinelFields(
+  target: Target,
+  sentinel: Endpoint,
+  subject: 'MASTER' | 'REPLICAS' | 'SENTINELS',
+): Promise<readonly Fields[]> {
+  const connection = sentinelConnection(faultClient(target), sentinel);
+  const reply = await connection.send('SENTINEL', subject, primaryNameOf(target));
+  connection.close();
+  if (reply.outcome !== 'ok') return [];
+  return (subject === 'MASTER' ? [reply.value] : items(reply.value)).map(fieldsOf);
+}
+
+export function addressIn(target: Target, fields: Fields): Endpoint {
+  return reachableAt(target, { host: fields.get('ip') ?? '', port: Number(fields.get('port')) });
+}
+
+function isMissed(peer: Fields): boolean {
+  return /s_down|disconnected/.test(peer.get('flags') ?? '');
+}
+
+function nameOf(sentinel: Endpoint): string {
+  return `sentinel ${displayEndpoint(sentinel)}`;
+}
+
+/** Covers the sentinels that the URL does not name. Each counts for the majority until it is forgotten. */
+export async function readElectorate(
+  target: Target,
+): Promise<Pick<ClusterHealth, 'problems' | 'voters' | 'whyNoFailover'>> {
+  const views = await Promise.all(
+    target.endpoints.map(async (endpoint) => {
+      const [[primary], peers] = await Promise.all([
+        sentinelFields(target, endpoint, 'MASTER'),
+        sentinelFields(target, endpoint, 'SENTINELS'),
+      ]);
+      const count = 1 + Number(primary?.get('num-other-sentinels') ?? 0);
+      return { endpoint, peers, count, quorum: Number(primary?.get('quorum') ?? 0) };
+    }),
+  );
+  const { endpoint, peers, count, quorum } = views.reduce((a, b) => (b.count > a.count ? b : a));
+  const missed = views.flatMap((view) => view.peers.filter(isMissed));
+  const voters = [endpoint, ...peers.map((peer) => addressIn(target, peer))].map(nameOf);
+  const listed = target.endpoints.map(nameOf);
+  const all = [voters, listed].find(({ length }) => length >= count);
+  const total = Math.max(count, listed.length);
+  return {
+    problems: distinctEndpoints(missed.map((peer) => addressIn(target, peer))).map((one) => ({
+      subject: nameOf(one),
+      text: 'is down for its peers (if it was removed, run SENTINEL RESET on each of them)',
+    })),
+    voters: all
+      ? known(all)
+      : partial(
+          listed,
+          `there are ${count} sentinels, and SENTINEL SENTINELS does not list them`,
+          'grant +sentinel|sentinels, or name every sentinel in the URL',
+        ),
+    whyNoFailover:
+      quorum > total ? `Sentinel's quorum is ${quorum}, and there are only ${total}` : undefined,
+  };
+}
+
+/** Adds the peers that the URL lacks, if they answer from here. */
+export async function everySentinel(target: Target): Promise<readonly Endpoint[]> {
+  const lists = await Promise.all(
+    target.endpoints.map((one) => sentinelFields(target, one, 'SENTINELS')),
+  );
+  // A sentinel does not list itself, so a peer that all of them list is not in the URL.
+  const isUnlisted = (peer: Fields): boolean =>
+    lists.every((list) => list.some((one) => one.get('runid') === peer.get('runid')));
+  const others = (lists[0] ?? []).filter(isUnlisted).map((peer) => addressIn(target, peer));
+  const views = await Promise.all(others.map((one) => sentinelFields(target, one, 'MASTER')));
+  return distinctEndpoints([...target.endpoints, ...others.filter((_, at) => views[at]?.[0])]);
+}
+
+/** Leaves out a sentinel that is silent, or that is cut off from most of its peers. */
+export async function majoritySentinels(target: Target): Promise<readonly Endpoint[]> {
+  const areConnected = await Promise.all(
+    target.endpoints.map(async (sentinel) => {
+      if ((await sentinelFields(target, sentinel, 'MASTER')).length === 0) return false;
+      const peers = await sentinelFields(target, sentinel, 'SENTINELS');
+      return isMajority(1 + peers.filter((peer) => !isMissed(peer)).length, 1 + peers.length);
+    }),
+  );
+  return target.endpoints.filter((_, at) => areConnected[at]);
+}
