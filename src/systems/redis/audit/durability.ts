@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Weights } from '../../../domain/audit/audit-report.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit } from '../../../audit/check.ts';
+import { limit, type Limits } from '../../../audit/check.ts';
 import { either, judgeBy, notApplicable, whole } from '../../../audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
@@ -26,7 +26,7 @@ export const replicasToWrite: RedisCheck = {
   severity: 'high',
   reads: ['INFO connected_slaves', 'CONFIG GET min-replicas-to-write, min-replicas-max-lag'],
   why: 'a partitioned primary keeps granting locks that the promoted replica does not have',
-  fix: `set min-replicas-to-write to 1 or more, and min-replicas-max-lag to ${maxLag.value / 1000} or less`,
+  fix: `set min-replicas-to-write to 1 or more, and min-replicas-max-lag to ${maxLag.value / 1000} or less; that only shortens the window, so also take fencing tokens from the database (fenceSource: sql-column)`,
   thresholds: [maxLag],
   weights: lostLock,
   judge: (facts, limits) =>
@@ -39,16 +39,33 @@ export const replicasToWrite: RedisCheck = {
       ([needed = '', lagS = '', connected = '']) =>
         needed === '0' && connected === '0'
           ? notApplicable('no replica is connected or required; check whether that is intended')
-          : {
-              ok:
-                Number(needed) >= 1 &&
-                Number(lagS) >= 1 &&
-                Number(lagS) * 1000 <= limit(limits, maxLag),
-              found: `min-replicas-to-write ${needed}, max-lag ${lagS} s, ${connected} connected`,
-              wanted: `1 or more replicas, and a lag of at most ${formatDuration(limit(limits, maxLag))}`,
-            },
+          : judgeWindow(
+              { needed: Number(needed), lagS: Number(lagS), connected: Number(connected) },
+              limits,
+            ),
     ),
 };
+
+/** The settings limit how long an isolated primary grants locks. Every lock of that window is still lost. */
+function judgeWindow(
+  { needed, lagS, connected }: Readonly<Record<'needed' | 'lagS' | 'connected', number>>,
+  limits: Limits,
+): { readonly ok: boolean; readonly found: string; readonly wanted: string } {
+  const found = `min-replicas-to-write ${needed}, max-lag ${lagS} s, ${connected} connected`;
+  const wanted = `1 or more replicas, and a lag of at most ${formatDuration(limit(limits, maxLag))}`;
+  const isBounded = needed >= 1 && lagS >= 1 && lagS * 1000 <= limit(limits, maxLag);
+  if (!isBounded || connected === 0) return { ok: isBounded, found, wanted };
+  const { groups = [] } = limits;
+  return {
+    ok:
+      groups.length > 0 &&
+      groups.every(
+        ({ purpose, fenceSource }) => purpose === 'efficiency' || fenceSource === 'sql-column',
+      ),
+    found: `${found}; for ${lagS} s, an isolated primary still grants locks that a failover loses`,
+    wanted: 'fencing tokens from the database, or locks that serve only efficiency',
+  };
+}
 
 export const persistence: RedisCheck = {
   id: 'R11',
