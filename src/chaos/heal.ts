@@ -46,7 +46,7 @@ export interface HealResult {
 }
 
 /** The context of a run, as the config file has it now. */
-export type CurrentContext = Omit<HealAccess, 'probe'>;
+export type CurrentContext = Omit<HealAccess, 'access'>;
 
 /**
  * Undoes the pending actions of every run that has exited. A suspended run (SIGSTOP, Ctrl-Z) is
@@ -147,23 +147,14 @@ async function accessTo(
   secrets: HealSecrets,
   context: CurrentContext | undefined,
 ): Promise<HealAccess> {
-  const {
-    target,
-    servers,
-    recoveryMs = defaultRecoveryMs,
-  } = context ?? {
-    target: live && systems.parseTarget(live.target),
-    servers: [],
-    recoveryMs: live?.recoveryMs,
-  };
-  if (target === undefined)
-    return { target, servers, recoveryMs, probe: { greeting: undefined, tls: undefined } };
-  const cluster = await systems.supportOf(target.kind).cluster?.();
+  const target = context?.target ?? (live && systems.parseTarget(live.target));
   return {
-    target: { ...target, password: target.password ?? secrets.password },
-    servers,
-    recoveryMs,
-    probe: { greeting: cluster?.greeting, tls: target.tls },
+    servers: [],
+    faults: [],
+    recoveryMs: live?.recoveryMs ?? defaultRecoveryMs,
+    ...context,
+    target: target && { ...target, password: target.password ?? secrets.password },
+    access: target && (await systems.supportOf(target.kind).cluster?.()),
   };
 }
 

@@ -61,7 +61,8 @@ export async function contextPassword(
 
 /** @throws {UsageError} `exposed-config` if other users can edit the server commands */
 export function requireCustomCommands(context: Context, { exposure, file }: ContextsFile): void {
-  if ((context.servers.length === 0 && context.failover === undefined) || exposure !== 'writable')
+  const { servers, faults, failover } = context;
+  if ((servers.length + faults.length === 0 && failover === undefined) || exposure !== 'writable')
     return;
   throw exposed(`the server commands of "${context.name}" are`, file);
 }
@@ -75,12 +76,13 @@ function exposed(what: string, file: string): UsageError {
 
 /** Describes a context for listing, with password sources but no passwords. */
 export function listedContext(context: Context, current: string | undefined): ListedContext {
-  const { name, target, password, release, servers, failover, ...rest } = context;
+  const { name, target, password, release, servers, failover, faults, ...rest } = context;
   const url = urlWithoutPassword(target);
   return {
     ...rest,
     name,
     current: name === current,
+    faults: faults.map((fault) => fault.name),
     hasFailoverCommand: failover !== undefined,
     // A username without a password may actually be a password.
     target: printable(password === undefined ? redactSecrets(url) : url),

@@ -91,7 +91,7 @@ export async function startHttpProxy(options: HttpProxyOptions): Promise<Listene
   });
   const listener = await listenOnLoopback(server);
   return {
-    endpoint: listener.endpoint,
+    ...listener,
     close() {
       for (const abort of aborts) abort.abort();
       return listener.close();

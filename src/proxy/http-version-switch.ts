@@ -16,7 +16,7 @@ export async function startHttpVersionSwitch(http2: Listener, http1: Listener): 
   });
   const listener = await listenOnLoopback(server);
   return {
-    endpoint: listener.endpoint,
+    ...listener,
     async close() {
       await Promise.all([listener, http2, http1].map((one) => one.close()));
     },

@@ -5,6 +5,8 @@ import type { Endpoint } from '../domain/target.ts';
 
 export interface Listener {
   readonly endpoint: Endpoint;
+  /** While it refuses, it closes every connection, also those that are open. */
+  refuse(isRefusing: boolean): void;
   /** Closes the port and every connection. */
   close(): Promise<void>;
 }
@@ -16,7 +18,9 @@ export function listenOnLoopback(server: Server): Promise<Listener> {
 /** Listens on `port`, or on a free one. */
 export async function listenOn(server: Server, host: string, port = 0): Promise<Listener> {
   const sockets = new Set<Socket>();
+  let refuses = false;
   server.on('connection', (socket) => {
+    if (refuses) socket.destroy();
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
@@ -25,6 +29,10 @@ export async function listenOn(server: Server, host: string, port = 0): Promise<
   if (address === null || typeof address === 'string') throw new Error('a TCP server has a port');
   return {
     endpoint: { host, port: address.port },
+    refuse(isRefusing) {
+      refuses = isRefusing;
+      if (refuses) for (const socket of sockets) socket.destroy();
+    },
     async close() {
       for (const socket of sockets) socket.destroy();
       await new Promise((resolve) => server.close(resolve));

@@ -9,6 +9,7 @@ import type { Endpoint } from '../domain/target.ts';
 import type { Tap, TapOutput } from './tap.ts';
 import type { Framing } from './framing.ts';
 import type { WorkerTls } from './tls.ts';
+import type { Listener } from './listen.ts';
 
 /** `to-server`: requests. `to-worker`: replies. */
 export type Direction = 'to-server' | 'to-worker';
@@ -53,10 +54,8 @@ export interface ArmedDrop {
   disarm(): void;
 }
 
-export interface WorkerProxy {
+export interface WorkerProxy extends Listener {
   readonly name: string;
-  /** The address that the worker connects to. */
-  readonly endpoint: Endpoint;
   readonly upstream: Endpoint;
   arm(rule: DropRule): ArmedDrop;
   /** Drops all bytes of one direction, or both, until healed. Connections stay open; new ones connect. */
@@ -77,7 +76,6 @@ export interface WorkerProxy {
   counters(direction: Direction): DirectionCounters;
   /** Local addresses of the upstream connections, which the server should list as its clients. */
   upstreamAddresses(): readonly string[];
-  close(): Promise<void>;
 }
 
 /** A proxy to the lock service. Probes use a second port with the same faults. */

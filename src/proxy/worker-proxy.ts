@@ -23,8 +23,8 @@ export function workerProxy(
   const openHalves = (): ConnectionPair[] => [...connections].filter(({ isHalf }) => isHalf);
   let closedHalves = 0;
   return {
+    ...listener,
     name,
-    endpoint: listener.endpoint,
     upstream,
     arm: (rule) => faults.arm(rule),
     cut(direction) {

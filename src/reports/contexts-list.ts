@@ -20,6 +20,8 @@ export interface ListedContext {
   readonly destructive: boolean;
   readonly recoveryMs: number;
   readonly hasFailoverCommand: boolean;
+  /** The names of its custom faults. */
+  readonly faults: readonly string[];
   /** The names of the fault commands of each server. The command lines are not shown. */
   readonly servers: readonly { readonly name: string; readonly commands: readonly string[] }[];
 }
@@ -51,7 +53,7 @@ export const contextColumns: readonly Column<ListedContext>[] = [
 export function contextJson(one: ListedContext): object {
   const { name, current, target, password, release, conventions, patterns } = one;
   const { fenceKeys, ownerLinks, lockNames, production, chaosAllowed, servers } = one;
-  const { destructive, recoveryMs, hasFailoverCommand } = one;
+  const { destructive, recoveryMs, hasFailoverCommand, faults } = one;
   return {
     name,
     current,
@@ -66,6 +68,7 @@ export function contextJson(one: ListedContext): object {
     production,
     chaosAllowed,
     ...(chaosAllowed && { destructive, recoveryMs, hasFailoverCommand }),
+    ...(faults.length > 0 && { faults }),
     servers,
   };
 }

@@ -6,6 +6,7 @@ import type { FaultScript } from '../chaos/server-faults/outage-plan.ts';
 import type { AppFaultName } from '../domain/run/app-faults.ts';
 import type { TargetKind } from '../domain/target.ts';
 import type { AppSystems } from './services.ts';
+import { partition } from '../chaos/server-faults/partition.ts';
 
 /** By name. */
 export async function serverFaultsFor(
@@ -15,7 +16,9 @@ export async function serverFaultsFor(
   const own = await [...systems.values()]
     .find(({ kinds }) => kinds.includes(kind))
     ?.serverFaults?.();
-  return new Map([changeLeader, loseReplica, ...(own ?? [])].map((fault) => [fault.name, fault]));
+  return new Map(
+    [changeLeader, loseReplica, partition, ...(own ?? [])].map((fault) => [fault.name, fault]),
+  );
 }
 
 /** What one trial injects into the servers. It has no steps if the fault acts on the program. */

@@ -270,10 +270,18 @@ export class BaselineRuns {
 
   #facts(): Pick<
     Baseline,
-    'kind' | 'canShareProcess' | 'mustShareProcess' | 'checksMemory' | 'operations' | 'timeoutMs'
+    | 'kind'
+    | 'canShareProcess'
+    | 'mustShareProcess'
+    | 'checksMemory'
+    | 'operations'
+    | 'timeoutMs'
+    | 'needsQuorum'
   > {
     const { mode, trigger, after, replicas, timeout } = this.#testbed.file.app;
+    const { chaos, lock } = this.#testbed;
     return {
+      needsQuorum: chaos.supportOf(lock?.target?.kind ?? '').members !== undefined,
       kind: mode === 'job' ? 'job' : trigger === undefined ? 'looping' : 'triggered',
       canShareProcess: trigger !== undefined && !isOtherProgram(this.#testbed.file.app),
       mustShareProcess: replicas === 1,

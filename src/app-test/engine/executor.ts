@@ -27,6 +27,7 @@ import type { LockScope } from '../lock/grant.ts';
 import { LockTracker } from '../lock/tracker.ts';
 import { lateTimerMs, lockPollMs, tickMs } from '../testbed/timing.ts';
 import type { RunData } from './serial-runs.ts';
+import type { SideOf } from '../../chaos/server-faults/fault.ts';
 
 /** What earlier runs found out about the program. */
 export interface ProgramModel extends ProgramKnowledge {
@@ -73,6 +74,7 @@ export class Executor {
   /** Those that have started up or served `before`, and whose run has not begun. */
   readonly #waiting = new Map<InstanceName, Instance>();
   #dataBeforeAfter: DataState | undefined;
+  #sideOf: SideOf | undefined;
 
   /** @param folder for the output of the instances, relative to the run folder */
   constructor(testbed: Testbed, model: ProgramModel, folder: string, pool?: ProcessPool) {
@@ -181,6 +183,13 @@ export class Executor {
     return instance;
   }
 
+  /** Puts A on the isolated side of a partition, and B with the rest, also if they start later. */
+  divide(sideOf: SideOf | undefined): void {
+    this.#sideOf = sideOf;
+    for (const { process } of [...this.instances, ...this.#waiting.values()])
+      process.divide(sideOf);
+  }
+
   /** Sends the trigger of `name` to the process of the other instance. */
   triggerAgain(name: InstanceName): Instance {
     const [host, trigger] = [this.instances.at(-1), triggerOf(this.testbed.file.app, name)];
@@ -220,6 +229,7 @@ export class Executor {
     arm?.(gate);
     const kept = this.#pool?.take(name);
     const process = kept ?? (await startProcess(this.testbed, name, gate));
+    process.divide(this.#sideOf);
     const instance = new Instance(name, gate, { process, isReused: kept !== undefined }, (actor) =>
       this.callers.of(actor),
     );

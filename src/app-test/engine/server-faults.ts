@@ -14,7 +14,10 @@ export async function applyServerFault(
   { fault: name }: Action<'server'>,
 ): Promise<void> {
   try {
-    await (name === 'restore-replication' ? trial.undo.server?.() : begin(trial, name));
+    const { serverFault: active, evidence, tracker } = trial;
+    if (name === 'restore-replication') evidence.push(...((await active?.end()) ?? []));
+    else if (name !== 'await-election') await begin(trial, name);
+    else if (active?.settle) evidence.push(...(await tracker.suspend(active.settle)));
   } catch (error) {
     if (!(error instanceof FaultNotApplied || error instanceof UndoFailed)) throw error;
     throw new Inconclusive(
@@ -35,8 +38,7 @@ async function begin(trial: TrialExecutor, name: ServerFaultName): Promise<void>
     throw new InternalError(`the lock service has no ${name}`, { code: 'bug' });
   const active = await trial.tracker.suspend(() => fault.begin(faultContext(trial, target)));
   evidence.push(...active.evidence);
-  if (fault.kind === 'lasting')
-    trial.undo.server = async () => evidence.push(...(await active.end()));
+  if (fault.kind === 'lasting') trial.serverFault = active;
 }
 
 function faultContext(trial: TrialExecutor, target: Target): ServerFaultContext {
@@ -59,6 +61,9 @@ function faultContext(trial: TrialExecutor, target: Target): ServerFaultContext 
         const owner = stringToText('A');
         return { kind: 'held', owner, fence: undefined, ttlMs: entry.ttlMs, record: lock };
       },
+    },
+    divideClients: (sideOf) => {
+      trial.divide(sideOf);
     },
     nowNs: () => process.hrtime.bigint() - originNs,
     withoutPolling: (work) => work(),

@@ -20,6 +20,7 @@ import type { RunResult } from '../record/result.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 import type { BlockedBy, TrialState } from '../strategies/state.ts';
 import type { TakeoverTimes } from './takeover.ts';
+import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 
 /** What the engine needs from the runs without a fault. */
 export interface UsualBehavior extends ProgramFacts, UsualRequests {
@@ -73,7 +74,9 @@ export class TrialExecutor extends Executor {
 
   // Set by the faults.
   /** Each function ends a lasting fault. */
-  readonly undo: Partial<Record<'pause' | 'cut' | 'server', () => Promise<unknown>>> = {};
+  readonly undo: Partial<Record<'pause' | 'cut', () => Promise<unknown>>> = {};
+  /** A lasting fault on the lock servers. */
+  serverFault: ActiveFault | undefined;
   /** The records that A held when the fault began. */
   contested: readonly string[] = [];
   expiry: Expiry = 'none';
@@ -126,6 +129,7 @@ export class TrialExecutor extends Executor {
 
   /** The servers come first, because one that returns can bring a lock back. Their driver keeps a failure, which ends the test. */
   override async close(): Promise<void> {
+    if (this.fault === 'partition') await this.serverFault?.end().catch(() => undefined);
     await this.testbed.servers?.restore().catch(expectedError);
     await super.close();
   }

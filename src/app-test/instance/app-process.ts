@@ -1,6 +1,6 @@
 /** One start of the user's program, with its own proxy to every server. It may serve several runs. */
 import type { CallerState } from '../testbed/caller-state.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import { type InstanceName, lockChannel } from '../../domain/run/app-report.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { openProxyGroup } from '../../proxy/proxy-group.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -17,6 +17,8 @@ import { processServers } from './process-server.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
+import { isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
+import type { Endpoint } from '../../domain/target.ts';
 
 export interface AppProcess extends Pick<Workspace, 'testbed' | 'variables'> {
   readonly program: Program;
@@ -26,6 +28,8 @@ export interface AppProcess extends Pick<Workspace, 'testbed' | 'variables'> {
   sessions: readonly OwnedSession[];
   /** Those that have logged in to it without writing to a server, so that a restore leaves them valid. */
   readonly callers: Map<string, CallerState>;
+  /** Closes its proxies to the lock servers across a partition, and opens the others. */
+  divide(sideOf: SideOf | undefined): void;
   /** Kills the program, and removes its proxies and files. @throws {UndoFailed} */
   end(): Promise<void>;
 }
@@ -41,6 +45,7 @@ export async function startProcess(
   const addresses = { ...own.variables, instance: name, container: container?.name };
   const gates = new GateSwitch(gate);
   const proxies: Listener[] = [];
+  const lockProxies = new Map<Listener, Endpoint>();
   const closeProxies = (): Promise<unknown> => Promise.all(proxies.map((proxy) => proxy.close()));
   const stubs: Pick<StubClient, 'channel' | 'direct' | 'proxy'>[] = [];
   for (const [channel, service] of own.services) {
@@ -48,8 +53,9 @@ export async function startProcess(
     const { seeds, listeners } = await openProxyGroup(
       topologyOfConnection(service),
       gates.forChannel(channel),
-      async (...args) => {
-        const proxy = await service.openProxy(...args);
+      async (channelGate, routes) => {
+        const proxy = await service.openProxy(channelGate, routes);
+        if (channel === lockChannel) lockProxies.set(proxy, routes.server);
         if (dependency !== undefined && isStub(dependency))
           stubs.push({ channel, direct: service.endpoint, proxy: proxy.endpoint });
         return container?.expose(proxy) ?? proxy;
@@ -84,5 +90,18 @@ export async function startProcess(
       await workspace.remove();
     }
   };
-  return { testbed, variables, program, proxies, gates, sessions: [], callers: new Map(), end };
+  const divide: AppProcess['divide'] = (sideOf) => {
+    for (const [proxy, server] of lockProxies) proxy.refuse(isAcross(sideOf, server, name === 'A'));
+  };
+  return {
+    testbed,
+    variables,
+    program,
+    proxies,
+    gates,
+    sessions: [],
+    callers: new Map(),
+    divide,
+    end,
+  };
 }

@@ -62,7 +62,7 @@ export class Container {
   }
 
   /** Makes `proxy` reachable from the container. Closing the result closes it too. */
-  async expose(proxy: Listener): Promise<Listener> {
+  async expose(proxy: Omit<Listener, 'refuse'>): Promise<Listener> {
     const { proxyAddress, proxyHost = proxyAddress } = this.#spec;
     const track = (client: Socket, server: Socket): Promise<[Socket, Socket]> => {
       this.#sockets.push(client);

@@ -51,10 +51,14 @@ export type Condition =
   | 'end';
 
 /** The faults that a held instance only has to sit out. */
-export type OutageName = Exclude<AppServerFault, 'lose-primary'>;
+export type OutageName = Exclude<AppServerFault, 'lose-primary' | 'partition'>;
 
-/** `restore-replication` ends `hold-replication` or `lose-replica`. */
-export type ServerFaultName = AppServerFault | 'hold-replication' | 'restore-replication';
+/** `restore-replication` ends a lasting fault. `await-election` waits for the other side of a partition. */
+export type ServerFaultName =
+  | AppServerFault
+  | 'hold-replication'
+  | 'restore-replication'
+  | 'await-election';
 
 interface InstanceActions {
   readonly start: {

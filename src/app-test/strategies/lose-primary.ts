@@ -4,6 +4,7 @@ import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcom
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { finish, requireProof, takeOver, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
+import type { TrialState } from './state.ts';
 
 export const losePrimary: Strategy = {
   needsLock: true,
@@ -13,26 +14,41 @@ export const losePrimary: Strategy = {
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
 };
 
-function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const { point, pair } = plan;
-  // The replicas are frozen as briefly as possible, so the hold waits for A's first request.
+/** Cuts the primary from its replicas, and then runs A to the point of the trial. */
+export function* runUnreplicated(
+  fault: 'hold-replication' | 'partition',
+  plan: TrialSpec,
+  program: ProgramFacts,
+): Script {
+  // The primary may soon refuse writes, so the fault waits for A's first request.
   const standby = !program.profile.writesAtStartup;
   if (standby) {
     yield { type: 'start', instance: 'A', standby };
     yield wait('A', 'ready');
   }
-  const cutOff = yield { type: 'server', instance: 'A', fault: 'hold-replication' };
-  requireProof(cutOff, plan);
-  const breakpoint = { point, at: 'request', suspends: 'requests' } as const;
+  requireProof(yield { type: 'server', instance: 'A', fault }, plan);
+  const breakpoint = { point: plan.point, at: 'request', suspends: 'requests' } as const;
   yield { type: standby ? 'deliver' : 'start', instance: 'A', breakpoint };
-  const held = yield wait('A', 'point');
+  return yield wait('A', 'point');
+}
+
+/** The outcome if A did not get that far. @throws {Inconclusive} */
+export function stoppedEarly(
+  plan: TrialSpec,
+  program: ProgramFacts,
+  state: TrialState,
+): StrategyResult {
+  return state.A.requests.some(({ awaitsReplicas }) => awaitsReplicas === true)
+    ? notReached('the program stopped before its work, because no replica confirmed its lock write')
+    : pointNotReached(plan, program, state);
+}
+
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const { point, pair } = plan;
+  const held = yield* runUnreplicated('hold-replication', plan, program);
   if (held.A.held) yield { type: 'server', instance: 'A', fault: 'lose-primary' };
   const lost = yield { type: 'server', instance: 'A', fault: 'restore-replication' };
-  if (!held.A.held && held.A.requests.some(({ awaitsReplicas }) => awaitsReplicas === true))
-    return notReached(
-      'the program stopped before its work, because no replica confirmed its lock write',
-    );
-  if (!held.A.held) return pointNotReached(plan, program, held);
+  if (!held.A.held) return stoppedEarly(plan, program, held);
   requireProof(lost, plan);
   const text = 'lost the lock: the primary died before replicating it';
   yield { type: 'note', instance: 'A', kind: 'fault', text };

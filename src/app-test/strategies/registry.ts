@@ -11,6 +11,7 @@ import { pause } from './pause.ts';
 import { stop } from './stop.ts';
 import type { ProgramFacts, Strategy } from './strategy.ts';
 import { serverOutage } from './server-outage.ts';
+import { partition } from './partition.ts';
 
 export const strategies: Readonly<Record<AppFaultName, Strategy>> = {
   overlap,
@@ -26,6 +27,7 @@ export const strategies: Readonly<Record<AppFaultName, Strategy>> = {
   'freeze-primary': serverOutage('freeze-primary', 'the primary was frozen'),
   failover: serverOutage('failover', 'the primary failed over'),
   'change-leader': serverOutage('change-leader', 'the leader changed'),
+  partition,
 };
 
 /** The trials of these faults, without those that depend on the results of others. */

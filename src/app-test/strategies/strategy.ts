@@ -33,6 +33,8 @@ export interface ProgramFacts {
   readonly mustShareProcess?: boolean;
   /** The test can show what a process keeps in its memory, so the moment of each reply matters. */
   readonly checksMemory?: boolean;
+  /** Its lock servers grant a lock only with a majority. */
+  readonly needsQuorum?: boolean;
   readonly operations?: OperationPair | undefined;
   /** The signatures of what only a leader does, again and again. */
   readonly leaderWork: readonly string[];

@@ -181,7 +181,7 @@ export class Scheduler {
     const finished = [...singles];
     const seen = new Set<string>();
     const { maxPairs } = limitsFor(fault, this.#options, this.#baseline);
-    if (['pause', 'lose-primary'].includes(fault)) this.#noteUnreached(fault, singles);
+    if (['pause', 'lose-primary', 'partition'].includes(fault)) this.#noteUnreached(fault, singles);
     for (;;) {
       const plans = (strategies[fault].followUps?.(finished) ?? []).filter(
         (plan) => !seen.has(trialId(plan)),

@@ -25,6 +25,7 @@ import type { TestRequest, TestState } from './test-state.ts';
 import { listOf } from '../verdict/serial-findings.ts';
 import { coverageGaps } from './coverage.ts';
 import { restartHints } from './speed-hints.ts';
+import { isolationLines } from '../../domain/run/cluster-report.ts';
 
 export function reportOf(request: TestRequest, state: TestState): AppReport {
   const { file, runId, tool } = request;
@@ -97,7 +98,7 @@ function* gapsOf(request: TestRequest, state: TestState): Iterable<string> {
   const { plan, runs, serverNotes } = state;
   const { caveats = [], uncompared = [] } = serverNotes ?? {};
   yield* [caveats, serialRules(file).length > 0 ? uncompared : [], plan?.notCovered ?? []].flat();
-  yield* textsOf(state, protections);
+  yield* textsOf(state, isolations);
   yield* textsOf(state, ({ part, blindness, baseline, trials, scheduler }) => [
     ...(baseline ? coverageGaps(baseline, trials, request, scheduler?.equivalent.points) : []),
     ...(scheduler?.notCovered ?? []),
@@ -119,11 +120,8 @@ function* leftOut({ plan, runs }: TestState): Iterable<string> {
     yield `Operations not run (the test ended early): ${listOf(plan.unsurveyed)}.`;
 }
 
-/** The settings that kept a lock from being lost, each with its limit. */
-function protections({ trials }: PartResult): readonly string[] {
-  return trials.flatMap(({ fault, outcome, note }) =>
-    fault === 'lose-primary' && outcome === 'passed' && note !== undefined ? `${note}.` : [],
-  );
+function isolations({ trials }: PartResult): readonly string[] {
+  return isolationLines(trials.flatMap(({ isolation }) => isolation ?? []));
 }
 
 function withShard(report: AppReport, { shard }: TestRequest, { runs }: TestState): AppReport {

@@ -93,6 +93,7 @@ function execute(
       takeover: trial.takeoverMs !== undefined,
       delivered: trial.actors.get('A')?.gate.delivered === true,
       blocked: trial.blocked,
+      isolation: trial.serverFault?.isolation?.(),
       exercised: verdict.exercised,
       warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,
       record: runPath(testbed, `${folder}/record.json`),

@@ -61,7 +61,7 @@ export async function openStubAddress(
   );
   ports.add(listener.endpoint.port);
   return {
-    endpoint: listener.endpoint,
+    ...listener,
     close() {
       ports.delete(listener.endpoint.port);
       return listener.close();

@@ -23,7 +23,7 @@ interface Rule {
 }
 
 /** The other server faults can pass although a failover would lose the lock. */
-const failoverFaults: readonly string[] = ['lose-primary', 'change-leader'];
+const failoverFaults: readonly string[] = ['lose-primary', 'change-leader', 'partition'];
 const isAboutData = ({ kind }: Finding): boolean => kind !== 'lock';
 const always = (): boolean => true;
 

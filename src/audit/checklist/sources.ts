@@ -166,7 +166,7 @@ const coverage: Readonly<Record<string, (cell: CellReport) => boolean>> = {
   takeover: (cell) => held(cell, 'takeover'),
   resumption: (cell) => proven(cell, 'pause') && held(cell, 'no-stale-write-accepted'),
   failover: (cell) =>
-    ['lose-primary', 'change-leader', 'failover'].some((fault) => proven(cell, fault)),
+    ['lose-primary', 'change-leader', 'failover', 'partition'].some((fault) => proven(cell, fault)),
 };
 
 /** Reports whether the listed runs cover pause, expiry, takeover, resumption and failover. */

@@ -12,6 +12,7 @@ export async function watchEffect(
   command: Promise<CommandFailure>,
   hasEffect: () => Promise<boolean>,
   withinMs: number,
+  intervalMs = probeIntervalMs,
 ): Promise<boolean> {
   const seen = { exit: false, effect: false };
   const [failure] = await Promise.all([
@@ -20,11 +21,11 @@ export async function watchEffect(
       async () => seen.exit || (seen.effect = await hasEffect()),
       Infinity,
       undefined,
-      probeIntervalMs,
+      intervalMs,
     ),
   ]);
   const leftMs = failure === undefined ? withinMs : Math.min(withinMs, effectAfterFailureMs);
-  if (seen.effect || (await untilTrue(hasEffect, leftMs, undefined, probeIntervalMs))) return true;
+  if (seen.effect || (await untilTrue(hasEffect, leftMs, undefined, intervalMs))) return true;
   if (failure !== undefined) throw commandFailed(what, failure);
   return false;
 }

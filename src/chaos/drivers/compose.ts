@@ -62,7 +62,9 @@ export async function composeServers(
       : undefined;
   const target: Target = { ...deployment.target, ...(moving && { endpoints: [moving.endpoint] }) };
   const act = async (action: ServerAction, member: Member): Promise<void> => {
-    if (action !== 'promote') return deployment.act(action, member.name);
+    if (action === 'kill' || action === 'start' || action === 'freeze' || action === 'thaw')
+      return deployment.act(action, member.name);
+    if (action !== 'promote') throw new Error(`a copy cannot ${action} a server`);
     await access?.promote?.(target, member);
     primary = member.endpoint;
   };

@@ -67,7 +67,7 @@ export async function labServers(
   const target = systems.parseTarget(lab.target);
   const access = await systems.supportOf(target.kind).cluster?.();
   if (access === undefined) return undefined;
-  const actions: Record<ServerAction, (member: Member) => Promise<void>> = {
+  const actions: Partial<Record<ServerAction, (member: Member) => Promise<void>>> = {
     kill: ({ name }) => lab.kill(name),
     start: ({ name }) => lab.start(name),
     freeze: ({ name }) => lab.signal(name, 'SIGSTOP'),
@@ -89,7 +89,7 @@ export async function labServers(
     recoveryMs: defaultRecoveryMs,
     protectsData: false,
     can: (ability) => ability in actions,
-    act: (action, member) => failureOf(actions[action](member)),
+    act: (action, member) => failureOf(actions[action]?.(member) ?? Promise.resolve()),
     lab: {
       startEmpty: ({ name }) => failureOf(lab.start(name, { empty: true })),
       advanceClock(name, byMs) {

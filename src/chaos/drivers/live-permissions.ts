@@ -8,6 +8,8 @@ import {
   type ServerAbility,
   type HookedServer,
   type ServerAction,
+  customFaultOf,
+  type CustomFault,
 } from '../../domain/run/server-command.ts';
 import type { LiveOrigin } from '../recovery/undo-journal.ts';
 
@@ -22,6 +24,7 @@ export interface LivePermissions {
   readonly destructive: boolean;
   readonly recoveryMs: number;
   readonly servers: readonly HookedServer[];
+  readonly faults: readonly CustomFault[];
   /** The command that fails the whole service over. */
   readonly failover?: string | undefined;
 }
@@ -36,6 +39,7 @@ export const workersOnly: LivePermissions = {
   destructive: false,
   recoveryMs: defaultRecoveryMs,
   servers: [],
+  faults: [],
 };
 
 /** Grants every permission. */
@@ -45,18 +49,25 @@ export const allPermissions: LivePermissions = { ...workersOnly, allowed: 'all',
 const allowedWith: Readonly<Record<string, string>> = { 'hold-replication': 'lose-primary' };
 
 export function hasAbility(
-  { servers, failover }: LivePermissions,
+  { servers, failover, faults }: LivePermissions,
   ability: ServerAbility,
 ): boolean {
   if (ability === 'failover') return failover !== undefined;
+  if (faults.some(({ name }) => name === customFaultOf(ability))) return true;
   return servers.length > 0 && servers.every((one) => commandFor(one, ability) !== undefined);
 }
 
 export function serverCommand(
-  { servers }: Pick<LivePermissions, 'servers'>,
+  { servers, faults }: Pick<LivePermissions, 'servers' | 'faults'>,
   action: ServerAction,
   name: string,
 ): string | undefined {
+  for (const fault of faults) {
+    const step = (['begin', 'end', 'proof'] as const).find(
+      (one) => action === `${one} ${fault.name}`,
+    );
+    if (step !== undefined) return fault[step];
+  }
   const server = servers.find((one) => one.name === name);
   return server && commandFor(server, action);
 }

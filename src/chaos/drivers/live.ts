@@ -8,6 +8,8 @@ import type { DeploymentDriver } from './driver.ts';
 import { hasAbility, serverCommand, type LivePermissions } from './live-permissions.ts';
 import { runServerCommand } from './server-command.ts';
 import type { ServerSource } from './server-source.ts';
+import { customFaultOf, type RecoveryAction } from '../../domain/run/server-command.ts';
+import type { Undo } from '../recovery/undo-journal.ts';
 
 export function liveDriver(target: Target): DeploymentDriver {
   // The watchdog cleans up workers from the undo journal.
@@ -16,14 +18,19 @@ export function liveDriver(target: Target): DeploymentDriver {
   return { open: () => Promise.resolve({ target, throwaway: false, logs: [], adopt, close }) };
 }
 
-/** Runs no command. @throws {UsageError} `unknown-server` */
+/**
+ * Runs no command.
+ * @param given replaces the search for the members, which requires a working cluster
+ * @throws {UsageError} `unknown-server`
+ */
 export async function contextSource(
   target: Target,
   access: ClusterAccess,
   permissions: LivePermissions,
+  given?: readonly Member[],
 ): Promise<ServerSource> {
   const { recoveryMs, destructive, failover } = permissions;
-  const members = await findMembers(target, access, permissions.servers);
+  const members = given ?? (await findMembers(target, access, permissions.servers));
   const options = { recoveryMs, password: target.password };
   return {
     target,
@@ -39,14 +46,21 @@ export async function contextSource(
         member,
       }),
     failover: () => runServerCommand(failover, { ...options, action: 'failover' }),
-    undoOf: (action, { name, endpoint }) => ({
-      type: `${action}-server`,
-      name,
-      command: serverCommand(permissions, action, name) ?? '',
-      folder: process.cwd(),
-      ...endpoint,
-    }),
+    undoOf: (action, member) => undoEntry(action, member, permissions),
   };
+}
+
+function undoEntry(
+  action: RecoveryAction,
+  { name, endpoint }: Member,
+  permissions: LivePermissions,
+): Undo {
+  const command = serverCommand(permissions, action, name) ?? '';
+  const entry = { name, command, folder: process.cwd(), ...endpoint };
+  if (action === 'start' || action === 'thaw' || action === 'rejoin')
+    return { type: `${action}-server`, ...entry };
+  const fault = permissions.faults.find((one) => one.name === customFaultOf(action));
+  return { type: 'end-fault', fault: fault?.name, proof: fault?.proof, ...entry };
 }
 
 /** The URL of a context may name only the server that a fault takes away. */

@@ -1,28 +1,33 @@
 /**
- * Kills, starts, freezes and thaws the servers of any source. It judges each action by its effect,
+ * Takes the servers of any source down, and brings them back. It judges each action by its effect,
  * writes the way back to the journal first, and injects nothing after an undo has failed.
  */
-import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { errorMessage, notApplied, UndoFailed } from '../../domain/errors.ts';
 import type { ClusterReport } from '../../domain/run/cluster-report.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { problemTexts, type ClusterHealth, type Member } from '../protocol/cluster-access.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
-import { answers, type Probe } from './probe.ts';
 import { commandLimitMs } from './server-command.ts';
 import {
   effectAfterFailureMs,
   pollHealth,
   probeIntervalMs,
-  requireAnswer,
   type CommandFailure,
-  type RecoveryAction,
   type ServerSource,
 } from './server-source.ts';
 import { commandFailed, watchEffect } from './command-effect.ts';
-import { valueOf } from '../../domain/known.ts';
 import { quorumLoss } from '../protocol/quorum.ts';
+import {
+  recoveryOf,
+  stateBefore,
+  type Injection,
+  type RecoveryAction,
+  type ServerAction,
+} from '../../domain/run/server-command.ts';
+import { ClusterWatch } from './cluster-watch.ts';
+import { intervalFor, isAffected, isAnswering, requireBack } from './server-state.ts';
+import { neverAborted } from '../../domain/waiting.ts';
 
 /** The run that has to leave these servers whole. */
 export interface DriverOwner {
@@ -36,6 +41,8 @@ export interface DriverOwner {
 interface Outage {
   readonly member: Member;
   readonly undo: RecoveryAction;
+  /** When its command began, by `performance.now()`. */
+  readonly sinceMs: number;
   readonly journalId: number | undefined;
   /** An undo before this has settled would do nothing, and the server would go down after it. */
   readonly injection: Promise<unknown>;
@@ -50,15 +57,13 @@ const frozenWithinMs = 15_000;
 export class ServerDriver {
   readonly source: ServerSource;
   readonly #owner: DriverOwner | undefined;
-  readonly #probe: Probe;
+  readonly #watch: ClusterWatch;
+  readonly #commandFailures = new Set<string>();
   readonly #outages = new Map<string, Outage>();
   #promoted: Member | undefined;
-  #hiddenReplicas = 0;
-  /** As of the last time that the cluster was whole. */
-  #voters: readonly string[] = [];
-  #lastHealth: ClusterHealth | undefined;
   #failure: string | undefined;
   #isInUse = false;
+  #longestOutageMs = 0;
   #kills = 0;
   #mostKilledAtOnce = 0;
 
@@ -66,8 +71,8 @@ export class ServerDriver {
   constructor(source: ServerSource, owner?: DriverOwner) {
     this.source = source;
     this.#owner = owner;
-    this.#probe = { greeting: source.access.greeting, tls: source.target.tls };
-    owner?.signal.addEventListener('abort', () => void this.#recoverAll(), { once: true });
+    this.#watch = new ClusterWatch(source);
+    owner?.signal.addEventListener('abort', () => void this.#stop(), { once: true });
   }
 
   /** Why no further fault may be injected. */
@@ -79,8 +84,42 @@ export class ServerDriver {
     return this.#awaiting('thaw');
   }
 
+  get isolated(): readonly string[] {
+    return this.#awaiting('rejoin');
+  }
+
+  /** Aborts when the run is stopped, and the servers are brought back. */
+  get stopSignal(): AbortSignal {
+    return this.#owner?.signal ?? neverAborted();
+  }
+
   answers(name: string, timeoutMs?: number): Promise<boolean> {
-    return answers(this.#member(name).endpoint, this.#probe, timeoutMs);
+    return isAnswering(this.source, this.#member(name), timeoutMs);
+  }
+
+  /** Undefined if neither the effect nor its absence was seen. */
+  shows(action: Injection, name: string): Promise<boolean | undefined> {
+    return isAffected(this.source, this.#member(name), recoveryOf(action));
+  }
+
+  /**
+   * Isolates a server, or begins a custom fault on it.
+   * @param onExit is called when the command exits, which can be before or after its effect
+   * @returns whether the effect was seen @throws {FaultNotApplied} if the command failed
+   */
+  disturb(action: Injection, name: string, onExit?: () => void): Promise<boolean> {
+    this.#requireQuorumWithout([name]);
+    const hasEffect = async (): Promise<boolean> => (await this.shows(action, name)) === true;
+    return this.#takeDown(action, this.#member(name), hasEffect, this.source.recoveryMs, onExit);
+  }
+
+  /** For a command that may have hit other servers without silencing them. All of them are undone. */
+  distrust(action: Injection, reason: string): void {
+    this.#failure ??= reason;
+    this.#adopt(
+      action,
+      this.source.members.filter(({ name }) => !this.#outages.has(name)),
+    );
   }
 
   /**
@@ -121,7 +160,7 @@ export class ServerDriver {
   }
 
   /**
-   * Starts or thaws those of the servers that are down, all at once, and waits until they answer.
+   * Undoes the faults on these servers, all at once, and waits until they are back.
    * @throws {UndoFailed}
    */
   async recover(names: readonly string[], { empty } = { empty: false }): Promise<void> {
@@ -143,7 +182,7 @@ export class ServerDriver {
     this.#requireSafe();
     if (
       !(await this.#journaled(what, undefined, () =>
-        watchEffect(what, this.source.act('promote', member), hasMoved, recoveryMs),
+        watchEffect(what, this.#act('promote', member), hasMoved, recoveryMs),
       ))
     )
       throw notApplied(`the target's address does not lead to ${name} after its "promote" command`);
@@ -194,35 +233,41 @@ export class ServerDriver {
 
   /** Undefined if the servers were never checked. */
   report(): ClusterReport | undefined {
-    const health = this.#lastHealth;
-    if (health === undefined) return undefined;
-    const { members } = this.source;
-    const healthy = members.filter(
-      ({ name }) => !health.problems.some(({ subject }) => subject === name),
-    );
+    const state = this.#watch.report();
+    if (state === undefined) return undefined;
+    const ongoingMs = [...this.#outages.values()].map(({ sinceMs }) => performance.now() - sinceMs);
     return {
-      servers: members.length + this.#hiddenReplicas,
-      healthy: healthy.length + (health.hiddenReplicas ?? 0),
-      problems: problemTexts(health),
+      ...state,
       kills: this.#kills,
       mostKilledAtOnce: this.#mostKilledAtOnce,
+      longestOutageMs: Math.round(Math.max(this.#longestOutageMs, ...ongoingMs)),
+      commandFailures: [...this.#commandFailures],
     };
   }
 
   async #readHealth(lock: string | undefined): Promise<ClusterHealth> {
-    const { access, target, members } = this.source;
-    const health = await access.health(target, members, lock);
-    const missing = this.#hiddenReplicas - (health.hiddenReplicas ?? 0);
-    const problems = [...health.problems];
-    if (missing > 0)
-      problems.push({ subject: 'the primary', text: `has lost ${amount(missing, 'replica')}` });
-    if (problems.length > 0) await this.#followPromoted();
-    else {
-      this.#promoted = undefined;
-      this.#hiddenReplicas = health.hiddenReplicas ?? 0;
-      this.#voters = valueOf(health.voters) ?? this.#voters;
-    }
-    return (this.#lastHealth = { ...health, problems });
+    const unseen = [...this.#outages]
+      .filter(([, { undo }]) => undo !== 'start' && undo !== 'thaw')
+      .map(([subject, { undo }]) => ({ subject, text: `may still be ${stateBefore(undo)}` }));
+    const health = await this.#watch.read(lock, unseen);
+    if (health.problems.length > 0) await this.#followPromoted();
+    else this.#promoted = undefined;
+    return health;
+  }
+
+  async #act(action: ServerAction, member: Member): Promise<CommandFailure> {
+    const failure = await this.source.act(action, member);
+    if (failure !== undefined)
+      this.#commandFailures.add(`"${action}" command for server ${member.name} failed: ${failure}`);
+    return failure;
+  }
+
+  async #stop(): Promise<void> {
+    for (const [name, { undo }] of this.#outages)
+      this.#owner?.onNote?.(
+        `stopping: ${name} is ${stateBefore(undo)}; "${undo}" runs as soon as its previous command has ended`,
+      );
+    await this.#recoverAll();
   }
 
   /** Without elections, nothing else tells the other servers about a new primary. */
@@ -246,15 +291,16 @@ export class ServerDriver {
   }
 
   #requireQuorumWithout(names: readonly string[]): void {
-    const loss = quorumLoss(this.#voters, [...this.#outages.keys(), ...names]);
+    const loss = quorumLoss(this.#watch.voters, [...this.#outages.keys(), ...names]);
     if (loss !== undefined) throw notApplied(loss, 'add a voting member, or use lose-quorum');
   }
 
   async #takeDown(
-    action: 'kill' | 'freeze',
+    action: Injection,
     member: Member,
     isDown: () => Promise<boolean>,
     withinMs: number,
+    onExit?: () => void,
   ): Promise<boolean> {
     const { name } = member;
     const { source } = this;
@@ -263,35 +309,40 @@ export class ServerDriver {
     if (this.#outages.size >= (source.mostDown ?? Infinity))
       throw notApplied(`without ${name}, more servers would be down than the plan allows`);
     const what = `"${action}" command for server ${name}`;
-    const undo = this.#planUndo(action, member);
+    const outage = this.#planUndo(action, member);
     const injection = this.#journaled(what, member, async () => {
       const hasEffect = async (): Promise<boolean> =>
         (await isDown()) || (await this.#silentOthers()).length > 0;
       try {
-        return await watchEffect(what, source.act(action, member), hasEffect, withinMs);
+        const command = this.#act(action, member).finally(onExit);
+        return await watchEffect(what, command, hasEffect, withinMs, intervalFor(outage.undo));
       } finally {
         await this.#requireOthersUp(action, what);
       }
     });
-    this.#outages.set(name, { ...undo, injection });
+    this.#outages.set(name, { ...outage, injection });
     return injection;
   }
 
-  #planUndo(action: 'kill' | 'freeze', member: Member): Omit<Outage, 'injection'> {
-    const [undo, state] =
-      action === 'kill' ? (['start', 'killed'] as const) : (['thaw', 'frozen'] as const);
+  #planUndo(action: Injection, member: Member): Omit<Outage, 'injection'> {
+    const undo = recoveryOf(action);
+    const state = stateBefore(undo);
     const entry = this.source.undoOf?.(undo, member);
     const journalId = entry && this.#owner?.journal.will(`server ${member.name} ${state}`, entry);
-    return { member, undo, journalId };
+    return { member, undo, journalId, sinceMs: performance.now() };
+  }
+
+  #adopt(action: Injection, members: readonly Member[]): void {
+    const injection = Promise.resolve();
+    for (const member of members)
+      this.#outages.set(member.name, { ...this.#planUndo(action, member), injection });
   }
 
   /** A user's command can hit the wrong server, or several. They are brought back with the rest. */
-  async #requireOthersUp(action: 'kill' | 'freeze', what: string): Promise<void> {
+  async #requireOthersUp(action: Injection, what: string): Promise<void> {
     const silent = await this.#silentOthers();
     if (silent.length === 0) return;
-    const injection = Promise.resolve();
-    for (const member of silent)
-      this.#outages.set(member.name, { ...this.#planUndo(action, member), injection });
+    this.#adopt(action, silent);
     if (action === 'kill') this.#countKills(silent.length);
     const names = silent.map(({ name }) => name).join(', ');
     this.#failure ??= `${names} stopped answering after the ${what}: check which server that command acts on`;
@@ -338,13 +389,14 @@ export class ServerDriver {
     try {
       const failure = await (empty && source.lab
         ? source.lab.startEmpty(member)
-        : source.act(undo, member));
-      await requireAnswer(member, this.#probe, undo, failure, source.recoveryMs);
+        : this.#act(undo, member));
+      await requireBack(source, member, undo, failure);
     } catch (error) {
       this.#failure ??= errorMessage(error);
       outage.recovery = undefined;
       throw error;
     }
+    this.#longestOutageMs = Math.max(this.#longestOutageMs, performance.now() - outage.sinceMs);
     this.#outages.delete(member.name);
     if (journalId !== undefined) this.#owner?.journal.done(journalId);
   }

@@ -1,18 +1,16 @@
 /** Where the servers of a run come from: the lab, a Compose file or a context. A source acts, and checks nothing. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration } from '../../domain/duration.ts';
-import { UndoFailed } from '../../domain/errors.ts';
-import type { ServerAbility, ServerAction } from '../../domain/run/server-command.ts';
-import { displayEndpoint, type Target } from '../../domain/target.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import type {
+  ServerAbility,
+  ServerAction,
+  RecoveryAction,
+} from '../../domain/run/server-command.ts';
+import type { Target } from '../../domain/target.ts';
 import type { ClusterAccess, ClusterHealth, Member } from '../protocol/cluster-access.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
-import { answers, type Probe } from './probe.ts';
 
 /** The cause of a failure, or undefined after a success. */
 export type CommandFailure = string | undefined;
-
-export type RecoveryAction = 'start' | 'thaw';
 
 export interface ServerSource {
   readonly target: Target;
@@ -41,29 +39,6 @@ export interface ServerSource {
 export const effectAfterFailureMs = 5000;
 export const probeIntervalMs = 50;
 const healthIntervalMs = 200;
-
-/**
- * Waits for a server after its `start` or `thaw` has run.
- * @throws {UndoFailed} `server-not-back`
- */
-export async function requireAnswer(
-  { name, endpoint }: Member,
-  probe: Probe,
-  action: RecoveryAction,
-  failure: CommandFailure,
-  recoveryMs: number,
-): Promise<void> {
-  const withinMs = failure === undefined ? recoveryMs : Math.min(recoveryMs, effectAfterFailureMs);
-  if (await untilTrue(() => answers(endpoint, probe), withinMs, undefined, probeIntervalMs)) return;
-  const why =
-    failure === undefined
-      ? `it did not answer within ${formatDuration(withinMs)}`
-      : `its "${action}" command failed: ${failure}`;
-  throw new UndoFailed(`server ${name} at ${displayEndpoint(endpoint)} is down: ${why}`, {
-    code: 'server-not-back',
-    hint: `correct the command or ${action} the server yourself, then run: fencepost heal`,
-  });
-}
 
 /** Reads the health until the cluster is whole, or the time is up. Returns the last reading. */
 export async function pollHealth(

@@ -1,6 +1,7 @@
 /** What the server driver asks a lock system about its servers. */
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { Known } from '../../domain/known.ts';
+import type { IsolationReport } from '../../domain/run/cluster-report.ts';
 
 /** A server that holds data. A sentinel is not a member. */
 export interface Member {
@@ -55,6 +56,13 @@ export interface MissingGrant {
   readonly command: string;
 }
 
+/** A client that uses only one server, to show for how long that server goes on when it is cut off. */
+export interface LeaseProbe {
+  readonly tries: IsolationReport['served'];
+  isServed(): Promise<boolean>;
+  close(): unknown;
+}
+
 export interface ClusterAccess {
   /** A request to which a running server replies even without a login. */
   readonly greeting: string;
@@ -65,6 +73,13 @@ export interface ClusterAccess {
   discover(target: Target, configured: readonly Endpoint[]): Promise<readonly Endpoint[]>;
   /** The addresses for a client's URL with which it can do without any one server. */
   entryPoints(target: Target, members: readonly Member[]): Promise<readonly Endpoint[]>;
+  /**
+   * True if the server answers that it lacks its peers, and false if it has just exchanged a message
+   * with them. Undefined if it shows neither.
+   */
+  isCutOff(target: Target, server: Endpoint): Promise<boolean | undefined>;
+  /** @throws {FencepostError} */
+  openLeaseProbe(target: Target, server: Endpoint): Promise<LeaseProbe>;
   /** An ID that is unique to a server, and changes when it restarts. */
   identify?(target: Target, server: Endpoint): Promise<string | undefined>;
   /** How long the service waits before it replaces a silent primary, if it reports that. */

@@ -58,9 +58,12 @@ const undoShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('release-marker'), target: z.string(), owner: z.string() }),
   /** `url` has no password. `run` determines the schema name. */
   z.object({ type: z.literal('drop-schema'), url: z.string(), run: z.string() }),
-  /** Brings back a live server that the user's command killed or froze. */
+  /** Brings back a live server that the user's command killed, froze, isolated or otherwise disturbed. */
   z.object({
-    type: z.literal(['start-server', 'thaw-server']),
+    type: z.literal(['start-server', 'thaw-server', 'rejoin-server', 'end-fault']),
+    /** For `end-fault`: the name of the custom fault, and its `proof` command. */
+    fault: z.string().optional(),
+    proof: z.string().optional(),
     name: z.string(),
     command: z.string(),
     /** The command's working directory. */
@@ -73,7 +76,7 @@ const undoShape = z.discriminatedUnion('type', [
     type: z.literal('await-command'),
     /** The wall clock time by which the command has finished. */
     endsMs: z.number(),
-    /** The command is complete once this server stops answering. */
+    /** The command is complete once its effect on this server is seen. */
     down: z.object({ host: z.string(), port: z.int() }).optional(),
   }),
   /** A change to one server, reverted by an undo handler of its system. `target` has no password. */
@@ -227,7 +230,7 @@ function withoutCommand(line: Line): Line {
   if (line.undo.type === 'stop-container')
     return { ...line, undo: { ...line.undo, stop: { ...line.undo.stop, argv: [], env: {} } } };
   if (!('command' in line.undo)) return line;
-  return { ...line, undo: { ...line.undo, command: '' } };
+  return { ...line, undo: { ...line.undo, command: '', proof: undefined } };
 }
 
 function appendLine(file: string, line: Line, flags: string | number = 'a+'): void {

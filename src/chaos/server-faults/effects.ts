@@ -3,9 +3,10 @@ import { notApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { untilFound } from '../../platform/until-true.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
-import { problemTexts } from '../protocol/cluster-access.ts';
+import { problemTexts, type Member } from '../protocol/cluster-access.ts';
 import type { ObservedState } from '../protocol/protocol.ts';
 import type { ServerFaultContext } from './fault.ts';
+import type { AimedRole } from '../../domain/run/server-command.ts';
 
 /** For polls that connect to several servers. */
 export const pollIntervalMs = 100;
@@ -15,6 +16,19 @@ export async function wholeServers({ servers, signal }: ServerFaultContext): Pro
   if (servers === undefined) throw notApplied('faults are not allowed on these servers');
   await servers.requireWhole(signal);
   return servers;
+}
+
+/** The lock's primary or the leader, or the first server that follows it. @throws {FaultNotApplied} */
+export async function memberInRole(
+  servers: ServerDriver,
+  role: AimedRole,
+  { lock, signal }: ServerFaultContext,
+): Promise<Member> {
+  const { replicaSet } = await servers.untilWhole(signal, lock);
+  const name = role === 'primary' ? replicaSet?.primary : replicaSet?.replicas[0];
+  const member = servers.source.members.find((one) => one.name === name);
+  if (member === undefined) throw notApplied(`the lock has no ${role}`);
+  return member;
 }
 
 /** Waits for the cluster to be whole again. */

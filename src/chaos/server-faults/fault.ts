@@ -6,7 +6,7 @@
 import type { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { ServerAbility } from '../../domain/run/server-command.ts';
-import type { Target, TargetKind } from '../../domain/target.ts';
+import type { Target, TargetKind, Endpoint } from '../../domain/target.ts';
 import {
   missingPermission,
   type LivePermissions,
@@ -17,6 +17,7 @@ import type { SystemTraits } from '../protocol/system-traits.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import type { CopyShape } from '../drivers/compose.ts';
+import type { IsolationReport } from '../../domain/run/cluster-report.ts';
 
 export type FaultOptions = Readonly<Record<string, string | number | boolean>>;
 
@@ -24,6 +25,18 @@ export type FaultOptions = Readonly<Record<string, string | number | boolean>>;
 export type ServerRole = 'primary' | 'replica' | 'replicas' | 'all-but-first';
 
 export type FaultAction = readonly [ServerAbility, ServerRole?];
+
+/** The side of a partition on which an address is. Undefined if every client reaches it. */
+export type SideOf = (server: Endpoint) => 'isolated' | 'rest' | undefined;
+
+/** Whether the proxy of a client to this server is closed during a partition. */
+export function isAcross(
+  sideOf: SideOf | undefined,
+  server: Endpoint,
+  isIsolated: boolean,
+): boolean {
+  return sideOf?.(server) === (isIsolated ? 'rest' : 'isolated');
+}
 
 /** The context that does not depend on a worker or a lock protocol. */
 export interface ServerFaultContext {
@@ -36,6 +49,8 @@ export interface ServerFaultContext {
   readonly servers: ServerDriver | undefined;
   /** Closes the connections of all workers but the step's own, as a request timeout would. */
   readonly disconnectOthers?: () => void;
+  /** Puts the step's own worker on the isolated side, and the others with the rest. Undefined ends that. */
+  readonly divideClients: (sideOf: SideOf | undefined) => void;
   /** Suspends polling of the lock during `work`, when the servers may be unavailable. */
   readonly withoutPolling: <T>(work: () => Promise<T>) => Promise<T>;
   /** The options of the step, validated by `Fault.options`. */
@@ -65,6 +80,17 @@ export interface ActiveFault {
   readonly target: string;
   /** Evidence that the fault began. A failed check is included, with `holds: false`. */
   readonly evidence: readonly Evidence[];
+  /**
+   * Present if the fault takes its full effect later, while its worker goes on. Await it before
+   * anything depends on the other servers. It returns its evidence only once.
+   */
+  readonly settle?: () => Promise<readonly Evidence[]>;
+  /** Its worker reaches no quorum, so its requests are expected to fail. */
+  readonly strandsWorker?: boolean;
+  /** It has lasted as long as its step asked, and only needs to be ended. */
+  readonly isDue?: boolean;
+  /** Of a partition, once it has ended. */
+  readonly isolation?: () => IsolationReport;
   /** Undoes the fault and returns evidence that it lasted. Idempotent, and retried on failure. */
   end(): Promise<readonly Evidence[]>;
 }
@@ -101,6 +127,8 @@ export interface FaultOn<Context> {
   readonly needsReplica?: true;
   /** A lease must outlast the failover for the lock to show its effect. */
   readonly replacesPrimary?: true;
+  /** The lease of its worker may expire because of it. */
+  readonly endsLeases?: true;
   /** No other fault may leave the voters without a majority. */
   readonly losesQuorum?: true;
   /** The lab must start its servers so that `advanceClock` works. */

@@ -1,6 +1,11 @@
 /** Works out which of the user's commands a run will execute, and how many servers go down. Pure. */
 import { UsageError } from '../../domain/errors.ts';
-import type { ServerAbility } from '../../domain/run/server-command.ts';
+import {
+  type ServerAbility,
+  isInjection,
+  isRecovery,
+  recoveryOf,
+} from '../../domain/run/server-command.ts';
 import type { ServerSource } from '../drivers/server-source.ts';
 import type { ClusterHealth } from '../protocol/cluster-access.ts';
 import type { FaultOn, FaultOptions, ServerRole } from './fault.ts';
@@ -39,7 +44,7 @@ export interface ScriptOutage {
 export interface OutagePlan {
   readonly scripts: readonly ScriptOutage[];
   readonly kills: number;
-  /** Killed and frozen servers together. */
+  /** All the servers that a fault is acting on. */
   readonly mostDown: number;
 }
 
@@ -139,11 +144,9 @@ class Simulation {
   }
 
   #act(action: ServerAbility, server: string, stepId: string): void {
-    const isUndo = action === 'start' || action === 'thaw';
-    if ((isUndo && !this.#down.delete(server)) || !this.#source.can(action)) return;
+    if ((isRecovery(action) && !this.#down.delete(server)) || !this.#source.can(action)) return;
     this.actions.push({ action, server });
-    if (action === 'kill') this.#down.set(server, { undo: 'start', stepId });
-    if (action === 'freeze') this.#down.set(server, { undo: 'thaw', stepId });
+    if (isInjection(action)) this.#down.set(server, { undo: recoveryOf(action), stepId });
     this.mostDown = Math.max(this.mostDown, this.#down.size);
   }
 }

@@ -5,11 +5,18 @@ import { exactDuration, formatDuration } from '../../domain/duration.ts';
 import { UsageError } from '../../domain/errors.ts';
 import { untilAborted } from '../../domain/waiting.ts';
 import type { LivePermissions } from '../drivers/live-permissions.ts';
-import { pollHealth, type RecoveryAction, type ServerSource } from '../drivers/server-source.ts';
+import { pollHealth, type ServerSource } from '../drivers/server-source.ts';
 import type { LiveFinding } from '../live/permission.ts';
 import { problemTexts, type ClusterHealth } from '../protocol/cluster-access.ts';
 import type { FaultOn } from './fault.ts';
 import type { OutagePlan } from './outage-plan.ts';
+import {
+  customFaultOf,
+  isInjection,
+  isRecovery,
+  type RecoveryAction,
+} from '../../domain/run/server-command.ts';
+import { isAffected } from '../drivers/server-state.ts';
 
 export function readHealth(
   { access, target, members }: ServerSource,
@@ -59,7 +66,7 @@ export function quorumFindings({ scripts }: OutagePlan): readonly LiveFinding[] 
 /** The commands that undo the plan. Each is tried on every server, because the roles change. */
 export function recoveryActions({ scripts }: OutagePlan): readonly RecoveryAction[] {
   const planned = scripts.flatMap(({ actions }) => actions.map(({ action }) => action));
-  return (['start', 'thaw'] as const).filter((action) => planned.includes(action));
+  return [...new Set(planned.filter(isRecovery))].sort();
 }
 
 /** Runs each recovery command against its healthy server, where it must exit 0 and do no harm. */
@@ -74,6 +81,13 @@ export async function tryRecoveryCommands(
     for (const action of actions) {
       const failure = await untilAborted(source.act(action, member), signal);
       if (failure !== undefined) failures.push(`"${action}" of ${member.name} failed: ${failure}`);
+      if (
+        customFaultOf(action) !== undefined &&
+        (await isAffected(source, member, action)) !== false
+      )
+        failures.push(
+          `after "${action}", the "proof" of ${member.name} must exit with a code from 1 to 125`,
+        );
     }
     // A command that restarts its server must not be tried on the next one meanwhile.
     const whole = wholeFinding(source, await readHealth(source, source.recoveryMs, signal));
@@ -82,8 +96,10 @@ export async function tryRecoveryCommands(
   }
   if (failures.length === 0)
     return { guard, state: 'ok', text: `${actions.join(' and ')} exited 0 for every server` };
-  const remedy =
-    'correct the command: it must also exit 0 if the server is healthy, as in: [ "$(docker inspect -f {{.State.Paused}} NAME)" = false ] || docker unpause NAME';
+  const example = failures.some((one) => one.startsWith('"thaw"'))
+    ? ', as in: [ "$(docker inspect -f {{.State.Paused}} NAME)" = false ] || docker unpause NAME'
+    : '';
+  const remedy = `correct the command: an undo must also exit 0 if the server is healthy${example}`;
   return { guard, state: 'refused', text: failures.join('; '), remedy };
 }
 
@@ -117,9 +133,10 @@ function* serverObstacles(
   { plan, health }: PlannedFaults,
 ): Generator<string> {
   const unlisted = members.filter(({ name }) => !servers.some((one) => one.name === name));
-  if (plan.mostDown > 0 && unlisted.length > 0)
-    yield `add ${unlisted.map(({ name }) => name).join(', ')} to \`servers\`, because any server can become the primary`;
   const actions = plan.scripts.flatMap((script) => script.actions.map(({ action }) => action));
+  const needsCommands = actions.some((one) => isInjection(one) && customFaultOf(one) === undefined);
+  if (needsCommands && unlisted.length > 0)
+    yield `add ${unlisted.map(({ name }) => name).join(', ')} to \`servers\`, because any server can become the primary`;
   const { hiddenReplicas = 0 } = health;
   if (actions.includes('freeze') && hiddenReplicas > 0)
     yield `the primary has ${amount(hiddenReplicas, 'replica')} that \`servers\` does not list`;

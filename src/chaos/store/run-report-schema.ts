@@ -1,7 +1,7 @@
 /** The shape of `run.json`, checked when a finished run is read again. */
 import { z } from 'zod';
 import { reasonCodes, type ExecutionReport, type RunReport } from '../../domain/run/run-report.ts';
-import { situationFaults, statementOutcomes } from '../../domain/run/sql-work.ts';
+import { statementOutcomes } from '../../domain/run/sql-work.ts';
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
 const outcome = z.enum(['passed', 'failed', 'inconclusive', 'interrupted', 'unreachable']);
@@ -34,6 +34,14 @@ const fault = z.object({
   beganAtMs: z.number(),
   endedAtMs: maybeNumber,
   proven: z.boolean(),
+  isolation: z
+    .object({
+      server: z.string(),
+      served: z.enum(['grants', 'renewals']),
+      servedMs: z.number(),
+      hasStopped: z.boolean(),
+    })
+    .optional(),
   evidence: z.array(evidence),
 });
 
@@ -124,6 +132,8 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       problems: z.array(z.string()),
       kills: z.int(),
       mostKilledAtOnce: z.int(),
+      longestOutageMs: maybeNumber,
+      commandFailures: z.array(z.string()).optional(),
     })
     .optional(),
   cells: z.array(
@@ -133,9 +143,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       column: z.string(),
       protocol: z.string(),
       target: z.string(),
-      situation: z
-        .object({ scenario: z.string(), fault: z.enum(situationFaults).optional() })
-        .optional(),
+      situation: z.object({ scenario: z.string(), fault: z.string().optional() }).optional(),
       round: z.number(),
       seed: z.string().optional(),
       outcome,

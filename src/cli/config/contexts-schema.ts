@@ -1,7 +1,12 @@
 /** Schema and parser of `config.yaml`, which names targets. Unknown keys are rejected. */
 import { z } from 'zod';
 import { checkOwnerLink, type OwnerLink } from '../../domain/lock/owner-link.ts';
-import { type HookedServer, defaultRecoveryMs } from '../../domain/run/server-command.ts';
+import {
+  type HookedServer,
+  defaultRecoveryMs,
+  aimedRoles,
+  type CustomFault,
+} from '../../domain/run/server-command.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
 import { checkShape, parseOrReject, reject, waitShape } from '../../platform/files/shapes.ts';
 import {
@@ -57,6 +62,7 @@ export interface Context {
   readonly failover: string | undefined;
   /** The commands with which faults act on each server. */
   readonly servers: readonly HookedServer[];
+  readonly faults: readonly CustomFault[];
 }
 
 export interface Contexts {
@@ -133,8 +139,28 @@ const serverShape = z.strictObject({
   start: command,
   freeze: command,
   thaw: command,
+  isolate: command,
+  rejoin: command,
   promote: command,
 });
+
+const faultsShape = z
+  .record(
+    z.string(),
+    z.strictObject({
+      begin: command.unwrap(),
+      end: command.unwrap(),
+      proof: command.unwrap(),
+      server: z.enum(aimedRoles).default('primary'),
+    }),
+  )
+  .transform((faults, context): readonly CustomFault[] => {
+    for (const key of Object.keys(faults).filter((one) => !/^[a-z][\w-]{0,39}$/i.test(one))) {
+      const hint = 'begin with a letter, and use at most 40 letters, digits, "-" and "_"';
+      reject(context, { message: `"${key}" is not a valid name for a fault`, hint }, [key]);
+    }
+    return Object.entries(faults).map(([key, fault]) => ({ name: key, ...fault }));
+  });
 
 const contextShape = z.strictObject({
   target: targetShape,
@@ -153,6 +179,7 @@ const contextShape = z.strictObject({
     .optional(),
   failover: command,
   servers: z.record(name, serverShape).optional(),
+  faults: faultsShape.optional(),
 });
 
 const fileShape = z.strictObject({
@@ -234,6 +261,7 @@ function toContext(key: string, found: z.output<typeof contextShape>): Context {
     destructive: found.chaos === 'destructive',
     recoveryMs: Math.round(found.recovery ?? defaultRecoveryMs),
     failover: found.failover,
+    faults: found.faults ?? [],
     servers: Object.entries(found.servers ?? {}).map(([server, { address, ...hooks }]) => ({
       name: server,
       endpoint: address,

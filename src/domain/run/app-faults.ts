@@ -7,6 +7,7 @@ const serverFaultNames = [
   'freeze-primary',
   'failover',
   'change-leader',
+  'partition',
 ] as const;
 export type AppServerFault = (typeof serverFaultNames)[number];
 
@@ -25,12 +26,13 @@ export type AppFaultName = (typeof appFaultNames)[number];
 
 export const defaultAppFaults: readonly AppFaultName[] = ['overlap', 'pause'];
 
-/** These replace the primary of a Redis deployment. */
+/** These replace the primary, so each trial needs new connections or new servers. */
 export const primaryFaults: readonly AppFaultName[] = [
   'lose-primary',
   'crash-primary',
   'freeze-primary',
   'failover',
+  'partition',
 ];
 
 /** These act on the lock servers. On a live target, that requires permission. */
@@ -56,6 +58,7 @@ export const faultHeadings: Readonly<Record<AppFaultName, string>> = {
   'freeze-primary': 'Primary frozen before',
   failover: 'Failover before',
   'change-leader': 'Leader changed before',
+  partition: 'Cluster partitioned before',
 };
 
 /** What must go wrong for a violation to occur. A team should fix them in this order. */
@@ -76,6 +79,7 @@ export const faultNeeds: Readonly<Record<AppFaultName, FaultNeed>> = {
   'freeze-primary': 'failover',
   failover: 'failover',
   'change-leader': 'failover',
+  partition: 'failover',
 };
 
 /** A fault that `all` or the default includes, but that does not apply to the test. */

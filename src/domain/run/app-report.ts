@@ -4,7 +4,7 @@ import type { AppFaultName, FaultNeed, SkippedFault } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
 import { shortRequest } from './short-request.ts';
 import type { CodeFrame, Violation } from './violation.ts';
-import type { ClusterReport } from './cluster-report.ts';
+import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -176,6 +176,7 @@ export interface TrialReport extends TrialSpec {
   readonly problem?: AppProblem | undefined;
   readonly expiry: Expiry;
   readonly unrepeated?: Unrepeated | undefined;
+  readonly isolation?: IsolationReport | undefined;
   readonly takeover: boolean;
   /** Whether the server answered A's held request. */
   readonly delivered: boolean;

@@ -1,5 +1,6 @@
 /** The state in which a run or a test left the user's servers. */
 import { amount } from '../amount.ts';
+import { formatDuration } from '../duration.ts';
 
 export interface ClusterReport {
   /** Sentinels are not counted. */
@@ -10,6 +11,34 @@ export interface ClusterReport {
   readonly problems: readonly string[];
   readonly kills: number;
   readonly mostKilledAtOnce: number;
+  /** From the start of the command that took a server down until it was back. */
+  readonly longestOutageMs?: number | undefined;
+  /** The commands that failed or timed out, whether or not they had their effect. */
+  readonly commandFailures?: readonly string[] | undefined;
+}
+
+/** For how long the server that a partition cut off went on serving its clients. */
+export interface IsolationReport {
+  readonly server: string;
+  /** A member of etcd or ZooKeeper cannot grant alone, so only its renewals are measured. */
+  readonly served: 'grants' | 'renewals';
+  /** From the end of the `isolate` command to the last request that it accepted. */
+  readonly servedMs: number;
+  /** False if it still accepted them when the partition ended. */
+  readonly hasStopped: boolean;
+}
+
+/** Describes the longest of several partitions. Empty if there was none. */
+export function isolationLines(all: readonly IsolationReport[]): readonly string[] {
+  const [longest] = all.toSorted((a, b) => b.servedMs - a.servedMs);
+  if (longest === undefined) return [];
+  const { server, served, servedMs, hasStopped } = longest;
+  const what = served === 'grants' ? 'granting and renewing locks' : 'renewing leases';
+  const howLong = `kept ${what} for ${formatDuration(servedMs)}`;
+  const end = hasStopped ? 'and then stopped' : 'and had not stopped when the partition ended';
+  const text = servedMs === 0 && hasStopped ? `stopped ${what} at once` : `${howLong}, ${end}`;
+  const among = all.length > 1 ? ` (the longest of ${all.length} partitions)` : '';
+  return [`The isolated server ${server} ${text}${among}.`];
 }
 
 export function isLeftBroken(cluster: ClusterReport | undefined): boolean {
@@ -17,11 +46,17 @@ export function isLeftBroken(cluster: ClusterReport | undefined): boolean {
 }
 
 export function clusterText(cluster: ClusterReport): string {
-  const { servers, healthy, problems } = cluster;
+  const { servers, healthy, problems, longestOutageMs = 0, commandFailures = [] } = cluster;
   const state = isLeftBroken(cluster)
     ? `NOT WHOLE: ${problems.join('; ')}`
     : `${healthy} of ${amount(servers, 'server')} ${healthy === 1 ? 'is' : 'are'} back and in sync`;
-  return `Cluster: ${state}. ${killsText(cluster)}.`;
+  return [
+    `Cluster: ${state}. ${killsText(cluster)}.`,
+    ...(longestOutageMs > 0
+      ? [`The longest outage lasted ${formatDuration(longestOutageMs)}.`]
+      : []),
+    ...commandFailures.map((failure) => `The ${failure}.`),
+  ].join(' ');
 }
 
 function killsText({ kills, mostKilledAtOnce }: ClusterReport): string {

@@ -4,7 +4,7 @@
  */
 import type { Verdict } from './verdict.ts';
 import type { Sharded } from './shard.ts';
-import type { ClusterReport } from './cluster-report.ts';
+import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { TestedSource } from './app-report.ts';
 import type { Situation, StatementReport } from './sql-work.ts';
 import type { ComposeReport } from './compose-report.ts';
@@ -70,6 +70,7 @@ export interface FaultReport {
   readonly endedAtMs?: number | undefined;
   /** The fault began and ended, and all its evidence holds. */
   readonly proven: boolean;
+  readonly isolation?: IsolationReport | undefined;
   readonly evidence: readonly EvidenceReport[];
 }
 

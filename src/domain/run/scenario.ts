@@ -165,6 +165,8 @@ export interface Scenario {
   readonly expect: Readonly<Record<string, Verdict>>;
   /** The reason for each expected verdict, by invariant name. */
   readonly reasons: Readonly<Record<string, string>>;
+  /** The kinds of target to which an entry of `expect` is limited. */
+  readonly expectOn?: Readonly<Record<string, readonly string[]>>;
   /** The user's statements bind the lock's token. */
   readonly needsFence?: boolean;
   /** Scripts are generated for each column of the matrix, because its faults differ. */

@@ -11,6 +11,7 @@ export const situationServerFaults = [
   'crash-primary',
   'freeze-primary',
   'lose-primary',
+  'partition',
 ] as const;
 /** The faults of generated scripts, in the order in which they run. */
 export const situationFaults = ['pause', 'expiry', 'crash', ...situationServerFaults] as const;
@@ -36,7 +37,7 @@ export interface SqlWork {
   /** Each item is one transaction. */
   readonly items: readonly (readonly WorkStatement[])[];
   /** Undefined selects all that apply. */
-  readonly faults: readonly SituationFault[] | undefined;
+  readonly faults: readonly string[] | undefined;
   readonly invariantPositions: ReadonlyMap<string, SourcePosition>;
 }
 
@@ -44,8 +45,8 @@ export interface SqlWork {
 export interface Situation {
   /** The name in the file. */
   readonly scenario: string;
-  /** Undefined if A and B work in turn. */
-  readonly fault?: SituationFault | undefined;
+  /** A `SituationFault`, or a fault of the context. Undefined if A and B work in turn. */
+  readonly fault?: string | undefined;
 }
 
 export const statementOutcomes = ['committed', 'rolled-back', 'rejected', 'failed'] as const;

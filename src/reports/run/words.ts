@@ -9,7 +9,7 @@ import type { Verdict } from '../../domain/run/verdict.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
 import type { TonedText } from '../model.ts';
 import { problemText } from '../problem-text.ts';
-import { clusterText } from '../../domain/run/cluster-report.ts';
+import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts';
 import { composeLines } from '../../domain/run/compose-report.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
@@ -133,11 +133,13 @@ export function warningLines(report: RunReport): readonly string[] {
   return [...retryLines(report), ...(report.merged?.problems ?? []).map(problemText)];
 }
 
-/** What the deployment did: the settings that protected a lock, and the state of a live cluster. */
+/** What the deployment did: what protected a lock, what an isolated server accepted, and the state of a live cluster. */
 export function deploymentLines({ cells, cluster, compose }: RunReport): readonly string[] {
   const protections = new Set(cells.flatMap(({ main }) => main?.protection ?? []));
+  const faults = cells.flatMap(({ main }) => main?.faults ?? []);
   return [
     ...[...protections].map((text) => `${text}.`),
+    ...isolationLines(faults.flatMap(({ isolation }) => isolation ?? [])),
     ...(compose ? composeLines(compose) : []),
     ...(cluster ? [clusterText(cluster)] : []),
   ];

@@ -19,6 +19,8 @@ export interface ExecutionFacts {
   readonly grantOwners: readonly string[] | undefined;
   /** Owners whose lease expired by the service's clock. */
   readonly expiredOwners: readonly string[];
+  /** The workers whose leases a fault on the servers may end. */
+  readonly exposedWorkers?: readonly string[];
   readonly schedulerLagMs: number;
   /** The largest sum of the runner's delays within one lease. */
   readonly totalLagMs: number;
@@ -115,8 +117,8 @@ function ownerProblems({ scenario, grantOwners, steps }: ExecutionFacts): readon
 
 /** A slow machine can let a healthy holder's lease expire, which invalidates the later steps. */
 function expiryProblems(facts: ExecutionFacts): readonly string[] {
-  const { leaseMs, performed, faults, expiredOwners } = facts;
-  const struck = new Set(faults.map(({ target }) => target));
+  const { leaseMs, performed, faults, expiredOwners, exposedWorkers = [] } = facts;
+  const struck = new Set([...faults.map(({ target }) => target), ...exposedWorkers]);
   const unforeseen = performed.flatMap(({ step, op }) => {
     const expired = op.action === 'acquire' && expiredOwners.includes(op.owner);
     return expired && 'worker' in step && !struck.has(step.worker) ? [step.worker] : [];

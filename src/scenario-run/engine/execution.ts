@@ -151,7 +151,15 @@ function report(
   const results = [...builtIn, ...environment.customChecks.results()];
   const invariants = invariantReports(scenario, results, eventDescriber(observed, history));
   const shortfalls = shortfallsIn(history, protocol.shortfallCodes);
-  const gaps = missingEvidence({ ...observed, ...script, scenario, faults, machine: hostname() });
+  const { exposedWorkers } = environment.faults;
+  const gaps = missingEvidence({
+    ...observed,
+    ...script,
+    scenario,
+    faults,
+    exposedWorkers,
+    machine: hostname(),
+  });
   const { protection } = script;
   // Without the lock, the remaining steps and what they would have shown do not apply.
   const judged = invariants.filter(

@@ -8,7 +8,7 @@ import type { Step } from '../../domain/run/scenario.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { BypassCheck } from './bypass-check.ts';
 import type { Fault, FaultContext, SharedFaultContext } from '../faults/fault.ts';
-import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
+import { type ActiveFault, isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
 import type { HistoryRecorder } from '../../history/recorder.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import type { FindFault } from '../faults/catalog.ts';
@@ -38,6 +38,8 @@ export interface FaultLogOptions {
 }
 
 export class FaultLog {
+  /** The workers whose leases a fault on the servers may have ended. */
+  readonly exposedWorkers: string[] = [];
   readonly #options: FaultLogOptions;
   readonly #entries = new Map<string, Entry>();
   readonly #finished: FaultReport[] = [];
@@ -66,7 +68,9 @@ export class FaultLog {
 
   /** What protects the lock, if an acquire that failed with this result waited for a replica in vain. */
   protection({ code = '', detail = '' }: ResultMessage): string | undefined {
-    const hold = [...this.#entries.values()].find(({ step }) => step.fault === 'hold-replication');
+    const hold = [...this.#entries.values()].find(({ step }) =>
+      ['hold-replication', 'partition'].includes(step.fault),
+    );
     if (hold === undefined) return undefined;
     if (this.#options.context.protocol.shortfallCodes?.includes(code) !== true) return undefined;
     return `WAIT protected the lock: ${stringToText(detail)}. It does not if one replica confirms the lock and another is promoted`;
@@ -80,6 +84,7 @@ export class FaultLog {
       throw new FencepostError(`unknown fault "${step.fault}"`, { code: 'unknown-fault' });
     }
     const journalIds: number[] = [];
+    const startedAtMs = recorder.reportMs();
     const beginning = new Beginning(signal);
     const active = await this.#act(journalIds, fault, {
       ...logContext,
@@ -91,6 +96,9 @@ export class FaultLog {
       options: step.options,
       disconnectOthers: () => {
         for (const other of this.#options.actors ?? []) if (other !== actor) disconnect(other);
+      },
+      divideClients: (sideOf) => {
+        for (const one of this.#options.actors ?? [actor]) divide(one, sideOf, one === actor);
       },
       lifetimeMs,
       nowNs: () => recorder.nowNs(),
@@ -104,7 +112,10 @@ export class FaultLog {
     }).finally(() => {
       beginning.isOver();
     });
-    const report = this.#recordBegin(step, active);
+    // A server is down while its command runs, which can take long.
+    const isOutage = fault.kind === 'lasting' && fault.actions !== undefined;
+    const report = this.#recordBegin(step, active, isOutage ? startedAtMs : recorder.reportMs());
+    if (fault.endsLeases) this.exposedWorkers.push(actor.id);
     const timer = setTimeout(() => {
       this.#outlived(step.id, lifetimeMs).catch((error: unknown) => {
         if (this.#entries.has(step.id)) this.#fail(step.id, error);
@@ -115,7 +126,31 @@ export class FaultLog {
     const proxyEvidence = (): readonly Evidence[] =>
       checked && bypass !== undefined ? [bypass.evidence(actor, recorder.nowNs())] : [];
     this.#entries.set(step.id, { step, proxyEvidence, active, journalIds, timer, report });
-    return fault.kind === 'instant' ? this.end(step.id) : report;
+    return fault.kind === 'instant' || active.isDue === true ? this.end(step.id) : report;
+  }
+
+  /**
+   * Waits for the full effect of the faults of other workers, such as an election.
+   * @param worker the one that acts next, if any
+   * @returns the new evidence
+   */
+  async settle(worker: string | undefined): Promise<readonly EvidenceReport[]> {
+    const added: EvidenceReport[] = [];
+    for (const entry of this.#entries.values()) {
+      const { step, active, report } = entry;
+      if (step.worker === worker || active.settle === undefined) continue;
+      const evidence = (await active.settle()).map((one) => toReport(one, this.#options.recorder));
+      entry.report = { ...report, evidence: [...report.evidence, ...evidence] };
+      added.push(...evidence);
+    }
+    return added;
+  }
+
+  /** Whether a fault keeps this worker from every quorum. */
+  strands(worker: string): boolean {
+    return [...this.#entries.values()].some(
+      ({ step, active }) => step.worker === worker && active.strandsWorker === true,
+    );
   }
 
   /**
@@ -139,6 +174,7 @@ export class FaultLog {
     const report = {
       ...entry.report,
       endedAtMs: recorder.reportMs(),
+      ...(entry.active.isolation && { isolation: entry.active.isolation() }),
       evidence: [...entry.report.evidence, ...evidence.map((one) => toReport(one, recorder))],
     };
     this.#finished.push({ ...report, proven: isProven(report.evidence) });
@@ -203,7 +239,7 @@ export class FaultLog {
     return report;
   }
 
-  #recordBegin(step: FaultStep, active: ActiveFault): FaultReport {
+  #recordBegin(step: FaultStep, active: ActiveFault, beganAtMs: number): FaultReport {
     const { recorder } = this.#options;
     const { evidence, target } = active;
     recorder.record({ ...eventOf(step, active), phase: 'begin', evidence });
@@ -211,7 +247,7 @@ export class FaultLog {
       id: step.id,
       fault: step.fault,
       target,
-      beganAtMs: recorder.reportMs(),
+      beganAtMs,
       endedAtMs: undefined,
       proven: false,
       evidence: evidence.map((one) => toReport(one, recorder)),
@@ -261,6 +297,10 @@ function disconnect({ proxies }: Actor): void {
     proxy.halve();
     proxy.closeHalves();
   }
+}
+
+function divide({ proxies }: Actor, sideOf: SideOf | undefined, isIsolated: boolean): void {
+  for (const proxy of proxies.service) proxy.refuse(isAcross(sideOf, proxy.upstream, isIsolated));
 }
 
 function eventOf(step: FaultStep, { target }: ActiveFault) {

@@ -117,7 +117,7 @@ class Script {
     let outcome: Outcome;
     try {
       signal.throwIfAborted();
-      outcome = await this.#perform(step);
+      outcome = await this.#settleAndPerform(step);
     } catch (error) {
       outcome = { status: 'failed', note: this.#whyFailed(error) };
     }
@@ -135,6 +135,17 @@ class Script {
     }
     if (error instanceof FencepostError) return error.message;
     throw error;
+  }
+
+  /** The worker of a partition goes on at once. Every other step waits for the election. */
+  async #settleAndPerform(step: Step): Promise<Outcome> {
+    const evidence = await this.#context.faults.settle(
+      step.kind === 'wait' ? undefined : step.worker,
+    );
+    const wrong = evidence.find(({ holds }) => !holds);
+    if (wrong !== undefined) return { status: 'failed', note: `not proven: ${wrong.fact}` };
+    const { status, note } = await this.#perform(step);
+    return { status, note: [note, ...evidence.map(({ fact }) => fact)].filter(Boolean).join('; ') };
   }
 
   #perform(step: Step): Promise<Outcome> {
@@ -222,7 +233,9 @@ class Script {
       return { status: 'failed', note: `worker ${actor.id}: ${result.code}` };
     }
     const note = resultText(step, result);
-    if (isExpected(step, result, expect)) return { status: 'done', note };
+    const mayFail =
+      'optional' in step && expect === undefined && this.#context.faults.strands(step.worker);
+    if (mayFail || isExpected(step, result, expect)) return { status: 'done', note };
     return this.#unexpected(step, expect, result, note);
   }
 

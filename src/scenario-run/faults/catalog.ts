@@ -17,6 +17,10 @@ import { interventionNames } from '../../chaos/protocol/protocol.ts';
 import type { ChaosSupport } from '../../chaos/protocol/support.ts';
 import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
 import { loseReplica } from '../../chaos/server-faults/lose-replica.ts';
+import { partition } from '../../chaos/server-faults/partition.ts';
+import { customFault } from '../../chaos/server-faults/custom.ts';
+import { UsageError } from '../../domain/errors.ts';
+import type { CustomFault } from '../../domain/run/server-command.ts';
 
 export interface ScenarioSupport extends ChaosSupport {
   /** The faults that only this system has. */
@@ -27,6 +31,8 @@ export type FindFault = (name: string) => Fault | undefined;
 
 export interface ChaosCatalog extends ChaosSystems {
   readonly faultNames: readonly string[];
+  /** Those of them that the context defines. */
+  readonly customFaultNames?: readonly string[];
   readonly findFault: FindFault;
 }
 
@@ -48,9 +54,36 @@ export async function loadCatalog(systems: ChaosSystems<ScenarioSupport>): Promi
     loseReplica,
     changeLeader,
     loseQuorum,
+    // A system with asynchronous replicas extends this one.
+    specific.find(({ name }) => name === partition.name) ?? partition,
   ];
   const faults = new Map(
     [...processFaults, ...networkFaults, ...serverFaults].map((fault) => [fault.name, fault]),
   );
   return { ...systems, faultNames: [...faults.keys()], findFault: (name) => faults.get(name) };
+}
+
+/** Adds the faults of a context. @throws {UsageError} `bad-config` if a name is taken */
+export function withCustomFaults(
+  catalog: ChaosCatalog,
+  defined: readonly CustomFault[],
+  reserved: readonly string[],
+): ChaosCatalog {
+  const faults = new Map(defined.map((one) => [one.name, customFault(one)]));
+  const taken = reserved.find((name) => faults.has(name));
+  if (taken !== undefined) {
+    throw new UsageError(
+      `the context's fault "${taken}" has the name of a built-in fault or step`,
+      {
+        code: 'bad-config',
+        hint: `rename it under \`faults\` in the config file, for example to our-${taken}`,
+      },
+    );
+  }
+  return {
+    ...catalog,
+    faultNames: [...catalog.faultNames, ...faults.keys()],
+    customFaultNames: [...faults.keys()],
+    findFault: (name) => faults.get(name) ?? catalog.findFault(name),
+  };
 }

@@ -57,8 +57,12 @@ export function brokenRule(mutation: string | undefined): AcceptRule | undefined
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
 const word = z.string().min(1).max(200);
-/** An expected violation requires a reason. */
-const reasoned = z.strictObject({ verdict, because: word });
+/** An expected violation requires a reason. `targets` limits it to some kinds of target. */
+const reasoned = z.strictObject({
+  verdict,
+  because: word,
+  targets: z.array(z.string()).optional(),
+});
 const workerName = z
   .string()
   .regex(
@@ -109,17 +113,23 @@ const sqlFileShape = fileShape.extend({
   resource: sqlResourceShape,
   workers: fileShape.shape.workers.default(['A', 'B']),
   steps: fileShape.shape.steps.optional(),
-  faults: z.array(z.enum(situationFaults)).min(1).optional(),
+  faults: z.array(z.string()).optional(),
 });
 type File = z.output<typeof fileShape> | z.output<typeof sqlFileShape>;
 
-function shapeOf(value: unknown, { kinds }: ChaosCatalog): z.ZodType<File> {
-  const worker = workerShape
-    .extend({ targets: z.array(z.enum(kinds)).min(1).optional() })
-    .optional();
+function shapeOf(value: unknown, { kinds, customFaultNames = [] }: ChaosCatalog): z.ZodType<File> {
+  const targets = z.array(z.enum(kinds)).min(1).optional();
+  const worker = workerShape.extend({ targets }).optional();
   const resource = memberOf(value, 'resource');
   const isSql = memberOf(resource, 'kind') === 'sql' || memberOf(resource, 'work') !== undefined;
-  return isSql ? sqlFileShape.extend({ worker }) : fileShape.extend({ worker });
+  const faults = z
+    .array(z.enum([...situationFaults, ...customFaultNames]))
+    .min(1)
+    .optional();
+  const expect = z.record(word, z.union([verdict, reasoned.extend({ targets })])).optional();
+  return isSql
+    ? sqlFileShape.extend({ worker, expect, faults })
+    : fileShape.extend({ worker, expect });
 }
 
 /**
@@ -225,13 +235,20 @@ function assemble(
   };
 }
 
-function expectationsOf(expect: NonNullable<File['expect']>): Pick<Scenario, 'expect' | 'reasons'> {
+function expectationsOf(
+  expect: NonNullable<File['expect']>,
+): Pick<Scenario, 'expect' | 'reasons' | 'expectOn'> {
   const entries = Object.entries(expect).map(([name, value]) => ({
     name,
-    ...(typeof value === 'string' ? { verdict: value, because: undefined } : value),
+    ...(typeof value === 'string'
+      ? { verdict: value, because: undefined, targets: undefined }
+      : value),
   }));
   return {
     expect: Object.fromEntries(entries.map(({ name, verdict: one }) => [name, one])),
+    expectOn: Object.fromEntries(
+      entries.flatMap(({ name, targets }) => (targets ? [[name, targets]] : [])),
+    ),
     reasons: Object.fromEntries(
       entries.flatMap(({ name, because }) => (because === undefined ? [] : [[name, because]])),
     ),

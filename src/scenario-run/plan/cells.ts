@@ -102,14 +102,37 @@ export async function onColumn(
     if (isRunDatabase(kind)) requireRunDatabase(scenario, live !== undefined);
     const support = catalog.supportOf(kind);
     requireFaults(scenario, { support, protocol, kind, live, copy }, catalog.findFault);
+    const here = withExpectationsOn(kind, scenario);
     return {
-      scenario: protocol.excludes === false ? withoutExclusion(scenario) : scenario,
+      scenario: protocol.excludes === false ? withoutExclusion(here) : here,
       protocol,
     };
   } catch (error) {
     if (error instanceof UsageError && notThere.includes(error.code)) return error;
     throw error;
   }
+}
+
+function withExpectationsOn(kind: TargetKind, scenario: Scenario): Scenario {
+  const applying = <T>(byInvariant: Readonly<Record<string, T>>): Record<string, T> =>
+    Object.fromEntries(
+      Object.entries(byInvariant).filter(
+        ([name]) => scenario.expectOn?.[name]?.includes(kind) ?? true,
+      ),
+    );
+  // A control adds nothing on a target that shows the same violation without it.
+  const isKnown = (name: string): boolean =>
+    scenario.expect[name] === 'violated' && scenario.expectOn?.[name]?.includes(kind) === true;
+  const controls = scenario.controls.filter(({ expect }) => {
+    const names = Object.keys(expect);
+    return names.length === 0 || !names.every(isKnown);
+  });
+  return {
+    ...scenario,
+    expect: applying(scenario.expect),
+    reasons: applying(scenario.reasons),
+    controls,
+  };
 }
 
 function requireFence({ name, needsFence, lock }: Scenario, { id, fenced }: LockProtocol): void {

@@ -64,7 +64,9 @@ async function listed(scenario: Scenario, catalog: ChaosCatalog): Promise<Listed
     allow: serverFaultsOf(scenario, catalog),
     servers: Math.max(
       1,
-      ...[...lab.values()].map((one) => serversNeeded(scenario, catalog, one.replicas)),
+      ...[...lab.values(), ...target.values()].map((one) =>
+        serversNeeded(scenario, catalog, one.replicas),
+      ),
     ),
     ...(worker === undefined ? {} : { worker: worker.command }),
     typicalMs: typicalMs(scenario, catalog),

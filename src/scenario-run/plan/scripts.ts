@@ -2,6 +2,7 @@
 import type { SituationFault } from '../../domain/run/sql-work.ts';
 import type { CompiledWork } from '../work/compile.ts';
 import { endOfWork, overlapsOf, placesOf, type Overlap, type WorkPlace } from '../work/overlaps.ts';
+import type { AimedRole } from '../../domain/run/server-command.ts';
 
 type Steps = readonly Readonly<Record<string, unknown>>[];
 
@@ -10,6 +11,8 @@ export interface GeneratedScript {
   readonly id: string;
   readonly title: string;
   readonly steps: Steps;
+  /** It waits for A's lease, which therefore need not outlast its server fault. */
+  readonly awaitsExpiry?: true;
 }
 
 export const inTurnScript: GeneratedScript = {
@@ -30,7 +33,19 @@ const takeover: Steps = [
   { B: { do: 'acquire', wait: '2x lease' } },
 ];
 
-export function scriptsFor(fault: SituationFault, work: CompiledWork): readonly GeneratedScript[] {
+/** A fault of the context may do anything, so it gets every order. */
+export function customScripts(fault: string, work: CompiledWork): readonly GeneratedScript[] {
+  return overlapsOf(placesOf(work)).map((overlap) =>
+    serverScript(fault, overlap, named(`${fault} begins`, overlap)),
+  );
+}
+
+/** @param needsQuorum the servers grant a lock only with a majority */
+export function scriptsFor(
+  fault: SituationFault,
+  work: CompiledWork,
+  needsQuorum = false,
+): readonly GeneratedScript[] {
   const places = placesOf(work);
   const every = overlapsOf(places);
   // A has done the most that it can do without finishing.
@@ -45,6 +60,8 @@ export function scriptsFor(fault: SituationFault, work: CompiledWork): readonly 
       return work.items.map((_, index) => crashScript(index + 1));
     case 'lose-primary':
       return every.map(lostPrimaryScript);
+    case 'partition':
+      return needsQuorum ? strandedScripts(every, one) : every.map(splitBrainScript);
     case 'lose-replica':
       return [lostReplicaScript];
     // These faults may lose the lock.
@@ -146,6 +163,55 @@ function lostPrimaryScript(overlap: Overlap): GeneratedScript {
   };
 }
 
+/** The isolated primary grants the lock to A, and its successor to B. */
+function splitBrainScript(overlap: Overlap): GeneratedScript {
+  return {
+    ...named('the isolated primary is replaced', overlap),
+    steps: [
+      { partition: 'A' },
+      { A: 'acquire' },
+      ...workTo('A', overlap.a),
+      { B: 'acquire' },
+      ...workTo('B', overlap.b),
+      ...finish(overlap),
+      { B: 'release' },
+      { end: 'A-partition' },
+    ],
+  };
+}
+
+/** A holds the lock when its member loses the quorum. The rest let its lease expire, and B takes over. */
+function strandedScripts(
+  every: readonly Overlap[],
+  one: readonly Overlap[],
+): readonly GeneratedScript[] {
+  const script = (server: AimedRole, overlap: Overlap): Omit<GeneratedScript, 'id' | 'title'> => ({
+    awaitsExpiry: true,
+    steps: [
+      { A: 'acquire' },
+      ...workTo('A', overlap.a),
+      { partition: { worker: 'A', server, lifetime: '6x lease' } },
+      { wait: { lock: 'absent', within: '4x lease', cause: 'any' } },
+      { B: { do: 'acquire', wait: '2x lease' } },
+      ...workTo('B', overlap.b),
+      ...finish(overlap),
+      { B: 'release' },
+      { end: 'A-partition' },
+    ],
+  });
+  return [
+    ...every.map((overlap) => ({
+      ...named('the leader is isolated', overlap),
+      ...script('primary', overlap),
+    })),
+    ...one.map((overlap) => ({
+      id: 'follower',
+      title: 'a follower is isolated while A works',
+      ...script('replica', overlap),
+    })),
+  ];
+}
+
 const lostReplicaScript: GeneratedScript = {
   id: '',
   title: 'a replica is lost',
@@ -154,7 +220,7 @@ const lostReplicaScript: GeneratedScript = {
 
 /** If the lock survives the fault, B is refused, and does no work. Otherwise both hold the lock. */
 function serverScript(
-  fault: SituationFault,
+  fault: string,
   overlap: Overlap,
   name: Omit<GeneratedScript, 'steps'>,
 ): GeneratedScript {

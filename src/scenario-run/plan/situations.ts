@@ -5,17 +5,20 @@ import { exactDuration } from '../../domain/duration.ts';
 import { InternalError, UsageError } from '../../domain/errors.ts';
 import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import { situationFaults, stopsOf, type SituationFault } from '../../domain/run/sql-work.ts';
+import { situationFaults, stopsOf } from '../../domain/run/sql-work.ts';
 import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { parseSteps } from '../file/steps.ts';
 import { usesFence, type CompiledWork } from '../work/compile.ts';
 import { onColumn, type CellRequest } from './cells.ts';
 import type { MatrixColumn } from './plan.ts';
-import { inTurnScript, scriptsFor, type GeneratedScript } from './scripts.ts';
+import { inTurnScript, scriptsFor, type GeneratedScript, customScripts } from './scripts.ts';
+import { allPermissions } from '../../chaos/drivers/live-permissions.ts';
 
 /** The lease must outlast a failover, or the script would test an expiry. */
 const serverFaultLeaseMs = 60_000;
+/** A lease that a script waits for must still outlast the start of its fault, and a request that times out. */
+const awaitedLeaseMs = 6000;
 
 type Expanded = Required<Pick<CellRequest, 'scenarios' | 'leftOut'>>;
 
@@ -56,17 +59,15 @@ async function situationsOn(
   if (chosen instanceof UsageError) return { scenarios: [scenario], leftOut: [] };
   const { kind } = column;
   const place = { support: catalog.supportOf(kind), protocol: chosen.protocol, kind, live, copy };
-  const scripts: (GeneratedScript & { fault?: SituationFault })[] = [inTurnScript];
+  const scripts: (GeneratedScript & { fault?: string })[] = [inTurnScript];
   const leftOut: NotApplicable[] = [];
-  for (const fault of situationFaults.filter((one) => work.faults?.includes(one) !== false)) {
+  const faults = [...situationFaults, ...(catalog.customFaultNames ?? [])];
+  for (const fault of faults.filter((one) => work.faults?.includes(one) !== false)) {
     const reason = whyNot(fault, place, catalog);
     if (reason === undefined)
-      scripts.push(...scriptsFor(fault, work).map((one) => ({ ...one, fault })));
+      scripts.push(...scriptsOn(place, fault, work).map((one) => ({ ...one, fault })));
     // Unless the file asks for it, a fault that this kind of target never has is not worth a line.
-    else if (
-      work.faults !== undefined ||
-      whyNot(fault, { ...place, live: undefined, copy: undefined }, catalog) === undefined
-    )
+    else if (work.faults !== undefined || couldApply(fault, place, catalog))
       leftOut.push({
         scenario: `${scenario.name}.${fault}`,
         title: scenario.title,
@@ -87,18 +88,30 @@ async function situationsOn(
   };
 }
 
-function whyNot(
-  name: SituationFault,
-  place: FaultPlace,
-  { findFault }: ChaosCatalog,
-): string | undefined {
+function scriptsOn(
+  { support }: FaultPlace,
+  fault: string,
+  work: CompiledWork,
+): readonly GeneratedScript[] {
+  const builtIn = situationFaults.find((one) => one === fault);
+  if (builtIn === undefined) return customScripts(fault, work);
+  return scriptsFor(builtIn, work, support.members !== undefined);
+}
+
+/** Whether this topology has the fault. The lab has all of them, except for a partition. */
+function couldApply(fault: string, place: FaultPlace, catalog: ChaosCatalog): boolean {
+  const live = fault === 'partition' ? allPermissions : undefined;
+  return whyNot(fault, { ...place, live, copy: undefined }, catalog) === undefined;
+}
+
+function whyNot(name: string, place: FaultPlace, { findFault }: ChaosCatalog): string | undefined {
   if (name === 'expiry') return undefined;
   const fault = findFault(name);
   return fault === undefined ? 'no lock system has this fault' : whyUnavailable(fault, place, {});
 }
 
 function toScenario(
-  { id, title, steps: written, fault }: GeneratedScript & { readonly fault?: SituationFault },
+  { id, title, steps: written, fault, awaitsExpiry }: GeneratedScript & { readonly fault?: string },
   scenario: Scenario,
   exercisesAll: boolean,
   catalog: ChaosCatalog,
@@ -111,7 +124,12 @@ function toScenario(
   const steps = parseSteps(written, { catalog, workers, stops, lineOf }, problems);
   for (const { message } of problems)
     throw new InternalError(`the script "${title}" is invalid: ${message}`, { code: 'bad-script' });
-  const timing = timingOf(scenario, fault, catalog);
+  const timing = timingOf(
+    scenario,
+    fault,
+    awaitsExpiry ? awaitedLeaseMs : serverFaultLeaseMs,
+    catalog,
+  );
   return {
     ...scenario,
     ...timing,
@@ -130,11 +148,12 @@ type Timing = Pick<Scenario, 'lock' | 'limits'>;
 
 function timingOf(
   { lock, limits }: Scenario,
-  fault: SituationFault | undefined,
+  fault: string | undefined,
+  serverLeaseMs: number,
   { findFault }: ChaosCatalog,
 ): Timing {
   const actsOnServers = findFault(fault ?? '')?.needsServers !== undefined;
-  const leaseMs = actsOnServers ? Math.max(lock.leaseMs, serverFaultLeaseMs) : lock.leaseMs;
+  const leaseMs = actsOnServers ? Math.max(lock.leaseMs, serverLeaseMs) : lock.leaseMs;
   return {
     lock: { ...lock, leaseMs, renewEveryMs: fault === 'expiry' ? undefined : lock.renewEveryMs },
     limits: {

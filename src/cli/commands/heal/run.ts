@@ -18,9 +18,11 @@ import {
   type ConfigOption,
 } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
+import { checkClusters, clusterLine, repairCluster, type ClusterState } from './clusters.ts';
 
 export interface HealOptions extends ConfigOption {
   readonly output: string;
+  readonly context?: string;
   readonly forget?: string;
   readonly reason?: string;
 }
@@ -34,14 +36,33 @@ export async function runHeal(options: HealOptions, io: Io): Promise<ExitCode> {
   );
   const { lines: labs, isComplete } = await tidyLabs(io.env);
   for (const line of labs) io.err(`fencepost: ${line}\n`);
-  if (runs.length + labs.length === 0 && options.output !== 'json')
+  const clusters = await healClusters(runs.length > 0, options, io);
+  for (const one of clusters)
+    io.err(`fencepost: ${printable(clusterLine(one, options.context !== undefined))}\n`);
+  if (runs.length + labs.length + clusters.length === 0 && options.output !== 'json')
     io.err('fencepost: nothing to heal\n');
-  await print(runs, options, io);
+  await print(runs, options, io, clusters);
   if (runs.some(({ leftIds }) => leftIds.length > 0))
     io.err(
       'fencepost: fix the cause and run heal again, or drop an entry: fencepost heal --forget ID --reason TEXT\n',
     );
-  return !isComplete || runs.some(({ left }) => left.length > 0) ? exitCodes.undo : exitCodes.ok;
+  const isLeft =
+    runs.some(({ left }) => left.length > 0) || clusters.some(({ state }) => state === 'not-whole');
+  return !isComplete || isLeft ? exitCodes.undo : exitCodes.ok;
+}
+
+async function healClusters(
+  hasUndone: boolean,
+  options: HealOptions,
+  io: Io,
+): Promise<readonly ClusterState[]> {
+  const systems = await chaosSystems();
+  if (options.context !== undefined)
+    return [
+      await repairCluster(options.context, { systems, file: await contextsOf(options, io), io }),
+    ];
+  const file = await orWarn(contextsOf(options, io), io);
+  return file === undefined ? [] : checkClusters({ systems, file, io }, hasUndone);
 }
 
 async function forget(options: HealOptions, io: Io): Promise<ExitCode> {
@@ -64,8 +85,12 @@ async function print(
   runs: readonly (HealResult & { readonly forgotten?: readonly string[] })[],
   { output }: HealOptions,
   io: Io,
+  clusters: readonly ClusterState[] = [],
 ): Promise<void> {
-  if (output === 'json') return io.out(`${toJsonText({ schemaVersion, runs })}\n`);
+  if (output === 'json')
+    return io.out(
+      `${toJsonText({ schemaVersion, runs, ...(clusters.length > 0 && { clusters }) })}\n`,
+    );
   const lines = runs.flatMap(({ runId, undone, left, leftIds, forgotten = [] }) => [
     ...undone.map((what) => `${runId}  undone  ${what}`),
     ...left.map((what, at) => `${leftIds[at] ?? runId}  LEFT    ${what}`),

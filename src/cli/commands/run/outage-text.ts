@@ -63,7 +63,7 @@ export function outageSummary(
   const warning = isSupervised
     ? '; there is no "start" command, so a killed server must come back by itself'
     : '';
-  return `${count}; at most ${mostDown} of ${amount(servers, 'server')} killed or frozen at once${warning}`;
+  return `${count}; at most ${mostDown} of ${amount(servers, 'server')} down or cut off at once${warning}`;
 }
 
 /** Ends with a line break, unless it is empty. */

@@ -31,9 +31,11 @@ export async function permissionsOf(
   io: Io,
 ): Promise<LivePermissions> {
   const allowed = options.allow ?? [];
-  const unknown = allowed.find((name) => !catalog.faultNames.includes(name));
+  const faults = context?.faults ?? [];
+  const known = [...catalog.faultNames, ...faults.map(({ name }) => name)];
+  const unknown = allowed.find((name) => !known.includes(name));
   if (unknown !== undefined) {
-    const hint = suggest(unknown, catalog.faultNames);
+    const hint = suggest(unknown, known);
     throw usage('unknown-fault', `--allow: unknown fault "${unknown}"`, hint);
   }
   const url = urlWithoutPassword(target);
@@ -41,14 +43,14 @@ export async function permissionsOf(
   const file = await contextsOf(options, io);
   const { name, destructive, recoveryMs, servers, failover } = context;
   const origin = { target: url, context: name, config: resolve(file.file), recoveryMs };
-  if (!context.chaosAllowed) return { ...workersOnly, allowed, origin };
+  if (!context.chaosAllowed) return { ...workersOnly, allowed, origin, faults };
   const production = await rulingContext({ target, context: undefined }, options, io);
   if (destructive && production !== undefined) {
     const message = `context "${name}" is destructive, but shares a server with the production context "${production.name}"`;
     throw usage('chaos-not-allowed', message, 'correct its target, or use `chaos: allowed`');
   }
   if (allowed.length > 0) requireCustomCommands(context, file);
-  return { allowed, context: name, origin, destructive, recoveryMs, servers, failover };
+  return { allowed, context: name, origin, destructive, recoveryMs, servers, failover, faults };
 }
 
 /**

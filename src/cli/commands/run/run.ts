@@ -44,11 +44,13 @@ import type { Scenario } from '../../../domain/run/scenario.ts';
 import { withSituations } from '../../../scenario-run/plan/situations.ts';
 import { announceSetup, compileWorks, sourcesOf, withPreparedWork } from './sql-work.ts';
 import { sharingServers } from '../../../scenario-run/engine/shared-lab.ts';
-import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
+import { type ChaosCatalog, withCustomFaults } from '../../../scenario-run/faults/catalog.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { createRequire } from 'node:module';
 import { liveDriver } from '../../../chaos/drivers/live.ts';
+import { stepWords } from '../../../scenario-run/file/steps.ts';
+import { situationFaults } from '../../../domain/run/sql-work.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
 export async function run(
@@ -56,8 +58,10 @@ export async function run(
   options: RunOptions,
   io: Io,
 ): Promise<ExitCode> {
-  const catalog = await chaosCatalog();
-  const deployment = await chooseDeployment(catalog, options, io);
+  const builtIn = await chaosCatalog();
+  const deployment = await chooseDeployment(builtIn, options, io);
+  const reserved = [...stepWords(builtIn), ...situationFaults];
+  const catalog = withCustomFaults(builtIn, deployment.permissions?.faults ?? [], reserved);
   const chosen = chooseRun(catalog, files, options, deployment);
   if (options.compose === undefined) return runOn(catalog, deployment, chosen, options, io);
   const { withComposeServers } = await import('./compose.ts');

@@ -95,6 +95,8 @@ async function runRequest(
       folder,
       savedData,
       servers,
+      // Each side of a partition needs an address. Otherwise the program gets the URL as it was written.
+      ...(servers && request.faults.includes('partition') && { target: servers.target }),
       signal: io.signal,
       tool: version(),
       command: replayCommand(path, options),

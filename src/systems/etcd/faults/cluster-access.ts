@@ -5,14 +5,17 @@ import {
   type AccountUse,
   type ClusterAccess,
   type MissingGrant,
+  type LeaseProbe,
 } from '../../../chaos/protocol/cluster-access.ts';
 import { expectedError } from '../../../domain/errors.ts';
-import type { Target } from '../../../domain/target.ts';
+import type { Target, Endpoint } from '../../../domain/target.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import { prefixRange } from '../client/key-range.ts';
 import type { Call } from '../client/member.ts';
-import { rangeCall, writeProbeCall } from '../client/reads.ts';
+import { rangeCall, writeProbeCall, grantCall } from '../client/reads.ts';
 import { connectTo, discover, entryPoints, health } from './membership.ts';
+import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
+import { keepAlive } from '../protocols/client.ts';
 
 export const etcdCluster: ClusterAccess = {
   greeting: 'GET /version HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n',
@@ -20,7 +23,36 @@ export const etcdCluster: ClusterAccess = {
   discover,
   entryPoints,
   health,
+  isCutOff,
+  openLeaseProbe,
 };
+
+const probeLeaseMs = 5000;
+
+/** A linearizable read needs the leader and a quorum. */
+async function isCutOff(target: Target, server: Endpoint): Promise<boolean | undefined> {
+  const connection = connectTo(target, [server]);
+  const call = rangeCall({ from: Buffer.from(permissionKey), end: undefined }, 1);
+  const reply = await connection.read(call, { signal: neverAborted() }).catch(expectedError);
+  connection.close();
+  if (!(reply instanceof Error)) return false;
+  return reply.code === 'no-leader' ? true : undefined;
+}
+
+/** Its lease has no key, and expires by itself. */
+async function openLeaseProbe(target: Target, server: Endpoint): Promise<LeaseProbe> {
+  const connection = connectTo(target, [server]);
+  const close = connection.close.bind(connection);
+  try {
+    const { lease } = await connection.write(grantCall(probeLeaseMs), { signal: neverAborted() });
+    const isServed = async (): Promise<boolean> =>
+      (await keepAlive(connection, lease, requestTimeoutMs)).outcome === 'ok';
+    return { tries: 'renewals', isServed, close };
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
 
 async function missingGrants(
   target: Target,

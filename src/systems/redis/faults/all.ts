@@ -15,6 +15,7 @@ import { serverClockJump } from './server-clock-jump.ts';
 import type { Fault } from '../../../scenario-run/faults/fault.ts';
 import { freezePrimary } from './freeze-primary.ts';
 import type { ServerFault } from '../../../chaos/server-faults/fault.ts';
+import { redisPartition } from './partition.ts';
 
 /** These need no worker, so `test` injects them too. */
 export const primaryFaults: readonly ServerFault[] = [
@@ -23,6 +24,7 @@ export const primaryFaults: readonly ServerFault[] = [
   failover,
   crashPrimary,
   freezePrimary,
+  redisPartition,
 ];
 
 export const redisFaults: readonly Fault[] = [

@@ -13,7 +13,10 @@ import {
   faultClient,
   order,
   withServer,
+  connectionTo,
 } from './redis-servers.ts';
+import { probeKey, writeProbe } from './probe-writes.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 export const redisCluster: ClusterAccess = {
   greeting: '*1\r\n$4\r\nPING\r\n',
@@ -25,6 +28,16 @@ export const redisCluster: ClusterAccess = {
     return target.kind === 'redis-cluster'
       ? members.map(({ endpoint }) => endpoint)
       : target.endpoints;
+  },
+  isCutOff: (target, server) => withServer(target, server, isCutOff),
+  async openLeaseProbe(target, server) {
+    const connection = connectionTo(target, server);
+    const key = await probeKey(connection);
+    return {
+      tries: 'grants',
+      isServed: async () => (await writeProbe(connection, key)).outcome === 'ok',
+      close: connection.close.bind(connection),
+    };
   },
   identify: async (target, server) => (await factsAt(target, server)).runId,
   async detectionMs(target) {
@@ -40,6 +53,21 @@ export const redisCluster: ClusterAccess = {
     ),
   follow,
 };
+
+/** Short, because a primary that is cut off may soon refuse the worker's acquire. */
+const confirmMs = 300;
+
+/** A primary lists a silent replica for a minute, so it is asked to have a write confirmed. */
+async function isCutOff(connection: ServerConnection): Promise<boolean | undefined> {
+  const { role, linkUp } = await factsOf(connection);
+  if (role !== 'master') return linkUp ? false : undefined;
+  const pinned = await connection.pin();
+  const written = await writeProbe(pinned, await probeKey(pinned));
+  if (written.outcome !== 'ok')
+    return ['NOREPLICAS', 'CLUSTERDOWN'].includes(written.code) ? true : undefined;
+  const confirmed = await pinned.send('WAIT', 1, confirmMs);
+  return confirmed.outcome === 'ok' ? confirmed.value === 0n : undefined;
+}
 
 async function discover(
   target: Target,

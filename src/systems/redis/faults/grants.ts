@@ -44,14 +44,11 @@ const probes = {
   ],
 } as const;
 
+/** Any other fault only has to find the lock's primary. */
 const faultProbes: Readonly<Record<string, readonly string[]>> = {
+  'retry-herd': [],
   'hold-replication': ['EXISTS KEY', 'CLIENT KILL TYPE ?'],
-  'lose-primary': ['EXISTS KEY'],
-  'crash-primary': ['EXISTS KEY'],
-  'freeze-primary': ['EXISTS KEY'],
-  'lose-replica': ['EXISTS KEY'],
-  failover: ['EXISTS KEY'],
-  'remove-record': ['EXISTS KEY'],
+  partition: ['EXISTS KEY', 'SET KEY ? ?', 'EVAL return 1 KEY', 'DEL KEY', 'WAIT ? ?'],
   'kill-connections': ['CLIENT KILL TYPE ?'],
   'pause-writes': ['PING', 'CLIENT PAUSE ?', `DEL {${runKeyPrefix}probe}`],
   'migrate-slot': [
@@ -134,7 +131,10 @@ function serverProbes({ kind }: Target, use: AccountUse): readonly string[] {
   return [
     ...probes.always,
     ...protocols.flatMap(protocolProbes),
-    ...faults.flatMap((fault) => [...probes.serverFault, ...(faultProbes[fault] ?? [])]),
+    ...faults.flatMap((fault) => [
+      ...probes.serverFault,
+      ...(faultProbes[fault] ?? ['EXISTS KEY']),
+    ]),
     ...(kind === 'redis-cluster' ? [...probes.cluster, ...failoverProbes('CLUSTER', use)] : []),
   ].map((probe) => probe.replace(/\bKEY\b/, absentKey));
 }

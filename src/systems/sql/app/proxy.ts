@@ -43,7 +43,7 @@ export function databaseProxy(stages: ProxyStages): OpenWireProxy {
       gate,
     );
     return {
-      endpoint: decoder.endpoint,
+      ...decoder,
       async close() {
         await Promise.all([decoder.close(), back?.close()]);
       },

@@ -5,16 +5,19 @@ import {
   type AccountUse,
   type ClusterAccess,
   type MissingGrant,
+  type LeaseProbe,
 } from '../../../chaos/protocol/cluster-access.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import { expectedError } from '../../../domain/errors.ts';
-import { shownUser, type Target } from '../../../domain/target.ts';
+import { shownUser, type Target, type Endpoint } from '../../../domain/target.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { isRefused } from '../client/errors.ts';
 import { LeaseSession } from '../protocols/lease.ts';
 import { serverPath } from '../target.ts';
-import { discover, entryPoints, health, sessionMs } from './membership.ts';
+import { discover, entryPoints, health, sessionMs, onMember } from './membership.ts';
+import { attach } from '../client/attach.ts';
+import { sendFourLetterWord } from '../client/four-letter-words.ts';
 
 export const zooKeeperCluster: ClusterAccess = {
   greeting: 'srvr',
@@ -22,7 +25,38 @@ export const zooKeeperCluster: ClusterAccess = {
   discover,
   entryPoints,
   health,
+  isCutOff,
+  openLeaseProbe,
 };
+
+/** A member keeps its mode until `syncLimit` has passed, so only a new session shows its quorum. */
+async function isCutOff(target: Target, server: Endpoint): Promise<boolean | undefined> {
+  const reply = await sendFourLetterWord(
+    { ...target, endpoints: [server] },
+    0,
+    'srvr',
+    requestTimeoutMs,
+  );
+  if (reply.kind === 'not-serving') return true;
+  if (reply.kind === 'answer' && /^Mode: read-only/m.test(reply.text)) return true;
+  return onMember(target, server, () => Promise.resolve(false));
+}
+
+/** Any reply renews a session, as far as its client can know. The session expires by itself. */
+async function openLeaseProbe(target: Target, server: Endpoint): Promise<LeaseProbe> {
+  const connection = await attach({
+    target: { ...target, endpoints: [server] },
+    requestedTimeoutMs: sessionMs,
+    requestTimeoutMs,
+  });
+  return {
+    tries: 'renewals',
+    isServed: async () => !((await connection.exists('/').catch(expectedError)) instanceof Error),
+    close: () => {
+      connection.drop('the partition has ended');
+    },
+  };
+}
 
 /** The server checks the parent's ACL first, so requests that cannot succeed show what it allows. */
 async function missingGrants(

@@ -1,0 +1,50 @@
+/** `partition`: A holds the lock on an isolated primary or leader, and B takes it from the other servers. */
+import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
+import { cutOffSilenceMs } from '../testbed/timing.ts';
+import { runUnreplicated, stoppedEarly } from './lose-primary.ts';
+import { afterTakeover, neverExpires, noTakeover } from './outcomes.ts';
+import { pairsOf, pointsAfterTakeover } from './pairs.ts';
+import { conclude, expireBeforeB, requireProof, runTo, takeOver, wait } from './steps.ts';
+import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
+
+export const partition: Strategy = {
+  needsLock: true,
+  plan: ({ points }) => points.map((point) => ({ point })),
+  followUps: pairsOf,
+  run,
+  fix: 'In a partition, each side can have a holder, and Redis can give both the same token. Take the fencing token from the database that checks it, or make the write conditional on the state that was read',
+};
+
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const { point, pair } = plan;
+  const { needsQuorum = false, profile, timeoutMs } = program;
+  // A member without a quorum grants nothing, so there A acquires before the partition.
+  const held = yield* needsQuorum
+    ? runTo({ point, at: 'request' })
+    : runUnreplicated('partition', plan, program);
+  if (!held.A.held) return stoppedEarly(plan, program, held);
+  const divided = yield {
+    type: 'server',
+    instance: 'A',
+    fault: needsQuorum ? 'partition' : 'await-election',
+  };
+  requireProof(divided, plan);
+  const text = 'reached only the isolated server, which the others had replaced';
+  yield { type: 'note', instance: 'A', kind: 'fault', text };
+  if (needsQuorum) yield expireBeforeB('was cut off');
+  const taken = yield* takeOver(divided, pair);
+  if (taken.unexpired === 'no-expiry') return neverExpires;
+  yield { type: 'deliver', instance: 'A' };
+  const quietMs = cutOffSilenceMs + profile.sectionMs;
+  yield { type: 'wait', instance: 'A', until: 'quiet', quietMs, withinMs: timeoutMs };
+  if (taken.B.held) {
+    yield { type: 'deliver', instance: 'B' };
+    yield wait('B', 'stuck');
+  }
+  yield { type: 'server', instance: 'A', fault: 'restore-replication' };
+  const end = yield* conclude(program);
+  if (!taken.takeover) return noTakeover(taken, end);
+  // The loss of a request to the isolated server is part of the fault.
+  const outcome = afterTakeover(plan, end, point.channel === lockChannel ? ['B'] : ['A', 'B']);
+  return { ...outcome, pairs: pointsAfterTakeover(taken) };
+}

@@ -1,0 +1,52 @@
+/** Follows the health of a cluster through a run, and remembers what it had when it was whole. */
+import { amount } from '../../domain/amount.ts';
+import { valueOf } from '../../domain/known.ts';
+import type { ClusterReport } from '../../domain/run/cluster-report.ts';
+import {
+  problemTexts,
+  type ClusterHealth,
+  type HealthProblem,
+} from '../protocol/cluster-access.ts';
+import type { ServerSource } from './server-source.ts';
+
+export class ClusterWatch {
+  /** As of the last time that the cluster was whole. */
+  voters: readonly string[] = [];
+  readonly #source: ServerSource;
+  #hiddenReplicas = 0;
+  #last: ClusterHealth | undefined;
+
+  constructor(source: ServerSource) {
+    this.#source = source;
+  }
+
+  /** @param faults those not undone. A server can seem healthy in spite of one. */
+  async read(lock: string | undefined, faults: readonly HealthProblem[]): Promise<ClusterHealth> {
+    const { access, target, members } = this.#source;
+    const health = await access.health(target, members, lock);
+    const missing = this.#hiddenReplicas - (health.hiddenReplicas ?? 0);
+    const problems = [...health.problems, ...faults];
+    if (missing > 0)
+      problems.push({ subject: 'the primary', text: `has lost ${amount(missing, 'replica')}` });
+    if (problems.length === 0) {
+      this.#hiddenReplicas = health.hiddenReplicas ?? 0;
+      this.voters = valueOf(health.voters) ?? this.voters;
+    }
+    return (this.#last = { ...health, problems });
+  }
+
+  /** Undefined if the servers were never checked. */
+  report(): Pick<ClusterReport, 'servers' | 'healthy' | 'problems'> | undefined {
+    const health = this.#last;
+    if (health === undefined) return undefined;
+    const { members } = this.#source;
+    const healthy = members.filter(
+      ({ name }) => !health.problems.some(({ subject }) => subject === name),
+    );
+    return {
+      servers: members.length + this.#hiddenReplicas,
+      healthy: healthy.length + (health.hiddenReplicas ?? 0),
+      problems: problemTexts(health),
+    };
+  }
+}

@@ -1,0 +1,126 @@
+/** The part of `heal` that needs no journal: it checks the clusters that the contexts describe. */
+import { contextSource } from '../../../chaos/drivers/live.ts';
+import type { ServerSource } from '../../../chaos/drivers/server-source.ts';
+import { isAnswering } from '../../../chaos/drivers/server-state.ts';
+import { clusterProblems, undoEverything } from '../../../chaos/heal-cluster.ts';
+import { requireUnmarked } from '../../../chaos/live/run-marker.ts';
+import type { ChaosSystems } from '../../../chaos/protocol/systems.ts';
+import { listJournals } from '../../../chaos/recovery/undo-journal.ts';
+import { expectedError, TargetError, UsageError } from '../../../domain/errors.ts';
+import { sharesEndpoint } from '../../../domain/target.ts';
+import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
+import type { ContextsFile } from '../../config/contexts-file.ts';
+import type { Context } from '../../config/contexts-schema.ts';
+import { contextPassword, requireCustomCommands } from '../../contexts.ts';
+import type { Io } from '../../io.ts';
+import { secretsFrom } from '../../../chaos/recovery/secrets.ts';
+
+/** An item of `clusters` in the JSON. */
+export interface ClusterState {
+  readonly context: string;
+  readonly state: 'whole' | 'not-whole' | 'unknown';
+  readonly problems: readonly string[];
+}
+
+interface Healing {
+  readonly systems: ChaosSystems;
+  readonly file: ContextsFile;
+  readonly io: Io;
+}
+
+function hasCommands({ chaosAllowed, servers, faults }: Context): boolean {
+  return chaosAllowed && servers.length + faults.length > 0;
+}
+
+/**
+ * Only reads, and runs none of the commands. A cluster that a journal still names is left to it.
+ * @param hasUndone a server that has just been brought back needs time to catch up
+ */
+export function checkClusters(
+  healing: Healing,
+  hasUndone: boolean,
+): Promise<readonly ClusterState[]> {
+  const { systems, file, io } = healing;
+  const journaled = listJournals(io.env).flatMap(({ live }) =>
+    live ? systems.parseTarget(live.target) : [],
+  );
+  const check = async (context: Context): Promise<ClusterState> => {
+    const source = await openSource(context, healing);
+    const answers = await Promise.all(source.members.map((one) => isAnswering(source, one)));
+    if (!answers.includes(true))
+      throw new TargetError('no server answers from here', { code: 'target-unreachable' });
+    const withinMs = hasUndone ? source.recoveryMs : 0;
+    return stateOf(context, await clusterProblems(source, [], withinMs, io.signal));
+  };
+  return Promise.all(
+    [...file.byName.values()]
+      .filter(
+        (one) => hasCommands(one) && !journaled.some((used) => sharesEndpoint(one.target, used)),
+      )
+      .map((context) =>
+        check(context).catch((error: unknown): ClusterState => {
+          return {
+            context: context.name,
+            state: 'unknown',
+            problems: [expectedError(error).message],
+          };
+        }),
+      ),
+  );
+}
+
+/** @throws {UsageError} the context has no commands @throws {TargetError} a run is active there */
+export async function repairCluster(name: string, healing: Healing): Promise<ClusterState> {
+  const { systems, file, io } = healing;
+  const context = file.byName.get(name);
+  if (context === undefined || !hasCommands(context)) {
+    const usable = [...file.byName.values()].filter(hasCommands).map((one) => one.name);
+    throw new UsageError(`there is no context "${name}" with \`chaos\` and server commands`, {
+      code: 'unknown-context',
+      hint: `such contexts: ${usable.join(', ') || 'none'} (docs/staging.md)`,
+    });
+  }
+  requireCustomCommands(context, file);
+  const source = await openSource(context, healing);
+  const faults = context.faults.map((fault) => fault.name);
+  if ((await clusterProblems(source, faults, 0, io.signal)).length === 0)
+    return stateOf(context, []);
+  await requireUnmarked(systems, source.target);
+  for (const line of await undoEverything(source, faults))
+    io.err(`fencepost: ${printable(line)}\n`);
+  return stateOf(context, await clusterProblems(source, faults, source.recoveryMs, io.signal));
+}
+
+async function openSource(context: Context, { systems, file, io }: Healing): Promise<ServerSource> {
+  const access = await systems.supportOf(context.target.kind).cluster?.();
+  if (access === undefined)
+    throw new UsageError(`${context.target.kind} has no server faults`, {
+      code: 'fault-unavailable',
+    });
+  const password =
+    (await contextPassword(context.password, context, file, io)) ?? secretsFrom(io.env).password;
+  const target = { ...context.target, password };
+  const permissions = { ...context, context: context.name, allowed: [] };
+  const found = await contextSource(target, access, permissions).catch(expectedError);
+  return found instanceof Error
+    ? contextSource(target, access, permissions, context.servers)
+    : found;
+}
+
+function stateOf({ name }: Context, problems: readonly string[]): ClusterState {
+  return { context: name, state: problems.length === 0 ? 'whole' : 'not-whole', problems };
+}
+
+/** @param wasRepaired the context's commands have been run */
+export function clusterLine(
+  { context, state, problems }: ClusterState,
+  wasRepaired: boolean,
+): string {
+  const subject = `the cluster of context ${context}`;
+  if (state === 'whole') return `${subject} is whole`;
+  if (state === 'unknown') return `warning: ${subject} was not checked: ${problems.join('; ')}`;
+  const remedy = wasRepaired
+    ? 'Correct its commands, or repair the servers yourself'
+    : `To run its undo commands, repeat this command with --context ${shellQuote(context)}`;
+  return `${subject} is NOT WHOLE: ${problems.join('; ')}. ${remedy}`;
+}
