@@ -12,9 +12,20 @@ import {
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { untilAborted, neverAborted } from '../../../domain/waiting.ts';
 import { clientCommonName } from '../../../platform/tls-files.ts';
-import { statusCall, type MemberStatus } from './reads.ts';
+import { statusCall } from './reads.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
 import { callOptions, EtcdMember, readCredentials, type Call } from './member.ts';
+import {
+  canElect,
+  seesLeader,
+  unusable,
+  withoutStatus,
+  type MemberAnswer,
+} from './member-answers.ts';
+import { IdleCheck } from '../../../platform/silent-members.ts';
+import { retryWhile } from '../../../platform/retry.ts';
+
+export { seesLeader, type MemberAnswer };
 
 export interface EtcdConnectionOptions {
   readonly connectTimeoutMs: number;
@@ -28,13 +39,13 @@ export interface CallHow {
   readonly requireLeader?: boolean;
 }
 
-/** One member's reply to a status request. */
-export interface MemberAnswer {
-  /** `host:port`. */
-  readonly member: string;
-  /** Undefined if the request failed or this user cannot read the status. */
-  readonly status: MemberStatus | undefined;
-  readonly error: FencepostError | undefined;
+export interface MemberStream<T> {
+  readonly stream: T;
+  /**
+   * A stream from a silent member looks like one without messages.
+   * @throws {FencepostError} unless the stream's member replies and sees a leader
+   */
+  readonly checkMember: () => Promise<void>;
 }
 
 /**
@@ -62,6 +73,7 @@ export class EtcdConnection {
   readonly #target: Target;
   readonly #options: EtcdConnectionOptions;
   readonly #members: readonly EtcdMember[];
+  readonly #idleCheck = new IdleCheck();
   #current: EtcdMember | undefined;
   #connecting: Promise<EtcdMember> | undefined;
   #token: Promise<string | undefined> | undefined;
@@ -119,11 +131,21 @@ export class EtcdConnection {
   }
 
   /** Opens a stream on the current member, without a deadline. The signal cancels it. */
-  async stream<T>(open: Call<T>, how: CallHow): Promise<T> {
+  async stream<T>(open: Call<T>, how: CallHow): Promise<MemberStream<T>> {
     const member = await this.#connected(how.signal);
     const token = await this.#signedIn(member, how.signal);
     const { signal, requireLeader = true } = how;
-    return open(member.api(), callOptions({ token, requireLeader, signal, timeoutMs: undefined }));
+    const options = callOptions({ token, requireLeader, signal, timeoutMs: undefined });
+    return {
+      stream: await open(member.api(), options),
+      checkMember: async () => {
+        const answer = await this.#queryStatus(member, signal);
+        if (seesLeader(answer)) return;
+        const error = unusable(this.display, [answer]);
+        this.#mayHelp(error, member);
+        throw error;
+      },
+    };
   }
 
   /** Queries every member's status within the connect timeout. Errors are returned per member. */
@@ -178,35 +200,48 @@ export class EtcdConnection {
     }
     // A write is sent only once, so it must not go to a member that has closed the connection.
     if (this.#members.length > 1 && this.#current?.isConnected === false) this.#current = undefined;
-    if (this.#current !== undefined) return this.#current;
-    this.#connecting ??= this.#choose().finally(() => {
-      this.#connecting = undefined;
-    });
+    const current = this.#current;
+    if (current !== undefined && this.#members.length === 1) return current;
+    // Callers share the selection, so no single caller may abort it.
+    this.#connecting ??= (current === undefined ? this.#choose() : this.#recheck(current))
+      .then((member) => (this.#current = member))
+      .finally(() => {
+        this.#connecting = undefined;
+      });
     return untilAborted(this.#connecting, signal, {});
   }
 
-  /** Selects the first member that replies and sees a leader, without waiting for the others. */
+  /** Leaves a member that went silent or lost its leader while the connection was idle. */
+  async #recheck(current: EtcdMember): Promise<EtcdMember> {
+    const found = await this.#idleCheck.replacement(
+      async () => seesLeader(await this.#queryStatus(current, neverAborted())),
+      async () => (this.#closed ? undefined : this.#firstUsable()),
+    );
+    return found instanceof EtcdMember ? found : current;
+  }
+
+  /** Waits up to one request timeout for an election. */
   async #choose(): Promise<EtcdMember> {
-    // Callers share the selection, so no single caller may abort it.
-    const queries = this.#members.map(async (member) => ({
-      member,
-      answer: await this.#queryStatus(member, neverAborted()),
-    }));
-    const good = queries.map(async (one) => {
-      const { member, answer } = await one;
-      if (!seesLeader(answer)) throw answer.error ?? noLeader(this.display, member.name);
-      return member;
+    const found = await retryWhile(
+      async () => (this.#closed ? [] : this.#firstUsable()),
+      (result) => Array.isArray(result) && canElect(result),
+      this.#options.requestTimeoutMs,
+    );
+    if (Array.isArray(found)) throw unusable(this.display, found);
+    this.#idleCheck.noteReply();
+    return found;
+  }
+
+  /** The first member that replies and sees a leader, or else every member's answer. */
+  #firstUsable(): Promise<EtcdMember | MemberAnswer[]> {
+    return new Promise((resolve, reject) => {
+      const queries = this.#members.map(async (member) => {
+        const answer = await this.#queryStatus(member, neverAborted());
+        if (seesLeader(answer)) resolve(member);
+        return answer;
+      });
+      Promise.all(queries).then(resolve, reject);
     });
-    try {
-      this.#current = await Promise.any(good);
-      return this.#current;
-    } catch {
-      // No member is usable. Report each member's reason.
-      throw unusable(
-        this.display,
-        await Promise.all(queries.map(async (one) => (await one).answer)),
-      );
-    }
   }
 
   async #queryStatus(member: EtcdMember, signal: AbortSignal): Promise<MemberAnswer> {
@@ -261,7 +296,10 @@ export class EtcdConnection {
     if (signal.aborted) throw new Interrupted();
     const timeoutMs = how.timeoutMs ?? this.#options.requestTimeoutMs;
     try {
-      return await call(member.api(), callOptions({ token, requireLeader, signal, timeoutMs }));
+      const options = callOptions({ token, requireLeader, signal, timeoutMs });
+      const reply = await call(member.api(), options);
+      if (member === this.#current) this.#idleCheck.noteReply();
+      return reply;
     } catch (cause) {
       throw toFencepostError(cause, this.#context(member.name, doing, timeoutMs));
     }
@@ -304,54 +342,6 @@ export class EtcdConnection {
   #context(member: string, doing: ErrorContext['doing'], timeoutMs: number): ErrorContext {
     return { display: this.display, member, doing, username: this.#target.username, timeoutMs };
   }
-}
-
-/** A member that refuses the request is still reachable. */
-function withoutStatus({ name }: EtcdMember, error: FencepostError): MemberAnswer {
-  return {
-    member: name,
-    status: undefined,
-    error: error instanceof PermissionError ? undefined : error,
-  };
-}
-
-/** Whether a member is usable. One that denies the status request is assumed to be. */
-export function seesLeader({ status, error }: MemberAnswer): boolean {
-  return error === undefined && (status === undefined || status.leader !== undefined);
-}
-
-function unusable(display: string, answers: readonly MemberAnswer[]): FencepostError {
-  const alone = answers.length === 1 ? answers[0] : undefined;
-  if (alone?.error !== undefined) return alone.error;
-  const answering = answers.filter((one) => one.error === undefined);
-  if (answering.length === 0) {
-    return new TargetError(
-      `cannot reach ${display}: ${answers.map((one) => one.error?.message ?? '').join('; ')}`,
-      {
-        code: 'target-unreachable',
-        hint: 'check that the cluster is running and that these are its client ports',
-        definite: true,
-      },
-    );
-  }
-  const each = answers.map(({ member, error }) =>
-    error === undefined
-      ? `member ${member} reports that the cluster has no leader`
-      : `${member} does not answer`,
-  );
-  return new TargetError(`${display} has no leader: ${each.join(', ')}`, {
-    code: 'no-leader',
-    hint: 'restore a majority of connected members; reads are unreliable until then',
-    definite: true,
-  });
-}
-
-function noLeader(display: string, member: string): TargetError {
-  return new TargetError(`member ${member} of ${display} reports that the cluster has no leader`, {
-    code: 'no-leader',
-    hint: 'restore a majority of the members; check them with: etcdctl endpoint status --cluster',
-    definite: true,
-  });
 }
 
 function passwordNeeded(display: string): PermissionError {

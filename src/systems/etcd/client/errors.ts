@@ -214,7 +214,7 @@ function timedOut(at: ErrorContext, cause: unknown): FencepostError {
 }
 
 /** Whether to fail over, because the member is unreachable or has no leader or quorum. */
-export function isMemberTrouble(error: FencepostError): boolean {
+export function isMemberTrouble(error: Pick<FencepostError, 'code'>): boolean {
   return ['target-unreachable', 'target-lost', 'target-timeout', 'no-leader', 'no-quorum'].includes(
     error.code,
   );

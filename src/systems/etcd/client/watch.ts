@@ -6,7 +6,7 @@ import type { IEvent, IKeyValue, IWatchCreateRequest, IWatchRequest, IWatchRespo
 import { type FencepostError, Interrupted, TargetError } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { Wakeable } from '../../../domain/waiting.ts';
-import type { EtcdConnection } from './connection.ts';
+import type { EtcdConnection, MemberStream } from './connection.ts';
 import { rangeFields, type KeyRange } from './key-range.ts';
 
 export interface WatchRequest extends KeyRange {
@@ -32,7 +32,7 @@ export type WatchMessage =
   | { readonly kind: 'compacted'; readonly revision: bigint };
 
 /** An open watch. The caller must close it. */
-export interface Watch {
+export interface Watch extends Pick<MemberStream<unknown>, 'checkMember'> {
   /**
    * Returns the next message, or undefined after `timeoutMs`.
    * @throws {TargetError} if the stream fails
@@ -60,13 +60,14 @@ export async function openWatch(
   request: WatchRequest,
   signal: AbortSignal,
 ): Promise<Watch> {
-  const stream: Stream = await connection.stream((api, options) => api.watchClient.watch(options), {
+  const stream = await connection.stream<Stream>((api, options) => api.watchClient.watch(options), {
     signal,
   });
   return new OpenWatch(connection, stream, request, signal);
 }
 
 class OpenWatch implements Watch {
+  readonly checkMember: Watch['checkMember'];
   readonly #stream: Stream;
   readonly #signal: AbortSignal;
   readonly #messages: WatchMessage[] = [];
@@ -76,10 +77,11 @@ class OpenWatch implements Watch {
 
   constructor(
     connection: EtcdConnection,
-    stream: Stream,
+    { stream, checkMember }: MemberStream<Stream>,
     request: WatchRequest,
     signal: AbortSignal,
   ) {
+    this.checkMember = checkMember;
     this.#stream = stream;
     this.#signal = signal;
     this.#wake = new Wakeable(signal);
@@ -173,6 +175,7 @@ const settledAfter = { answers: 2, silences: 6 } as const;
  * events, so this waits for two replies with no event between them. If the member does not support
  * progress requests, it returns after a quiet period.
  * @returns the compact revision, if compaction ended the watch
+ * @throws {FencepostError} if the watch is quiet because its member is silent or has no leader
  */
 export async function readUntil(
   watch: Watch,
@@ -196,6 +199,7 @@ export async function readUntil(
     }
     if (heard) answers += 1;
     else silences += 1;
+    if (!heard) await watch.checkMember();
   }
   return undefined;
 }

@@ -23,6 +23,7 @@ import type { RequestFrame } from '../../../proxy/framing.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { grantCall } from '../client/reads.ts';
+import { retryWhile } from '../../../platform/retry.ts';
 
 /** Encodes a scenario's lock name. */
 export function nameBytes(name: string): Buffer {
@@ -63,13 +64,24 @@ export interface Granted {
   readonly sentNs: bigint;
 }
 
+/**
+ * Tries again for as long as the acquire may wait. That is safe even after an unknown outcome,
+ * because a lease without a key affects no lock. If no attempt succeeds, returns the first failure.
+ */
 export async function grantLease(
   connection: EtcdConnection,
   leaseMs: number,
+  waitMs = 0,
 ): Promise<Reply<Granted>> {
-  const sentNs = process.hrtime.bigint();
-  const sent = await sendOnce(connection, grantCall(leaseMs));
-  return sent.outcome === 'ok' ? { outcome: 'ok', ...sent.value, sentNs } : sent;
+  let firstFailure: Reply<never> | undefined;
+  const attempt = async (): Promise<Reply<Granted>> => {
+    const sentNs = process.hrtime.bigint();
+    const sent = await sendOnce(connection, grantCall(leaseMs));
+    if (sent.outcome === 'ok') return { outcome: 'ok', ...sent.value, sentNs };
+    firstFailure ??= sent;
+    return firstFailure;
+  };
+  return retryWhile(attempt, ({ outcome }) => outcome === 'unknown', waitMs);
 }
 
 interface KeepAliveStream {
@@ -91,7 +103,7 @@ export async function keepAlive(
   timeoutMs: number,
 ): Promise<Reply<{ grantedTtlMs: number }>> {
   try {
-    const stream: KeepAliveStream = await connection.stream(
+    const { stream } = await connection.stream<KeepAliveStream>(
       (api, options) => api.leaseClient.leaseKeepAlive(options),
       { signal: neverAborted() },
     );

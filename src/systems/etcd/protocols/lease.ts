@@ -34,6 +34,10 @@ import { rangeFields } from '../client/key-range.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { endLease } from '../lock-reader.ts';
 import { EtcdLockClient, leaseMutations } from './skeleton.ts';
+import { isMemberTrouble } from '../client/errors.ts';
+import { retryWhile } from '../../../platform/retry.ts';
+
+const memberCheckEveryMs = 1000;
 
 export const etcdLease: LockProtocol = {
   id: 'etcd-lease',
@@ -66,11 +70,12 @@ class EtcdLeaseClient extends EtcdLockClient {
   readonly #created = new Map<string, bigint>();
 
   async acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
-    const granted = await grantLease(this.connection, request.leaseMs);
+    const deadlineMs = performance.now() + request.waitMs;
+    const granted = await grantLease(this.connection, request.leaseMs, request.waitMs);
     if (granted.outcome !== 'ok') return granted;
     const reply =
       request.waitMs > 0
-        ? await this.#queueUp(request, granted)
+        ? await this.#queueUp(request, granted, deadlineMs)
         : await this.#tryOnce(request, granted);
     if (reply.outcome === 'fail') await endLease(this.connection, granted.lease);
     return reply;
@@ -98,8 +103,11 @@ class EtcdLeaseClient extends EtcdLockClient {
   }
 
   /** Joins the queue and waits for the predecessor, renewing the lease meanwhile. */
-  async #queueUp(request: AcquireRequest, granted: Granted): Promise<Reply<{ grant: Grant }>> {
-    const deadlineMs = performance.now() + request.waitMs;
+  async #queueUp(
+    request: AcquireRequest,
+    granted: Granted,
+    deadlineMs: number,
+  ): Promise<Reply<{ grant: Grant }>> {
     const key = keyOf(request.lock, granted.lease);
     const entered = await transact(this.connection, {
       compare: [],
@@ -110,7 +118,12 @@ class EtcdLeaseClient extends EtcdLockClient {
     const revision = BigInt(entered.reply.header.revision);
     const alive = new WaitingLease(this.connection, granted, this.context.requestTimeoutMs);
     try {
-      const turn = await this.#untilFirst(request.lock, revision, deadlineMs, alive);
+      // Waiting only reads, so the waiter keeps its place when it has to change members.
+      const turn = await retryWhile(
+        () => this.#untilFirst(request.lock, revision, deadlineMs, alive),
+        (reply) => reply.outcome !== 'ok' && isMemberTrouble(reply) && !alive.signal.aborted,
+        deadlineMs - performance.now(),
+      );
       const first = turn.outcome === 'ok' && turn.first;
       if (first && (await this.#stillThere(key, revision)).outcome === 'ok') {
         return await this.granted(request, alive.latest, revision);
@@ -173,7 +186,12 @@ class EtcdLeaseClient extends EtcdLockClient {
     const request = { from: key, end: undefined, startRevision: seenAt + 1n, previous: false };
     const watch = await openWatch(this.connection, request, signal);
     try {
-      await untilDeleted(watch, signal, deadlineMs);
+      for (;;) {
+        const untilMs = Math.min(deadlineMs, performance.now() + memberCheckEveryMs);
+        const deletedAt = await untilDeleted(watch, signal, untilMs);
+        if (deletedAt !== undefined || untilMs === deadlineMs) return;
+        if (this.context.target.endpoints.length > 1) await watch.checkMember();
+      }
     } finally {
       watch.close();
     }
