@@ -35,6 +35,8 @@ export class ClusterMap {
   /** The reporting node's epoch. It increases with each failover and slot migration. */
   readonly epoch: number;
   readonly health: Ability;
+  /** The node reports a failed cluster, and primaries whose failure no majority has confirmed. */
+  readonly isCutOff: boolean;
   /** Primaries that serve slots, then replicas, without duplicates. */
   readonly nodes: readonly ClusterNode[];
   readonly #ranges: readonly SlotRange[];
@@ -48,6 +50,8 @@ export class ClusterMap {
     this.nodes = nodes;
     this.#ranges = ranges;
     this.health = healthOf(info, ranges);
+    this.isCutOff =
+      info.get('cluster_state') !== 'ok' && Number(info.get('cluster_slots_pfail')) > 0;
   }
 
   /** @param source the node that replied */

@@ -20,6 +20,8 @@ import type { RedisConnectionOptions, RedisConnection } from './connection.ts';
 import { tolerated, type Redirection } from './errors.ts';
 import { ConnectionPool } from './pool.ts';
 import { sendWithEquivalents } from './equivalents.ts';
+import { pollServers } from './poll-servers.ts';
+import { headStartMs, resultWithin } from '../../../platform/silent-members.ts';
 
 /** Ends a loop of nodes that redirect to each other. */
 const maxRedirections = 5;
@@ -29,19 +31,33 @@ interface NodeReport {
   readonly map: ClusterMap;
 }
 
+type NodeAnswer = NodeReport | FencepostError;
+
+/** Within an epoch, a node that reaches its peers comes before one that is cut off from them. */
+function newestFirst(answers: readonly NodeAnswer[]): readonly NodeReport[] {
+  return answers
+    .filter((answer) => 'map' in answer)
+    .sort(({ map: a }, { map: b }) => b.epoch - a.epoch || Number(a.isCutOff) - Number(b.isCutOff));
+}
+
 export class Cluster extends ConnectionPool {
   readonly display: string;
   readonly #target: Target;
+  readonly #options: RedisConnectionOptions;
   #known: Promise<ClusterMap> | undefined;
   #doubts: readonly string[] = [];
   #disputed = false;
-  /** The nodes of the last map, for when no seed answers. */
+  /** The nodes of the last map, for when the seeds are silent or cut off. */
   #lastNodes: readonly Endpoint[] = [];
+  /** The nodes that answered when the last map was fetched. */
+  #sources: readonly Endpoint[];
 
   /** @throws {UsageError} on a bad database number or TLS file */
   constructor(target: Target, options: RedisConnectionOptions) {
     super(target, options);
     this.#target = target;
+    this.#options = options;
+    this.#sources = target.endpoints;
     this.display = displayTarget(target);
     for (const endpoint of target.endpoints) this.at(endpoint);
   }
@@ -77,6 +93,11 @@ export class Cluster extends ConnectionPool {
   async refresh(signal: AbortSignal): Promise<ClusterMap> {
     this.invalidate();
     return this.map(signal);
+  }
+
+  /** Like `refresh`, but the cached map stays in use until there is a new one. */
+  async update(signal: AbortSignal): Promise<void> {
+    this.#known = Promise.resolve(await this.#fetchMap(signal));
   }
 
   /** @throws {TargetError} `slot-unserved` */
@@ -119,31 +140,57 @@ export class Cluster extends ConnectionPool {
     const map = await this.map(signal).catch(tolerated);
     const mapped = map instanceof Error ? [] : map.nodes;
     const hostless = mapped.some(({ announced }) => announced.host === noHost);
-    const unmapped = await Promise.all(
-      this.#target.endpoints.map(async (seed) =>
-        parseNodeList(await this.at(seed).send(['CLUSTER', 'NODES'], { signal }).catch(tolerated))
+    const unmapped = await this.#poll(
+      this.#sources,
+      async (node, own) =>
+        parseNodeList(await node.send(['CLUSTER', 'NODES'], { signal: own }))
           // The slot map takes precedence, because its addresses are meant for clients.
           .filter(({ id }) => !mapped.some((node) => node.id === id))
           .map(({ host, port }) =>
-            resolveAddress(this.#target, { host: hostless ? noHost : host, port }, seed),
+            resolveAddress(this.#target, { host: hostless ? noHost : host, port }, node),
           ),
-      ),
+      signal,
     );
     const all = [
       ...mapped.map(({ announced, endpoint }) => ({ announced, reachable: endpoint })),
-      ...unmapped.flat(),
+      ...unmapped.flatMap((entries) => (entries instanceof Error ? [] : entries)),
     ];
     return [...new Map(all.map((one) => [displayEndpoint(one.announced), one])).values()];
   }
 
+  #poll<T>(
+    endpoints: readonly Endpoint[],
+    query: (node: RedisConnection, signal: AbortSignal) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<(T | FencepostError)[]> {
+    const nodes = new Set(endpoints.map((endpoint) => this.at(endpoint)));
+    return pollServers([...nodes], query, this.#options, signal);
+  }
+
+  /**
+   * Queries the seeds, and all other known nodes too if the seeds are slow or cut off from
+   * their peers. Such a seed may have an old map.
+   */
+  async #queryNodes(signal: AbortSignal): Promise<readonly NodeAnswer[]> {
+    const seeds = this.#target.endpoints;
+    const query = (nodes: readonly Endpoint[]): Promise<NodeAnswer[]> =>
+      this.#poll(nodes, (node, own) => this.#queryNode(node.address, own), signal);
+    const ofSeeds = query(seeds);
+    const prompt = await (this.#lastNodes.length === 0
+      ? ofSeeds
+      : resultWithin(ofSeeds, headStartMs));
+    const [best] = newestFirst(prompt ?? []);
+    const others = [...this.#lastNodes, ...(best?.map.nodes ?? []).map(({ endpoint }) => endpoint)];
+    if (best?.map.isCutOff === false || others.length === 0) return ofSeeds;
+    const answers = await query([...seeds, ...others]);
+    // The map's health covers the failures of nodes that the target does not list.
+    return answers.filter((answer, index) => index < seeds.length || 'map' in answer);
+  }
+
   async #fetchMap(signal: AbortSignal): Promise<ClusterMap> {
-    const query = (nodes: readonly Endpoint[]): Promise<(NodeReport | FencepostError)[]> =>
-      Promise.all(nodes.map((node) => this.#queryNode(node, signal).catch(expectedError)));
-    const answers = await query(this.#target.endpoints);
-    if (!answers.some((one) => 'map' in one)) answers.push(...(await query(this.#lastNodes)));
+    const answers = await this.#queryNodes(signal);
     const errors = answers.filter((one) => one instanceof FencepostError);
-    const reports = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
-    const [first, ...rest] = reports.sort((a, b) => b.map.epoch - a.map.epoch);
+    const [first, ...rest] = newestFirst(answers);
     if (first === undefined) {
       throw (
         errors.find((one) => one instanceof PermissionError || one instanceof UsageError) ??
@@ -151,7 +198,8 @@ export class Cluster extends ConnectionPool {
         new TargetError(`${this.display} has no host`, { code: 'target-unreachable' })
       );
     }
-    this.#lastNodes = first.map.primaries.map(({ endpoint }) => endpoint);
+    this.#lastNodes = first.map.nodes.map(({ endpoint }) => endpoint);
+    this.#sources = [first, ...rest].map(({ source }) => source);
     const disputes = disagreements(first.map, rest);
     this.#disputed = disputes.length > 0;
     this.#doubts = [

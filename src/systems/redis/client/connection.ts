@@ -89,6 +89,10 @@ export class RedisConnection implements Sender {
     return displayEndpoint(this.#endpoint);
   }
 
+  get address(): Endpoint {
+    return this.#endpoint;
+  }
+
   get host(): string {
     return this.#endpoint.host;
   }

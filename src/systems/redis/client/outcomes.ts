@@ -59,6 +59,11 @@ export interface ClientOptions {
   /** Applies to each request and each reconnect. */
   readonly requestTimeoutMs: number;
   readonly clientName: string;
+  /**
+   * Leave a primary that was replaced, even if it still answers. An observer must do that. A worker
+   * stays connected, as an application does.
+   */
+  readonly followsFailover?: boolean;
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
  * Routes a lock protocol's commands to the current primary. A command is tried again only if it was
- * not sent, or if the server refused it with READONLY, MOVED or ASK. An unknown outcome is final.
+ * not sent, or if the server refused it with READONLY, CLUSTERDOWN, MOVED or ASK. An unknown
+ * outcome is final.
  */
 import { TargetError, UsageError, type FencepostError } from '../../../domain/errors.ts';
 import {
@@ -13,7 +14,6 @@ import {
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import { Cluster } from './cluster.ts';
-import type { RedisConnection } from './connection.ts';
 import { parseRedirection, tolerated } from './errors.ts';
 import { keyOf } from './hash-slot.ts';
 import {
@@ -30,6 +30,7 @@ import {
 import { ConnectionPool } from './pool.ts';
 import { Sentinel, Sentinels } from './sentinel.ts';
 import { primaryNameOf } from '../target.ts';
+import { RouteGuard, type Route } from './route-guard.ts';
 
 /**
  * Opens and authenticates the first connections to a target.
@@ -71,28 +72,6 @@ export async function redisServers(options: ClientOptions): Promise<readonly Nat
 /** A connection to one sentinel, opened on first use. */
 export function sentinelConnection(options: ClientOptions, endpoint: Endpoint): ServerConnection {
   return new ServerConnection(new Sentinel(options.target, endpoint, connectionOptions(options)));
-}
-
-/** The server for a command, or the reason that none was found. */
-type Route = RedisConnection | FencepostError;
-
-/** Outcome codes that suggest that the primary has changed. */
-const staleRoute =
-  /^(?:connect-failed|connection-lost|timeout|READONLY|MOVED|CLUSTERDOWN|MASTERDOWN)$/;
-
-async function pinRoute(
-  route: Route,
-  cache: { invalidate(): void },
-): Promise<Pick<RedisSender, 'send'>> {
-  if (route instanceof Error) return { send: () => Promise.resolve(notSent(route.message)) };
-  const pinned = await new ServerConnection(route).pin();
-  return {
-    async send(...command) {
-      const reply = await pinned.send(...command);
-      if (reply.outcome !== 'ok' && staleRoute.test(reply.code)) cache.invalidate();
-      return reply;
-    },
-  };
 }
 
 function failedWith(reply: RedisReply, ...codes: readonly string[]): boolean {
@@ -149,10 +128,16 @@ class AddressRouter implements TargetConnection {
   }
 }
 
+/** An isolated primary of a Sentinel group keeps answering, so only the sentinels reveal a failover. */
+const sentinelRouteMaxAgeMs = 50;
+/** An isolated cluster node refuses commands, unless `cluster-allow-reads-when-down` is set. */
+const clusterRouteMaxAgeMs = 1000;
+
 class SentinelRouter implements TargetConnection {
   readonly #target: Target;
   readonly #sentinels: Sentinels;
   readonly #pool: ConnectionPool;
+  readonly #guard: RouteGuard;
   #primary: Promise<Route> | undefined;
 
   constructor(options: ClientOptions) {
@@ -162,17 +147,21 @@ class SentinelRouter implements TargetConnection {
       connectionOptions(options),
       primaryNameOf(options.target),
     );
+    this.#guard = new RouteGuard(options, this, sentinelRouteMaxAgeMs);
     this.#pool = new ConnectionPool(options.target, connectionOptions(options));
   }
 
   async open(): Promise<FencepostError | undefined> {
     const route = await this.#route();
-    return route instanceof Error ? route : new ServerConnection(route).open();
+    if (route instanceof Error) return route;
+    const failure = await new ServerConnection(route).open();
+    if (failure === undefined) this.#guard.noteReply(route);
+    return failure;
   }
 
   async send(...command: RedisCommand): Promise<RedisReply> {
     const attempt = async (): Promise<RedisReply> =>
-      (await pinRoute(await this.#route(), this)).send(...command);
+      (await this.#guard.pin(await this.#route())).send(...command);
     const reply = await attempt();
     return failedWith(reply, 'connect-failed', 'READONLY') ? attempt() : reply;
   }
@@ -181,7 +170,7 @@ class SentinelRouter implements TargetConnection {
     const route = await this.#route();
     const unreachable =
       !(route instanceof Error) && (await new ServerConnection(route).open()) !== undefined;
-    return pinRoute(unreachable ? await this.#route() : route, this);
+    return this.#guard.pin(unreachable ? await this.#route() : route);
   }
 
   async primaries(): Promise<readonly ServerConnection[]> {
@@ -213,27 +202,44 @@ class SentinelRouter implements TargetConnection {
   async #route(): Promise<Route> {
     const cached = this.#primary;
     const route = await cached;
-    if (!(route instanceof Error) && route?.isOpen === true) return route;
+    if (!(route instanceof Error) && route?.isOpen === true) {
+      const checked = await this.#guard.check(route, () => this.#discover());
+      if (checked !== route) this.#primary = Promise.resolve(checked);
+      if (checked !== route || checked.isOpen) return checked;
+    }
     if (this.#primary === cached) this.invalidate();
-    this.#primary ??= this.#sentinels
+    this.#primary ??= this.#discover();
+    return this.#primary;
+  }
+
+  #discover(): Promise<Route> {
+    return this.#sentinels
       .primaryForClients(neverAborted())
       .then((primary) => this.#pool.at(reachableAt(this.#target, primary)), tolerated);
-    return this.#primary;
   }
 }
 
 class ClusterRouter implements TargetConnection {
   readonly #seeds: readonly Endpoint[];
   readonly #cluster: Cluster;
+  readonly #guard: RouteGuard;
 
   constructor(options: ClientOptions) {
     this.#seeds = options.target.endpoints;
     this.#cluster = new Cluster(options.target, connectionOptions(options));
+    this.#guard = new RouteGuard(options, this.#cluster, clusterRouteMaxAgeMs);
   }
 
   async open(): Promise<FencepostError | undefined> {
-    const failures = await Promise.all(this.#at(this.#seeds).map((seed) => seed.open()));
-    if (failures.every((failure) => failure !== undefined)) return failures[0];
+    const attempts = this.#at(this.#seeds).map((seed) => seed.open());
+    const allFailed = await Promise.any(
+      attempts.map(async (attempt) => {
+        const failure = await attempt;
+        if (failure !== undefined) throw failure;
+        return false;
+      }),
+    ).catch(() => true);
+    if (allFailed) return attempts[0];
     return this.primaries().then(() => undefined, tolerated);
   }
 
@@ -241,7 +247,7 @@ class ClusterRouter implements TargetConnection {
     const key = keyOf(command) ?? stringToText('');
     let node = await this.#route(key);
     let reply = await this.#sendTo(node, command, false);
-    if (failedWith(reply, 'connect-failed')) {
+    if (failedWith(reply, 'connect-failed', 'CLUSTERDOWN')) {
       node = await this.#route(key);
       reply = await this.#sendTo(node, command, false);
     }
@@ -254,7 +260,7 @@ class ClusterRouter implements TargetConnection {
   }
 
   async pin(key: string): Promise<Pick<RedisSender, 'send'>> {
-    return pinRoute(await this.#route(stringToText(key)), this.#cluster);
+    return this.#guard.pin(await this.#route(stringToText(key)));
   }
 
   async primaries(): Promise<readonly ServerConnection[]> {
@@ -286,12 +292,18 @@ class ClusterRouter implements TargetConnection {
     return [...nodes].map((node) => new ServerConnection(node));
   }
 
-  #route(key: Text): Promise<Route> {
-    return this.#cluster.ownerOf(key, neverAborted()).catch(tolerated);
+  async #route(key: Text): Promise<Route> {
+    const owner = (): Promise<Route> => this.#cluster.ownerOf(key, neverAborted()).catch(tolerated);
+    const route = await owner();
+    if (route instanceof Error) this.#cluster.invalidate();
+    if (route instanceof Error || !route.isOpen) return route;
+    return this.#guard.check(route, () =>
+      this.#cluster.update(neverAborted()).then(owner, tolerated),
+    );
   }
 
   async #sendTo(route: Route, command: RedisCommand, asking: boolean): Promise<RedisReply> {
-    const pinned = await pinRoute(route, this.#cluster);
+    const pinned = await this.#guard.pin(route);
     if (asking) {
       const reply = await pinned.send('ASKING');
       if (reply.outcome !== 'ok') return notSent(reply.detail ?? reply.code);

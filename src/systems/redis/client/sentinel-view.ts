@@ -27,14 +27,21 @@ export interface SentinelView {
   readonly silent: readonly string[];
 }
 
-type Vote = Pick<SentinelReport, 'primary' | 'configEpoch'>;
+const replacing = 'failover_in_progress';
 
-/** The primary that most sentinels report. The higher epoch breaks a tie. */
+export type Vote = Pick<SentinelReport, 'primary' | 'configEpoch' | 'flags'>;
+
+/** The sentinel that leads a failover reports the new epoch with the old address until it is done. */
+function epochOf({ configEpoch, flags }: Vote): number {
+  return flags.includes(replacing) ? -1 : configEpoch;
+}
+
+/** The primary of the highest epoch, as among the sentinels themselves. Votes break a tie. */
 export function electedPrimary(votes: readonly [Vote, ...Vote[]]): Endpoint {
   const count = ({ primary }: Vote): number =>
     votes.filter((vote) => displayEndpoint(vote.primary) === displayEndpoint(primary)).length;
   return votes.reduce((best, vote) =>
-    (count(vote) - count(best) || vote.configEpoch - best.configEpoch) > 0 ? vote : best,
+    (epochOf(vote) - epochOf(best) || count(vote) - count(best)) > 0 ? vote : best,
   ).primary;
 }
 
@@ -61,12 +68,18 @@ export function doubts(view: SentinelView): readonly string[] {
 /** For this long after a failover, the new primary may lack locks that the old one granted. */
 const settledMs = 30_000;
 
+const unreachedFlags = ['s_down', 'disconnected'];
+
 /** Whether the sentinels see a healthy primary. */
 export function health(view: SentinelView): Ability {
+  const total = view.reports.length + view.silent.length;
+  const reaching = agreeing(view.reports).filter(
+    ({ flags }) => !flags.some((flag) => unreachedFlags.includes(flag)),
+  );
+  // A sentinel that is cut off from a primary which the majority reaches cannot replace it.
+  const badFlags = ['o_down', replacing, ...(reaching.length * 2 > total ? [] : unreachedFlags)];
   for (const { sentinel, flags } of view.reports) {
-    const bad = flags.filter((flag) =>
-      /^(s_down|o_down|failover_in_progress|disconnected)$/.test(flag),
-    );
+    const bad = flags.filter((flag) => badFlags.includes(flag));
     if (bad.length > 0) {
       return { can: false, reason: `sentinel ${sentinel} flags the primary as: ${bad.join(', ')}` };
     }
@@ -85,7 +98,6 @@ export function health(view: SentinelView): Ability {
       remedy: `check the lock again in ${settledMs / 1000}s`,
     };
   }
-  const total = view.reports.length + view.silent.length;
   if (agreeing(view.reports).length * 2 <= total) {
     return {
       can: false,
@@ -95,8 +107,6 @@ export function health(view: SentinelView): Ability {
   }
   return { can: true };
 }
-
-const replacing = 'failover_in_progress';
 
 /**
  * Whether the server at this address is still the primary. After a failover, a connection can stay

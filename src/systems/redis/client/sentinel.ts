@@ -30,8 +30,14 @@ import {
 import { badReply, rootCause, tolerated } from './errors.ts';
 import { fieldsOf, items, toValue } from './replies.ts';
 import { primaryNameOf, serverTarget } from '../target.ts';
-import { electedPrimary, type SentinelReport, type SentinelView } from './sentinel-view.ts';
+import {
+  electedPrimary,
+  type SentinelReport,
+  type SentinelView,
+  type Vote,
+} from './sentinel-view.ts';
 import { sendWithEquivalents } from './equivalents.ts';
+import { pollServers } from './poll-servers.ts';
 
 const urlHint =
   'write redis+sentinel://host:26379,host:26379/PRIMARY_NAME, optionally followed by /DATABASE_NUMBER';
@@ -40,12 +46,14 @@ const urlHint =
 export class Sentinels {
   readonly name: string;
   readonly #target: Target;
+  readonly #options: RedisConnectionOptions;
   readonly members: readonly Sentinel[];
 
   /** @throws {UsageError} when the target names no primary */
   constructor(target: Target, options: RedisConnectionOptions, name = primaryName(target)) {
     this.name = name;
     this.#target = target;
+    this.#options = options;
     this.members = target.endpoints.map((endpoint) => new Sentinel(target, endpoint, options));
   }
 
@@ -55,8 +63,11 @@ export class Sentinels {
    * @throws {TargetError | PermissionError} if none could be queried
    */
   async view(signal: AbortSignal): Promise<SentinelView> {
-    const answers = await Promise.all(
-      this.members.map((one) => one.report(this.name, signal).catch(expectedError)),
+    const answers = await pollServers(
+      this.members,
+      (one, own) => one.report(this.name, own),
+      this.#options,
+      signal,
     );
     const errors = answers.filter((one) => one instanceof FencepostError);
     const [first, ...rest] = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
@@ -92,14 +103,15 @@ export class Sentinels {
    * @throws {TargetError} `target-unreachable`
    */
   async primaryForClients(signal: AbortSignal): Promise<Endpoint> {
-    const replies = await this.#queryAll('GET-MASTER-ADDR-BY-NAME', signal);
-    const [first, ...rest] = replies.flatMap((reply) => {
-      const [host, port] = reply instanceof Error ? [] : items(toValue(reply));
-      if (typeof host !== 'string' || typeof port !== 'string') return [];
-      return [{ primary: { host, port: Number(port) }, configEpoch: 0 }];
-    });
+    const address = 'GET-MASTER-ADDR-BY-NAME';
+    let replies = await this.#queryAll([address], signal);
+    const named = new Set(replies.flatMap(toVote).map(({ primary }) => displayEndpoint(primary)));
+    // The epochs settle a disagreement, if the account may read them.
+    if (named.size > 1) replies = await this.#queryAll(['MASTER', address], signal);
+    const [first, ...rest] = replies.flatMap(toVote);
     if (first !== undefined) return electedPrimary([first, ...rest]);
-    const [failure] = replies.every((reply) => reply instanceof Error) ? replies : [];
+    const addresses = replies.map((ofSentinel) => ofSentinel.at(-1));
+    const [failure] = addresses.every((reply) => reply instanceof Error) ? addresses : [];
     const [problem, hint] =
       failure === undefined
         ? [`names a primary "${stringToText(this.name)}"`, urlHint]
@@ -116,8 +128,8 @@ export class Sentinels {
    * @param onlyUp omits those that no sentinel reaches, such as the former address of a server
    */
   async announced(signal: AbortSignal, onlyUp = false): Promise<readonly NatEntry[]> {
-    const replicas = (await this.#queryAll('REPLICAS', signal))
-      .flatMap((reply) => (reply instanceof Error ? [] : items(toValue(reply)).map(fieldsOf)))
+    const replicas = (await this.#queryAll(['REPLICAS'], signal))
+      .flatMap(([reply]) => (reply instanceof Error ? [] : items(toValue(reply)).map(fieldsOf)))
       .filter((fields) => !onlyUp || !/s_down|disconnected/.test(fields.get('flags') ?? ''))
       .map((fields) => ({ host: fields.get('ip') ?? '', port: Number(fields.get('port')) }));
     const primary = await this.primaryForClients(signal).catch(tolerated);
@@ -129,9 +141,16 @@ export class Sentinels {
     }));
   }
 
-  async #queryAll(subcommand: string, signal: AbortSignal): Promise<readonly unknown[]> {
-    const all = await this.each([['SENTINEL', subcommand, this.name]], signal);
-    return all.map(({ replies }) => (replies instanceof Error ? replies : replies[0]));
+  /** For each sentinel, a reply or an error for each subcommand. */
+  async #queryAll(subcommands: readonly string[], signal: AbortSignal): Promise<unknown[][]> {
+    const commands = subcommands.map((subcommand): Command => ['SENTINEL', subcommand, this.name]);
+    const all = await pollServers(
+      this.members,
+      (one, own) => one.sendAll(commands, own),
+      this.#options,
+      signal,
+    );
+    return all.map((replies) => (replies instanceof Error ? commands.map(() => replies) : replies));
   }
 
   #discoveryError(errors: readonly FencepostError[]): FencepostError {
@@ -240,6 +259,16 @@ function primaryName(target: Target): string {
     code: 'bad-target',
     hint: urlHint,
   });
+}
+
+/** @param replies to SENTINEL MASTER, if it was sent, and then to GET-MASTER-ADDR-BY-NAME */
+function toVote(replies: readonly unknown[]): Vote[] {
+  const [address, master] = replies.toReversed();
+  const [host, port] = address instanceof Error ? [] : items(toValue(address));
+  if (typeof host !== 'string' || typeof port !== 'string') return [];
+  const epoch = Array.isArray(master) ? fieldsOf(toValue(master)).get('config-epoch') : undefined;
+  // This address changes together with the epoch, so the flags do not matter.
+  return [{ primary: { host, port: Number(port) }, configEpoch: Number(epoch ?? 0), flags: [] }];
 }
 
 function parseReport(target: Target, sentinel: string, reply: unknown): SentinelReport {

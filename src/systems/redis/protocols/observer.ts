@@ -93,7 +93,8 @@ export abstract class RedisObserver<
 
 /** Observes a protocol that stores each lock on one primary. */
 export function observeRecords(layout: RecordLayout): LockProtocol['observe'] {
-  return async (context) => new RecordObserver(await connectToTarget(context), layout);
+  return async (context) =>
+    new RecordObserver(await connectToTarget({ ...context, followsFailover: true }), layout);
 }
 
 class RecordObserver extends RedisObserver<LockTrack> {
