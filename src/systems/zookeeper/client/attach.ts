@@ -13,6 +13,7 @@ import { sessionExpired } from './answers.ts';
 import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
 import { LeanConnection, type SessionIdentity } from './connection.ts';
 import { connectFailure, notServing, openSocket, tlsFailure, unreachable } from './socket.ts';
+import { firstToConnect, noteSilence, responsiveFirst } from '../../../platform/silent-members.ts';
 
 export interface Attachment {
   readonly target: Target;
@@ -27,7 +28,7 @@ export interface Attachment {
 }
 
 /**
- * Tries the members in order until one accepts the session.
+ * Tries the members in order until one accepts the session. Members that were silent come last.
  * @throws {TargetError} `session-expired`; `target-unreachable` or `target-not-serving` if none
  * accepts; `target-timeout` if one did not reply
  * @throws {PermissionError} if authentication fails
@@ -36,15 +37,35 @@ export async function attach(attachment: Attachment): Promise<LeanConnection> {
   const { target, requestTimeoutMs } = attachment;
   const deadlineMs = performance.now() + requestTimeoutMs;
   let failure: FencepostError | undefined;
-  for (const [index, endpoint] of target.endpoints.entries()) {
+  for (const [index, endpoint] of responsiveFirst(target.endpoints).entries()) {
     const shareMs = (deadlineMs - performance.now()) / (target.endpoints.length - index);
     const opened = await open(endpoint, attachment, shareMs);
     if (opened instanceof LeanConnection) return authenticated(opened);
+    if (opened.code === 'session-expired') throw opened;
     // An indefinite failure takes precedence: that member may have received the request.
     if (failure?.definite !== false) failure = opened;
-    if (opened.code === 'session-expired') break;
   }
   throw failure ?? unreachable(target, 'the target lists no member');
+}
+
+/**
+ * Finds a member that opens a session, which requires a quorum. It uses new sessions, because
+ * parallel attempts to resume one would take it from each other.
+ */
+export async function servingMember(
+  { target, requestTimeoutMs }: Pick<Attachment, 'target' | 'requestTimeoutMs'>,
+  preferred: Endpoint,
+): Promise<Endpoint | undefined> {
+  const attachment = { target, requestTimeoutMs, requestedTimeoutMs: requestTimeoutMs };
+  const others = responsiveFirst(target.endpoints).filter((one) => one !== preferred);
+  const first = await firstToConnect([preferred, ...others], async (member) => {
+    const opened = await open(member, attachment, requestTimeoutMs);
+    if (opened instanceof TargetError) throw opened;
+    return opened;
+  });
+  if (Array.isArray(first)) return undefined;
+  void first.close();
+  return first.member;
 }
 
 async function authenticated(connection: LeanConnection): Promise<LeanConnection> {
@@ -79,6 +100,7 @@ function open(
     };
     const timer = setTimeout(() => {
       const why = `${displayEndpoint(endpoint)} did not answer within ${Math.round(timeoutMs)} ms`;
+      noteSilence(endpoint, true);
       refuse(handshakeSent ? silent(target, why) : unreachable(target, why));
     }, timeoutMs);
     socket.on('error', (error) => {
@@ -98,7 +120,13 @@ function open(
             return;
           }
           clearTimeout(timer);
-          connection = new LeanConnection(socket, { lastZxid: 0n, ...attachment, ...answer });
+          noteSilence(endpoint, false);
+          connection = new LeanConnection(socket, {
+            lastZxid: 0n,
+            ...attachment,
+            ...answer,
+            member: endpoint,
+          });
           resolve(connection);
         }
       }

@@ -5,13 +5,14 @@
  */
 import type { Socket } from 'node:net';
 import { chrootOf, fullPath } from './chroot.ts';
-import type { Target } from '../../../domain/target.ts';
+import type { Endpoint, Target } from '../../../domain/target.ts';
 import { usesSasl } from '../target.ts';
 import { answerError } from './answers.ts';
 import { toFencepostError, ifPresent } from './errors.ts';
 import { JuteReader, JuteWriter } from './jute.ts';
 import { saslLogin } from './sasl.ts';
 import type { NodeStat } from './node-stat.ts';
+import { noteSilence } from '../../../platform/silent-members.ts';
 
 /** The credentials for resuming a session. */
 export interface SessionIdentity {
@@ -69,6 +70,7 @@ interface Pending {
 
 export interface LeanOptions {
   readonly target: Target;
+  readonly member: Endpoint;
   readonly session: SessionIdentity;
   /** Session timeout that the server granted, in ms. */
   readonly sessionTimeoutMs: number;
@@ -103,6 +105,10 @@ export class LeanConnection {
     socket.on('close', () => {
       this.#end('the server closed the connection', false);
     });
+  }
+
+  get member(): Endpoint {
+    return this.#options.member;
   }
 
   get closed(): boolean {
@@ -276,6 +282,7 @@ export class LeanConnection {
         return;
       }
       const timer = setTimeout(() => {
+        noteSilence(this.member, true);
         this.#end('request timed out');
       }, requestTimeoutMs);
       this.#pending.push({ xid, path, timer, resolve, reject });

@@ -8,6 +8,7 @@ import { stringToText } from '../../../domain/text.ts';
 import { queryAdminServer } from './admin-server.ts';
 import type { MemberConnection } from './member-connection.ts';
 import { fourLetterWord, parseConnections, parseWatches } from './four-letter-words.ts';
+import { pollMembers } from '../../../platform/silent-members.ts';
 
 /** Session id to the paths it watches. */
 export type Watches = ReadonlyMap<bigint, ReadonlySet<string>>;
@@ -17,7 +18,7 @@ export async function readConnections(
   target: Target,
   timeoutMs: number,
 ): Promise<Known<ReadonlyMap<bigint, MemberConnection>>> {
-  const answers = target.endpoints.map(async (_, index) => {
+  const answers = await queryMembers(target, timeoutMs, async (index) => {
     const admin = await queryAdminServer(target, index, 'connections', timeoutMs);
     if (admin.kind !== 'unknown') return known(fromAdmin(admin.value, memberName(target, index)));
     const cons = await fourLetterWord(target, index, 'cons', timeoutMs);
@@ -31,10 +32,7 @@ export async function readConnections(
         )
       : known(connections);
   });
-  return join(
-    await Promise.all(answers),
-    (lists) => new Map(lists.flat().map((one) => [one.sessionId, one])),
-  );
+  return join(answers, (lists) => new Map(lists.flat().map((one) => [one.sessionId, one])));
 }
 
 /** Without `conf`, a server that is reached in plaintext is assumed to have no TLS port. */
@@ -50,20 +48,33 @@ async function mayHaveSecondPort(
 
 /** Which session watches which path, over all members. */
 export async function readWatches(target: Target, timeoutMs: number): Promise<Known<Watches>> {
-  const answers = target.endpoints.map(async (_, index) => {
+  const answers = await queryMembers(target, timeoutMs, async (index) => {
     const admin = await queryAdminServer(target, index, 'watches_by_path', timeoutMs);
     if (admin.kind !== 'unknown') return known(watchesFromAdmin(admin.value));
     const words = await fourLetterWord(target, index, 'wchp', timeoutMs);
     if (words.kind === 'unknown') return unknown(`${admin.reason}; ${words.reason}`, remedy);
     return known(parseWatches(words.value));
   });
-  return join(await Promise.all(answers), (lists) => {
+  return join(answers, (lists) => {
     const all = new Map<bigint, Set<string>>();
     for (const { sessionId, path } of lists.flat()) {
       const paths = all.get(sessionId) ?? new Set();
       all.set(sessionId, paths.add(path));
     }
     return all;
+  });
+}
+
+function queryMembers<T>(
+  { endpoints }: Target,
+  timeoutMs: number,
+  query: (index: number) => Promise<Known<T>>,
+): Promise<readonly Known<T>[]> {
+  return pollMembers(endpoints, {
+    query: (member) => query(endpoints.indexOf(member)),
+    isAnswer: ({ kind }) => kind !== 'unknown',
+    unanswered: (member) => unknown(`${displayEndpoint(member)} did not answer in time`),
+    graceMs: timeoutMs / 2,
   });
 }
 

@@ -4,12 +4,12 @@
  * reconnect, including deletes that have timed out.
  */
 import { chrootOf, requireChroot, fullPath } from './chroot.ts';
-import { PermissionError, TargetError } from '../../../domain/errors.ts';
+import { PermissionError, TargetError, type FencepostError } from '../../../domain/errors.ts';
 import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
 import { usesSasl } from '../target.ts';
 import { toFencepostError } from './errors.ts';
 import { addOperation, type TransactionOperation, type RawTransaction } from './transaction.ts';
-import { reachableEndpoints } from './reachable.ts';
+import { tryEndpoint } from './reachable.ts';
 import {
   dropConnection,
   queueSync,
@@ -19,6 +19,7 @@ import {
 import { saslLogin } from './sasl.ts';
 import { noSessionHint, notServing, tlsFailure } from './socket.ts';
 import type { NodeStat } from './node-stat.ts';
+import { firstToConnect, responsiveFirst } from '../../../platform/silent-members.ts';
 
 interface RawStat {
   readonly czxid: Buffer;
@@ -64,7 +65,7 @@ export interface ConnectOptions {
 }
 
 /**
- * Opens a session.
+ * Opens a session on the first member that serves one.
  * @throws {TargetError} if no server is reachable, there is no quorum, or the chroot is missing
  * @throws {PermissionError} if authentication fails
  */
@@ -72,10 +73,27 @@ export async function openSession(
   target: Target,
   options: ConnectOptions,
 ): Promise<ZooKeeperSession> {
-  const reachable = await reachableEndpoints(target, options.connectTimeoutMs);
-  const library = await import('node-zookeeper-client');
+  const library = (await import('node-zookeeper-client')).default;
+  const first = await firstToConnect(responsiveFirst(target.endpoints), (member) =>
+    openOnMember(library, target, member, options),
+  );
+  if (!Array.isArray(first)) return first;
+  // A member's refusal explains more than the absence of another member.
+  const vagueness = ({ code }: FencepostError): number =>
+    ['target-not-serving', 'target-unreachable'].indexOf(code);
+  throw first.reduce((best, error) => (vagueness(error) < vagueness(best) ? error : best));
+}
+
+async function openOnMember(
+  library: { createClient(address: string, options: object): unknown },
+  target: Target,
+  member: Endpoint,
+  options: ConnectOptions,
+): Promise<ZooKeeperSession> {
+  const failure = await tryEndpoint(target, member, options.connectTimeoutMs);
+  if (failure !== undefined) throw failure;
   const raw: RawClient & object = rawClient(
-    library.default.createClient(reachable.join(','), {
+    library.createClient(`${member.host}:${member.port}`, {
       sessionTimeout: options.sessionTimeoutMs,
       spinDelay: 50,
       retries: 0,
@@ -147,13 +165,10 @@ export class ZooKeeperSession {
         reject(turnedAway ? notServing(this.#target) : silent(this.#target, this.#options));
       }, this.#options.connectTimeoutMs);
       const manager = this.#raw.connectionManager;
-      let tlsFailures = 0;
       replaceTransport(manager, this.#target, (error) => {
         // TLS 1.3 rejects a client certificate only after the handshake.
         const failure = tlsFailure(this.#target, error);
         if (failure === undefined) return;
-        tlsFailures += 1;
-        if (tlsFailures < manager.servers.length) return;
         clearTimeout(timer);
         this.end('TLS failed');
         reject(failure);
@@ -172,8 +187,7 @@ export class ZooKeeperSession {
       });
       this.#raw.on('disconnected', () => {
         turnedAway = true;
-        // The library tries other members until it has a session. After that, a disconnect is
-        // final.
+        // The library tries again until it has a session. After that, a disconnect is final.
         if (this.#raw.getSessionId().some((byte) => byte !== 0)) this.end('connection lost');
       });
       if (this.#target.username !== undefined && !usesSasl(this.#target)) {

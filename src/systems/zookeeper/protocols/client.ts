@@ -3,7 +3,7 @@
  * request classification.
  */
 import { isNodeError, zooKeeperCodes, isNoNode } from '../client/errors.ts';
-import { definiteCodes, isSessionExpired } from '../client/answers.ts';
+import { definiteCodes, isConnectionLost, isSessionExpired } from '../client/answers.ts';
 import { operations } from '../client/connection.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
@@ -17,6 +17,8 @@ import type {
 import { LeaseSession } from './lease.ts';
 import { zooKeeperFraming } from '../framing.ts';
 import { requireChroot } from '../client/chroot.ts';
+import { expectedError } from '../../../domain/errors.ts';
+import { retryWhile } from '../../../platform/retry.ts';
 
 /** The default tick. Sessions expire at the first tick after their timeout. */
 export const tickMs = 2000;
@@ -93,10 +95,17 @@ export class Leases {
   async open(request: AcquireRequest): Promise<{ session: LeaseSession; isNew: boolean }> {
     const known = this.find(request);
     if (known !== undefined && (await isAlive(known))) return { session: known, isNew: false };
-    const { lock, owner, leaseMs } = request;
-    const session = await LeaseSession.open(this.#context, leaseMs, (reason) => {
+    const { lock, owner, leaseMs, waitMs } = request;
+    const onLost = (reason: string): void => {
       for (const listener of this.#listeners) listener(lock, reason);
-    });
+    };
+    // A session without a node affects no lock, so an unanswered attempt can be repeated too.
+    const session = await retryWhile(
+      () => LeaseSession.open(this.#context, leaseMs, onLost).catch(expectedError),
+      isConnectionLost,
+      waitMs,
+    );
+    if (session instanceof Error) throw session;
     this.#sessions.set(keyOf(lock, owner), session);
     return { session, isNew: true };
   }

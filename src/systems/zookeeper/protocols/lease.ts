@@ -7,20 +7,24 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeError, ifPresent } from '../client/errors.ts';
 import { isConnectionLost, isSessionExpired, sessionExpired } from '../client/answers.ts';
-import { attach } from '../client/attach.ts';
+import { attach, servingMember } from '../client/attach.ts';
 import type { LeanConnection, WatchEvent } from '../client/connection.ts';
 import { TargetError, expectedError } from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
 import type { ProtocolContext } from '../../../chaos/protocol/protocol.ts';
+import { IdleCheck, noteSilence } from '../../../platform/silent-members.ts';
 
 /** The delay between reconnection attempts. */
 const pauseMs = 100;
 
-type LeaseContext = Pick<ProtocolContext, 'target' | 'requestTimeoutMs'>;
+interface LeaseContext extends Pick<ProtocolContext, 'target' | 'requestTimeoutMs'> {
+  /** The session owns no nodes, so a new one replaces it if it expires. */
+  readonly isReplaceable?: boolean;
+}
 
 export class LeaseSession {
   readonly #context: LeaseContext;
-  readonly #first: LeanConnection;
+  readonly #idleCheck = new IdleCheck();
   readonly #onLost: (reason: string) => void;
   #connection: LeanConnection;
   #attaching: Promise<LeanConnection> | undefined;
@@ -42,7 +46,7 @@ export class LeaseSession {
     onLost: (reason: string) => void,
   ) {
     this.#context = context;
-    this.#first = connection;
+    this.#idleCheck.noteReply();
     this.#connection = connection;
     this.#heardNs = heardNs;
     this.#onLost = onLost;
@@ -65,12 +69,16 @@ export class LeaseSession {
   }
 
   get id(): bigint {
-    return this.#first.session.id;
+    return this.#connection.session.id;
+  }
+
+  get member(): Endpoint {
+    return this.#connection.member;
   }
 
   /** The negotiated session timeout, at least two server ticks. */
   get timeoutMs(): number {
-    return this.#first.sessionTimeoutMs;
+    return this.#connection.sessionTimeoutMs;
   }
 
   /** The earliest possible expiry, in process.hrtime ns. */
@@ -95,6 +103,7 @@ export class LeaseSession {
    * @throws {FencepostError} `session-expired`, or the request's error
    */
   async use<T>(request: (connection: LeanConnection) => Promise<T>): Promise<T> {
+    await this.#leaveSilentMember();
     const connection = await this.#attached();
     const sentNs = process.hrtime.bigint();
     try {
@@ -211,6 +220,18 @@ export class LeaseSession {
     this.#connection.drop('closed');
   }
 
+  async #leaveSilentMember(): Promise<void> {
+    const connection = this.#connection;
+    if (connection.closed || this.#context.target.endpoints.length === 1) return;
+    const member = await this.#idleCheck.replacement(
+      async () => (await connection.ping().catch(expectedError)) === undefined,
+      async () => (connection.closed ? undefined : servingMember(this.#context, connection.member)),
+    );
+    if (member === undefined || member === connection.member) return;
+    noteSilence(connection.member, true);
+    connection.drop('the member does not answer');
+  }
+
   #attached(): Promise<LeanConnection> {
     const { target } = this.#context;
     if (this.#expired) return Promise.reject(sessionExpired(target));
@@ -225,16 +246,19 @@ export class LeaseSession {
   }
 
   async #attachAgain(): Promise<LeanConnection> {
-    const { session } = this.#first;
-    const { lastZxid } = this.#connection;
+    const { session, lastZxid } = this.#connection;
     const sentNs = process.hrtime.bigint();
     try {
       const request = { ...this.#context, session, requestedTimeoutMs: this.timeoutMs, lastZxid };
-      this.#connection = await attach(request);
+      this.#connection = await attach(request).catch((error: unknown) => {
+        if (!isSessionExpired(error) || this.#context.isReplaceable !== true) throw error;
+        return attach({ ...request, session: undefined });
+      });
     } catch (error) {
       if (isSessionExpired(error)) this.#expire();
       throw error;
     }
+    if (this.#ended) this.#connection.drop('closed');
     this.#follow(this.#connection);
     this.#heard(sentNs);
     if (this.#guarded !== undefined) await this.#watch(this.#connection, this.#guarded);
@@ -283,6 +307,7 @@ export class LeaseSession {
   }
 
   #heard(sentNs: bigint): void {
+    this.#idleCheck.noteReply();
     if (sentNs > this.#heardNs) this.#heardNs = sentNs;
     if (this.#guarded !== undefined) this.#armLossTimer();
   }
@@ -309,6 +334,10 @@ export class LeaseSession {
   }
 
   #expire(): void {
+    if (this.#context.isReplaceable === true) {
+      this.#connection.drop('the session has expired');
+      return;
+    }
     this.#expired = true;
     this.lose('the session has expired');
   }

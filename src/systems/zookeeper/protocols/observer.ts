@@ -30,7 +30,7 @@ export async function observeZooKeeperLocks(
   layout: ZooKeeperLayout,
 ): Promise<LockObserver> {
   await reachZooKeeper(context);
-  const session = await LeaseSession.open(context, sessionMs);
+  const session = await LeaseSession.open({ ...context, isReplaceable: true }, sessionMs);
   const track = new SessionTrack(context.target, context.requestTimeoutMs);
   return new ZooKeeperObserver(session, track, layout, context.target);
 }
@@ -92,7 +92,8 @@ class ZooKeeperObserver implements LockObserver {
 
   async surroundings(): Promise<Surroundings> {
     const addresses = await this.clientAddresses();
-    const reply = await sendFourLetterWord(this.#target, 0, 'srvr', answerWithinMs);
+    const index = this.#target.endpoints.indexOf(this.#session.member);
+    const reply = await sendFourLetterWord(this.#target, index, 'srvr', answerWithinMs);
     const nodes = reply.kind === 'answer' ? /^Node count: (\d+)/m.exec(reply.text)?.[1] : undefined;
     return {
       clients: addresses === undefined ? undefined : { count: addresses.length, as: 'connections' },

@@ -61,6 +61,7 @@ export class SessionTrack {
   /** The connection on which each session was first seen. */
   readonly #firstConnection = new Map<bigint, MemberConnection>();
   #timer: NodeJS.Timeout | undefined;
+  #pendingPolls = 0;
   #polls: Promise<unknown> = Promise.resolve();
 
   constructor(target: Target, timeoutMs: number) {
@@ -73,7 +74,10 @@ export class SessionTrack {
     const fresh = sessions.filter(({ session }) => !this.#followed.has(session));
     if (fresh.length === 0) return;
     for (const one of fresh) this.#followed.set(one.session, one);
-    this.#timer ??= setInterval(() => void this.connections(), pollIntervalMs);
+    this.#timer ??= setInterval(() => {
+      // Polls that wait for a silent member must not pile up.
+      if (this.#pendingPolls === 0) void this.connections();
+    }, pollIntervalMs);
     await this.connections();
   }
 
@@ -104,9 +108,11 @@ export class SessionTrack {
 
   /** Polls once and updates every followed session. Polls are serialized. */
   connections(): Promise<Known<Connections>> {
+    this.#pendingPolls += 1;
     const poll = this.#polls.then(async () => {
       const begunMs = performance.now();
       const connections = await readConnections(this.#target, this.#timeoutMs);
+      this.#pendingPolls -= 1;
       if (connections.kind !== 'unknown') {
         const complete = connections.kind === 'known';
         this.#note(connections.value, complete, { begunMs, endedMs: performance.now() });
