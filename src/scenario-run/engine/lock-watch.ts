@@ -11,6 +11,8 @@ import type {
   ObservedState,
 } from '../../chaos/protocol/protocol.ts';
 import type { HistoryRecorder } from '../../history/recorder.ts';
+import { expectedError, TargetError } from '../../domain/errors.ts';
+import { retryWhile } from '../../platform/retry.ts';
 
 export interface WatchedLock {
   readonly observer: LockObserver;
@@ -19,7 +21,13 @@ export interface WatchedLock {
   readonly witness: string;
   readonly recorder: HistoryRecorder;
   readonly everyMs: number;
+  /** How long a read is repeated while the service fails over. */
+  readonly recoveryMs?: number | undefined;
+  /** Ends those repetitions. */
+  readonly signal?: AbortSignal | undefined;
 }
+
+const defaultRecoveryMs = 15_000;
 
 /** A lock state that has a holder. */
 export type SeenHold = Extract<ObservedState, { kind: 'held' }>;
@@ -40,7 +48,7 @@ export class LockWatch {
     this.#watched = watched;
   }
 
-  /** Begins polling. A failing poll ends the watch and is reported by `failure`. */
+  /** Begins polling. A poll that keeps failing ends the watch and is reported by `failure`. */
   start(): void {
     this.#loop = this.#pollLoop();
   }
@@ -138,8 +146,22 @@ export class LockWatch {
     }
   }
 
+  /** Waits for a failover, unless the watch has already ended. */
+  async #read<T>(read: () => Promise<T>): Promise<T> {
+    const { recoveryMs = defaultRecoveryMs, signal } = this.#watched;
+    const hasEnded = (): boolean =>
+      this.#stopped || this.#failure !== undefined || signal?.aborted === true;
+    const result = await retryWhile(
+      () => read().catch(expectedError),
+      (one) => one instanceof TargetError && !hasEnded(),
+      recoveryMs,
+    );
+    if (result instanceof Error) throw result;
+    return result;
+  }
+
   async #pollOnce(always: boolean): Promise<ObservedState> {
-    const state = await this.#watched.observer.state(this.#watched.lock);
+    const state = await this.#read(() => this.#watched.observer.state(this.#watched.lock));
     const before = this.#last;
     this.#last = state;
     if (state.kind === 'held') {
@@ -156,7 +178,7 @@ export class LockWatch {
   async #readGrants(state: ObservedState): Promise<void> {
     const { observer, lock, witness, recorder } = this.#watched;
     const about = { kind: 'observation', process: 'observer', source: 'service', lock } as const;
-    for (const grant of await observer.grants(lock)) {
+    for (const grant of await this.#read(() => observer.grants(lock))) {
       const { owner, order } = grant;
       const fence = grant.fence === undefined ? {} : { fence: grant.fence };
       if (!this.#grants.has(owner)) {
@@ -164,7 +186,7 @@ export class LockWatch {
         recorder.record({ ...about, fact: 'grant', owner, ...fence, order, witness });
       }
       if (owner === ownerOf(state) || this.#ends.has(owner)) continue;
-      const end = await observer.end(lock, owner);
+      const end = await this.#read(() => observer.end(lock, owner));
       this.#ends.set(owner, end);
       const lapsed = end.cause === 'expired' || end.cause === 'session-ended';
       recorder.record({

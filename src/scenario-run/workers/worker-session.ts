@@ -13,7 +13,7 @@ import type { ResourceClient } from '../resource/resource-client.ts';
 import { CallerDeadline } from './caller-deadline.ts';
 import { requestFence } from './drawn-fence.ts';
 import { runBusiness } from './worker-business.ts';
-import { acquireAs, confirmAs } from './worker-acquire.ts';
+import { acquireAs, confirmAs, throughFailover } from './worker-acquire.ts';
 import { workerMutationOf, type WorkerMutation } from './worker-mutations.ts';
 import type {
   BusinessOp,
@@ -121,10 +121,14 @@ export class WorkerSession {
     await this.#park(op, 'before-release');
     this.#stopTimer();
     const invokedAtNs = this.#invoked(op.id, op.action, false, grant);
-    const reply = await this.#client.release(this.#init.lock, grant);
+    const reply = await this.#release(this.#init.lock, grant);
     if (reply.outcome === 'ok') this.#lost = 'released';
     this.#result(op.id, op.action, false, invokedAtNs, { ...failure(reply), ...tokens(grant) });
     if (isNotOwner(reply)) this.#reportLost('the release was refused: not-owner');
+  }
+
+  #release(lock: string, grant: Grant): Promise<Reply<object>> {
+    return throughFailover(() => this.#client.release(lock, grant), this.#init.requestTimeoutMs);
   }
 
   async #take(op: OpMessage & { action: 'acquire' | 'confirm' }): Promise<void> {
@@ -134,7 +138,7 @@ export class WorkerSession {
     const { lock, leaseMs } = this.#init;
     const request = { lock, owner, leaseMs, waitMs: op.waitMs };
     const ask = op.action === 'acquire' ? acquireAs : confirmAs;
-    const reply = await ask(this.#mutation, this.#client, request);
+    const reply = await ask(this.#mutation, this.#client, request, this.#init.requestTimeoutMs);
     const completedAtNs = nowNs();
     this.#caller.answered(BigInt(invokedAtNs), answerOf(reply), completedAtNs);
     if (reply.outcome === 'ok') {
@@ -154,7 +158,12 @@ export class WorkerSession {
       const { leaseMs } = this.#init;
       const invokedAtNs = this.#invoked(op.id, op.action, false, { owner, fence: undefined });
       const request = { lock, owner, leaseMs, waitMs: op.waitMs };
-      const reply = await acquireAs(this.#mutation, this.#client, request);
+      const reply = await acquireAs(
+        this.#mutation,
+        this.#client,
+        request,
+        this.#init.requestTimeoutMs,
+      );
       if (reply.outcome === 'ok') this.#others.set(lock, reply.grant);
       this.#result(op.id, op.action, false, invokedAtNs, taken(reply, op.owner));
       return;
@@ -165,7 +174,7 @@ export class WorkerSession {
       return;
     }
     const invokedAtNs = this.#invoked(op.id, op.action, false, grant);
-    const reply = await this.#client.release(lock, grant);
+    const reply = await this.#release(lock, grant);
     this.#result(op.id, op.action, false, invokedAtNs, { ...failure(reply), ...tokens(grant) });
   }
 
@@ -247,7 +256,10 @@ export class WorkerSession {
 
   async #queryRenewal(id: string, grant: Grant, automatic: boolean): Promise<void> {
     const invokedAtNs = this.#invoked(id, 'renew', automatic, grant);
-    const reply = await this.#client.renew(this.#init.lock, grant, this.#init.leaseMs);
+    const { lock, leaseMs, requestTimeoutMs } = this.#init;
+    // The timer repeats an automatic renewal.
+    const retryMs = automatic ? 0 : requestTimeoutMs;
+    const reply = await throughFailover(() => this.#client.renew(lock, grant, leaseMs), retryMs);
     // Compare owners: an automatic renewal may have replaced the grant object.
     const current = this.#grant?.owner === grant.owner;
     let body: Body = { ...failure(reply), ...tokens(grant) };
