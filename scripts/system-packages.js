@@ -36,6 +36,8 @@ const requirements = [
   ['gcc', 'a Redis server with a shifted clock', hasCommand('cc')],
   ['libc6-dev', 'a Redis server with a shifted clock', existsSync('/usr/include/time.h')],
   ['libfaketime', 'the fault server-clock-jump', hasFaketime],
+  ['iproute2', 'clusters in network namespaces', hasCommand('ip')],
+  ['nftables', 'partitions of those clusters', existsSync('/usr/sbin/nft')],
   ['git', 'installing from a git URL', hasCommand('git')],
 ];
 

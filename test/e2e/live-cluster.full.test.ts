@@ -6,46 +6,56 @@ import { fencepost } from '../helpers/fencepost.ts';
 import { documentedAccount, expectOn, stateOf, useStaging } from '../helpers/live-runs.ts';
 import { until } from '../helpers/until.ts';
 
-describeConcurrently('Sentinel with the documented accounts, and no append-only file', () => {
-  const staging = useStaging('sentinel', { ...documentedAccount('sentinel'), aof: false });
-  const loss = ['run', 'primary-lost-unreplicated', '--allow', 'lose-primary'];
-
-  test('a dry run lists the commands, and runs none', async () => {
-    const { stdout, actions } = await expectOn(staging(), 0, ...loss, '--dry-run', '-o', 'json');
-    const commands = ['freeze', 'freeze', 'kill', 'thaw', 'thaw', 'start'].map((action) => ({
-      action,
-    }));
-    expect(JSON.parse(stdout)).toMatchObject({
-      serverCommands: { kills: 1, mostDown: 3, scripts: [{ commands }] },
+describeConcurrently(
+  'Sentinel with the documented accounts, min-replicas-to-write, and no append-only file',
+  () => {
+    const staging = useStaging('sentinel', {
+      ...documentedAccount('sentinel'),
+      aof: false,
+      config: ['min-replicas-to-write 1'],
     });
-    expect(actions).toEqual([]);
-  });
+    const loss = ['run', 'primary-lost-unreplicated', '--allow', 'lose-primary'];
 
-  test('the account passes the audit of dangerous commands', async () => {
-    const target = staging().target.replace('fencepost@', 'admin:admin-secret@');
-    const { stdout } = await fencepost([
-      'audit',
-      '--target',
-      target,
-      '--check',
-      'R15',
-      '-o',
-      'json',
-    ]);
-    expect(JSON.parse(stdout)).toMatchObject({ checks: [{ id: 'R15', state: 'pass' }] });
-  });
+    test('a dry run lists the commands, and runs none', async () => {
+      const { stdout, actions } = await expectOn(staging(), 0, ...loss, '--dry-run', '-o', 'json');
+      const commands = ['freeze', 'freeze', 'kill', 'thaw', 'thaw', 'start'].map((action) => ({
+        action,
+      }));
+      expect(JSON.parse(stdout)).toMatchObject({
+        serverCommands: { kills: 1, mostDown: 3, scripts: [{ commands }] },
+      });
+      expect(actions).toEqual([]);
+    });
 
-  test('loses a lock with its primary, and is whole afterwards', async () => {
-    const { cells, cluster, kills, stderr } = await expectOn(staging(), 0, ...loss);
-    expect(cells?.[0]?.main?.invariants).toMatchObject([
-      { verdict: 'violated' },
-      { verdict: 'violated' },
-    ]);
-    expect([kills, cluster]).toMatchObject([1, { servers: 3, healthy: 3, kills: 1, problems: [] }]);
-    expect(stderr).not.toContain('used the target');
-    expect(await staging().admin(['KEYS', '*'])).toBe('fencepost-chaos-until');
-  });
-});
+    test('the account passes the audit of dangerous commands', async () => {
+      const target = staging().target.replace('fencepost@', 'admin:admin-secret@');
+      const { stdout } = await fencepost([
+        'audit',
+        '--target',
+        target,
+        '--check',
+        'R15',
+        '-o',
+        'json',
+      ]);
+      expect(JSON.parse(stdout)).toMatchObject({ checks: [{ id: 'R15', state: 'pass' }] });
+    });
+
+    test('loses a lock with its primary, and is whole afterwards', async () => {
+      const { cells, cluster, kills, stderr } = await expectOn(staging(), 0, ...loss);
+      expect(cells?.[0]?.main?.invariants).toMatchObject([
+        { verdict: 'violated' },
+        { verdict: 'violated' },
+      ]);
+      expect([kills, cluster]).toMatchObject([
+        1,
+        { servers: 3, healthy: 3, kills: 1, problems: [] },
+      ]);
+      expect(stderr).not.toContain('used the target');
+      expect(await staging().admin(['KEYS', '*'])).toBe('fencepost-chaos-until');
+    });
+  },
+);
 
 describeConcurrently('a start command with a typo', () => {
   const staging = useStaging('moving');

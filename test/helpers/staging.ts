@@ -14,7 +14,7 @@ import { etcdPrograms, redisPrograms, zooKeeperPrograms } from './staging-progra
 
 /** `moving` is a Redis primary with two replicas behind one address. */
 export type StagingKind = 'sentinel' | 'cluster' | 'moving' | 'etcd' | 'zookeeper';
-type Action = 'kill' | 'start' | 'freeze' | 'thaw' | 'promote';
+type Action = 'kill' | 'start' | 'freeze' | 'thaw' | 'promote' | 'demote';
 /** Keys that replace the defaults. An undefined value removes the key. */
 type Overrides = Readonly<Record<string, unknown>>;
 

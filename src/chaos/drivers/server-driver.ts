@@ -107,7 +107,7 @@ export class ServerDriver {
    * @param onExit is called when the command exits, which can be before or after its effect
    * @returns whether the effect was seen @throws {FaultNotApplied} if the command failed
    */
-  disturb(action: Injection, name: string, onExit?: () => void): Promise<boolean> {
+  async disturb(action: Injection, name: string, onExit?: () => void): Promise<boolean> {
     this.#requireQuorumWithout([name]);
     const hasEffect = async (): Promise<boolean> => (await this.shows(action, name)) === true;
     return this.#takeDown(action, this.#member(name), hasEffect, this.source.recoveryMs, onExit);

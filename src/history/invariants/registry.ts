@@ -32,6 +32,7 @@ import { progress } from './progress.ts';
 import { staleCheckpointRefused } from './stale-checkpoint.ts';
 import { noStaleWriteAccepted } from './stale-write.ts';
 import { takeover } from './takeover.ts';
+import { noEarlyExpiry } from './early-expiry.ts';
 
 export const checkers: readonly Checker[] = [
   mutualExclusion,
@@ -47,6 +48,7 @@ export const checkers: readonly Checker[] = [
   noEffectWithoutGrant,
   noWorkAfterKnownLoss,
   noStepPastDeadline,
+  noEarlyExpiry,
   takeover,
   progress,
   noFalseBusy,

@@ -14,7 +14,7 @@ import type { Actor } from '../workers/actor.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import { BypassCheck } from './bypass-check.ts';
 import { FaultLog, type FaultLogOptions } from './fault-log.ts';
-import { LockWatch } from './lock-watch.ts';
+import { LockWatch, type WatchedLock } from './lock-watch.ts';
 import { withGranularity } from '../plan/granularity.ts';
 import { isCustomCheck, CustomChecks } from '../resource/scenario-checks.ts';
 import { coded, type ExecutionProblem } from './problems.ts';
@@ -87,8 +87,8 @@ export async function prepareEnvironment(
   );
   const resource = database ?? (await openResource(request, undoing));
   const recorder = new HistoryRecorder(headerOf(request), process.hrtime.bigint());
-  const watch = watchOf(request, { observer, lock, recorder });
-  const others = watchOthers(request, { observer, prefix, recorder });
+  const watch = watchOf(request, { observer, lock, recorder, signal: context.signal });
+  const others = watchOthers(request, { observer, prefix, recorder, signal: context.signal });
   // Workers are slow to start, so check for Ctrl-C first.
   context.signal.throwIfAborted();
   const pool = createWorkerPool();
@@ -161,11 +161,7 @@ function watchOthers(
   {
     prefix,
     ...seen
-  }: {
-    readonly observer: LockObserver;
-    readonly prefix: string;
-    readonly recorder: HistoryRecorder;
-  },
+  }: Pick<WatchedLock, 'observer' | 'recorder' | 'signal'> & { readonly prefix: string },
 ): ReadonlyMap<string, LockWatch> {
   const names = request.scenario.steps.flatMap((step) => ('lock' in step ? [step.lock] : []));
   return new Map(
@@ -181,15 +177,12 @@ function startWatching(watches: readonly LockWatch[], undoing: Undoing): void {
 }
 
 function watchOf(
-  { scenario, protocol }: ExecutionRequest,
-  what: {
-    readonly observer: LockObserver;
-    readonly lock: string;
-    readonly recorder: HistoryRecorder;
-  },
+  { scenario, protocol, servers }: ExecutionRequest,
+  what: Pick<WatchedLock, 'observer' | 'lock' | 'recorder' | 'signal'>,
 ): LockWatch {
   return new LockWatch({
     ...what,
+    recoveryMs: servers?.source.lab ? undefined : servers?.source.recoveryMs,
     witness: protocol.fenceSource ?? `${protocol.family} record`,
     everyMs: watchInterval(scenario.lock.leaseMs),
   });

@@ -49,7 +49,7 @@ const mutants: readonly Mutant[] = [
     fault: withIdle(holdReplication, ['freeze', 'thaw']),
     scenario: unreplicated,
     kind: 'redis',
-    told: /A-hold-replication.*2 of 2 replicas connected/,
+    told: /A-hold-replication.*writes to 2 of 2 replicas/,
   },
   {
     wrong: 'kills nothing',

@@ -43,24 +43,52 @@ describeConcurrently('a Sentinel that waits a minute', () => {
   });
 });
 
-describeConcurrently('a setting that protects the lock', () => {
+describeConcurrently('min-replicas-to-write', () => {
   const staging = useStaging('moving', {
     config: ['min-replicas-to-write 1', 'min-replicas-max-lag 7'],
   });
-  const named = /min-replicas-to-write 1[^]* 7s/;
 
-  test('is the result of a run', async () => {
-    const { cells, kills } = await expectOn(staging(), 0, ...loss, 'fence-survives-primary');
-    expect(kills).toBe(0);
-    expect(cells?.map(({ main }) => main?.protection)).toEqual(
-      Array(2).fill(expect.stringMatching(named)),
-    );
+  test('does not protect a lock in a run', async () => {
+    const { cells, kills } = await expectOn(staging(), 0, ...loss);
+    expect([kills, cells?.[0]?.main?.invariants[0]?.verdict]).toEqual([1, 'violated']);
   });
 
-  test('is the result of a test', async () => {
+  test('does not protect it in a test', async () => {
     const file = payoutJob(staging(), 'faulty');
-    const { stdout, kills } = await expectOn(staging(), 0, 'test', file, '--allow', 'lose-primary');
-    expect([kills, stdout]).toEqual([0, expect.stringMatching(named)]);
+    const { findings } = await expectOn(
+      staging(),
+      1,
+      'test',
+      file,
+      '--allow',
+      'lose-primary',
+      '--fail-fast',
+    );
+    expect(findings).toMatchObject([{ fault: 'lose-primary' }]);
+  });
+
+  test('makes the run inconclusive on a primary without memory to spare, and evicts nothing', async () => {
+    const used = Number(/used_memory:(\d+)/.exec(await staging().admin(['INFO', 'memory']))?.[1]);
+    await staging().admin([
+      'CONFIG',
+      'SET',
+      'maxmemory',
+      String(used + 2 ** 21),
+      'maxmemory-policy',
+      'allkeys-lru',
+    ]);
+    const { kills, stdout } = await expectOn(staging(), 3, ...loss);
+    expect([kills, stdout]).toEqual([0, expect.stringContaining('maxmemory')]);
+    expect(await staging().admin(['INFO', 'stats'])).toContain('evicted_keys:0');
+  });
+});
+
+describeConcurrently('min-replicas-to-write in a Cluster with one replica for each primary', () => {
+  const staging = useStaging('cluster', { config: ['min-replicas-to-write 1'] });
+
+  test('loses the lock once the old primary has returned as a replica', async () => {
+    const { cells, kills } = await expectOn(staging(), 0, ...loss);
+    expect([kills, cells?.[0]?.main?.invariants[0]?.verdict]).toEqual([1, 'violated']);
   });
 });
 

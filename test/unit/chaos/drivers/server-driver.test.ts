@@ -10,6 +10,8 @@ import { Secret } from '../../../../src/domain/target.ts';
 import { listenOn } from '../../../../src/proxy/listen.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { until } from '../../../helpers/until.ts';
+import { known } from '../../../../src/domain/known.ts';
+import { deferred } from '../../../../src/domain/deferred.ts';
 
 const down = new Set<string>();
 const members = await Promise.all(
@@ -26,7 +28,10 @@ const members = await Promise.all(
 afterAll(() => Promise.all(members.map((member) => member.close())));
 
 /** @param behave runs before each command, and returns its failure */
-function openDriver(behave: (action: string, name: string) => Promise<string | undefined>) {
+function openDriver(
+  behave: (action: string, name: string) => Promise<string | undefined>,
+  voters: string[] = [],
+) {
   down.clear();
   const entries: (Undo | undefined)[] = [];
   const journal = {
@@ -44,10 +49,15 @@ function openDriver(behave: (action: string, name: string) => Promise<string | u
     access: {
       greeting: 'hello',
       missingGrants: () => Promise.resolve([]),
+      discover: () => Promise.resolve([]),
+      entryPoints: () => Promise.resolve([]),
+      isCutOff: () => Promise.resolve(undefined),
+      openLeaseProbe: () => Promise.reject(new Error('no test partitions these servers')),
       health: () =>
         Promise.resolve({
           problems: [...down].map((subject) => ({ subject, text: 'is down' })),
           replicaSet: undefined,
+          voters: known(voters),
         }),
     },
     async act(action, { name }) {
@@ -56,7 +66,7 @@ function openDriver(behave: (action: string, name: string) => Promise<string | u
       return failure;
     },
     undoOf: (action, { name, endpoint }) => ({
-      type: `${action}-server`,
+      type: action === 'start' ? 'start-server' : 'thaw-server',
       name,
       command: '',
       folder: '',
@@ -65,7 +75,14 @@ function openDriver(behave: (action: string, name: string) => Promise<string | u
   };
   const ctrlC = new AbortController();
   const pending = () => entries.flatMap((undo) => (undo && 'name' in undo ? undo.name : []));
-  return { driver: new ServerDriver(source, { journal, signal: ctrlC.signal }), ctrlC, pending };
+  const notes: string[] = [];
+  const onNote = (note: string) => void notes.push(note);
+  return {
+    driver: new ServerDriver(source, { journal, signal: ctrlC.signal, onNote }),
+    ctrlC,
+    pending,
+    notes,
+  };
 }
 
 test('whatever fails, few servers are down, and the journal and the report name them', async () => {
@@ -117,6 +134,38 @@ test.each([
   await driver.restore();
   expect([...down, ...pending()]).toEqual([]);
   await expect(driver.admit(ctrlC.signal)).rejects.toThrow('no further fault');
+});
+
+test('only a fault that is meant to may leave the voters without a majority', async () => {
+  const { driver, ctrlC } = openDriver(() => Promise.resolve(undefined), ['a', 'b']);
+  await driver.admit(ctrlC.signal);
+  await expect(driver.kill('a')).rejects.toThrow('no majority');
+  await expect(driver.freeze(['b'])).rejects.toThrow('no majority');
+  await expect(driver.disturb('isolate', 'b')).rejects.toThrow('no majority');
+  await driver.kill('c');
+  await driver.kill('a', { losesQuorum: true });
+  expect([...down]).toEqual(['c', 'a']);
+});
+
+test('a command that times out after its effect is reported, and a stop is announced meanwhile', async () => {
+  const hung = deferred<string>();
+  const { driver, ctrlC, notes } = openDriver((action, name) => {
+    if (action !== 'kill') return Promise.resolve(undefined);
+    down.add(name);
+    return hung.promise;
+  });
+  await driver.admit(ctrlC.signal);
+  const kill = driver.kill('a');
+  await until('a is down', () => down.has('a'));
+  ctrlC.abort();
+  expect(notes).toEqual([expect.stringContaining('a is killed')]);
+  hung.resolve('it took longer than 1m');
+  await kill;
+  await driver.restore();
+  expect(driver.report()).toMatchObject({
+    problems: [],
+    commandFailures: ['"kill" command for server a failed: it took longer than 1m'],
+  });
 });
 
 test('Ctrl-C restarts a server while the kill of another is still running', async () => {
