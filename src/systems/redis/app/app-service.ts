@@ -106,7 +106,7 @@ function clientUrl(target: Target, scheme: string, endpoints: readonly Endpoint[
 
 async function openRouted(options: ClientOptions): Promise<Servers> {
   const { target } = options;
-  const connection = await connectToTarget(options);
+  const connection = await connectToTarget({ ...options, followsFailover: true });
   const store = new RedisLockStore(connection, target);
   const sentinels = target.kind === 'redis-sentinel' ? await announcedSentinels(options) : [];
   const discovered = [...(await connection.announced()), ...sentinels];

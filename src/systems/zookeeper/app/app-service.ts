@@ -22,6 +22,8 @@ import type { LockSession } from '../../../proxy/wire.ts';
 import { expectedError } from '../../../domain/errors.ts';
 import { sequenceSuffix } from '../wire.ts';
 import { childPaths, closeOtherSession, readLockNodes, removeTree } from '../lock-reader.ts';
+import { isConnectionLost } from '../client/answers.ts';
+import { retryWhile } from '../../../platform/retry.ts';
 
 const maxChildren = 200;
 const pingEveryMs = 1000;
@@ -32,7 +34,8 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
   const chroot = chrootOf(target);
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   const ensemble: Target = { ...target, path: '' };
-  const store = new ZooKeeperLockStore(await connect(ensemble), ensemble, chroot);
+  const connection = await connect(ensemble);
+  const store = new ZooKeeperLockStore(connection, ensemble, chroot);
   return {
     endpoint: endpoints[0],
     topology: { seeds: endpoints },
@@ -43,7 +46,8 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
     erase: () => store.erase(),
     data: { snapshot: () => store.snapshot() },
     async describe() {
-      const reply = await fourLetterWord(ensemble, 0, 'srvr', serviceTimeoutMs);
+      const index = endpoints.indexOf(connection.member);
+      const reply = await fourLetterWord(ensemble, index, 'srvr', serviceTimeoutMs);
       return { product: 'ZooKeeper', version: valueOf(parseServer(valueOf(reply) ?? '').version) };
     },
     close() {
@@ -63,6 +67,7 @@ async function connect(target: Target): Promise<LeanConnection> {
 class ZooKeeperLockStore implements LockStore {
   #connection: LeanConnection;
   #reconnecting: Promise<LeanConnection> | undefined;
+  #isClosed = false;
   readonly #ensemble: Target;
   readonly #chroot: string;
 
@@ -150,14 +155,25 @@ class ZooKeeperLockStore implements LockStore {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#connection.drop('the test ended');
     this.#reconnecting?.then((late) => {
       late.drop('the test ended');
     }, expectedError);
   }
 
-  /** An election closes every connection, and our member may lag behind the program's. */
+  /** Moves to another member if ours is silent or cut off from the leader. */
   async #catchUp(): Promise<void> {
+    const failure = await retryWhile(
+      () => this.#sync().then(() => undefined, expectedError),
+      (error) => isConnectionLost(error) && !this.#isClosed,
+      this.#ensemble.endpoints.length > 1 ? 2 * serviceTimeoutMs : 0,
+    );
+    if (failure !== undefined) throw failure;
+  }
+
+  /** An election closes every connection, and our member may lag behind the program's. */
+  async #sync(): Promise<void> {
     if (this.#connection.closed) {
       this.#reconnecting ??= connect(this.#ensemble).finally(() => {
         this.#reconnecting = undefined;

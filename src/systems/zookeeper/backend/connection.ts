@@ -35,13 +35,19 @@ export class LazySession {
 
   /**
    * Returns the session once its member has caught up with the leader. A member answers reads from
-   * its own copy, which can lack a lock that another member has already granted.
+   * its own copy, which can lack a lock that another member has already granted. A member that
+   * is silent or cut off from the leader cannot catch up, and is replaced.
    * @throws {TargetError} unreachable, no quorum, or closed
    */
   async served(): Promise<Served> {
     const served = await this.#connected();
-    if (valueOf(served.server.role) !== 'standalone') await served.session.sync();
-    return served;
+    try {
+      return await caughtUp(served);
+    } catch (error) {
+      if (!(error instanceof TargetError) || this.#target.endpoints.length === 1) throw error;
+      served.session.end('the member does not answer');
+      return caughtUp(await this.#connected());
+    }
   }
 
   async #connected(): Promise<Served> {
@@ -54,7 +60,10 @@ export class LazySession {
         },
       );
     }
-    if (this.#live?.lost !== undefined) this.#opening = undefined;
+    if (this.#live?.lost !== undefined) {
+      this.#opening = undefined;
+      this.#live = undefined;
+    }
     this.#opening ??= this.#open();
     const opening = this.#opening;
     try {
@@ -106,4 +115,9 @@ export class LazySession {
       // A session that could not be opened needs no closing.
     }
   }
+}
+
+async function caughtUp(served: Served): Promise<Served> {
+  if (valueOf(served.server.role) !== 'standalone') await served.session.sync();
+  return served;
 }
