@@ -23,6 +23,7 @@ import { sqlBlockers, sqlClaims, sqlListing } from './sql-listing.ts';
 import { startUp } from './start-up.ts';
 import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 import { liveFailover } from './live-failover.ts';
+import { silentMember } from './silent-member.ts';
 import { ownStatements } from './own-statements.ts';
 import { composeStart } from './compose-start.ts';
 import { appDirectus, appWagtail } from './app-recordings.ts';
@@ -41,6 +42,7 @@ const benches: readonly Bench[] = [
   checkHistories,
   proxies,
   liveFailover,
+  silentMember,
   composeStart,
   appReuse,
   appSpring,

@@ -1,6 +1,7 @@
 /** Tests how reports are combined from sentinels that learn of a failover at different times. */
 import { describe, expect, test } from 'vitest';
 import {
+  electedPrimary,
   health,
   stillPrimary,
   type SentinelView,
@@ -57,4 +58,18 @@ test('a restarted sentinel is not mistaken for a failover', () => {
     can: false,
     reason: expect.stringContaining('changed the primary 2s ago') as string,
   });
+});
+
+test('the highest epoch names the primary, except while its sentinel is still failing over', () => {
+  const promoted = names(next, { configEpoch: 5 });
+  const leading = names(old, { configEpoch: 5, flags: ['master', 'failover_in_progress'] });
+  expect(electedPrimary([names(old), names(old), promoted])).toBe(next);
+  expect(electedPrimary([leading, names(old), promoted])).toBe(next);
+});
+
+test('a sentinel that is cut off does not outweigh a majority that reaches the primary', () => {
+  const cutOff = names(old, { flags: ['master', 's_down', 'disconnected'] });
+  expect(health(view(cutOff, names(old), names(old))).can).toBe(true);
+  expect(health(view(cutOff, cutOff, names(old))).can).toBe(false);
+  expect(health({ ...view(cutOff, names(old)), silent: ['no answer'] }).can).toBe(false);
 });
