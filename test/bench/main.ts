@@ -24,6 +24,7 @@ import { startUp } from './start-up.ts';
 import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 import { liveFailover } from './live-failover.ts';
 import { silentMember } from './silent-member.ts';
+import { partition } from './partition.ts';
 import { ownStatements } from './own-statements.ts';
 import { composeStart } from './compose-start.ts';
 import { appDirectus, appWagtail } from './app-recordings.ts';
@@ -43,6 +44,7 @@ const benches: readonly Bench[] = [
   proxies,
   liveFailover,
   silentMember,
+  partition,
   composeStart,
   appReuse,
   appSpring,

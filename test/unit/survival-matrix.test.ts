@@ -9,6 +9,8 @@ import { UsageError } from '../../src/domain/errors.ts';
 import { textOf } from '../helpers/documents.ts';
 import { chaosSystems } from '../../src/systems/registry.ts';
 import { catalog } from '../helpers/chaos.ts';
+import { allPermissions } from '../../src/chaos/drivers/live-permissions.ts';
+import { serverFaultsOf } from '../../src/scenario-run/plan/require-faults.ts';
 
 const root = new URL('../../', import.meta.url);
 const columns: readonly MatrixColumn[] = [
@@ -40,10 +42,13 @@ test('the tables have the correct mark for every scenario and column', async () 
   for (const file of files) {
     const text = readFileSync(new URL(`scenarios/${file}`, root), 'utf8');
     const scenario = parseScenario(text, file, invariantLevels, catalog);
-    const breaks = Object.values(scenario.expect).includes('violated');
+    // The lab has no partitions.
+    const live = text.includes('- partition:') ? allPermissions : undefined;
     const marks = new Map<string, string>();
     for (const column of columns) {
-      const chosen = await onColumn(scenario, column, { catalog });
+      const chosen = await onColumn(scenario, column, { catalog, live });
+      const breaks =
+        'scenario' in chosen && Object.values(chosen.scenario.expect).includes('violated');
       marks.set(column.name, chosen instanceof UsageError ? '–' : breaks ? '✗' : '✓');
     }
     // The page shows the results on Linux.
@@ -51,4 +56,18 @@ test('the tables have the correct mark for every scenario and column', async () 
     expected.set(scenario.name, (isUnsupported ? tabled().get(scenario.name) : undefined) ?? marks);
   }
   expect(tabled()).toEqual(expected);
+});
+
+test('each server fault that a lock survives is named with its scenario', () => {
+  const [, section = ''] = textOf('docs/which-lock-survives-what.md').split('## What was injected');
+  for (const [name, marks] of tabled()) {
+    if (![...marks.values()].includes('✓')) continue;
+    const text = readFileSync(new URL(`scenarios/${name}.yaml`, root), 'utf8');
+    const row = section.split('\n').find((line) => line.includes(`\`${name}\``)) ?? '';
+    for (const fault of serverFaultsOf(
+      parseScenario(text, name, invariantLevels, catalog),
+      catalog,
+    ))
+      expect(row, name).toContain(`\`${fault}\``);
+  }
 });

@@ -44,15 +44,10 @@ it('token-checked passes overlap, pause and crash', async () => {
 describe('under lose-primary on Sentinel', () => {
   const trial = ['--only', `lose-primary:${beforeUpdate}`];
 
-  it('Redisson waits for no replica once all have disconnected, and loses its lock', async () => {
-    const { findings, trials } = await expectExit(1, variant('sentinel'), ...trial);
-    expect(findings).toMatchObject([{ invariant, fault: 'lose-primary' }]);
-    const events = trials[0]?.events ?? [];
-    const kinds = events.map(({ kind }) => kind);
-    // Before its first acquire, Redisson sends WAIT and WAITAOF to learn whether the server has them.
-    const fromAcquire = events.slice(kinds.indexOf('acquire'), kinds.indexOf('hold'));
-    expect(fromAcquire[0]?.kind).toBe('acquire');
-    expect(fromAcquire.map(({ text }) => text)).not.toContain('WAIT');
+  it('Redisson gives up a lock that no replica confirmed', async () => {
+    const { codes, trials } = await expectExit(3, variant('sentinel'), ...trial);
+    expect(codes).toEqual(['no-takeover']);
+    expect(trials).toMatchObject([{ outcome: 'not-reached', violations: [] }]);
   });
 
   it('the stock is returned twice without checkLockSyncedSlaves', async () => {

@@ -54,7 +54,7 @@ describe('lock purpose', () => {
   });
 
   test('does not affect a passing check', () => {
-    const sound = judge([], ['a'], { settings: { 'min-replicas-to-write': '1' } });
+    const sound = judge([], ['a'], { info: { connected_slaves: '0' }, settings: { 'min-replicas-to-write': '1' } });
     expect(sound.result).toMatchObject({ severity: 'high', judgement: { state: 'pass' } });
   });
 });

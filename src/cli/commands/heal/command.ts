@@ -6,7 +6,7 @@ import type { HealOptions } from './run.ts';
 const details = `
 Examples:
   fencepost heal
-  fencepost heal --context staging               # after a run on another machine
+  fencepost heal --context staging               # after a run elsewhere
   FENCEPOST_PASSWORD=… fencepost heal -o json    # without a context
   fencepost heal --forget 20261202-031500-k3f9 --reason 'cluster deleted'
 

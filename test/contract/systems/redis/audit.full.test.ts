@@ -36,12 +36,14 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function audit(url: string, leaseMs: number): Promise<AuditReport> {
-  return auditOf(openTarget(url), redisChecks, { leaseMs, groups: [soundGroup] });
+function audit(url: string, leaseMs: number, group = soundGroup): Promise<AuditReport> {
+  return auditOf(openTarget(url), redisChecks, { leaseMs, groups: [group] });
 }
 
 async function judgement(id: string, url: string, leaseMs = 10_000): Promise<Judgement> {
-  const { results } = await audit(url, leaseMs);
+  // With replicas, R10 also requires tokens that a failover cannot repeat.
+  const group = id === 'R10' ? { ...soundGroup, fenceSource: 'sql-column' } : soundGroup;
+  const { results } = await audit(url, leaseMs, group);
   const found = results.find((result) => result.id === id);
   if (found === undefined) throw new Error(`${id} did not run`);
   return found.judgement;

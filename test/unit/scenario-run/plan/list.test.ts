@@ -157,7 +157,7 @@ describe.each(files)('built-in scenario %s', (file) => {
   test('matches its file name, runs in a lab and expects a violation', async () => {
     const parsed = scenario(name);
     expect(parsed.name).toBe(name);
-    expect((await listed(name)).lab).not.toEqual([]);
+    expect((await listed(name))[name === 'split-brain' ? 'target' : 'lab']).not.toEqual([]);
     const red = [parsed.expect, ...parsed.controls.map(({ expect: wanted }) => wanted)];
     expect(red.flatMap((wanted) => Object.values(wanted))).toContain('violated');
   });

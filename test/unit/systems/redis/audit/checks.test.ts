@@ -118,6 +118,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
     { settings: { 'min-replicas-max-lag': '60' } },
     'max-lag 60 s',
   ],
+  ['R10', 'a window that no fencing token covers', {}, 'for 10 s, an isolated primary'],
   ['R11', 'no append-only file', { settings: { appendonly: 'no' } }, 'no append-only file'],
   ['R11', 'writes of each second', { settings: { appendfsync: 'everysec' } }, 'everysec'],
   [
@@ -211,7 +212,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
 
 describe('every check', () => {
   test.each(redisChecks.map(({ id }) => id))('%s passes on a healthy server', (id) => {
-    expect(judge(id, facts(id === 'R18' ? counting() : {}))).toMatchObject({ state: 'pass' });
+    expect(judge(id, facts(['R10', 'R18'].includes(id) ? counting() : {}))).toMatchObject({ state: 'pass' });
   });
 
   test.each(failing)('%s fails on %s', (id, _title, change, found) => {
