@@ -98,7 +98,6 @@ function* gapsOf(request: TestRequest, state: TestState): Iterable<string> {
   const { plan, runs, serverNotes } = state;
   const { caveats = [], uncompared = [] } = serverNotes ?? {};
   yield* [caveats, serialRules(file).length > 0 ? uncompared : [], plan?.notCovered ?? []].flat();
-  yield* textsOf(state, isolations);
   yield* textsOf(state, ({ part, blindness, baseline, trials, scheduler }) => [
     ...(baseline ? coverageGaps(baseline, trials, request, scheduler?.equivalent.points) : []),
     ...(scheduler?.notCovered ?? []),
@@ -118,10 +117,6 @@ function* leftOut({ plan, runs }: TestState): Iterable<string> {
     yield `${amount(left.length, 'combination')} of operations not run (the test ended early).`;
   if (plan?.unsurveyed)
     yield `Operations not run (the test ended early): ${listOf(plan.unsurveyed)}.`;
-}
-
-function isolations({ trials }: PartResult): readonly string[] {
-  return isolationLines(trials.flatMap(({ isolation }) => isolation ?? []));
 }
 
 function withShard(report: AppReport, { shard }: TestRequest, { runs }: TestState): AppReport {

@@ -86,17 +86,12 @@ test.each(['sentinel', 'cluster'] as const)(
 test.each([
   ['etcd', 'etcd'],
   ['zk', 'zookeeper'],
-] as const)('a program on %s that has no fence mails twice', async (kind, system) => {
+] as const)('a program on %s mails twice, unless it has an idempotency key', async (kind, system) => {
   const { folder, expectExit } = await nsClusterForTest(kind);
-  const report = await expectExit(
-    1,
-    'test',
-    appFile(folder, mailerOn(system)),
-    ...trials,
-    '--max-points',
-    '1',
-  );
-  expect(report.trials).toMatchObject([{ outcome: 'violated', takeover: true }]);
+  for (const [variant, exitCode, outcome] of [['no-key', 1, 'violated'], ['', 0, 'passed']] as const) {
+    const report = await expectExit(exitCode, 'test', appFile(folder, mailerOn(system, variant)), ...trials);
+    expect(report.trials).toContainEqual(expect.objectContaining({ outcome, takeover: true }));
+  }
 });
 
 test.each([

@@ -1,19 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { selectChecks } from '../../helpers/audit-checks.ts';
 import { judgeAll, verdictOf, type AuditPlan } from '../../../src/audit/run-audit.ts';
-import {
-  facts,
-  lock,
-  lockSample,
-  refusedFacts,
-  serverChecksOf,
-} from '../../helpers/audit-facts.ts';
+import { facts, lock, lockSample, refusedFacts, serverChecksOf, soundGroup } from '../../helpers/audit-facts.ts';
 
 const redisChecks = serverChecksOf('redis');
 
 const plan: AuditPlan = {
   checks: redisChecks,
-  limits: { leaseMs: 10_000 },
+  limits: { leaseMs: 10_000, groups: [{ ...soundGroup, fenceSource: 'sql-column' }] },
   failOn: 'med',
   allowUnknown: new Set(),
 };

@@ -37,7 +37,7 @@ function needsOf(scenario: ListedScenario): readonly string[] {
     `protocol ${protocol}`,
     ...(servers > 1 ? [`${servers} servers or more`] : []),
     ...(worker === undefined ? [] : [`a custom worker (${worker.join(' ')})`]),
-    `--lab on ${lab.join(' ')}`,
+    lab.length === 0 ? 'cannot run with --lab' : `--lab on ${lab.join(' ')}`,
     target.length === 0 ? 'cannot run with --target' : `--target on ${on}${allowed}`,
   ];
 }
