@@ -92,12 +92,13 @@ function compareOn(lab: Lab, topology: Topology, options: BenchOptions): Promise
 
 /** Waits until the member that was silent has rejoined. */
 async function sparesFirst(lab: Lab, topology: Topology): Promise<readonly LabServer[]> {
+  const { servers } = lab;
   let spares: readonly LabServer[] = [];
   const hasSpares = async (): Promise<boolean> => {
-    const answers = await Promise.all(lab.servers.map((server) => topology.isSpare(server, lab)));
-    spares = lab.servers.filter((_, index) => answers[index]);
+    const answers = await Promise.all(servers.map((server) => topology.isSpare(server, lab)));
+    spares = servers.filter((_, index) => answers[index]);
     return spares.length >= 2;
   };
   if (!(await untilTrue(hasSpares, 30_000))) throw new Error(`${topology.system} did not recover`);
-  return [...new Set([...spares, ...lab.servers])];
+  return [...new Set([...spares, ...servers])];
 }

@@ -92,7 +92,7 @@ test('etcd: a holder and a waiter outlast the silence of each member in turn', a
     await silence(lab, [server]);
     await expectStillHeld(held);
     expect(await listing()).toContain('"B"');
-    if (server !== lab.servers.at(-1)) await lab.signal(server.name, 'SIGCONT');
+    if (server.name !== lab.servers.at(-1)?.name) await lab.signal(server.name, 'SIGCONT');
   }
   expect(await held.client.release(lock, held.grant)).toEqual({ outcome: 'ok' });
   expect(await waiting).toMatchObject({ outcome: 'ok' });
@@ -120,7 +120,7 @@ test('ZooKeeper: sessions leave a silent follower that is first in the URL', asy
     const replies = await Promise.all(lab.servers.map(({ port }) => queryZooKeeper(port, 'srvr')));
     return lab.servers[replies.findIndex((reply) => reply.includes('Mode: follower'))];
   });
-  const members = [follower, ...lab.servers.filter((one) => one !== follower)];
+  const members = [follower, ...lab.servers.filter((one) => one.name !== follower.name)];
   const url = `zk://${members.map(({ host, port }) => `${host}:${port}`).join(',')}?admin=off`;
   const held = await holdLock(url);
   await silence(lab, [follower]);
@@ -151,7 +151,7 @@ test('Cluster: clients leave a silent primary that is their only seed', async ()
   await silence(lab, [primary]);
   await expectStillHeld(held);
   await until('every other node has seen the failover', async () => {
-    const others = lab.servers.filter((one) => one !== primary);
+    const others = lab.servers.filter((one) => one.name !== primary.name);
     const infos = others.map(({ port }) => queryRedis(port, [['CLUSTER', 'INFO']]));
     return (await Promise.all(infos)).every((info) => info.includes('cluster_state:ok'));
   });
