@@ -6,7 +6,14 @@ import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 import { parseTarget } from '../../src/systems/registry.ts';
 import { queryZooKeeper } from '../../src/systems/zookeeper/lab/plan.ts';
 import { startTestLab } from '../helpers/lab.ts';
-import { compare, type Bench, type BenchOptions, type Build, type Row, type Sample } from './bench.ts';
+import {
+  compare,
+  type Bench,
+  type BenchOptions,
+  type Build,
+  type Row,
+  type Sample,
+} from './bench.ts';
 import { fencepost, measure } from './child.ts';
 
 /** The default of `--connect-timeout`. */

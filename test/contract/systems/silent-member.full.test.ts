@@ -86,7 +86,18 @@ test('etcd: a holder and a waiter outlast the silence of each member in turn', a
   const waiter = await held.connect();
   const waiting = waiter.acquire({ lock, owner: ownerB, leaseMs, waitMs: leaseMs });
   const listing = async () =>
-    (await fencepost(['show', lock, '--target', lab.target, '--observe', 'off', '--output', 'json'])).stdout;
+    (
+      await fencepost([
+        'show',
+        lock,
+        '--target',
+        lab.target,
+        '--observe',
+        'off',
+        '--output',
+        'json',
+      ])
+    ).stdout;
   await until('B is in the queue', async () => (await listing()).includes('"B"'));
   for (const server of lab.servers) {
     await silence(lab, [server]);
@@ -156,4 +167,11 @@ test('Cluster: clients leave a silent primary that is their only seed', async ()
     return (await Promise.all(infos)).every((info) => info.includes('cluster_state:ok'));
   });
   await expectNewClientsToWork(lab.target, first);
+});
+
+test('Cluster: a write to a silent primary without a successor is reported as unknown', async () => {
+  const lab = await startCluster('redis-cluster', 6);
+  const { client, grant } = await holdLock(lab.target);
+  await silence(lab, lab.servers);
+  expect(await client.release(lock, grant)).toMatchObject({ outcome: 'unknown', code: 'timeout' });
 });

@@ -95,9 +95,12 @@ export class Cluster extends ConnectionPool {
     return this.map(signal);
   }
 
-  /** Like `refresh`, but the cached map stays in use until there is a new one. */
-  async update(signal: AbortSignal): Promise<void> {
-    this.#known = Promise.resolve(await this.#fetchMap(signal));
+  /**
+   * Like `refresh`, but the cached map stays in use until there is a new one.
+   * @param except is not queried, because a timeout would close its connection
+   */
+  async update(signal: AbortSignal, except?: RedisConnection): Promise<void> {
+    this.#known = Promise.resolve(await this.#fetchMap(signal, except));
   }
 
   /** @throws {TargetError} `slot-unserved` */
@@ -171,8 +174,9 @@ export class Cluster extends ConnectionPool {
    * Queries the seeds, and all other known nodes too if the seeds are slow or cut off from
    * their peers. Such a seed may have an old map.
    */
-  async #queryNodes(signal: AbortSignal): Promise<readonly NodeAnswer[]> {
-    const seeds = this.#target.endpoints;
+  async #queryNodes(signal: AbortSignal, except?: RedisConnection): Promise<readonly NodeAnswer[]> {
+    const isQueried = (node: Endpoint): boolean => this.at(node) !== except;
+    const seeds = this.#target.endpoints.filter(isQueried);
     const query = (nodes: readonly Endpoint[]): Promise<NodeAnswer[]> =>
       this.#poll(nodes, (node, own) => this.#queryNode(node.address, own), signal);
     const ofSeeds = query(seeds);
@@ -182,13 +186,13 @@ export class Cluster extends ConnectionPool {
     const [best] = newestFirst(prompt ?? []);
     const others = [...this.#lastNodes, ...(best?.map.nodes ?? []).map(({ endpoint }) => endpoint)];
     if (best?.map.isCutOff === false || others.length === 0) return ofSeeds;
-    const answers = await query([...seeds, ...others]);
+    const answers = await query([...seeds, ...others.filter(isQueried)]);
     // The map's health covers the failures of nodes that the target does not list.
     return answers.filter((answer, index) => index < seeds.length || 'map' in answer);
   }
 
-  async #fetchMap(signal: AbortSignal): Promise<ClusterMap> {
-    const answers = await this.#queryNodes(signal);
+  async #fetchMap(signal: AbortSignal, except?: RedisConnection): Promise<ClusterMap> {
+    const answers = await this.#queryNodes(signal, except);
     const errors = answers.filter((one) => one instanceof FencepostError);
     const [first, ...rest] = newestFirst(answers);
     if (first === undefined) {

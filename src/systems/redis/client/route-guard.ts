@@ -51,10 +51,16 @@ export class RouteGuard {
   }
 
   /** Returns the server to use in place of an open connection. Keeps it if discovery fails. */
-  async check(server: RedisConnection, discover: () => Promise<Route>): Promise<RedisConnection> {
+  async check(
+    server: RedisConnection,
+    discover: (silent?: RedisConnection) => Promise<Route>,
+  ): Promise<RedisConnection> {
     const found = await (this.#options.followsFailover === true
       ? this.#discoverIfDue(discover)
-      : this.#idleCheckOf(server).replacement(() => this.#replies(server), discover));
+      : this.#idleCheckOf(server).replacement(
+          () => this.#replies(server),
+          () => discover(server),
+        ));
     return found === undefined || found instanceof Error ? server : found;
   }
 

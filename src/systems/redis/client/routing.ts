@@ -297,8 +297,8 @@ class ClusterRouter implements TargetConnection {
     const route = await owner();
     if (route instanceof Error) this.#cluster.invalidate();
     if (route instanceof Error || !route.isOpen) return route;
-    return this.#guard.check(route, () =>
-      this.#cluster.update(neverAborted()).then(owner, tolerated),
+    return this.#guard.check(route, (silent) =>
+      this.#cluster.update(neverAborted(), silent).then(owner, tolerated),
     );
   }
 
