@@ -24,8 +24,8 @@ const leaseMs = 120_000;
 /** Clients check a connection only after it has been idle. */
 const idleMs = 1000;
 
-async function startCluster(system: string, members: number) {
-  const lab = await startTestLab(labSpec({ system, members }));
+async function startCluster(system: string, members: number, options = {}) {
+  const lab = await startTestLab(labSpec({ system, members, options }));
   onTestFinished(() => lab.stop());
   return lab;
 }
@@ -126,7 +126,7 @@ test('etcd: a silent watch is not a complete history', async () => {
 });
 
 test('ZooKeeper: sessions leave a silent follower that is first in the URL', async () => {
-  const lab = await startCluster('zookeeper', 3);
+  const lab = await startCluster('zookeeper', 3, { maxSessionTimeout: String(leaseMs) });
   const follower = await until('a member is a follower', async () => {
     const replies = await Promise.all(lab.servers.map(({ port }) => queryZooKeeper(port, 'srvr')));
     return lab.servers[replies.findIndex((reply) => reply.includes('Mode: follower'))];

@@ -4,6 +4,7 @@ import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import { nsKinds, type NsKind } from '../../helpers/nscluster.ts';
 import { until } from '../../helpers/until.ts';
 
+const owner = 'a1'.repeat(16);
 const password = 's3cret-pw';
 
 /** The context's `kill` drops all packets of a host, and its `start` lets them through again. */
@@ -49,7 +50,7 @@ test.each<[NsKind, string, number]>([
 /** The slot of `{b}` belongs to n1. */
 const redisLock = {
   name: 'lock:{b}',
-  create: `redis-cli -c -a ${password} -h 10.77.0.11 <<< $'SET lock:{b} ${'a1'.repeat(16)} PX 900000\\nWAIT 2 2000'`,
+  create: `redis-cli -c -a ${password} -h 10.77.0.11 <<< $'SET lock:{b} ${owner} PX 900000\\nWAIT 2 2000'`,
 };
 const etcdctl = `etcdctl --endpoints 10.77.0.11:2379 --user root:${password}`;
 const locks = {
@@ -57,11 +58,11 @@ const locks = {
   cluster: redisLock,
   etcd: {
     name: '/locks/b',
-    create: `id=$(${etcdctl} lease grant 900 | cut -d' ' -f2); ${etcdctl} put /locks/b/$(printf %x 0x$id) me --lease $id`,
+    create: `id=$(${etcdctl} lease grant 900 | cut -d' ' -f2); ${etcdctl} put /locks/b/$(printf %x 0x$id) ${owner} --lease $id`,
   },
   zk: {
     name: '/locks/b',
-    create: `printf '%s\\n' 'addauth digest chaos:${password}' 'create /locks' 'create /locks/b' 'create -s /locks/b/lock- me' quit |
+    create: `printf '%s\\n' 'addauth digest chaos:${password}' 'create /locks' 'create /locks/b' 'create -s /locks/b/lock- ${owner}' quit |
       java -cp "$ZK_CLASSPATH" org.apache.zookeeper.ZooKeeperMain -server 10.77.0.11:2181`,
   },
 };
@@ -97,7 +98,7 @@ test.each(nsKinds.flatMap((kind) => ['freeze', 'split'].map((cut) => [kind, cut]
     );
     expect(await fencepost('ls')).toMatchObject({
       code: 0,
-      output: expect.stringContaining(name) as string,
+      output: expect.stringContaining(owner) as string,
     });
 
     const release = ['release', name, '--observe', 'off', '--reason', 'the holder is gone'];
@@ -116,6 +117,9 @@ test.each(nsKinds.flatMap((kind) => ['freeze', 'split'].map((cut) => [kind, cut]
       '--execute',
     );
     expect(released.code, released.output).toBe(0);
-    expect((await fencepost('ls')).output).not.toContain(name);
+    expect(await fencepost('ls')).toMatchObject({
+      code: 0,
+      output: expect.not.stringContaining(owner) as string,
+    });
   },
 );
