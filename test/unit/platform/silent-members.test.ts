@@ -1,7 +1,12 @@
 import { describe, expect, test, vi } from 'vitest';
 import { deferred } from '../../../src/domain/deferred.ts';
 import { TargetError } from '../../../src/domain/errors.ts';
-import { firstToConnect, IdleCheck, pollMembers, responsiveFirst } from '../../../src/platform/silent-members.ts';
+import {
+  firstToConnect,
+  IdleCheck,
+  pollMembers,
+  responsiveFirst,
+} from '../../../src/platform/silent-members.ts';
 import { until } from '../../helpers/until.ts';
 
 const never = () => deferred<never>().promise;
@@ -33,7 +38,11 @@ describe('pollMembers', () => {
 
   test('does not settle for the answer of a minority', async () => {
     const slow = { reply: () => new Promise<string>((resolve) => setTimeout(resolve, 50, 'c')) };
-    expect(await poll([answering('a'), answering('refused'), slow], 1)).toEqual(['a', 'refused', 'c']);
+    expect(await poll([answering('a'), answering('refused'), slow], 1)).toEqual([
+      'a',
+      'refused',
+      'c',
+    ]);
   });
 });
 

@@ -19,6 +19,11 @@ test('reads the lock and its grants after a failover', async () => {
   expect(watch.grants).toMatchObject([{ owner: 'A' }]);
 });
 
-test.each([{ recoveryMs: 0 }, { signal: AbortSignal.abort() }])('gives up with %o', async (limits) => {
-  await expect(watchThatFailsOnce(limits).look()).rejects.toMatchObject({ code: 'observation-failed' });
-});
+test.each([{ recoveryMs: 0 }, { signal: AbortSignal.abort() }])(
+  'gives up with %o',
+  async (limits) => {
+    await expect(watchThatFailsOnce(limits).look()).rejects.toMatchObject({
+      code: 'observation-failed',
+    });
+  },
+);
