@@ -24,8 +24,8 @@ const leaseMs = 120_000;
 /** Clients check a connection only after it has been idle. */
 const idleMs = 1000;
 
-async function startCluster(system: string, members: number) {
-  const lab = await startTestLab(labSpec({ system, members }));
+async function startCluster(system: string, members: number, options = {}) {
+  const lab = await startTestLab(labSpec({ system, members, options }));
   onTestFinished(() => lab.stop());
   return lab;
 }
@@ -86,13 +86,24 @@ test('etcd: a holder and a waiter outlast the silence of each member in turn', a
   const waiter = await held.connect();
   const waiting = waiter.acquire({ lock, owner: ownerB, leaseMs, waitMs: leaseMs });
   const listing = async () =>
-    (await fencepost(['show', lock, '--target', lab.target, '--observe', 'off', '--output', 'json'])).stdout;
+    (
+      await fencepost([
+        'show',
+        lock,
+        '--target',
+        lab.target,
+        '--observe',
+        'off',
+        '--output',
+        'json',
+      ])
+    ).stdout;
   await until('B is in the queue', async () => (await listing()).includes('"B"'));
   for (const server of lab.servers) {
     await silence(lab, [server]);
     await expectStillHeld(held);
     expect(await listing()).toContain('"B"');
-    if (server !== lab.servers.at(-1)) await lab.signal(server.name, 'SIGCONT');
+    if (server.name !== lab.servers.at(-1)?.name) await lab.signal(server.name, 'SIGCONT');
   }
   expect(await held.client.release(lock, held.grant)).toEqual({ outcome: 'ok' });
   expect(await waiting).toMatchObject({ outcome: 'ok' });
@@ -115,12 +126,12 @@ test('etcd: a silent watch is not a complete history', async () => {
 });
 
 test('ZooKeeper: sessions leave a silent follower that is first in the URL', async () => {
-  const lab = await startCluster('zookeeper', 3);
+  const lab = await startCluster('zookeeper', 3, { maxSessionTimeout: String(leaseMs) });
   const follower = await until('a member is a follower', async () => {
     const replies = await Promise.all(lab.servers.map(({ port }) => queryZooKeeper(port, 'srvr')));
     return lab.servers[replies.findIndex((reply) => reply.includes('Mode: follower'))];
   });
-  const members = [follower, ...lab.servers.filter((one) => one !== follower)];
+  const members = [follower, ...lab.servers.filter((one) => one.name !== follower.name)];
   const url = `zk://${members.map(({ host, port }) => `${host}:${port}`).join(',')}?admin=off`;
   const held = await holdLock(url);
   await silence(lab, [follower]);
@@ -151,9 +162,16 @@ test('Cluster: clients leave a silent primary that is their only seed', async ()
   await silence(lab, [primary]);
   await expectStillHeld(held);
   await until('every other node has seen the failover', async () => {
-    const others = lab.servers.filter((one) => one !== primary);
+    const others = lab.servers.filter((one) => one.name !== primary.name);
     const infos = others.map(({ port }) => queryRedis(port, [['CLUSTER', 'INFO']]));
     return (await Promise.all(infos)).every((info) => info.includes('cluster_state:ok'));
   });
   await expectNewClientsToWork(lab.target, first);
+});
+
+test('Cluster: a write to a silent primary without a successor is reported as unknown', async () => {
+  const lab = await startCluster('redis-cluster', 6);
+  const { client, grant } = await holdLock(lab.target);
+  await silence(lab, lab.servers);
+  expect(await client.release(lock, grant)).toMatchObject({ outcome: 'unknown', code: 'timeout' });
 });
