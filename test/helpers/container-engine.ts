@@ -40,6 +40,7 @@ export async function startEngine() {
     DOCKER_HOST: `unix://${folder}/engine.sock`,
     DOCKER_CONFIG: dirname(plugins),
     DOCKER_BUILDKIT: '0',
+    FENCEPOST_BUSYBOX_IMAGE: 'localhost/host',
     XDG_STATE_HOME: join(folder, 'state'),
     IMAGE_PATH: programs.map((file) => dirname(file)).join(':'),
     PROGRAMS: cacheFolder(process.env),

@@ -1,4 +1,5 @@
 /** Starts, inspects and replaces the containers of a copy. */
+import { randomUUID } from 'node:crypto';
 import { chmodSync, cpSync, existsSync, mkdirSync, realpathSync } from 'node:fs';
 import { z } from 'zod';
 import { formatDuration } from '../../domain/duration.ts';
@@ -10,19 +11,28 @@ import {
   lastLines,
   type DockerOptions,
   type DockerResult,
+  projectLabel,
   removeCopy,
   type EngineProject,
 } from './engine.ts';
 import { resourcesOf } from './model.ts';
 import type { CopiedService } from './private-model.ts';
 
+const networkShape = z.object({
+  IPAddress: z.string(),
+  IPPrefixLen: z.number().default(0),
+  Gateway: z.string().default(''),
+  GlobalIPv6Address: z.string().default(''),
+  GlobalIPv6PrefixLen: z.number().default(0),
+  IPv6Gateway: z.string().default(''),
+});
 const stateShape = z.object({
   Id: z.string(),
   RestartCount: z.number().default(0),
   State: z.object({ Status: z.string(), ExitCode: z.number() }),
   Config: z.object({ Healthcheck: z.object({ Test: z.array(z.string()).nullish() }).nullish() }),
   NetworkSettings: z.object({
-    Networks: z.record(z.string(), z.object({ IPAddress: z.string() })).nullish(),
+    Networks: z.record(z.string(), networkShape).nullish(),
   }),
 });
 export type ContainerState = z.infer<typeof stateShape>;
@@ -143,6 +153,26 @@ export class Containers {
         hint: 'check that the container engine is running',
       },
     );
+  }
+
+  /** Runs a short-lived container that may change the network it is given. Ctrl-C does not interrupt it. */
+  async runBusyBox(image: string, network: string, args: readonly string[]): Promise<DockerResult> {
+    const { project } = this.#options;
+    const name = `${project.name}-helper-${randomUUID()}`;
+    const options = [
+      ['--name', name],
+      ['--label', projectLabel(project)],
+      ['--network', network],
+      ['--user', '0'],
+      ['--cap-add', 'NET_ADMIN'],
+      ['--entrypoint', '/bin/busybox'],
+    ].flat();
+    // With `--rm`, Podman 4 reports exit code 0 for a failure, and keeps a container that did not start.
+    const result = await this.#docker(['run', ...options, '--', image, ...args], {
+      signal: undefined,
+    });
+    await this.#docker(['rm', '--force', '--volumes', name], { signal: undefined });
+    return result;
   }
 
   async inspect(services = this.all): Promise<ReadonlyMap<CopiedService, ContainerState>> {

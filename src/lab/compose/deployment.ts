@@ -2,16 +2,19 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { InternalError } from '../../domain/errors.ts';
 import { urlWithoutPassword, urlWithPassword } from '../../domain/full-url.ts';
 import type { NatEntry, Target, TargetKind } from '../../domain/target.ts';
 import type { Containers } from './containers.ts';
 import { addressesOf, type CopiedServer } from './discovery.ts';
 import type { ServerGroup } from './groups.ts';
+import type { Partitions } from './partition.ts';
 
 const dockerVerbs = { kill: 'kill', start: 'start', freeze: 'pause', thaw: 'unpause' } as const;
 
 interface Owner {
   readonly containers: Containers;
+  readonly partitions: Partitions;
   readonly folder: string;
   /** Replaces the containers and their data, and waits until the servers are ready. */
   replace(): Promise<void>;
@@ -82,11 +85,13 @@ export class CopiedDeployment implements ServerGroup<CopiedServer> {
   }
 
   /** @throws {TargetError} */
-  async act(action: keyof typeof dockerVerbs, name: string): Promise<void> {
-    const names = this.servers
-      .filter(({ copy }) => copy.name === name)
-      .map(({ copy }) => copy.container);
-    await this.#owner.containers.run(dockerVerbs[action], ...names);
+  async act(action: keyof typeof dockerVerbs | 'isolate' | 'rejoin', name: string): Promise<void> {
+    const { containers, partitions } = this.#owner;
+    const service = this.servers.find(({ copy }) => copy.name === name)?.copy;
+    if (service === undefined)
+      throw new InternalError(`the copy has no server ${name}`, { code: 'bug' });
+    if (action === 'isolate' || action === 'rejoin') return partitions[action](service);
+    await containers.run(dockerVerbs[action], service.container);
     if (action === 'start') await this.readAddresses();
   }
 

@@ -108,12 +108,17 @@ export async function requireEngine(options: DockerOptions): Promise<EngineProje
   return address === '' ? {} : { DOCKER_HOST: address, DOCKER_CONTEXT: '' };
 }
 
+/** Everything that has it is removed with the project. */
+export function projectLabel({ name }: EngineProject): string {
+  return `com.docker.compose.project=${name}`;
+}
+
 /** @param command such as `volume ls` @returns the IDs, or why the engine did not list them */
 export async function listOwn(
   project: EngineProject,
   command: readonly string[],
 ): Promise<readonly string[] | string> {
-  const filter = `label=com.docker.compose.project=${project.name}`;
+  const filter = `label=${projectLabel(project)}`;
   const { ok, stdout, stderr } = await inEngine(project, [
     ...command,
     '--quiet',

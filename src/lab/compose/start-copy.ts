@@ -14,6 +14,7 @@ import { Discovery } from './discovery.ts';
 import { requireEngine, type EngineProject } from './engine.ts';
 import { chooseGroups, servicesOf } from './groups.ts';
 import { modelText } from './model.ts';
+import { Partitions } from './partition.ts';
 import { withDependencies, type ComposePlan } from './plan.ts';
 import { copyServices, privateModel, type CopiedService } from './private-model.ts';
 import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
@@ -118,6 +119,7 @@ async function findDeployments(
     servers.some(({ service, role }) => role !== 'replica' && wanted.includes(service)),
   );
   const groups = chooseGroups(found, needs, project.files.at(-1) ?? '');
+  const partitions = new Partitions(containers, env);
   const deployments = new Map<string, CopiedDeployment>();
   for (const [name, group] of groups) {
     const others = [...groups.values()].filter((one) => one !== group).flatMap(servicesOf);
@@ -130,7 +132,7 @@ async function findDeployments(
       await containers.up(own);
       await find();
     };
-    const deployment = new CopiedDeployment(group, { containers, folder, replace });
+    const deployment = new CopiedDeployment(group, { containers, partitions, folder, replace });
     await deployment.readAddresses();
     deployments.set(name, deployment);
   }

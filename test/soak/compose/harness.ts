@@ -71,6 +71,7 @@ export function useEngine() {
   afterAll(() => engine.stop());
   return {
     ...{ docker, contents, newFolder, startIn, expectIn, spawn },
+    environment: () => ({ ...process.env, ...engine.command().env }),
     expectExit: (exitCode: number, ...args: string[]) => expectIn(newFolder(), exitCode, ...args),
   };
 }
