@@ -1,6 +1,7 @@
 /** `--compose`, which `run`, `test` and `lab up` share: the plan, the start and the description of a copy. */
 import { relative } from 'node:path';
 import { composeLines, type ComposeReport } from '../domain/run/compose-report.ts';
+import { whyNoFailover } from '../lab/compose/failover.ts';
 import { servicesOf, type ServerNeed } from '../lab/compose/groups.ts';
 import { readProject } from '../lab/compose/model.ts';
 import { planCopy, type ComposePlan } from '../lab/compose/plan.ts';
@@ -87,6 +88,7 @@ export function describeCopy(plan: ComposePlan, copy?: ComposeCopy): ComposeRepo
   const fromLab = needs.filter(({ name }) => !deployments.some((one) => one.name === name));
   const skipped = project.active.filter((name) => !services.includes(name));
   const notes = [
+    ...found.flatMap(([, { servers }]) => whyNoFailover(servers) ?? []),
     ...new Set(found.flatMap(([, { servers }]) => servers.flatMap(({ note }) => note ?? []))),
     ...(skipped.length === 0 ? [] : [`Not started: ${skipped.join(', ')}`]),
     ...fromLab.map(

@@ -3,6 +3,7 @@ import { errorMessage } from '../../domain/errors.ts';
 import { defaultRecoveryMs, type ServerAction } from '../../domain/run/server-command.ts';
 import type { Target } from '../../domain/target.ts';
 import type { CopiedDeployment } from '../../lab/compose/deployment.ts';
+import { whyNoFailover } from '../../lab/compose/failover.ts';
 import type { ServerGroup } from '../../lab/compose/groups.ts';
 import type { ComposeCopy } from '../../lab/compose/start-copy.ts';
 import type { Member } from '../protocol/cluster-access.ts';
@@ -18,6 +19,8 @@ export interface CopyShape {
   readonly hasReplicas: boolean;
   /** A fault on one server would also hit another. */
   readonly sharesContainers: boolean;
+  /** Why no server would replace a lost primary. It is known only after the start. */
+  readonly whyNoFailover?: string | undefined;
 }
 
 export interface ComposeServers {
@@ -30,7 +33,8 @@ export interface ComposeServers {
 }
 
 /** Before the start, each node is assumed to have a replica. */
-export function shapeOf({ servers }: ServerGroup | CopiedDeployment): CopyShape {
+export function shapeOf(group: ServerGroup | CopiedDeployment): CopyShape {
+  const { servers } = group;
   const data = servers.filter(({ role }) => role !== 'sentinel');
   const containers = servers.flatMap((one) => ('copy' in one ? [one.copy] : []));
   return {
@@ -41,6 +45,7 @@ export function shapeOf({ servers }: ServerGroup | CopiedDeployment): CopyShape 
         'copy' in one ? 'follows' in one && one.follows === true : one.role !== 'primary',
       ),
     sharesContainers: new Set(containers).size < containers.length,
+    whyNoFailover: 'target' in group ? whyNoFailover(group.servers) : undefined,
   };
 }
 

@@ -58,5 +58,11 @@ async function ask(target: Target): ReturnType<ComposeSupport['ask']> {
     ) ?? [];
   if (version === undefined) return undefined;
   const group = mode === 'standalone' ? undefined : 'ensemble';
-  return { product: `ZooKeeper ${version}`, role: 'node', group, follows: mode === 'follower' };
+  return {
+    product: `ZooKeeper ${version}`,
+    role: 'node',
+    group,
+    follows: mode === 'follower',
+    votes: mode !== 'observer',
+  };
 }
