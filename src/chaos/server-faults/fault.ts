@@ -161,7 +161,8 @@ export function whyUnavailable(
   options: FaultOptions,
 ): string | undefined {
   const why =
-    fault.unavailable?.(place, options) ?? (place.copy && whyNotOnCopy(fault, place, place.copy));
+    fault.unavailable?.(place, options) ??
+    (place.copy && whyNotOnCopy(fault, place, place.copy, options));
   if (why !== undefined || place.live === undefined) return why;
   const needed = fault.live?.(place);
   if (needed === undefined) return undefined;
@@ -173,6 +174,7 @@ function whyNotOnCopy(
   fault: FaultOn<never>,
   place: FaultPlace,
   copy: CopyShape,
+  options: FaultOptions,
 ): string | undefined {
   const { needsServers = 0, needsReplica } = fault;
   const needed = fault.live?.(place) ?? [];
@@ -185,5 +187,15 @@ function whyNotOnCopy(
     return `this fault requires ${needsServers} servers, but the Compose file has ${copy.servers}`;
   return needsReplica && !copy.hasReplicas
     ? 'this fault requires a replica in a container of its own, but the Compose file has none'
-    : undefined;
+    : whyNoElection(fault, place, options);
+}
+
+/** A planned failover takes no primary down, and needs no election. */
+function whyNoElection(
+  { actions }: FaultOn<never>,
+  { kind, copy }: FaultPlace,
+  options: FaultOptions,
+): string | undefined {
+  const needsElection = actions?.(kind, options).some(([, role]) => role === 'primary');
+  return needsElection === true ? copy?.whyNoFailover : undefined;
 }
