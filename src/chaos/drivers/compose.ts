@@ -12,6 +12,8 @@ import type { Deployment, DeploymentDriver } from './driver.ts';
 import { moveAddress } from './moved-address.ts';
 import { ServerDriver } from './server-driver.ts';
 
+const containerActions = ['kill', 'start', 'freeze', 'thaw', 'isolate', 'rejoin'] as const;
+
 /** What decides whether a fault can run on a copy. */
 export interface CopyShape {
   /** Without sentinels. */
@@ -67,8 +69,8 @@ export async function composeServers(
       : undefined;
   const target: Target = { ...deployment.target, ...(moving && { endpoints: [moving.endpoint] }) };
   const act = async (action: ServerAction, member: Member): Promise<void> => {
-    if (action === 'kill' || action === 'start' || action === 'freeze' || action === 'thaw')
-      return deployment.act(action, member.name);
+    const onContainer = containerActions.find((one) => one === action);
+    if (onContainer !== undefined) return deployment.act(onContainer, member.name);
     if (action !== 'promote') throw new Error(`a copy cannot ${action} a server`);
     await access?.promote?.(target, member);
     primary = member.endpoint;
