@@ -28,21 +28,25 @@ it('detects a program, and finds its lost update on MySQL 8.4', async () => {
 });
 
 it.each([
-  ['sentinel', 'faulty', 1, '--fail-fast'],
-  ['replicas', 'fixed', 0, '--max-pairs=1'],
-] as const)('loses the primary of %s under the %s job', async (file, version, exitCode, limit) => {
-  const job = payoutJob({ folder: newFolder() }, version);
-  const { trials = [] } = await expectExit(
-    exitCode,
-    'test',
-    job,
-    '--fault',
-    'lose-primary',
-    limit,
-    ...compose(file, 'databases'),
-  );
-  expect(trials.length).toBeGreaterThan(0);
-});
+  ['lose-primary', 'sentinel', 'faulty', 1, '--fail-fast'],
+  ['partition', 'sentinel', 'faulty', 1, '--fail-fast'],
+  ['lose-primary', 'replicas', 'fixed', 0, '--max-pairs=1'],
+] as const)(
+  'injects %s into %s under the %s job',
+  async (...[fault, file, version, exitCode, limit]) => {
+    const job = payoutJob({ folder: newFolder() }, version);
+    const { trials = [] } = await expectExit(
+      exitCode,
+      'test',
+      job,
+      '--fault',
+      fault,
+      limit,
+      ...compose(file, 'databases'),
+    );
+    expect(trials.length).toBeGreaterThan(0);
+  },
+);
 
 /** On a bridge network, where 127.0.0.1 is not this machine. */
 function inContainer(command: string[]) {

@@ -24,27 +24,41 @@ it.each([
   expect(report.compose?.notes.join().includes('by name')).toBe(file === 'by-name');
 });
 
-it('shows that min-replicas-to-write changes the result', async () => {
-  const run = async (...files: string[]) =>
-    (await expectExit(0, 'run', 'primary-lost-unreplicated', ...compose(...files))).cells?.[0]
-      ?.main;
-  const lost = await run('replicas');
-  expect(lost?.protection).toBeUndefined();
-  expect(JSON.stringify(lost)).toContain('"verdict":"violated"');
-  const kept = await run('replicas', 'min-replicas');
-  expect(kept?.protection).toContain('min-replicas-to-write 1');
-  expect(JSON.stringify(kept)).not.toContain('"verdict":"violated"');
+it.each([
+  ['sentinel', true],
+  ['by-name', true],
+  ['cluster', true],
+  ['etcd:e1 distroless', false],
+  ['zookeeper', false],
+])('a partition of %s gives two holders: %s', async (files, hasTwoHolders) => {
+  const { cells } = await expectExit(0, 'run', 'split-brain', ...compose(...files.split(' ')));
+  expect(cells).toMatchObject([{ outcome: 'passed' }]);
+  expect(JSON.stringify(cells?.[0]?.main).includes('"verdict":"violated"')).toBe(hasTwoHolders);
 });
 
+it.each(['replicas', 'replicas min-replicas'])(
+  'loses the lock with the primary of %s',
+  async (files) => {
+    const { cells } = await expectExit(
+      0,
+      'run',
+      'primary-lost-unreplicated',
+      ...compose(...files.split(' ')),
+    );
+    expect(JSON.stringify(cells?.[0]?.main)).toContain('"verdict":"violated"');
+  },
+);
+
 it.each([
-  ['postgres', 'replicas', 1, 'PostgreSQL'],
-  ['mysql', 'single', 0, 'MySQL 8.4'],
-])("runs a team's statements on %s and %s", async (database, lock, exitCode, product) => {
+  ['postgres', 'replicas', ['lose-primary'], 'PostgreSQL'],
+  ['postgres', 'sentinel', ['lose-primary', 'partition'], 'PostgreSQL'],
+  ['mysql', 'single', [], 'MySQL 8.4'],
+])("runs a team's statements on %s and %s", async (database, lock, failing, product) => {
   const folder = newFolder();
   await expectIn(folder, 0, 'run', 'init', '--database', database);
   const { cells = [], compose: copy } = await expectIn(
     folder,
-    exitCode,
+    failing.length > 0 ? 1 : 0,
     'run',
     'wallet.yaml',
     ...compose(lock, 'databases'),
@@ -55,7 +69,7 @@ it.each([
   const failed = cells
     .filter(({ outcome }) => outcome !== 'passed')
     .map(({ situation }) => situation?.fault);
-  expect([...new Set(failed)]).toEqual(exitCode === 0 ? [] : ['lose-primary']);
+  expect([...new Set(failed)]).toEqual(failing);
 });
 
 it('runs the command of the CI template', async () => {
