@@ -10,6 +10,7 @@ import type { ClaimSearch } from '../domain/lock/row.ts';
 import type { CustomConventions } from './conventions/convention-set.ts';
 import type { ColumnMeanings } from '../domain/lock/column-meanings.ts';
 import type { Target, TargetKind } from '../domain/target.ts';
+import type { ReleaseEffect } from '../domain/lock/effect.ts';
 import type { FenceRecord } from '../domain/lock/fence.ts';
 import type { Known } from '../domain/known.ts';
 import type { Cleaning } from '../domain/lock/leftovers.ts';
@@ -187,6 +188,14 @@ export interface Backend {
   preview(seen: LockSnapshot, how: PreviewOptions): ReleasePreview;
   /** Checks, without changing anything, that the server would accept a possible `release`. */
   preflight(seen: LockSnapshot, how: PreviewOptions, signal: AbortSignal): Promise<Preflight>;
+  /** Reads what the server would change along with the record, if it can change anything. */
+  effects?(
+    seen: LockSnapshot,
+    how: PreviewOptions,
+    signal: AbortSignal,
+  ): Promise<readonly ReleaseEffect[]>;
+  /** After a release: describes what still blocks the waiters of `seen`, if the lock cannot show it. */
+  remainingBlocker?(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined>;
   /**
    * Atomically deletes the grant `seen.identity` (or replaces it, with `hold`) if it is unchanged.
    * Also raises the fencing token, if any, and notifies waiters as the lock library would.

@@ -1,21 +1,31 @@
 /** How a backend puts back the record that a release removed. */
 import type { z } from 'zod';
 import { UsageError } from '../domain/errors.ts';
+import type { ReleaseEffect } from '../domain/lock/effect.ts';
 import type { ReleaseResult } from '../domain/lock/release.ts';
 import { holderChanged, refusedRelease } from './release-results.ts';
 
-export type UndoResult = ReleaseResult | { readonly outcome: 'restored' };
+/** `partly-restored`: data is known to be missing or different. */
+export interface Restored {
+  readonly outcome: 'restored' | 'partly-restored';
+  /** The effects that the undo did not reverse. */
+  readonly notRestored: readonly string[];
+}
+
+export type UndoResult = ReleaseResult | Restored;
 
 export interface Restoration {
   /** Continues "Would". */
   readonly change: string;
   /** Set if a read shows that `apply` would fail. */
   readonly obstacle: ReleaseResult | undefined;
+  /** What the server would change along with the record. */
+  readonly effects?: readonly ReleaseEffect[];
   /** Checks again and writes, in one atomic step. It is never retried. */
   apply(): Promise<UndoResult>;
 }
 
-export const restoredResult = { outcome: 'restored' } as const;
+export const restoredResult: Restored = { outcome: 'restored', notRestored: [] };
 export const takenSince: ReleaseResult = holderChanged(
   'the lock was taken or changed after the release',
   'nothing was written',

@@ -1,4 +1,5 @@
 /** Previews, options and outcomes of a guarded release. */
+import type { ReleaseEffect } from './effect.ts';
 import type { FencingToken } from './fence.ts';
 import type { OwnerToken, Waiter } from './holder.ts';
 import type { Known } from '../known.ts';
@@ -41,6 +42,8 @@ export interface ReleasePreview {
   readonly routineWarnings?: readonly string[];
   /** Set if the lock is a row whose columns could be read. */
   readonly row?: RowPreview;
+  /** What else would happen. A plan adds the effects that require a read or an observation. */
+  readonly effects?: readonly ReleaseEffect[];
   /** Whether `release --undo` could put the record back. Undefined means no. */
   readonly undo?: ReleasePreview['possible'] | undefined;
   /** A hard refusal, with its reason, if this convention or server allows no safe release. */
@@ -115,6 +118,10 @@ export type ReleaseResult = {
       readonly woken: Known<number>;
       /** For `Backend.restoration`. It is stored as JSON in the release log. */
       readonly undo?: object | undefined;
+      /** The written and changed columns of an updated row, as read in the same transaction. */
+      readonly stored?: readonly Text[];
+      /** Describes each stored value that is not the planned one. */
+      readonly altered?: readonly string[];
       /** How many replicas confirmed in time, if the server has any that could be promoted. */
       readonly replicas?: Known<{ readonly confirmed: number; readonly of: number }>;
     }

@@ -125,7 +125,10 @@ async function readCandidate(captured: LockSnapshot, context: BulkContext): Prom
   const grant = await readGrant(backend, request, probe, signal);
   if (!needsObservation(grant, memory)) return { captured, grant, windowMs: undefined };
   const ttlMs = ttlMsOf(grant.read);
-  if (ttlMs === undefined && (await sampleOnce(grant, context)).outcome === 'not-applicable')
+  // A row or a session shows progress without a lease.
+  const canChange =
+    ttlMs !== undefined || grant.preview.row !== undefined || grant.preview.endsSession === true;
+  if (!canChange && (await sampleOnce(grant, context)).outcome === 'not-applicable')
     return { captured, grant, windowMs: 0 };
   const windowMs = typeof request.observe === 'number' ? request.observe : usefulWindowMs(ttlMs);
   return { captured, grant, windowMs };

@@ -26,6 +26,7 @@ import {
 } from './act.ts';
 import type { AuditLog } from './audit-log.ts';
 import { outlivesDeadline } from './deadline.ts';
+import { unplannedEffect } from './effects.ts';
 import { signsOfWork } from './guards/owner.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
@@ -100,7 +101,8 @@ export async function executeRelease(
   const verification = await verify(backend, plan, result, options, signal);
   const outcome = joinOutcome(result, verification);
   const logged = await record(outcome, { ...result, outcome, notified, verification });
-  const exitCode = exitCodeOf(outcome, signal);
+  const isAltered = result.outcome === 'released' && (result.altered ?? []).length > 0;
+  const exitCode = isAltered ? exitCodes.inconclusive : exitCodeOf(outcome, signal);
   return { outcome, result, notified, verification, log: logged, intent, exitCode };
 }
 
@@ -154,8 +156,31 @@ async function pollAgain(
     );
   }
   if (now.identity?.expect === plan.detail.identity?.expect)
-    return lateRenewal(plan, now, sentAtMs) ?? lateActivity(plan, now);
+    return (
+      lateRenewal(plan, now, sentAtMs) ??
+      lateActivity(plan, now) ??
+      lateEffect(backend, plan, signal)
+    );
   return holderChanged(changeWords(plan.detail, now), noRequestSent);
+}
+
+/** The operator has agreed only to the effects that the plan listed. */
+async function lateEffect(
+  backend: Backend,
+  { detail, request, preview }: ReleasePlan,
+  signal: AbortSignal,
+): Promise<ReleaseResult | undefined> {
+  if (preview.endsSession === true && !request.overrides.has('no-renewal')) {
+    const { outcome, note } = await backend.sample(detail, 0, signal);
+    if (outcome === 'renewed') return lateRefusal(note);
+  }
+  const current = await backend.effects?.(detail, releaseOptions(request, 0), signal);
+  const effect = unplannedEffect(preview.effects ?? [], current ?? []);
+  return effect && lateRefusal(effect.text);
+}
+
+function lateRefusal(text: string): ReleaseResult {
+  return refusedRelease(`after the plan was made: ${text}`, 'run the command again');
 }
 
 /** A holder that was idle during the plan may be working now. */
@@ -167,10 +192,7 @@ function lateActivity(
     !request.overrides.has(name) &&
     !guards.some((one) => one.name === name && one.state === 'refused');
   const objection = signsOfWork(now, preview, sample).find(({ name }) => isNew(name));
-  return (
-    objection &&
-    refusedRelease(`after the plan was made: ${objection.text}`, 'run the command again')
-  );
+  return objection && lateRefusal(objection.text);
 }
 
 /** The time spent on the confirmation extends the observation. */
@@ -219,11 +241,25 @@ async function verify(
   if (result.outcome !== 'released' && result.outcome !== 'unknown') return undefined;
   const holdOwner = plan.request.holdMs === undefined ? undefined : plan.request.holdOwner;
   try {
-    return await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
+    const seen = await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
+    const stillBlocked = signal.aborted
+      ? undefined
+      : await backend.remainingBlocker?.(plan.detail, signal);
+    return withStored(stillBlocked === undefined ? seen : { ...seen, stillBlocked }, result);
   } catch (error) {
     // A failed verification must not discard the release's outcome.
     return { outcome: 'unknown', note: `the lock could not be read again: ${errorMessage(error)}` };
   }
+}
+
+/** A record that looks free is not verified if it has other values than the plan showed. */
+function withStored(seen: Verification, result: ReleaseResult): Verification {
+  if (result.outcome !== 'released' || result.stored === undefined) return seen;
+  const { stored, altered = [] } = result;
+  if (altered.length === 0) return { ...seen, note: `${seen.note}; stored ${stored.join(', ')}` };
+  return seen.outcome === 'free'
+    ? { outcome: 'unknown', note: altered.join('; ') }
+    : { ...seen, note: [seen.note, ...altered].join('; ') };
 }
 
 export function joinOutcome(result: ReleaseResult, seen: Verification | undefined): ReleaseOutcome {
@@ -240,6 +276,7 @@ function auditFacts(plan: ReleasePlan, operator: Operator) {
     holder: releasedHolder(detail, plan.preview),
     holders: detail.holders,
     unverified: plan.unverified.map(({ name }) => name),
+    effects: plan.preview.effects,
     hold: request.holdMs,
     set: request.edit && plan.preview.row?.after,
     endSession: request.endSession,

@@ -17,6 +17,7 @@ import type {
 } from '../../domain/lock/release.ts';
 import { stringToText } from '../../domain/text.ts';
 import { latestDeadlineMs } from './deadline.ts';
+import { observedEffects, undoAbility } from './effects.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
 import { formatMismatch } from './guards/lock.ts';
@@ -26,7 +27,6 @@ import { continueObservation } from './last-observation.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
 import { inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 import { withPreflight } from './preflight.ts';
-import { undoAbility } from './undo-ability.ts';
 
 export interface PlanRequest extends ReleaseRequest {
   readonly ref: LockRef;
@@ -120,7 +120,10 @@ export async function readGrant(
     ? await backend.preflight(read, options, signal)
     : { result: 'ok' };
   const possible = supported && preflight.result !== 'denied';
-  return { request, probe, read, readAtMs, preview, preflight, possible };
+  // An account that may only read still gets the whole plan.
+  const serverEffects = supported ? await backend.effects?.(read, options, signal) : undefined;
+  const effects = [...(preview.effects ?? []), ...(serverEffects ?? [])];
+  return { request, probe, read, readAtMs, preview: { ...preview, effects }, preflight, possible };
 }
 
 /** Plans the only release that exists. The `end-session` guard still requires the flag. */
@@ -153,7 +156,7 @@ export function needsObservation(
 /** @throws {UsageError} an override of a guard that is hard for this lock */
 export function evaluatePlan(
   backend: Backend,
-  { request, probe, read, readAtMs, preview, preflight }: GrantReading,
+  { request, probe, read, readAtMs, preview: predicted, preflight }: GrantReading,
   sample: RenewalSample | undefined,
   memory: ReleaseMemory,
 ): ReleasePlan {
@@ -163,6 +166,8 @@ export function evaluatePlan(
   });
   const detail = lockNow(read, sample, readAtMs, performance.now());
   const liveness = judgeLiveness(detail.evidence, sample);
+  const effects = [...(predicted.effects ?? []), ...observedEffects(detail, predicted, sample)];
+  const preview = { ...predicted, effects };
   const judged = judgeGuards({
     probe,
     detail,

@@ -2,10 +2,12 @@
 import { expectedError, GuardRefused, UsageError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
 import { isSameCluster } from '../../domain/lock/cluster-id.ts';
+import type { ReleaseEffect } from '../../domain/lock/effect.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import { parseText, stringToText, type Text } from '../../domain/text.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { takenSince, type Restoration, type UndoResult } from '../../locks/restoration.ts';
+import { lazySchema } from '../../platform/lazy-schema.ts';
 import {
   changedServer,
   queryOnce,
@@ -16,17 +18,34 @@ import {
   type Operator,
 } from './act.ts';
 import type { AuditLog } from './audit-log.ts';
+import { sideEffects } from './effects.ts';
 import type { Guard } from './guard.ts';
 import { auditWritable, nameConfirmed, reasonGiven } from './guards/operator.ts';
 import { clusterHealthy, rightCluster, writableSide } from './guards/server.ts';
 import { checkOverrides, standing } from './overrides.ts';
 import { clusterIdOf, type PlanRequest } from './plan.ts';
 
+interface LastingEffect extends Pick<ReleaseEffect, 'text'> {
+  readonly harm?: string | undefined;
+}
+
+const loggedEffects = lazySchema((z) =>
+  z.array(
+    z.object({
+      text: z.string().transform(parseText),
+      isReversible: z.boolean(),
+      harm: z.string().optional(),
+    }),
+  ),
+);
+
 export interface LoggedRelease {
   readonly place: string;
   readonly lock: Text;
   readonly clusterId: string | undefined;
   readonly saved: unknown;
+  /** The effects of the release that an undo does not reverse. */
+  readonly lasting: readonly LastingEffect[];
   /** The log shows that the lock has had another holder since, or was restored. */
   readonly isSuperseded: boolean;
 }
@@ -45,6 +64,7 @@ const showsHolder: readonly unknown[] = [
   'taken-over-by',
   'came-back',
   'restored',
+  'partly-restored',
   'released',
   'changed-hands',
 ];
@@ -74,8 +94,24 @@ export function loggedRelease({ lines }: AuditLog, place: string): LoggedRelease
     lock: parseText(lock),
     clusterId,
     saved: line['undo'],
+    lasting: lastingEffects(lines.find((one) => one.place === line.intent)?.['effects']),
     isSuperseded:
       line.outcome !== 'released' || later.some(({ outcome }) => showsHolder.includes(outcome)),
+  };
+}
+
+function lastingEffects(logged: unknown): readonly LastingEffect[] {
+  const effects = loggedEffects().safeParse(logged).data;
+  if (effects === undefined)
+    return [{ text: 'any other effect of the release; its log entry has no list of effects' }];
+  return effects.filter(({ isReversible }) => !isReversible);
+}
+
+function withLasting(result: UndoResult, { lasting }: LoggedRelease): UndoResult {
+  if (!('notRestored' in result)) return result;
+  return {
+    outcome: lasting.some(({ harm }) => harm === 'loses-data') ? 'partly-restored' : result.outcome,
+    notRestored: [...result.notRestored, ...lasting.map(({ text }) => text)],
   };
 }
 
@@ -106,16 +142,17 @@ export async function planUndo(
     auditProblem: log.problem,
     detail: { ref: request.ref, server: probe.server },
   };
+  const found = await backend.restoration(logged.saved, signal);
   const guards = [
     rightCluster,
     writableSide,
     clusterHealthy,
+    () => sideEffects(found.effects),
     reasonGiven,
     nameConfirmed,
     auditWritable,
   ].flatMap((guard) => guard(input) ?? []);
   checkOverrides(request.overrides, guards);
-  const found = await backend.restoration(logged.saved, signal);
   const obstacle = logged.isSuperseded ? takenSince : found.obstacle;
   const restoration = {
     ...found,
@@ -170,7 +207,7 @@ export async function executeUndo(
     }));
   if ('outcome' in begun) return { result: begun, log: { kind: 'not-begun' } };
   try {
-    const applied = await queryOnce(() => restoration.apply());
+    const applied = withLasting(await queryOnce(() => restoration.apply()), logged);
     const result = await namingHolder(applied, backend, plan.request, signal);
     return { result, log: await begun.record(result.outcome, result) };
   } catch (error) {

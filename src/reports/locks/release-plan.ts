@@ -1,4 +1,5 @@
 /** Renders a release plan: the server, the deletions, the guards and the next step. */
+import type { ReleaseEffect } from '../../domain/lock/effect.ts';
 import type { ChainLink } from '../../domain/lock/holder.ts';
 import type { RowPreview } from '../../domain/lock/row.ts';
 import type { Ability } from '../../domain/lock/server-info.ts';
@@ -48,6 +49,7 @@ export interface ShownPlan {
   readonly routineWarnings?: readonly string[] | undefined;
   /** The one thing that the operator must make sure of. */
   readonly check?: string;
+  readonly effects?: readonly ReleaseEffect[] | undefined;
   readonly undo?: Ability | undefined;
   readonly guards: readonly ShownGuard[];
   /** Names and reasons of overridden guards. */
@@ -86,7 +88,7 @@ function heading({ lock, holders, server, executing }: ShownPlan, paint: Paint):
 
 /** What would change, and whether that can be undone. */
 function changeLines(
-  { deletes, endsSession, replaces, row, undo }: ShownPlan,
+  { deletes, endsSession, replaces, row, undo, effects }: ShownPlan,
   isBrief: boolean,
 ): readonly string[] {
   const removal = endsSession === true ? 'end' : 'delete';
@@ -106,7 +108,14 @@ function changeLines(
       : undo.can
         ? ' This can be undone.'
         : ` This cannot be undone: ${undo.reason}.`;
-  return last === undefined ? [] : [...acts, last + reversal, ...rowLines(row)];
+  return last === undefined
+    ? []
+    : [...acts, last + reversal, ...rowLines(row), ...effectLines(effects)];
+}
+
+/** Lost work is left to the lines about the session and the observation. */
+export function effectLines(effects: readonly ReleaseEffect[] = []): readonly string[] {
+  return effects.filter(({ harm }) => harm !== 'loses-work').map(({ text }) => `Effect: ${text}.`);
 }
 
 /** The change and the check come first. Whatever every release of this kind has is left out. */

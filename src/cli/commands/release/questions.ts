@@ -13,6 +13,7 @@ const decisions: readonly string[] = [
   'owner-distinct',
   'single-hold',
   'blast-radius',
+  'side-effects',
   'not-again',
   'not-many',
 ];

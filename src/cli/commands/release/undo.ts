@@ -10,13 +10,13 @@ import {
 } from '../../../inspect/release/undo.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { hang } from '../../../platform/terminal/width.ts';
-import { briefVerdict } from '../../../reports/locks/release-plan.ts';
+import { briefVerdict, effectLines } from '../../../reports/locks/release-plan.ts';
 import type { Io } from '../../io.ts';
 import { asLines, paintFor } from '../../output.ts';
 import { contextRules, mustType, openAuditLog, operator, typeName } from '../../release-consent.ts';
 import { withTarget } from '../../target-options.ts';
 import type { ReleaseCommandOptions } from './options.ts';
-import { logWords, resultLines, undoCommand } from './outcome.ts';
+import { labeled, logWords, resultLines, undoCommand } from './outcome.ts';
 import { reasonFlags, serverWord } from './output.ts';
 import { askReason } from './reason.ts';
 import { toRequest, underContext } from './request.ts';
@@ -70,6 +70,8 @@ async function undoText(plan: UndoPlan, options: ReleaseCommandOptions, io: Io):
   const lines = [
     `Plan to undo ${logged.place} for ${logged.lock}, on ${server}.`,
     `Would ${restoration.change}.`,
+    ...effectLines(restoration.effects),
+    ...logged.lasting.map(({ text }) => `Not undone: ${text}.`),
     'Check: the old holder must still need the lock. If it has finished, nobody will release the lock again.',
   ];
   const shown = {
@@ -94,6 +96,7 @@ function undoJson({ logged, display, restoration, guards, refusedBy, request }: 
     target: display,
     undoes: logged.place,
     change: restoration.change,
+    effects: restoration.effects ?? [],
     guards,
     refusedBy: refusedBy.map(({ name }) => name),
     executed: false,
@@ -110,9 +113,12 @@ async function showResult(
   const { outcome } = result;
   const lines = [
     [outcome, plan.logged.lock, ...logWords(log)].join('   '),
-    ...(result.outcome === 'restored' ? [] : resultLines(result)),
+    ...('notRestored' in result
+      ? result.notRestored.map((text) => labeled('not undone', text))
+      : resultLines(result)),
   ];
   const document = { ...undoJson(plan), executed: log.kind !== 'not-begun', outcome, result, log };
   await io.tell(output === 'json' ? `${toJsonText(document)}\n` : asLines(lines));
+  if (outcome === 'partly-restored') return exitCodes.inconclusive;
   return outcome === 'restored' ? exitCodes.ok : exitOfResult[outcome];
 }

@@ -1,4 +1,5 @@
 /** Every guard, in the order in which a plan shows them. */
+import { sideEffects } from '../effects.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import {
   blastRadius,
@@ -48,6 +49,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   noDataLoss,
   stuckThread,
   blastRadius,
+  ({ preview }) => sideEffects(preview.effects),
   sessionConsent,
   sessionEnds,
   singleHold,
@@ -78,6 +80,7 @@ export const overridable: readonly string[] = [
   'no-migration',
   'no-data-loss',
   'blast-radius',
+  'side-effects',
   'session-may-hold-newer-grant',
   'single-hold',
   'not-again',

@@ -179,6 +179,10 @@ export function ownerGone({
     const remedy = `the lock expires in ${formatDuration(leftMs)}: wait for that with --wait-expiry`;
     return { ...base, state: 'unknown', ...missingEvidence(relevant, true), remedy };
   }
+  if (detail.notes.some(({ code }) => code === 'recent-claim')) {
+    const text = 'the claim is not unusually old, so its worker may still be running';
+    return { ...base, state: 'unknown', text, remedy: 'confirm that the worker has stopped' };
+  }
   // A session-bound node has a connection that could have been checked.
   const observable = detail.lease.kind === 'session' && preview.endsSession !== true;
   return { ...base, state: 'unknown', ...missingEvidence(relevant, observable) };

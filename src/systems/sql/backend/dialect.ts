@@ -3,6 +3,7 @@ import type { Known } from '../../../domain/known.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Result, Row, SqlConnection, SqlDriver } from '../client/connection.ts';
+import type { TableBehavior } from './effects/table-behavior.ts';
 
 export interface SqlColumn {
   /** Quoted. */
@@ -29,6 +30,8 @@ export interface Syntax {
   text(column: SqlColumn): string;
   /** The inverse of `text`, for comparisons that must use an index. */
   value(column: SqlColumn, text: string): string;
+  /** Whether `value` restores a value of this type from its `text`. */
+  acceptsText(type: string, text: string): boolean;
   /** Compares `text(column)` exactly, whatever the column's collation. */
   equals(column: SqlColumn, text: string): string;
   /**
@@ -75,6 +78,8 @@ export interface DatabaseSession {
   readonly details: Readonly<Record<string, string | null>>;
   /** Undefined if this account may not see it. */
   readonly isExecuting?: boolean | undefined;
+  /** Differs between the statements of a session, if the server identifies them. */
+  readonly statementId?: string | null | undefined;
   /** Its statement is known to lose no data. */
   readonly losesNothing?: boolean | undefined;
   /** The time since its last statement ended. Undefined while it executes one. */
@@ -205,11 +210,12 @@ export interface TableSearch {
 
 export interface Dialect {
   readonly search: TableSearch;
-  /**
-   * Runs an UPDATE of one row, and reads `value` from that row before anyone else can change it.
-   * @param source the table and the WHERE clause that select the row
-   */
-  updateReturning(reader: Reader, update: string, value: string, source: string): Promise<Result>;
+  /** Writes one row, and runs the query before anyone else can change that row. */
+  writeAndRead(reader: Reader, statement: string, query: string): Promise<Result>;
+  /** @param tableSql quoted, with its schema */
+  readBehavior(reader: Reader, tableSql: string): Promise<TableBehavior>;
+  /** The server rounds the idle time of a session to this. */
+  readonly idleResolutionMs: number;
   /** Lets an INSERT give a value to an identity column. */
   readonly identityOverride: string;
   /** The server's error code. */

@@ -23,6 +23,7 @@ export interface SessionGrant {
 export class GrantIdentity implements LockIdentity {
   readonly #clusterId: string;
   readonly #grant: RowGrant | SessionGrant;
+  readonly #readAtMs = performance.now();
 
   constructor(clusterId: string, grant: RowGrant | SessionGrant) {
     this.#clusterId = clusterId;
@@ -59,6 +60,11 @@ export class GrantIdentity implements LockIdentity {
 
   toJSON(): LockIdentity {
     return { expect: this.expect, record: this.record };
+  }
+
+  /** The grant was read at or before this monotonic time. */
+  static readAtMs({ identity }: LockSnapshot): number {
+    return identity instanceof GrantIdentity ? identity.#readAtMs : performance.now();
   }
 
   /** Undefined unless this process read the lock: a stored identity never becomes a statement. */

@@ -3,7 +3,6 @@ import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { known, valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
-import { stringToText } from '../../../domain/text.ts';
 import { sleep, neverAborted } from '../../../domain/waiting.ts';
 import {
   refusedRelease,
@@ -17,12 +16,12 @@ import { namingBlocker } from './blockers.ts';
 import type { RowChange } from './claims/row-change.ts';
 import type { SqlContext } from './context.ts';
 import { GrantIdentity, type RowGrant, type SessionGrant } from './grant.ts';
-import { inspectLock } from './inspect.ts';
 import { rowSnapshot } from './row-snapshot.ts';
 import { hasKey } from './row-statements.ts';
 import { readRows } from './rows.ts';
+import { rereadSession } from './session-progress.ts';
 import type { LeaseTable } from './tables.ts';
-import { writeRowChange } from './undo.ts';
+import { writeRowChange, type WrittenRow } from './undo.ts';
 
 const pollIntervalMs = 50;
 
@@ -90,10 +89,12 @@ export async function releaseRow(
   { statement, change, reread }: RowRelease,
 ): Promise<ReleaseResult> {
   try {
-    const write: ReturnType<typeof writeRowChange> = change
+    const write: Promise<WrittenRow> = change
       ? writeRowChange(context, change)
-      : context.connection.write(statement, context.signal);
-    const { changedRows, undo } = await namingBlocker(context, write);
+      : context.connection
+          .write(statement, context.signal)
+          .then(({ changedRows }) => ({ changedRows }));
+    const { changedRows, ...written } = await namingBlocker(context, write);
     if (changedRows === 0) return unmatched(seen, await reread(uninterrupted(context)));
     const fenceRaisedTo = seen.fence.kind === 'token' ? seen.fence.token + 1n : undefined;
     return {
@@ -101,7 +102,7 @@ export async function releaseRow(
       reply: `${changedRows} row changed`,
       woken: known(0),
       fenceRaisedTo,
-      undo,
+      ...written,
     };
   } catch (error) {
     return failed(error);
@@ -117,12 +118,7 @@ export async function endSession(
   const { sessions } = context.dialect;
   const { session, condition, generation } = grant;
   const after = uninterrupted(context);
-  const ref = {
-    name: seen.ref.name,
-    convention: seen.recognition.convention,
-    holder: stringToText(session.id),
-  };
-  const reread = (): Promise<LockSnapshot | undefined> => inspectLock(after, ref);
+  const reread = (): Promise<LockSnapshot | undefined> => rereadSession(after, seen, session);
   let lostReply: ReleaseResult | undefined;
   try {
     const allowed = await sessions.mayEnd(context, session);

@@ -1,6 +1,6 @@
 /** Observes a lease row. A change of its expiry, its heartbeat or an ignored column is a renewal. */
 import { formatDuration } from '../../../domain/duration.ts';
-import { unknown } from '../../../domain/known.ts';
+import { partial, unknown } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -16,6 +16,7 @@ import { cellOf, claimMarks } from './claims/marks.ts';
 import { readImages } from './claims/row-image.ts';
 import { rowCondition, type RowView } from './claims/row-view.ts';
 import type { SqlContext } from './context.ts';
+import { countReferences } from './effects/reads.ts';
 import { GrantIdentity, type RowGrant } from './grant.ts';
 import { rereadRow } from './release.ts';
 import { hasKey, renewalColumn, rowFilters } from './row-statements.ts';
@@ -53,7 +54,7 @@ export async function sampleRow(
     : sample;
 }
 
-/** Any change of a row that stays claimed is a sign of its worker. */
+/** Any change of a row that stays claimed is a sign of its worker. So is a new row that refers to it. */
 export async function sampleClaim(
   context: SqlContext,
   view: RowView,
@@ -61,12 +62,11 @@ export async function sampleClaim(
 ): Promise<RenewalSample> {
   const { roles } = view;
   let { digest } = view;
+  const condition = rowCondition(context.dialect.syntax, view);
+  const references =
+    request.forMs === 0 ? [] : await countReferences(context, roles.shape, condition);
   const read = async (): Promise<LeaseReading> => {
-    const [now] = await readImages(
-      context,
-      roles.shape,
-      rowCondition(context.dialect.syntax, view),
-    );
+    const [now] = await readImages(context, roles.shape, condition);
     const rewritten = now?.digest !== digest;
     const isFree = now === undefined || (rewritten && claimMarks(roles, now.cells).length === 0);
     const hasMoved = now && cellOf(now.cells, roles.owner) !== cellOf(view.cells, roles.owner);
@@ -74,9 +74,18 @@ export async function sampleClaim(
     return { rewritten, end: isFree ? gone : hasMoved ? changedHands : undefined };
   };
   const sample = await sampleTtl(rowSource(context, read), request);
-  return sample.outcome === 'not-renewed'
-    ? noSample('not-applicable', `the row did not change in ${formatDuration(sample.windowMs)}`)
-    : sample;
+  if (sample.outcome !== 'not-renewed') return sample;
+  const window = formatDuration(sample.windowMs);
+  const later =
+    references.length === 0 ? [] : await countReferences(context, roles.shape, condition);
+  const grown = later.find(({ rows = 0 }, at) => rows > (references[at]?.rows ?? Infinity));
+  if (grown === undefined) return noSample('not-applicable', `the row did not change in ${window}`);
+  return {
+    ...sample,
+    outcome: 'renewed',
+    renewals: partial(1, 'the rows were counted only twice'),
+    note: `rows that refer to this one were added to ${grown.child.name} within ${window}`,
+  };
 }
 
 function rowSource({ database }: SqlContext, read: LeaseSource['read']): LeaseSource {

@@ -1,6 +1,7 @@
 /** The backend of PostgreSQL and MySQL: session locks and lease tables of one database. */
 import { expectedError, PermissionError } from '../../../domain/errors.ts';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
+import type { ReleaseEffect } from '../../../domain/lock/effect.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -38,16 +39,18 @@ import { planRowChange, type DescribedRow, type RowChange } from './claims/row-c
 import { rowViewOf } from './claims/row-view.ts';
 import { serverView, type SqlContext } from './context.ts';
 import type { Dialect } from './dialect.ts';
+import { changeEffects, conventionEffects } from './effects/release-effects.ts';
 import { GrantIdentity } from './grant.ts';
 import { hashedNames } from './hashed-names.ts';
 import { inspectLock } from './inspect.ts';
 import { listPages } from './list.ts';
 import { noHold, previewRelease } from './preview.ts';
 import { endSession, preflightRow, releaseRow, rereadRow, type RowRelease } from './release.ts';
+import { rowRestoration } from './row-restoration.ts';
 import { releaseStatement } from './row-statements.ts';
 import { noLease, sampleClaim, sampleRow } from './sample.ts';
+import { remainingBlocker, sampleSession } from './session-progress.ts';
 import { everyTable, findTables, type Catalogue, type LeaseTable } from './tables.ts';
-import { rowRestoration } from './undo.ts';
 
 /** How long `watch` takes to notice a new lease table. */
 const catalogueTtlMs = 30_000;
@@ -222,7 +225,9 @@ export class SqlBackend implements Backend {
     const view = rowViewOf(seen);
     if (grant === undefined && view !== undefined)
       return sampleClaim(await this.#contextOfRead(signal), view, request);
-    if (grant === undefined || 'session' in grant || table === undefined) return noLease;
+    if (grant !== undefined && 'session' in grant)
+      return sampleSession(await this.#contextOfRead(signal), seen, grant, request);
+    if (grant === undefined || table === undefined) return noLease;
     return sampleRow(await this.#contextOfRead(signal), { seen, table, grant }, request);
   }
 
@@ -246,6 +251,21 @@ export class SqlBackend implements Backend {
       : rowViewOf(seen)
         ? { result: 'ok' }
         : { result: 'denied', ...noGrant };
+  }
+
+  async effects(
+    seen: LockSnapshot,
+    how: PreviewOptions,
+    signal: AbortSignal,
+  ): Promise<readonly ReleaseEffect[]> {
+    const context = await this.#contextOfRead(signal);
+    const [described, change] = [this.#describedRow(seen), this.#changeOf(seen, how)];
+    if (change !== undefined) return changeEffects(context, change);
+    return described === undefined ? [] : conventionEffects(context, described);
+  }
+
+  async remainingBlocker(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined> {
+    return remainingBlocker(await this.#contextOfRead(signal), seen);
   }
 
   async release(

@@ -1,45 +1,16 @@
-/** Saves what the release of a row overwrites, and puts it back. Only values are saved, never SQL. */
-import { LockChanged } from '../../../domain/errors.ts';
+/** Writes the release of a row, and saves what it overwrites. Only values are saved, never SQL. */
+import { valueOf } from '../../../domain/known.ts';
 import type { Ability } from '../../../domain/lock/server-info.ts';
-import { parseText, stringToText } from '../../../domain/text.ts';
-import {
-  leaseRanOut,
-  parseUndo,
-  restoredResult,
-  takenSince,
-  type Restoration,
-} from '../../../locks/restoration.ts';
-import { lazySchema } from '../../../platform/lazy-schema.ts';
-import { Rejected, type Result } from '../client/connection.ts';
-import { readRowClock } from './claims/ages.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
 import { cellOf } from './claims/marks.ts';
-import { rolesOf } from './claims/roles.ts';
 import type { RowChange } from './claims/row-change.ts';
-import {
-  hasDigest,
-  isSecretCell,
-  maxCellChars,
-  readImages,
-  rowDigest,
-  shownPair,
-} from './claims/row-image.ts';
+import { isSecretCell, maxCellChars, shownPair, writeAndReadImage } from './claims/row-image.ts';
 import { rowCondition } from './claims/row-view.ts';
-import { fieldValue, shapeNamed, type TableField } from './claims/shapes.ts';
+import type { TableField } from './claims/shapes.ts';
 import { claimWords } from './claims/vocabulary.ts';
 import type { SqlContext } from './context.ts';
-
-const savedRow = lazySchema((z) => {
-  const cells = z.array(z.tuple([z.string(), z.string().nullable()]));
-  return z.object({
-    table: z.string(),
-    key: cells,
-    values: cells.min(1),
-    /** Of the row as the release left it. Absent if the row was deleted. */
-    digest: z.string().optional(),
-    /** By the database's clock. */
-    expiresAtMs: z.number().optional(),
-  });
-});
+import { behaviorOf } from './effects/reads.ts';
+import { alteredValues } from './effects/values.ts';
 
 /** A raised fence or version stays raised. */
 function restoredFields({ view, deletes, assigned, described }: RowChange): readonly TableField[] {
@@ -83,83 +54,50 @@ export function rowUndoAbility(change: RowChange): Ability {
     : no('no unique index would detect the row of a new holder');
 }
 
+/** See `ReleaseResult`. */
+export interface WrittenRow {
+  readonly changedRows: number;
+  readonly undo?: object | undefined;
+  readonly stored?: readonly Text[];
+  readonly altered?: readonly string[];
+}
+
 /** Executes the release. */
-export async function writeRowChange(
-  context: SqlContext,
-  change: RowChange,
-): Promise<Pick<Result, 'changedRows'> & { readonly undo?: object }> {
-  const { connection, dialect, signal } = context;
-  const { view, statement, deletes } = change;
-  if (!rowUndoAbility(change).can) return connection.write(statement, signal);
+export async function writeRowChange(context: SqlContext, change: RowChange): Promise<WrittenRow> {
+  const { view, statement, deletes, assigned } = change;
   const { shape } = view.roles;
-  const { changedRows, rows } = await (deletes
-    ? connection.write(statement, signal)
-    : dialect.updateReturning(
-        context,
-        statement,
-        rowDigest(dialect.syntax, shape),
-        `${shape.sql} WHERE ${rowCondition(dialect.syntax, view)}`,
-      ));
-  const pairs = (fields: readonly TableField[]): unknown =>
-    fields.map((field) => [field.name, cellOf(view.cells, field)]);
-  const digest = deletes ? undefined : (rows[0]?.[0] ?? '');
+  if (deletes) {
+    const { changedRows } = await context.connection.write(statement, context.signal);
+    return { changedRows, undo: savedValues(change, [], undefined) };
+  }
+  const columns = valueOf(await behaviorOf(context, shape))?.columns ?? [];
+  const autoUpdated = shape.fields.filter((field) =>
+    columns.some(({ sql, isAutoUpdated }) => isAutoUpdated === true && sql === field.sql),
+  );
+  const hasKey = rowCondition(context.dialect.syntax, view);
+  const { changedRows, image } = await writeAndReadImage(context, statement, shape, hasKey);
+  if (image === undefined) return { changedRows };
+  const changed = shape.fields.filter(
+    (field) => assigned.has(field) || cellOf(image.cells, field) !== cellOf(view.cells, field),
+  );
   return {
     changedRows,
-    undo: {
-      table: shape.name,
-      key: pairs(view.keys),
-      values: pairs(restoredFields(change)),
-      digest,
-      expiresAtMs: view.expiresAtMs,
-    },
+    undo: savedValues(change, autoUpdated, image.digest),
+    stored: changed.map((field) => shownPair(view.roles, field, image.cells)),
+    altered: alteredValues(change, image.cells),
   };
 }
 
-export async function rowRestoration(context: SqlContext, saved: unknown): Promise<Restoration> {
-  const { connection, dialect, signal } = context;
-  const { syntax } = dialect;
-  const {
-    table,
-    key,
-    values,
-    digest,
-    expiresAtMs = Number.MAX_SAFE_INTEGER,
-  } = parseUndo(savedRow(), saved);
-  const shape = await shapeNamed(context, table);
-  const cells = new Map([...key, ...values]);
-  const fieldsOf = (pairs: typeof key): readonly TableField[] =>
-    shape?.fields.filter((field) => pairs.some(([name]) => name === field.name)) ?? [];
-  const [keys, fields] = [fieldsOf(key), fieldsOf(values)];
-  if (shape === undefined || keys.length + fields.length < key.length + values.length)
-    throw new LockChanged(`table ${parseText(table)} was dropped or altered after the release`, {
-      code: 'changed-hands',
-      hint: 'nothing was changed',
-    });
-  const isRow = rowCondition(syntax, { keys, cells });
-  const isInTime = `${syntax.epochMs} < ${expiresAtMs}`;
-  const value = (field: TableField): string => fieldValue(syntax, field, cellOf(cells, field));
-  const statement =
-    digest === undefined
-      ? `INSERT INTO ${shape.sql} (${fields.map(({ sql }) => sql).join(', ')}) ${dialect.identityOverride}
-        SELECT ${fields.map(value).join(', ')} FROM (SELECT 1) one WHERE ${isInTime}`
-      : `UPDATE ${shape.sql} SET ${fields.map((field) => `${field.sql} = ${value(field)}`).join(', ')}
-        WHERE ${isRow} AND ${hasDigest(syntax, shape, digest)} AND ${isInTime}`;
-  const isLate = async (): Promise<boolean> => (await readRowClock(context)).epochMs >= expiresAtMs;
-  const [now] = await readImages(context, shape, isRow);
-  const shown = fields.map((field) => shownPair(rolesOf(shape), field, cells)).join(', ');
-  return {
-    change:
-      digest === undefined
-        ? `insert ${shown} into ${shape.name}, if no row has its key`
-        : `write ${shown} to the row of ${shape.name}, if it is as the release left it`,
-    obstacle: now?.digest !== digest ? takenSince : (await isLate()) ? leaseRanOut : undefined,
-    async apply() {
-      try {
-        if ((await connection.write(statement, signal)).changedRows > 0) return restoredResult;
-      } catch (error) {
-        if (!(error instanceof Rejected) || error.serverCode !== dialect.duplicateKey) throw error;
-      }
-      return (await isLate()) ? leaseRanOut : takenSince;
-    },
-  };
+/** `rowRestoration` reads this from the log. */
+function savedValues(
+  change: RowChange,
+  autoUpdated: readonly TableField[],
+  digest: string | undefined,
+): object | undefined {
+  if (!rowUndoAbility(change).can) return undefined;
+  const { roles, keys, cells, expiresAtMs } = change.view;
+  const pairs = (fields: readonly TableField[]): unknown =>
+    [...new Set(fields)].map((field) => [field.name, cellOf(cells, field)]);
+  const values = pairs([...restoredFields(change), ...autoUpdated]);
+  return { table: roles.shape.name, key: pairs(keys), values, digest, expiresAtMs };
 }

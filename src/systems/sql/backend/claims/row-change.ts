@@ -31,6 +31,8 @@ export interface RowChange {
   readonly described: DescribedRow | undefined;
   readonly deletes: boolean;
   readonly assigned: ReadonlyMap<TableField, Assignment>;
+  /** Those of `assigned` that come from `--set`. */
+  readonly given: ReadonlyMap<TableField, Assignment>;
   readonly statement: string;
   readonly preview: RowPreview;
 }
@@ -73,6 +75,7 @@ export function planRowChange(
       described,
       deletes,
       assigned,
+      given,
       statement: `DELETE FROM ${roles.shape.sql} ${where}`,
       preview: {
         before: pairs(roles.shape.fields, cells),
@@ -88,6 +91,7 @@ export function planRowChange(
     described,
     deletes,
     assigned,
+    given,
     statement: `UPDATE ${roles.shape.sql} t SET ${list} ${where}`,
     preview: {
       before: pairs(assigned.keys(), cells),

@@ -18,7 +18,7 @@ export interface RowImage {
 export const maxCellChars = 4096;
 const maxShownChars = 200;
 
-export function rowDigest(syntax: Syntax, { fields }: TableShape): string {
+function rowDigest(syntax: Syntax, { fields }: TableShape): string {
   return syntax.digest(fields.map((field) => fieldText(syntax, field)));
 }
 
@@ -55,11 +55,40 @@ export async function readImages(
   condition: string,
   limit = 2,
 ): Promise<readonly RowImage[]> {
-  const rows = await connection.read(
-    `SELECT ${cellList(syntax, shape.fields)}, ${rowDigest(syntax, shape)} FROM ${shape.sql} t WHERE ${condition} LIMIT ${limit}`,
-    signal,
-  );
-  return rows.map((row) => ({ cells: toCells(shape.fields, row), digest: row.at(-1) ?? '' }));
+  const rows = await connection.read(imageQuery(syntax, shape, condition, limit), signal);
+  return rows.map((row) => toImage(shape, row));
+}
+
+/** The image is undefined unless exactly one row matches the condition after the write. */
+export async function writeAndReadImage(
+  context: SqlContext,
+  statement: string,
+  shape: TableShape,
+  condition: string,
+): Promise<{ readonly changedRows: number; readonly image: RowImage | undefined }> {
+  const query = imageQuery(context.dialect.syntax, shape, condition, 2);
+  const { changedRows, rows } = await context.dialect.writeAndRead(context, statement, query);
+  const [row, other] = rows;
+  return { changedRows, image: other === undefined ? row && toImage(shape, row) : undefined };
+}
+
+/** The text of a MySQL FLOAT has only six digits, so it is also read as a DOUBLE. */
+function floatFields({ fields }: TableShape): readonly TableField[] {
+  return fields.filter(({ type }) => type === 'float');
+}
+
+function imageQuery(syntax: Syntax, shape: TableShape, condition: string, limit: number): string {
+  const doubles = floatFields(shape).map(({ sql }) => `${sql} + 0e0`);
+  const values = [cellList(syntax, shape.fields), ...doubles, rowDigest(syntax, shape)];
+  return `SELECT ${values.join(', ')} FROM ${shape.sql} t WHERE ${condition} LIMIT ${limit}`;
+}
+
+function toImage(shape: TableShape, row: Row): RowImage {
+  const cells = new Map(toCells(shape.fields, row));
+  for (const [name, exact] of toCells(floatFields(shape), row.slice(shape.fields.length))) {
+    if (Math.fround(Number(cells.get(name))) !== Number(exact)) cells.set(name, exact);
+  }
+  return { cells, digest: row.at(-1) ?? '' };
 }
 
 const secretWord =

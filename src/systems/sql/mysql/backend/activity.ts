@@ -15,11 +15,11 @@ export async function readProcessList(
   condition: string,
 ): Promise<readonly DatabaseSession[]> {
   const rows = await connection.read(
-    `SELECT ID, HOST, USER, COMMAND, LEFT(INFO, 1024), TIME * 1000 FROM information_schema.PROCESSLIST
+    `SELECT ID, HOST, USER, COMMAND, LEFT(INFO, 1024), TIME * 1000, ${isMariaDb(database) ? 'QUERY_ID' : 'CRC32(INFO)'} FROM information_schema.PROCESSLIST
       WHERE ${condition} ORDER BY ${isMariaDb(database) ? 'TIME_MS' : 'TIME'} DESC, ID`,
     signal,
   );
-  return rows.map(([id, address = null, user = null, command, query = null, ms]) => ({
+  return rows.map(([id, address = null, user = null, command, query = null, ms, statementId]) => ({
     id: String(id),
     incarnation: address,
     host: address?.replace(/:\d+$/, '') ?? null,
@@ -29,6 +29,7 @@ export async function readProcessList(
       statement: query && firstWords(query),
     },
     isExecuting: query !== null,
+    statementId,
     losesNothing: losesNothing(query, query && withExecutableComments(query, 'mysql')),
     idleMs: command === 'Sleep' ? Number(ms) : undefined,
   }));

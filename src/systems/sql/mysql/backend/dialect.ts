@@ -8,6 +8,7 @@ import { activityRemedy, readActivity } from './activity.ts';
 import { readColumns } from './columns.ts';
 import { namedLocks } from './named-locks.ts';
 import { syntax } from './syntax.ts';
+import { readBehavior } from './table-behavior.ts';
 import { mysqlTableSearch } from './table-search.ts';
 import { readWaits } from './waits.ts';
 
@@ -23,8 +24,10 @@ export const dialect: Dialect = {
   readWaits,
   // InnoDB refreshes its tables only after 100 ms without a read.
   waitsCacheMs: 110,
-  updateReturning: ({ connection, signal }, update, value, source) =>
-    connection.writeAndRead(update, `SELECT ${value} FROM ${source}`, signal),
+  idleResolutionMs: 1000,
+  readBehavior,
+  writeAndRead: ({ connection, signal }, statement, query) =>
+    connection.writeAndRead(statement, query, signal),
   identityOverride: '',
   duplicateKey: '1062',
   async describe(connection, signal) {

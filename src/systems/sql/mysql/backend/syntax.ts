@@ -18,12 +18,19 @@ function literal(value: string): string {
   return `_utf8mb4 X'${Buffer.from(value).toString('hex')}'`;
 }
 
+/** Spatial values and vectors have no text. A strict sql_mode rejects zero dates and the empty enum value. */
+function acceptsText(type: string, text: string): boolean {
+  if (/^(?:date|timestamp)/.test(type)) return !text.includes('-00');
+  return type === 'enum' ? text !== '' : !/geom|point|linestring|polygon|vector/.test(type);
+}
+
 export const syntax: Syntax = {
   quote: (identifier) => `\`${identifier.replaceAll('`', '``')}\``,
   literal,
   kindOf: (type) => kinds.find(([pattern]) => pattern.test(type))?.[1] ?? 'other',
   text: ({ sql, kind }) => (kind === 'binary' ? `HEX(${sql})` : `CONVERT(${sql} USING utf8mb4)`),
   value: ({ kind }, text) => (kind === 'binary' ? `UNHEX(${literal(text)})` : literal(text)),
+  acceptsText,
   equals: (column, text) =>
     `CAST(${syntax.text(column)} AS BINARY) = CAST(${literal(text)} AS BINARY)`,
   // The server converts a TIMESTAMP on write and on read, so one that was written in UTC reads as UTC.

@@ -23,7 +23,8 @@ export function waitStart({ version }: DatabaseInfo): string {
 
 export const sessionColumns = `${sessionStart}, host(a.client_addr), a.usename,
   CASE WHEN a.backend_type <> 'client backend' THEN a.backend_type ELSE a.application_name END,
-  a.state, CASE WHEN a.state IS NOT NULL THEN a.query END, ${msSince('a.state_change')}, ${msSince('a.xact_start')}`;
+  a.state, CASE WHEN a.state IS NOT NULL THEN a.query END, ${msSince('a.state_change')}, ${msSince('a.xact_start')},
+  date_part('epoch', a.query_start)`;
 
 /** @param columns the values of `sessionColumns` */
 export function toSession(id: string, columns: Row): DatabaseSession {
@@ -36,6 +37,7 @@ export function toSession(id: string, columns: Row): DatabaseSession {
     query = null,
     stateMs,
     transactionMs,
+    statementId,
   ] = columns;
   const isExecuting = state === null ? undefined : /^(?:active|fastpath)/.test(state);
   const statement = query && normalizeStatement(query);
@@ -50,6 +52,7 @@ export function toSession(id: string, columns: Row): DatabaseSession {
       statement,
     },
     isExecuting,
+    statementId,
     losesNothing: losesNothing(query, statement),
     idleMs: isExecuting === false ? Number(stateMs) : undefined,
     transactionAgeMs: transactionMs === null ? undefined : Number(transactionMs),

@@ -7,6 +7,7 @@ import { escapeIdentifier, escapeLiteral } from '../client/connection.ts';
 import { driver } from '../client/driver.ts';
 import { activityRemedy, msSince, readActivity } from './activity.ts';
 import { advisoryLocks } from './advisory-locks.ts';
+import { readBehavior } from './table-behavior.ts';
 import { postgresTableSearch } from './table-search.ts';
 import { readWaits } from './waits.ts';
 
@@ -29,6 +30,7 @@ const syntax: Syntax = {
     kind === 'instant'
       ? `(${escapeLiteral(text)}::timestamp AT TIME ZONE 'UTC')`
       : escapeLiteral(text),
+  acceptsText: () => true,
   equals: (column, text) => `${syntax.text(column)} = ${escapeLiteral(text)} COLLATE "C"`,
   now({ kind }, offsetMs) {
     if (kind === 'instant') return 'now()';
@@ -57,8 +59,11 @@ export const dialect: Dialect = {
   readActivity,
   readWaits,
   waitsCacheMs: 0,
-  updateReturning: ({ connection, signal }, update, value) =>
-    connection.write(`${update} RETURNING ${value}`, signal),
+  idleResolutionMs: 1,
+  readBehavior,
+  // One message is one transaction. Unlike RETURNING, the query sees what AFTER triggers wrote.
+  writeAndRead: ({ connection, signal }, statement, query) =>
+    connection.write(`${statement}; ${query}`, signal),
   identityOverride: 'OVERRIDING SYSTEM VALUE',
   duplicateKey: '23505',
   async describe(connection, signal) {

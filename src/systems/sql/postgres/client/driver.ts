@@ -40,7 +40,10 @@ export const driver: SqlDriver = {
           rowMode: 'array',
         });
         const last = [results].flat().at(-1);
-        return { rows: last?.rows ?? [], changedRows: last?.rowCount ?? 0 };
+        const write = [results]
+          .flat()
+          .findLast(({ command }) => /^(?:INSERT|UPDATE)$/.test(command));
+        return { rows: last?.rows ?? [], changedRows: (write ?? last)?.rowCount ?? 0 };
       },
       close() {
         void client.end();

@@ -1,0 +1,93 @@
+/** Completes the list of a release's effects, and derives the guard and the promise of an undo from it. */
+import { amount } from '../../domain/amount.ts';
+import { valueOf } from '../../domain/known.ts';
+import type { ReleaseEffect } from '../../domain/lock/effect.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
+import type { LockDetail } from '../../domain/lock/lock.ts';
+import type { ReleasePreview } from '../../domain/lock/release.ts';
+import type { Ability } from '../../domain/lock/server-info.ts';
+import type { Backend } from '../../locks/backend.ts';
+import { holderDocument } from '../../locks/conventions/holder-document.ts';
+import type { Guard, ReleaseRequest } from './guard.ts';
+
+/** The effects that the lock and its observation show, on any backend. */
+export function observedEffects(
+  detail: LockDetail,
+  preview: ReleasePreview,
+  sample: RenewalSample | undefined,
+): readonly ReleaseEffect[] {
+  if (!preview.possible.can) return [];
+  const object = detail.ref.name;
+  const effects = preview.row === undefined ? sharedRecords(detail) : [];
+  if (preview.endsSession === true || preview.afterwards !== undefined) {
+    const text = "the holder's session ends, with its other locks and its uncommitted work";
+    effects.push({ kind: 'session', object, text, isReversible: false, harm: 'loses-work' });
+  }
+  if (sample?.outcome === 'renewed') {
+    const text = `the holder is working: ${sample.note}`;
+    effects.push({ kind: 'progress', object, text, isReversible: true, harm: 'loses-work' });
+  }
+  return effects;
+}
+
+function sharedRecords({ ref, holders, recognition }: LockDetail): ReleaseEffect[] {
+  const [holder] = valueOf(holders) ?? [];
+  const document = holder && holderDocument(holder.owner);
+  const isKnownFormat = recognition.confidence === 'high' && !recognition.forced;
+  if (document?.outlivesHolder !== true || isKnownFormat) return [];
+  return [
+    {
+      kind: 'shared-record',
+      object: ref.name,
+      text: `the value lists ${amount(document.holders, 'holder')}, and is deleted as a whole, with any limit or setting in it`,
+      isReversible: true,
+      harm: 'loses-data',
+    },
+  ];
+}
+
+/** Lost work has its own guards: `no-renewal` and `session-may-hold-newer-grant`. */
+export function sideEffects(effects: readonly ReleaseEffect[] = []): Guard | undefined {
+  const harmful = effects.filter(({ harm }) => harm !== undefined && harm !== 'loses-work');
+  if (harmful.length === 0) return undefined;
+  return {
+    name: 'side-effects',
+    level: 'soft',
+    state: 'refused',
+    text: harmful.map(({ text }) => text).join('; '),
+    remedy: harmful.some(({ harm }) => harm === 'loses-data')
+      ? 'confirm that this data is no longer needed'
+      : 'confirm that the application accepts this value',
+  };
+}
+
+export function undoAbility(
+  backend: Backend,
+  { holdMs }: ReleaseRequest,
+  { undo, endsSession, effects = [] }: ReleasePreview,
+): Ability {
+  if (holdMs !== undefined) return { can: false, reason: '--hold replaces the record' };
+  if (endsSession === true) return { can: false, reason: 'a session cannot be restored' };
+  if (backend.restoration === undefined || undo === undefined)
+    return { can: false, reason: 'this kind of lock cannot be restored' };
+  const lasting = effects.filter(({ isReversible }) => !isReversible);
+  if (!undo.can || lasting.length === 0) return undo;
+  const kinds = [...new Set(lasting.map(({ kind }) => kind))].join(', ');
+  return { can: false, reason: `--undo does not reverse its other effects (${kinds})` };
+}
+
+/** An effect that the operator has not seen, and that would have changed the plan's promises. */
+export function unplannedEffect(
+  planned: readonly ReleaseEffect[],
+  current: readonly ReleaseEffect[],
+): ReleaseEffect | undefined {
+  const isPlanned = ({ kind, object, harm, rows = 0 }: ReleaseEffect): boolean =>
+    planned.some(
+      (one) =>
+        one.kind === kind &&
+        one.object === object &&
+        (harm === undefined || one.harm === harm) &&
+        rows <= (one.rows ?? Infinity),
+    );
+  return current.find((one) => (one.harm !== undefined || !one.isReversible) && !isPlanned(one));
+}

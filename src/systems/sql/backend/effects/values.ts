@@ -1,0 +1,117 @@
+/** Compares the values of `--set` with what their columns contain, and with what the database then stored. */
+import { valueOf } from '../../../../domain/known.ts';
+import type { ReleaseEffect } from '../../../../domain/lock/effect.ts';
+import { stringToText } from '../../../../domain/text.ts';
+import { cellOf, isCellSet, type Cells } from '../claims/marks.ts';
+import { isTimeField } from '../claims/roles.ts';
+import type { RowChange } from '../claims/row-change.ts';
+import { shownCell, shownPair } from '../claims/row-image.ts';
+import { fieldValue, type TableField } from '../claims/shapes.ts';
+import { phaseOfState } from '../claims/vocabulary.ts';
+import type { SqlContext } from '../context.ts';
+import { behaviorOf, countRows } from './reads.ts';
+
+type Value = string | null;
+
+const maxShownValues = 6;
+
+export async function foreignValues(
+  context: SqlContext,
+  change: RowChange,
+): Promise<readonly ReleaseEffect[]> {
+  const { roles, cells } = change.view;
+  const columns = valueOf(await behaviorOf(context, roles.shape))?.columns ?? [];
+  const effects: ReleaseEffect[] = [];
+  for (const [field, { text: value }] of change.given) {
+    const withValue = (one: Value): Cells => new Map(cells).set(field.name, one);
+    const pair = shownPair(roles, field, withValue(value));
+    const base = {
+      kind: 'foreign-value',
+      object: stringToText(field.name),
+      isReversible: true,
+    } as const;
+    const { maxChars = Infinity } = columns.find(({ sql }) => sql === field.sql) ?? {};
+    if (field.kind === 'text' && Array.from(value ?? '').length > maxChars) {
+      const text = `${pair} does not fit: the column has room for ${maxChars} characters`;
+      effects.push({ ...base, text, harm: 'strands-job' });
+      continue;
+    }
+    const usual = usualValues(change, field, value);
+    if (usual.length === 0 || usual.some((one) => isSameValue(field, value, one))) continue;
+    if (await hasRowWith(context, change, field, value)) continue;
+    const examples = usual
+      .slice(0, maxShownValues)
+      .map((one) => shownCell(roles, field, withValue(one)) ?? 'NULL');
+    const isDoubtful = !roles.states.includes(field) || contradictsStates(value, usual);
+    effects.push({
+      ...base,
+      text: `no row with ${pair} was found, so workers may ignore this one (the column has ${examples.map((one) => one || "''").join(', ')})`,
+      harm: isDoubtful ? 'strands-job' : undefined,
+    });
+  }
+  return effects;
+}
+
+/** Workers select rows by their state, and by one way to say "no owner". Other columns take any value. */
+function usualValues(
+  { view, described }: RowChange,
+  field: TableField,
+  value: Value,
+): readonly Value[] {
+  const { roles, peers, cells } = view;
+  if (roles.states.includes(field)) {
+    const seen = [...peers, cells].map((one) => cellOf(one, field));
+    const declared = [field.choices, described?.table.description.values?.free ?? []].flat();
+    return [...new Set([...seen, ...declared])];
+  }
+  const isMark = [roles.owner, ...roles.locks, ...roles.flags].includes(field);
+  if (!isMark || isCellSet(new Map([[field.name, value]]), field)) return [];
+  const unmarked = peers.filter((one) => !isCellSet(one, field));
+  return [...new Set(unmarked.map((one) => cellOf(one, field)))];
+}
+
+/** The sample has only the newest rows. */
+async function hasRowWith(
+  context: SqlContext,
+  { view }: RowChange,
+  field: TableField,
+  value: Value,
+): Promise<boolean> {
+  const { syntax } = context.dialect;
+  const condition =
+    value === null
+      ? `${field.sql} IS NULL`
+      : `${field.sql} = ${fieldValue(syntax, field, value)} AND ${syntax.equals(field, value)}`;
+  return valueOf(await countRows(context, view.roles.shape, condition, 1)) === 1;
+}
+
+/** An empty queue has no waiting row, so a missing state is wrong only if the other states suggest it. */
+function contradictsStates(value: Value, usual: readonly Value[]): boolean {
+  const phase = phaseOfState(value);
+  const phases = usual.map(phaseOfState);
+  if (phase === 'unknown') return usual.length > 1 || !phases.includes('unknown');
+  const letterCase = (text: Value): string =>
+    [/[a-z]/, /^[A-Z]/].map((one) => one.test(text ?? '')).join();
+  if (usual.every((one) => letterCase(one) !== letterCase(value))) return true;
+  return phase === 'waiting' && phases.includes('waiting');
+}
+
+/** Types that the server writes in its own notation, such as JSON, are compared only with NULL. */
+function isSameValue(field: TableField, given: Value, stored: Value): boolean {
+  if (given === null || stored === null) return given === stored;
+  if (field.kind === 'number') return Number(given) === Number(stored);
+  if (field.kind === 'boolean') return /^\s*(?:[ty1]|on)/i.test(given) === (stored === 'true');
+  // Outside strict mode, MySQL stores an invalid time as zeros.
+  if (isTimeField(field)) return !stored.startsWith('0000') || given.startsWith('0');
+  if (field.type === 'char' || field.type === 'bpchar') return given.trimEnd() === stored;
+  return (field.kind !== 'text' && field.type !== 'enum') || given === stored;
+}
+
+/** Describes each value that the database truncated, rounded or replaced. */
+export function alteredValues({ view, given }: RowChange, stored: Cells): readonly string[] {
+  return [...given].flatMap(([field, { text }]) => {
+    if (isSameValue(field, text, cellOf(stored, field))) return [];
+    const planned = shownPair(view.roles, field, new Map(stored).set(field.name, text));
+    return `the database stored ${shownPair(view.roles, field, stored)} instead of ${planned}`;
+  });
+}
