@@ -1,6 +1,9 @@
 /** What a release does besides the planned change of its record. The promises of a plan follow from these. */
 import type { Text } from '../text.ts';
 
+/** The code of a note: a key that is not part of the lock keeps every client from acquiring it. */
+export const blockingKeyNote = 'older-key-under-prefix';
+
 export interface ReleaseEffect {
   /** docs/releasing.md describes each kind. */
   readonly kind:

@@ -2,6 +2,7 @@
 import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { LockChanged, UsageError } from '../../domain/errors.ts';
+import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { judgeLiveness, type Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
@@ -215,6 +216,12 @@ export async function inspectGrant(
   signal: AbortSignal,
 ): Promise<LockDetail> {
   const detail = await inspectNamed(backend, request.ref, signal);
+  // "Already gone" would suggest that clients can continue. The plan explains why they cannot.
+  if (
+    detail?.state === 'orphan-waiters' &&
+    detail.notes.some(({ code }) => code === blockingKeyNote)
+  )
+    return detail;
   if (detail === undefined || isAbsent(detail, request.ref.holder)) {
     requirePrimary(request.ref, detail?.server ?? server);
     const located =

@@ -6,6 +6,7 @@ import { seemsDead } from '../../domain/lock/liveness.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { FencepostError } from '../../domain/errors.ts';
+import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { compareFences } from '../../domain/lock/fence.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
@@ -115,6 +116,9 @@ function judge(
 ): Verification | undefined {
   if (now === undefined) return undefined;
   const seen = withoutMajority(before, now) ?? judgeHolders(before, now, holdOwner);
+  const blocked = now.notes.find(({ code }) => code === blockingKeyNote);
+  if (blocked !== undefined)
+    return { ...(seen ?? { outcome: 'free', forMs: 0, note: 'free' }), stillBlocked: blocked.text };
   if (seen !== undefined)
     return seemsDead(now.evidence)
       ? { ...seen, stillBlocked: 'that holder has probably stopped too' }

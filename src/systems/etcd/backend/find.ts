@@ -7,7 +7,7 @@ import { withWitness } from '../../../locks/conventions/witness.ts';
 import { queueRange } from '../client/key-range.ts';
 import { statusCall, type ReplyHeader } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
+import { isOnOwnLease, olderKey, queueOf } from '../conventions/queue.ts';
 import { readKey, readRange } from './range.ts';
 import { recognize, type EtcdConventions, type Recognized } from './recognize.ts';
 import { explainRefusal } from './refusal.ts';
@@ -38,7 +38,7 @@ export async function findLock(
   const { key, queue } = seen;
   const places: Places = {
     single: key && (await witnessed(context, toRecord(ref.name, [key]), signal)),
-    queued: queue.length === 0 ? undefined : toRecord(ref.name, queue),
+    queued: queue,
   };
   const chosen =
     forced === undefined ? choose(places, conventions) : force(ref.name, places, forced);
@@ -62,7 +62,7 @@ function queueOfContender(
   { key, queue }: Seen,
   forced: EtcdConvention | undefined,
 ): Text | undefined {
-  if (key === undefined || queue.length > 0 || forced?.layout === 'key') return undefined;
+  if (key === undefined || queue !== undefined || forced?.layout === 'key') return undefined;
   return isOnOwnLease(key) || forced !== undefined ? queueOf(key) : undefined;
 }
 
@@ -76,7 +76,7 @@ type Chosen = Pick<Found, 'record' | 'recognized'>;
 interface Seen {
   readonly answer: ReplyHeader;
   readonly key: EtcdKey | undefined;
-  readonly queue: readonly EtcdKey[];
+  readonly queue: EtcdRecord | undefined;
   /** The location that this account cannot read, if any. */
   readonly hidden: string | undefined;
 }
@@ -93,7 +93,7 @@ async function readCandidates(
   const key = single instanceof FencepostError ? undefined : single.key;
   let hidden: string | undefined;
   if (queue instanceof FencepostError || single instanceof FencepostError) {
-    const found = queue instanceof FencepostError ? key !== undefined : queue.length > 0;
+    const found = queue instanceof FencepostError ? key !== undefined : queue !== undefined;
     if (!found) {
       const refusal = queue instanceof FencepostError ? queue : single;
       throw await explainRefusal(
@@ -108,7 +108,7 @@ async function readCandidates(
   return {
     answer: single instanceof FencepostError ? await answerBesides(connection, signal) : single,
     key,
-    queue: queue instanceof FencepostError ? [] : queue,
+    queue: queue instanceof FencepostError ? undefined : queue,
     hidden,
   };
 }
@@ -129,20 +129,24 @@ async function answerBesides(
   return (await connection.read(statusCall, { signal })).answer;
 }
 
-/** Reads the keys of the queue `name`, ignoring other keys under its prefix. */
+/** Reads the keys of the queue `name`. Undefined if it has none. */
 async function readQueue(
   connection: EtcdConnection,
   name: Text,
   revision: bigint | undefined,
   signal: AbortSignal,
-): Promise<readonly EtcdKey[]> {
+): Promise<EtcdRecord | undefined> {
   const range = queueRange(name);
   const queue: EtcdKey[] = [];
+  let otherKey: EtcdKey | undefined;
   const how = { signal, ...(revision === undefined ? {} : { revision }) };
   for await (const page of readRange(connection, range, how)) {
-    for (const key of page.keys) if (queueOf(key) === name) queue.push(key);
+    for (const key of page.keys) {
+      if (queueOf(key) === name) queue.push(key);
+      else otherKey = olderKey(otherKey, key);
+    }
   }
-  return queue;
+  return queue.length === 0 ? undefined : { ...toRecord(name, queue), otherKey };
 }
 
 function toRecord(name: Text, keys: readonly EtcdKey[]): EtcdRecord {

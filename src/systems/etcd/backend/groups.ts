@@ -1,55 +1,65 @@
 /**
  * Groups a sorted stream of keys into records: one per queue, and one per other key. A queue is
- * complete at the first key outside its prefix, so only queues that enclose the current key are
+ * complete at the first key outside its prefix, so only prefixes that enclose the current key are
  * open.
  */
 import type { Text } from '../../../domain/text.ts';
-import { queueOf } from '../conventions/queue.ts';
+import { firstInQueue, olderKey, queueOf } from '../conventions/queue.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
-interface OpenQueue {
-  readonly name: Text;
-  readonly keys: EtcdKey[];
+/** A prefix that ends with a slash. Other keys can sort before the first contender of its queue. */
+interface OpenPrefix {
+  readonly prefix: string;
+  queue: { readonly name: Text; readonly keys: EtcdKey[] } | undefined;
+  otherKey: EtcdKey | undefined;
 }
 
 export class Grouper {
   /** Outermost first. */
-  #open: OpenQueue[] = [];
+  readonly #open: OpenPrefix[] = [];
 
   /** Takes the next key; returns the records that are complete. */
   add(key: EtcdKey): readonly EtcdRecord[] {
+    const done = this.#closeOutside(key.key);
+    const parent = this.#openPrefixes(key.key);
     const name = queueOf(key);
-    const innermost = this.#open.at(-1);
-    if (innermost !== undefined && innermost.name === name) {
-      innermost.keys.push(key);
-      return noRecords;
+    if (parent !== undefined && name !== undefined) {
+      parent.queue ??= { name, keys: [] };
+      parent.queue.keys.push(key);
+      return done;
     }
-    const done = this.#closeAllBut((queue) => key.key.startsWith(`${queue.name}/`));
-    if (name === undefined) {
-      const single = record(key.key, [key]);
-      return done.length === 0 ? [single] : [...done, single];
-    }
-    const queue = this.#open.find((one) => one.name === name);
-    if (queue === undefined) this.#open.push({ name, keys: [key] });
-    else queue.keys.push(key);
+    if (parent !== undefined) parent.otherKey = olderKey(parent.otherKey, key);
+    done.push({ system: 'etcd', name: key.key, keys: [key] });
     return done;
   }
 
   /** The records that the end of the stream completes. */
   end(): readonly EtcdRecord[] {
-    return this.#closeAllBut(() => false);
+    return this.#closeOutside('');
   }
 
-  #closeAllBut(stays: (queue: OpenQueue) => boolean): readonly EtcdRecord[] {
-    if (this.#open.every(stays)) return noRecords;
-    const done = this.#open.filter((queue) => !stays(queue));
-    this.#open = this.#open.filter(stays);
-    return done.map(({ name, keys }) => record(name, keys));
+  /** @returns the innermost prefix of the key */
+  #openPrefixes(key: string): OpenPrefix | undefined {
+    let slash = key.indexOf('/', this.#open.at(-1)?.prefix.length ?? 0);
+    while (slash !== -1) {
+      this.#open.push({ prefix: key.slice(0, slash + 1), queue: undefined, otherKey: undefined });
+      slash = key.indexOf('/', slash + 1);
+    }
+    return this.#open.at(-1);
   }
-}
 
-const noRecords: readonly EtcdRecord[] = [];
-
-function record(name: Text, keys: readonly EtcdKey[]): EtcdRecord {
-  return { system: 'etcd', name, keys };
+  #closeOutside(key: string): EtcdRecord[] {
+    const done: EtcdRecord[] = [];
+    let innermost = this.#open.at(-1);
+    while (innermost !== undefined && !key.startsWith(innermost.prefix)) {
+      const { queue, otherKey } = innermost;
+      if (queue !== undefined)
+        done.unshift({ system: 'etcd', name: queue.name, keys: queue.keys, otherKey });
+      this.#open.pop();
+      innermost = this.#open.at(-1);
+      const oldest = olderKey(otherKey, queue && firstInQueue(queue.keys));
+      if (innermost !== undefined) innermost.otherKey = olderKey(innermost.otherKey, oldest);
+    }
+    return done;
+  }
 }

@@ -7,9 +7,6 @@ import type {
   OwnerEvidence,
 } from '../../../domain/lock/lock.ts';
 import { known, unknown } from '../../../domain/known.ts';
-import { bytesToText } from '../../../domain/text.ts';
-import type { EtcdConnection } from '../client/connection.ts';
-import { rangeFields, queueRange } from '../client/key-range.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';
@@ -33,12 +30,7 @@ export async function inspectLock(
   const { record, recognized, notes } = found;
   const leases = record.keys.map(({ lease }) => lease);
   const states = await readLeases(connection, leases, { keys: true, signal });
-  const blockers = await olderKeyNotes(connection, found, signal);
-  const snapshot = toSnapshot(view, record, recognized, states, [
-    ...notes,
-    ...blockers,
-    ...ownerNotes(found),
-  ]);
+  const snapshot = toSnapshot(view, record, recognized, states, [...notes, ...ownerNotes(found)]);
   const holder = holderOf(record);
   return {
     ...withNamedHolder(snapshot, ref.holder),
@@ -51,29 +43,6 @@ function ownerNotes({ record, recognized }: Found): readonly LockNote[] {
   return recognized?.convention.decode(record).weakOwner === true
     ? [sharedOwnerNote('the key’s unique revisions')]
     : [];
-}
-
-/** Go's mutex waits for every older key under its prefix, even an unrelated one. */
-async function olderKeyNotes(
-  connection: EtcdConnection,
-  { record, recognized, revision }: Found,
-  signal: AbortSignal,
-): Promise<readonly LockNote[]> {
-  const holder = holderOf(record);
-  if (holder === undefined || recognized?.convention.layout !== 'prefix') return [];
-  const request = {
-    ...rangeFields(queueRange(record.name)),
-    revision: String(revision),
-    max_create_revision: String(holder.createRevision - 1n),
-    limit: 1,
-    keys_only: true,
-  };
-  const reply = await connection.read((api, options) => api.kv.range(request, options), { signal });
-  return reply.kvs.map(({ key }) => ({
-    code: 'older-key-under-prefix',
-    severity: 'warn',
-    text: `the key ${bytesToText(key)} is under this lock's prefix and is older than the holder's key; clients of etcd's Go mutex wait until it is deleted too`,
-  }));
 }
 
 function evidenceOf(

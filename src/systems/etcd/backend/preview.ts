@@ -1,5 +1,6 @@
 /** Previews a release from the snapshot, without querying the server. */
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import { blockingKeyNote } from '../../../domain/lock/effect.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { PreviewOptions, ReleasePreview } from '../../../domain/lock/release.ts';
 import type { Text } from '../../../domain/text.ts';
@@ -8,6 +9,7 @@ import { firstWaiter, releasePreview } from '../../../locks/release-preview.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { previewFloor } from './fence-floor.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
+import { keyBeforeWaitersNote } from './other-keys.ts';
 import type { EtcdConventions } from './recognize.ts';
 
 /** Returns the reason if a release is impossible. */
@@ -16,10 +18,7 @@ export function impossible(
   seen: LockSnapshot,
   how: PreviewOptions,
 ): Obstacle | undefined {
-  if (seen.identity === undefined) {
-    const isFree = seen.state === 'free' || seen.state === 'orphan-waiters';
-    return isFree ? { reason: 'the lock is free: there is no key to release' } : unrecognizedFormat;
-  }
+  if (seen.identity === undefined) return withoutHolder(seen);
   const grant = readIdentity(seen.identity.record);
   const { forbidden } = conventions.byId(grant.convention);
   if (forbidden !== undefined) return { reason: forbidden };
@@ -35,6 +34,31 @@ export function impossible(
   return undefined;
 }
 
+function withoutHolder({ state, notes }: LockSnapshot): Obstacle {
+  if (state !== 'free' && state !== 'orphan-waiters') return unrecognizedFormat;
+  const blocked = notes.find(({ code }) => code === blockingKeyNote);
+  if (blocked === undefined) return { reason: 'the lock is free: there is no key to release' };
+  return {
+    reason: `no client holds the lock: ${blocked.text}`,
+    remedy: 'move that key out of the prefix or, if it belongs to another lock, release that lock',
+  };
+}
+
+function handover(
+  { ref, notes, waiters }: LockSnapshot,
+  { hold }: PreviewOptions,
+): Pick<ReleasePreview, 'next' | 'effects'> {
+  if (hold !== undefined) return { next: known('nobody') };
+  const text = notes.find(
+    ({ code }) => code === keyBeforeWaitersNote || code === blockingKeyNote,
+  )?.text;
+  if (text === undefined) return { next: firstWaiter(waiters) };
+  return {
+    next: unknown(text),
+    effects: [{ kind: 'still-blocked', object: ref.name, text, isReversible: true }],
+  };
+}
+
 export function previewRelease(
   conventions: EtcdConventions,
   seen: LockSnapshot,
@@ -44,7 +68,7 @@ export function previewRelease(
   return releasePreview(impossible(conventions, seen, how), {
     deletes: grant === undefined ? [] : [{ record: grant.key, condition: conditionOf(grant) }],
     undo: grant?.lease === 0n ? { can: true } : { can: false, reason: 'the key has a lease' },
-    next: how.hold === undefined ? firstWaiter(seen.waiters) : known('nobody'),
+    ...handover(seen, how),
     ...(grant &&
       how.fenceFloor !== undefined && { fenceFloor: previewFloor(grant, how.fenceFloor) }),
     atomicity:

@@ -2,10 +2,12 @@
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
-import { firstInQueue, leaseHex } from '../conventions/queue.ts';
+import { decodeBlockedQueue, firstInQueue, leaseHex } from '../conventions/queue.ts';
 import { toIdentity } from './identity.ts';
 import { toLease, type LeaseState } from './leases.ts';
+import { otherKeyFinding } from './other-keys.ts';
 import type { Recognized } from './recognize.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
@@ -27,8 +29,9 @@ export function toSnapshot(
   states: ReadonlyMap<bigint, LeaseState>,
   extraNotes: readonly LockNote[] = [],
 ): LockSnapshot {
-  const decoded = recognized?.convention.decode(record) ?? undecoded('key');
-  const holder = holderOf(record);
+  const decoded = decodeRecord(record, recognized);
+  const isFree = decoded.state === 'free' || decoded.state === 'orphan-waiters';
+  const holder = isFree ? undefined : holderOf(record);
   return {
     ref:
       recognized === undefined
@@ -53,6 +56,16 @@ export function toSnapshot(
         : toIdentity(context.clusterId, recognized.convention.id, record, holder),
     server: context.server,
   };
+}
+
+function decodeRecord(record: EtcdRecord, recognized: Recognized | undefined): Decoded {
+  if (recognized === undefined) return undecoded('key');
+  const finding = otherKeyFinding(record, recognized);
+  if (finding === undefined) return recognized.convention.decode(record);
+  const decoded = finding.blocksAll
+    ? decodeBlockedQueue(record)
+    : recognized.convention.decode(record);
+  return { ...decoded, notes: [...decoded.notes, finding.note] };
 }
 
 function withLeases(

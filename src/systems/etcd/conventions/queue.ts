@@ -88,6 +88,23 @@ export function firstInQueue(keys: readonly EtcdKey[]): EtcdKey | undefined {
   return first;
 }
 
+export function olderKey(
+  one: EtcdKey | undefined,
+  other: EtcdKey | undefined,
+): EtcdKey | undefined {
+  if (one === undefined || other === undefined) return one ?? other;
+  return inOrder(one, other) < 0 ? one : other;
+}
+
+/** Decodes a queue in which every contender waits. */
+export function decodeBlockedQueue(record: EtcdRecord): Decoded {
+  const waiters: Waiters = { kind: 'exact', list: inQueueOrder(record.keys).map(waiterOf) };
+  return {
+    ...toDecoded(undefined, undefined, waiters, decodeQueue(record).notes),
+    state: 'orphan-waiters',
+  };
+}
+
 /** Decodes a queue. The owner is the key's value or, if that is empty, the lease ID in its name. */
 export function decodeQueue(record: EtcdRecord): Decoded {
   const queue = inQueueOrder(record.keys);

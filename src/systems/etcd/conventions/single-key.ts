@@ -4,6 +4,7 @@ import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, isOnOwnLease, leaseHex } from './queue.ts';
+import { holderDocument } from '../../../locks/conventions/holder-document.ts';
 import { machineOf } from '../../../locks/conventions/time-uuid.ts';
 import {
   isInDefaultNamespace,
@@ -142,11 +143,15 @@ export const plainEtcd: EtcdConvention = {
   system: 'etcd',
   layout: 'key',
   matches: (record) => (onlyKey(record) === undefined ? undefined : 'low'),
-  decode: (record) =>
-    decodeKey(record, record.keys[0]?.value ?? stringToText(''), {
+  decode(record) {
+    const [key] = record.keys;
+    const value = key?.value ?? stringToText('');
+    const isFree = key?.lease === 0n && holderDocument(value)?.holders === 0;
+    return decodeKey(isFree ? { ...record, keys: [] } : record, value, {
       kind: 'unknown',
       reason: 'this lock format does not record waiters',
-    }),
+    });
+  },
 };
 
 function withPlace(decoded: Decoded, place: Known<OwnerPlace>): Decoded {

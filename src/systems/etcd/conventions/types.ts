@@ -10,6 +10,8 @@ export interface EtcdRecord extends Witnessed {
   /** The lock's name: the prefix without its last slash, or the single key. */
   readonly name: Text;
   readonly keys: readonly EtcdKey[];
+  /** The oldest key under the prefix of a queue that is not one of its contenders. */
+  readonly otherKey?: EtcdKey | undefined;
 }
 
 export interface EtcdKey {
@@ -25,6 +27,8 @@ export interface EtcdKey {
 export interface EtcdConvention extends Convention<EtcdRecord> {
   /** `prefix`: contenders under `name/`; `key`: exactly one key. */
   readonly layout: 'prefix' | 'key';
+  /** Its clients wait for every older key under the prefix, even for one that is no contender. */
+  readonly waitsForPrefix?: true;
   /** Service registrations have the same shape: only the name distinguishes them. */
   readonly resemblesRegistration?: true;
   /** Warnings to include in a release plan. */
