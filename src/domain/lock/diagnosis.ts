@@ -73,6 +73,11 @@ const causes: readonly StuckCause[] = [
     action: 'clean',
     advice: 'If the waiter has stopped, expire its queue entry, then clean the queue.',
   },
+  {
+    code: 'older-key-under-prefix',
+    action: 'show',
+    advice: 'Move that key out of the prefix, or rename the lock.',
+  },
   { code: 'orphan-waiters', action: 'clean', advice: removeWaiters },
   { code: 'implausible-ttl', action: 'release', advice: checkHolder },
   { code: 'dead-holder', action: 'release', advice: 'Wait for the lock to expire, or release it.' },

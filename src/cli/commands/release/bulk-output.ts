@@ -9,7 +9,7 @@ import type { Guard } from '../../../inspect/release/guard.ts';
 import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { hang } from '../../../platform/terminal/width.ts';
-import { unverifiedHeading } from '../../../reports/locks/release-plan.ts';
+import { effectLines, unverifiedHeading } from '../../../reports/locks/release-plan.ts';
 import type { Io } from '../../io.ts';
 import { paintFor } from '../../output.ts';
 import { logWords } from './outcome.ts';
@@ -87,6 +87,7 @@ export async function showBulkPlan(plan: BulkPlan, view: BulkView, io: Io): Prom
   const lines = [
     ...rows.map((row) => (row.outcome === 'refused' ? paint.bad(rowLine(row)) : rowLine(row))),
     ...section('Warnings:', warnings),
+    ...new Set(plan.ready.flatMap(({ preview }) => effectLines(preview.effects))),
     ...undoLines(plan),
     ...section(paint.warn(unverifiedHeading), unverified),
     ...section(paint.bad('REFUSED locks are skipped:'), remedies),

@@ -45,6 +45,7 @@ export async function showPlan(
       warnings: plan.preview.warnings,
       routineWarnings: plan.preview.routineWarnings,
       undo: plan.preview.undo,
+      effects: plan.preview.effects,
       check: checkLine(plan),
       guards: plan.guards,
       overrides: plan.request.overrides,
