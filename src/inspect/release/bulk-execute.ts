@@ -7,8 +7,9 @@ import { recordOutcome } from './act.ts';
 import type { AuditLog } from './audit-log.ts';
 import {
   executeRelease,
-  exitOf,
+  exitCodeOf,
   joinOutcome,
+  withStored,
   type ExecuteOptions,
   type ReleaseReport,
 } from './execute.ts';
@@ -68,10 +69,12 @@ async function verifyAgain(
 ): Promise<ReleaseReport> {
   const seen = await verifyRelease(backend, detail, undefined, 0, signal);
   signal.throwIfAborted();
-  const verification =
+  const verification = withStored(
     seen.outcome === 'free'
       ? { ...seen, forMs: verifyMs, note: `free after ${formatDuration(verifyMs)}` }
-      : seen;
+      : seen,
+    report.result,
+  );
   const outcome = joinOutcome(report.result, verification);
   if (outcome === report.outcome) return { ...report, verification };
   const logged = await recordOutcome(log, {
@@ -82,5 +85,11 @@ async function verifyAgain(
     outcome,
     verification,
   });
-  return { ...report, outcome, verification, log: logged, exitCode: exitOf[outcome] };
+  return {
+    ...report,
+    outcome,
+    verification,
+    log: logged,
+    exitCode: exitCodeOf(outcome, report.result, signal),
+  };
 }

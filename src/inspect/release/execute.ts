@@ -101,8 +101,7 @@ export async function executeRelease(
   const verification = await verify(backend, plan, result, options, signal);
   const outcome = joinOutcome(result, verification);
   const logged = await record(outcome, { ...result, outcome, notified, verification });
-  const isAltered = result.outcome === 'released' && (result.altered ?? []).length > 0;
-  const exitCode = isAltered ? exitCodes.inconclusive : exitCodeOf(outcome, signal);
+  const exitCode = exitCodeOf(outcome, result, signal);
   return { outcome, result, notified, verification, log: logged, intent, exitCode };
 }
 
@@ -133,7 +132,13 @@ function withoutAct(result: ReleaseResult): ReleaseReport {
 }
 
 /** An interrupted verification is not a success, because its result is unknown. */
-function exitCodeOf(outcome: ReleaseOutcome, signal: AbortSignal): ExitCode {
+export function exitCodeOf(
+  outcome: ReleaseOutcome,
+  result: ReleaseResult,
+  signal: AbortSignal,
+): ExitCode {
+  if (result.outcome === 'released' && (result.altered ?? []).length > 0)
+    return exitCodes.inconclusive;
   const code = exitOf[outcome];
   return signal.aborted && code === exitCodes.ok ? exitCodes.interrupted : code;
 }
@@ -253,7 +258,7 @@ async function verify(
 }
 
 /** A record that looks free is not verified if it has other values than the plan showed. */
-function withStored(seen: Verification, result: ReleaseResult): Verification {
+export function withStored(seen: Verification, result: ReleaseResult): Verification {
   if (result.outcome !== 'released' || result.stored === undefined) return seen;
   const { stored, altered = [] } = result;
   if (altered.length === 0) return { ...seen, note: `${seen.note}; stored ${stored.join(', ')}` };

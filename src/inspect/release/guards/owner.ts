@@ -179,13 +179,27 @@ export function ownerGone({
     const remedy = `the lock expires in ${formatDuration(leftMs)}: wait for that with --wait-expiry`;
     return { ...base, state: 'unknown', ...missingEvidence(relevant, true), remedy };
   }
-  if (detail.notes.some(({ code }) => code === 'recent-claim')) {
-    const text = 'the claim is not unusually old, so its worker may still be running';
-    return { ...base, state: 'unknown', text, remedy: 'confirm that the worker has stopped' };
+  const missing = missingEvidence(relevant, isObservable(detail, preview));
+  if (missing.unverifiable && isRecent(detail) && !hasStoppedRenewing(sample)) {
+    const text =
+      'the lock has not been held for unusually long, so its holder may still be working';
+    return { ...base, state: 'unknown', text, remedy: 'confirm that the holder has stopped' };
   }
-  // A session-bound node has a connection that could have been checked.
-  const observable = detail.lease.kind === 'session' && preview.endsSession !== true;
-  return { ...base, state: 'unknown', ...missingEvidence(relevant, observable) };
+  return { ...base, state: 'unknown', ...missing };
+}
+
+/** A session-bound node has a connection that could have been checked. */
+function isObservable({ lease }: LockDetail, { endsSession }: ReleasePreview): boolean {
+  return lease.kind === 'session' && endsSession !== true;
+}
+
+const recentGrantMs = 60_000;
+
+/** The holder was running a moment ago, or no longer ago than its work usually takes. */
+function isRecent(detail: LockDetail): boolean {
+  const { heldForMs, notes } = detail;
+  if (notes.some(({ code }) => code === 'recent-claim')) return true;
+  return heldForMs.kind === 'known' && heldForMs.value < recentGrantMs && !hasExpired(detail);
 }
 
 /** Separate from `owner-connection`, which every scripted release of a row has to override. */

@@ -73,8 +73,10 @@ export async function rereadRow(
   table: LeaseTable,
   { row }: Pick<RowGrant, 'row'>,
 ): Promise<LockSnapshot | undefined> {
-  const [now] = await readRows(context, table, hasKey(table, row.key), 1);
-  return now && rowSnapshot(table, now, context);
+  // Without a unique index, a free row can have the same name.
+  const rows = await readRows(context, table, hasKey(table, row.key), 2);
+  const locks = rows.map((one) => rowSnapshot(table, one, context));
+  return locks.find(({ state }) => state !== 'free') ?? locks[0];
 }
 
 export interface RowRelease {

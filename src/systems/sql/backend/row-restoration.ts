@@ -33,6 +33,7 @@ import { writeEffects } from './effects/write-effects.ts';
 const savedRow = lazySchema((z) => {
   const cells = z.array(z.tuple([z.string(), z.string().nullable()]));
   return z.object({
+    format: z.literal(2).optional(),
     table: z.string(),
     key: cells,
     values: cells.min(1),
@@ -101,13 +102,15 @@ export async function rowRestoration(context: SqlContext, saved: unknown): Promi
 
 async function bindSavedRow(context: SqlContext, saved: unknown): Promise<SavedRow> {
   const {
+    format,
     table,
     key,
     values,
     digest,
     expiresAtMs = Number.MAX_SAFE_INTEGER,
   } = parseUndo(savedRow(), saved);
-  const shape = await shapeNamed(context, table);
+  const current = await shapeNamed(context, table);
+  const shape = current && format === undefined ? inFirstFormat(current) : current;
   const cells = new Map([...key, ...values]);
   const fieldsOf = (pairs: typeof key): readonly TableField[] =>
     shape?.fields.filter((field) => pairs.some(([name]) => name === field.name)) ?? [];
@@ -119,6 +122,16 @@ async function bindSavedRow(context: SqlContext, saved: unknown): Promise<SavedR
     });
   const condition = rowCondition(context.dialect.syntax, { keys, cells });
   return { shape, fields, cells, condition, digest, expiresAtMs };
+}
+
+/** An entry without a format has the spatial values of MySQL as text, also in its digest. */
+function inFirstFormat(shape: TableShape): TableShape {
+  const fields = shape.fields.map((field): TableField =>
+    field.kind === 'binary' && !/binary|blob/.test(field.type)
+      ? { ...field, kind: 'other' }
+      : field,
+  );
+  return { ...shape, fields };
 }
 
 async function restoringStatement(

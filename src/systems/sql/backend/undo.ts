@@ -99,5 +99,5 @@ function savedValues(
   const pairs = (fields: readonly TableField[]): unknown =>
     [...new Set(fields)].map((field) => [field.name, cellOf(cells, field)]);
   const values = pairs([...restoredFields(change), ...autoUpdated]);
-  return { table: roles.shape.name, key: pairs(keys), values, digest, expiresAtMs };
+  return { format: 2, table: roles.shape.name, key: pairs(keys), values, digest, expiresAtMs };
 }

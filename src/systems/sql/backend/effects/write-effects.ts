@@ -86,7 +86,7 @@ class EffectSearch {
   }
 
   async #follow(step: Step, key: IncomingKey): Promise<ReleaseEffect[]> {
-    const isDeleted = step.event === 'DELETE' || (step.moves && key.deletesOnMove === true);
+    const isDeleted = countsAsDeleted(step, key);
     if (!isDeleted && !overlaps(step.columns, key.parentColumns)) return [];
     const action = isDeleted ? key.onDelete : key.onUpdate;
     if (step.depth >= maxDepth || performance.now() > this.#deadlineMs) {
@@ -144,6 +144,10 @@ class EffectSearch {
 
 function lasting(kind: ReleaseEffect['kind'], { name }: TableName, text: string): ReleaseEffect {
   return { kind, object: name, text, isReversible: false };
+}
+
+function countsAsDeleted({ event, moves }: Step, { deletesOnMove }: IncomingKey): boolean {
+  return event === 'DELETE' || (moves && deletesOnMove === true);
 }
 
 /** MySQL ignores the case of column names. */

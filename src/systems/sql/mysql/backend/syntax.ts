@@ -8,7 +8,7 @@ const kinds: readonly (readonly [RegExp, SqlColumn['kind']])[] = [
   [/^timestamp$/, 'instant'],
   [/^datetime$/, 'local-time'],
   [/^(?:(?:tiny|small|medium|big)?int|decimal|double|bit)$/, 'number'],
-  [/binary$|blob$/, 'binary'],
+  [/binary$|blob$|^geom|point$|linestring$|polygon$|^vector$/, 'binary'],
   [/char$|text$/, 'text'],
 ];
 
@@ -18,10 +18,10 @@ function literal(value: string): string {
   return `_utf8mb4 X'${Buffer.from(value).toString('hex')}'`;
 }
 
-/** Spatial values and vectors have no text. A strict sql_mode rejects zero dates and the empty enum value. */
+/** A strict sql_mode rejects zero dates and the empty enum value. */
 function acceptsText(type: string, text: string): boolean {
   if (/^(?:date|timestamp)/.test(type)) return !text.includes('-00');
-  return type === 'enum' ? text !== '' : !/geom|point|linestring|polygon|vector/.test(type);
+  return type !== 'enum' || text !== '';
 }
 
 export const syntax: Syntax = {
