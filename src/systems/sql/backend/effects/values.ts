@@ -12,6 +12,7 @@ import type { SqlContext } from '../context.ts';
 import { behaviorOf, countRows } from './reads.ts';
 
 type Value = string | null;
+type Finding = Pick<ReleaseEffect, 'text' | 'harm'>;
 
 const maxShownValues = 6;
 
@@ -19,37 +20,53 @@ export async function foreignValues(
   context: SqlContext,
   change: RowChange,
 ): Promise<readonly ReleaseEffect[]> {
-  const { roles, cells } = change.view;
-  const columns = valueOf(await behaviorOf(context, roles.shape))?.columns ?? [];
   const effects: ReleaseEffect[] = [];
   for (const [field, { text: value }] of change.given) {
-    const withValue = (one: Value): Cells => new Map(cells).set(field.name, one);
-    const pair = shownPair(roles, field, withValue(value));
-    const base = {
-      kind: 'foreign-value',
-      object: stringToText(field.name),
-      isReversible: true,
-    } as const;
-    const { maxChars = Infinity } = columns.find(({ sql }) => sql === field.sql) ?? {};
-    if (field.kind === 'text' && Array.from(value ?? '').length > maxChars) {
-      const text = `${pair} does not fit: the column has room for ${maxChars} characters`;
-      effects.push({ ...base, text, harm: 'strands-job' });
-      continue;
-    }
-    const usual = usualValues(change, field, value);
-    if (usual.length === 0 || usual.some((one) => isSameValue(field, value, one))) continue;
-    if (await hasRowWith(context, change, field, value)) continue;
-    const examples = usual
-      .slice(0, maxShownValues)
-      .map((one) => shownCell(roles, field, withValue(one)) ?? 'NULL');
-    const isDoubtful = !roles.states.includes(field) || contradictsStates(value, usual);
-    effects.push({
-      ...base,
-      text: `no row with ${pair} was found, so workers may ignore this one (the column has ${examples.map((one) => one || "''").join(', ')})`,
-      harm: isDoubtful ? 'strands-job' : undefined,
-    });
+    const finding =
+      (await tooLong(context, change, field, value)) ??
+      (await unusual(context, change, field, value));
+    if (finding !== undefined)
+      effects.push({
+        kind: 'foreign-value',
+        object: stringToText(field.name),
+        isReversible: true,
+        ...finding,
+      });
   }
   return effects;
+}
+
+async function tooLong(
+  context: SqlContext,
+  { view }: RowChange,
+  field: TableField,
+  value: Value,
+): Promise<Finding | undefined> {
+  const columns = valueOf(await behaviorOf(context, view.roles.shape))?.columns ?? [];
+  const { maxChars = Infinity } = columns.find(({ sql }) => sql === field.sql) ?? {};
+  if (field.kind !== 'text' || Array.from(value ?? '').length <= maxChars) return undefined;
+  const text = `the new value of ${stringToText(field.name)} does not fit in its ${maxChars} characters`;
+  return { text, harm: 'strands-job' };
+}
+
+async function unusual(
+  context: SqlContext,
+  change: RowChange,
+  field: TableField,
+  value: Value,
+): Promise<Finding | undefined> {
+  const { roles, cells } = change.view;
+  const usual = usualValues(change, field, value);
+  if (usual.length === 0 || usual.some((one) => isSameValue(field, value, one))) return undefined;
+  if (await hasRowWith(context, change, field, value)) return undefined;
+  const shown = (one: Value): string =>
+    one === '' ? "''" : (shownCell(roles, field, new Map(cells).set(field.name, one)) ?? 'NULL');
+  const examples = usual.slice(0, maxShownValues).map(shown).join(', ');
+  const isDoubtful = !roles.states.includes(field) || contradictsStates(value, usual);
+  return {
+    text: `no row with ${stringToText(field.name)}=${shown(value)} was found, so workers may ignore this one (the column has ${examples})`,
+    harm: isDoubtful ? 'strands-job' : undefined,
+  };
 }
 
 /** Workers select rows by their state, and by one way to say "no owner". Other columns take any value. */
