@@ -55,7 +55,8 @@ describe('ZooKeeper', () => {
     for (const path of paths)
       await raw.create(`${path}/_c_${randomUUID()}-lock-0000000000`, 'host-1');
     raw.client.close();
-    await releaseThree(zookeeper.target);
+    // The server dates the nodes, so they are recent grants.
+    await releaseThree(zookeeper.target, '--override', 'owner-connection=host-1 is off');
   });
 });
 
@@ -79,7 +80,7 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
     );
     for (const name of ['a', 'b', 'c'])
       await database.query(
-        `INSERT INTO shedlock VALUES ('${name}', now() + INTERVAL '1' DAY, now(), 'host-1')`,
+        `INSERT INTO shedlock VALUES ('${name}', now() + INTERVAL '1' DAY, now() - INTERVAL '1' HOUR, 'host-1')`,
       );
     await releaseThree(database.url());
   });

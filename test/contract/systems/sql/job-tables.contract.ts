@@ -35,7 +35,7 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
         await database.query(`CREATE SCHEMA hangfire;
         CREATE TABLE hangfire.lock (resource text PRIMARY KEY, updatecount int, acquired timestamptz); ${insert};
         CREATE TABLE hangfire.jobqueue (id int PRIMARY KEY, jobid int, queue text, fetchedat timestamptz, updatecount int);
-        INSERT INTO hangfire.jobqueue VALUES (1, 7, 'default', now(), 0), (2, 8, 'default', NULL, 0)`);
+        INSERT INTO hangfire.jobqueue VALUES (1, 7, 'default', now() - interval '10 minutes', 0), (2, 8, 'default', NULL, 0)`);
         const backend = await database.backend();
         expect((await listAll(backend, 'hangfire*')).locks).toMatchObject([
           { ref: { name: 'hangfire:recurring' }, holders: { kind: 'unknown' } },

@@ -183,6 +183,24 @@ const refusals: readonly (readonly [string, Guard['level'], Guard['state'], Inpu
   ['reason-given', 'hard', 'refused', { request: { ...production, reason: undefined } }],
   ['reason-given', 'hard', 'refused', { request: { ...production, reason: ' ' } }],
   ['reason-given', 'hard', 'refused', { request: { ...production, reason: '…' } }],
+  [
+    'side-effects',
+    'soft',
+    'refused',
+    {
+      preview: {
+        effects: [
+          {
+            kind: 'cascade',
+            object: stringToText('ledger'),
+            text: 'deletes 2 rows',
+            isReversible: false,
+            harm: 'loses-data',
+          },
+        ],
+      },
+    },
+  ],
   ['audit-record', 'hard', 'refused', { auditProblem: 'EACCES' }],
 ];
 
@@ -212,6 +230,18 @@ describe('guards', () => {
     );
     if (account?.level === 'soft') soft.push(account.name);
     expect(new Set(soft)).toEqual(new Set(overridable));
+  });
+
+  test.each([
+    [5_000, undefined],
+    [600_000, true],
+  ])('for a grant of %i ms ago, the unknown owner is unverifiable: %s', (heldMs, unverifiable) => {
+    const input = guardInput({
+      detail: { heldForMs: known(heldMs), evidence: [], lease: { kind: 'never' } },
+      sample: sample({ outcome: 'not-applicable' }),
+    });
+    const guard = judgeGuards(input).find(({ name }) => name === 'owner-connection');
+    expect([guard?.state, guard?.unverifiable]).toEqual(['unknown', unverifiable]);
   });
 
   test('expires-soon passes for a renewed lease with little time left', () => {
