@@ -22,9 +22,11 @@ interface Released {
 async function expectUndone(subject: Released) {
   const { fixture, target, name, flags } = subject;
   const before = await subject.read();
-  const common = `--target ${target} --audit-log ${fixture}.jsonl --confirm ${name} -o json`;
+  const common = `--target ${target} --connect-timeout 20s --audit-log ${fixture}.jsonl --confirm ${name} -o json`;
   const release = `release ${name} ${flags} --observe off ${common}`;
-  const plan = JSON.parse((await workspace.run(release)).stdout) as {
+  const planned = await workspace.run(release);
+  expect(planned.code, planned.stderr).toBe(5);
+  const plan = JSON.parse(planned.stdout) as {
     expect: string;
     clusterId: { value: string };
   };

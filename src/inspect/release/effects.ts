@@ -1,4 +1,4 @@
-/** Completes the list of a release's effects, and derives the guard and the promise of an undo from it. */
+/** Completes the list of a release's effects, and derives the promise of an undo from it. */
 import { amount } from '../../domain/amount.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { ReleaseEffect } from '../../domain/lock/effect.ts';
@@ -8,7 +8,7 @@ import type { ReleasePreview } from '../../domain/lock/release.ts';
 import type { Ability } from '../../domain/lock/server-info.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
-import type { Guard, ReleaseRequest } from './guard.ts';
+import type { ReleaseRequest } from './guard.ts';
 
 /** The effects that the lock and its observation show, on any backend. */
 export function observedEffects(
@@ -44,21 +44,6 @@ function sharedRecords({ ref, holders, recognition }: LockDetail): ReleaseEffect
       harm: 'loses-data',
     },
   ];
-}
-
-/** Lost work has its own guards: `no-renewal` and `session-may-hold-newer-grant`. */
-export function sideEffects(effects: readonly ReleaseEffect[] = []): Guard | undefined {
-  const harmful = effects.filter(({ harm }) => harm !== undefined && harm !== 'loses-work');
-  if (harmful.length === 0) return undefined;
-  return {
-    name: 'side-effects',
-    level: 'soft',
-    state: 'refused',
-    text: harmful.map(({ text }) => text).join('; '),
-    remedy: harmful.some(({ harm }) => harm === 'loses-data')
-      ? 'confirm that this data is no longer needed'
-      : 'confirm that the application accepts this value',
-  };
 }
 
 export function undoAbility(

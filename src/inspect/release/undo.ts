@@ -18,10 +18,10 @@ import {
   type Operator,
 } from './act.ts';
 import type { AuditLog } from './audit-log.ts';
-import { sideEffects } from './effects.ts';
 import type { Guard } from './guard.ts';
 import { auditWritable, nameConfirmed, reasonGiven } from './guards/operator.ts';
 import { clusterHealthy, rightCluster, writableSide } from './guards/server.ts';
+import { sideEffects } from './guards/side-effects.ts';
 import { checkOverrides, standing } from './overrides.ts';
 import { clusterIdOf, type PlanRequest } from './plan.ts';
 
@@ -147,7 +147,7 @@ export async function planUndo(
     rightCluster,
     writableSide,
     clusterHealthy,
-    () => sideEffects(found.effects),
+    () => sideEffects({ preview: found }),
     reasonGiven,
     nameConfirmed,
     auditWritable,

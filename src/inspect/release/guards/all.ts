@@ -1,5 +1,4 @@
 /** Every guard, in the order in which a plan shows them. */
-import { sideEffects } from '../effects.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import {
   blastRadius,
@@ -31,6 +30,7 @@ import {
   rightCluster,
   writableSide,
 } from './server.ts';
+import { sideEffects } from './side-effects.ts';
 
 /** A guard returns undefined if it does not apply to the request. */
 const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
@@ -49,7 +49,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   noDataLoss,
   stuckThread,
   blastRadius,
-  ({ preview }) => sideEffects(preview.effects),
+  sideEffects,
   sessionConsent,
   sessionEnds,
   singleHold,
