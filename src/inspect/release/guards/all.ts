@@ -30,6 +30,7 @@ import {
   rightCluster,
   writableSide,
 } from './server.ts';
+import { sideEffects } from './side-effects.ts';
 
 /** A guard returns undefined if it does not apply to the request. */
 const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
@@ -48,6 +49,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   noDataLoss,
   stuckThread,
   blastRadius,
+  sideEffects,
   sessionConsent,
   sessionEnds,
   singleHold,
@@ -78,6 +80,7 @@ export const overridable: readonly string[] = [
   'no-migration',
   'no-data-loss',
   'blast-radius',
+  'side-effects',
   'session-may-hold-newer-grant',
   'single-hold',
   'not-again',
