@@ -1,12 +1,12 @@
 /** Reads whole rows, and prints their values without secrets. */
-import { blot, redactSecrets } from '../../../../domain/redact.ts';
 import { stringToText, type Text } from '../../../../domain/text.ts';
 import type { Row } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';
 import type { Syntax } from '../dialect.ts';
+import { cellMask } from './cell-mask.ts';
 import { cellOf, type Cells } from './marks.ts';
-import { isTimeField, type ClaimRoles } from './roles.ts';
-import { fieldText, fieldValue, snakeWords, type TableField, type TableShape } from './shapes.ts';
+import type { ClaimRoles } from './roles.ts';
+import { fieldText, fieldValue, type TableField, type TableShape } from './shapes.ts';
 
 export interface RowImage {
   /** A value with more than `maxCellChars` characters is truncated. */
@@ -62,38 +62,15 @@ export async function readImages(
   return rows.map((row) => ({ cells: toCells(shape.fields, row), digest: row.at(-1) ?? '' }));
 }
 
-const secretWord =
-  /passw|passphrase|secret|credential|authorization|bearer|cookie|encrypted|signature|(?<!(?:lock|claim|lease|owner|fence|fencing)_)token|(?:api|access|private|signing|license|session|ssh|encryption)_?key|(?:^|_)(?:pass|pwd|auth|salt|otp|jwt|ssn|cvv|dsn|card_number)(?:_|$)/;
-
-/** A document that mentions a secret is masked as a whole, because its format is unknown. */
-export function isSecretCell(
-  { setting, keys }: ClaimRoles,
-  field: TableField,
-  cells: Cells,
-): boolean {
-  const value = cellOf(cells, field);
-  if (value === null || isTimeField(field) || field.kind === 'boolean') return false;
-  const isDocument = !keys.includes(field) && /[:=\s]/.test(value);
-  const texts = [
-    field.words,
-    isDocument ? value : '',
-    field === setting?.value ? cellOf(cells, setting.name) : '',
-  ];
-  return (
-    texts.some((text) => secretWord.test(snakeWords(text ?? ''))) || redactSecrets(value) !== value
-  );
+export function isSecretCell(roles: ClaimRoles, field: TableField, cells: Cells): boolean {
+  return cellMask(roles, field, cells) !== undefined;
 }
 
 export function shownCell(roles: ClaimRoles, field: TableField, cells: Cells): Text | null {
   const value = cellOf(cells, field);
   if (value === null) return null;
-  if (isSecretCell(roles, field, cells)) return stringToText(blot);
-  // Encoded data can hide a secret from the check above.
-  if (
-    /^(?:\\x)?[\w+/=.-]{65,}$/.test(value) ||
-    (/blob|bytea/.test(field.type) && !roles.keys.includes(field))
-  )
-    return stringToText('(encoded data)');
+  const mask = cellMask(roles, field, cells);
+  if (mask !== undefined) return stringToText(mask);
   return stringToText(value.length > maxShownChars ? `${value.slice(0, maxShownChars)}…` : value);
 }
 
