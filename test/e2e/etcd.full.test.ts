@@ -281,7 +281,7 @@ describe('with users', () => {
     const everything = await listing('s3cretpw');
     expect([everything.code, everything.stdout]).toEqual([4, expect.stringContaining(name)]);
     expect(everything.stderr).toContain('do not allow reading the whole range (every key)');
-    expect(everything.stderr).toContain('fencepost ls "/locks/*"');
+    expect(everything.stderr).toContain("fencepost ls '/locks/*'");
     const wrong = await listing('wr0ngpw', '/locks/*');
     expect([wrong.code, wrong.stdout]).toEqual([4, '']);
     expect(wrong.stderr).toContain('refused the user name or password');

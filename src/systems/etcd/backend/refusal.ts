@@ -4,6 +4,7 @@ import { bytesToText, type Text } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
 import { permissionsOf, rangeOf, reads, rolesOf } from '../audit/read-application.ts';
+import { shellQuote } from '../../../platform/terminal/escape.ts';
 
 /**
  * @param what the range that was requested, e.g. `every key` or `keys that begin with /locks`
@@ -25,8 +26,8 @@ export async function explainRefusal(
       code: 'range-refused',
       hint:
         first === undefined
-          ? 'specify a readable prefix, as in fencepost ls "/locks/*"'
-          : `specify a readable prefix: ${ranges?.join(', ') ?? ''}; e.g. fencepost ls "${first}"`,
+          ? "specify a readable prefix, as in fencepost ls '/locks/*'"
+          : `specify a readable prefix: ${ranges?.join(', ') ?? ''}; e.g. fencepost ls ${shellQuote(first)}`,
       cause: error,
       definite: true,
     },

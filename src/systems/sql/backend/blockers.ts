@@ -181,7 +181,7 @@ function backupNote(chain: readonly ChainLink[], isStuck: boolean): LockNote | u
   const advice =
     queued === undefined
       ? ''
-      : `; to let the sessions behind it continue, end the statement that waits for the backup: fencepost release ${blockerName(queued.session)} --end-session`;
+      : `; to let the sessions behind it continue, end the statement that waits for the backup; see fencepost show ${blockerName(queued.session)}`;
   const text = `the holder seems to be a backup, and blocks ${amount(chain.length - 1, 'session')}${advice}`;
   return { code: 'backup-blocks', severity: isStuck ? 'warn' : 'info', text };
 }
@@ -196,7 +196,7 @@ function dataLossNote(graph: WaitGraph, id: string): LockNote | undefined {
   if (last === undefined) return undefined;
   const statement = last.statement?.slice(0, 120) ?? 'a statement that this account cannot see';
   const others = risky.length > 1 ? ` (and ${amount(risky.length - 1, 'other session')})` : '';
-  const text = `session ${last.session}${others} waits to run ${statement}, which may lose data, and can run even if its client has stopped; to cancel it: fencepost release ${blockerName(last.session)} --end-session`;
+  const text = `session ${last.session}${others} waits to run ${statement}, which may lose data, and can run even if its client has stopped; to cancel it, see fencepost show ${blockerName(last.session)}`;
   return { code: 'waiter-may-lose-data', severity: 'info', text };
 }
 
@@ -292,7 +292,7 @@ export async function namingBlocker<T>(context: SqlContext, work: Promise<T>): P
     return await work;
   } catch (error) {
     if (!(error instanceof Rejected) || error.kind !== 'timeout' || root === undefined) throw error;
-    const hint = `let its transaction finish, or end it with \`fencepost release ${blockerName(root)} --end-session\``;
+    const hint = `let its transaction finish, or end it; see \`fencepost show ${blockerName(root)}\``;
     throw new Rejected(`blocked by ${description}`, error.kind, error.serverCode, hint);
   } finally {
     done.abort();

@@ -14,6 +14,7 @@ import { type Obstacle, unrecognizedFormat } from '../../../locks/ability.ts';
 import { firstWaiter, releasePreview } from '../../../locks/release-preview.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
+import { shellQuote } from '../../../platform/terminal/escape.ts';
 
 /** A hold must replace the record atomically, but a new node joins the end of the queue. */
 export const noHold = {
@@ -54,7 +55,7 @@ export function impossible(
   if (grant.role === 'waiter') {
     return {
       reason: 'this node is a waiter, not the holder',
-      remedy: `inspect the lock itself: fencepost show ${seen.ref.name}`,
+      remedy: `inspect the lock itself: fencepost show ${shellQuote(seen.ref.name)}`,
     };
   }
   const { forbidden } = conventions.byId(grant.convention);

@@ -163,7 +163,7 @@ describe('a cluster with users', () => {
     const told = await refusal('op:oppw');
     expect(told).toMatchObject({ code: 'range-refused', exitCode: 4 });
     expect(told.message).toMatch(/do not allow reading the whole range \(every key\)/);
-    expect(told.hint).toContain('fencepost ls "/locks/*"');
+    expect(told.hint).toContain("fencepost ls '/locks/*'");
   });
 
   test('listing another prefix or inspecting a lock in it is refused', async () => {

@@ -145,7 +145,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
       const backend = await database.backend();
       const { refusedBy } = await dialoguePlan(backend, `blocker:${root.id}`, { endSession: true });
       expect(refusedBy).toMatchObject([
-        { name: 'no-data-loss', text: containing(`release blocker:${alter.id} --end-session`) },
+        { name: 'no-data-loss', text: containing(`show blocker:${alter.id}`) },
       ]);
       const seen = await inspect(backend, `blocker:${alter.id}`);
       expect(seen.blockedBy).toBeUndefined();
@@ -172,7 +172,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
           const listing = await operator.ls('--stuck', '--observe', 'off');
           return listing.locks.length === 2 && listing.locks;
         });
-        const advice = containing(`release blocker:${truncate.id} --end-session`);
+        const advice = containing(`show blocker:${truncate.id}`);
         expect(locks.map(({ diagnosis }) => diagnosis)).toMatchObject([
           { advice, command: `fencepost show blocker:${root.id}` },
           { advice, command: 'fencepost show 7' },

@@ -200,7 +200,7 @@ export function describeLeaseTables(database: TestDatabase) {
       const backend = await database.backend({ timeoutMs: 3000 });
       expect(await backend.release(await inspect(backend, 'busy'), how, forever)).toMatchObject({
         outcome: 'refused',
-        remedy: expect.stringContaining(`release blocker:${blocker.id} --end-session`) as string,
+        remedy: expect.stringContaining(`show blocker:${blocker.id}`) as string,
       });
       expect(await inspect(backend, `blocker:${blocker.id}`)).toMatchObject({ state: 'held' });
       expect(await jobRow('busy')).toEqual(['pod-1', '1']);
