@@ -8,6 +8,8 @@ import { outputRedactor, type Redactor } from './output-redactor.ts';
 import { wrapDiagnostic } from './wrap-diagnostic.ts';
 
 export interface Io {
+  /** The filter that hides passwords on both streams. */
+  readonly redact?: Redactor;
   /** Writes data. Resolves when the stream can accept more (back-pressure). */
   out(text: string): Promise<void>;
   /**
@@ -96,6 +98,7 @@ export function processIo(argv: readonly string[]): Io {
     get lost() {
       return lost;
     },
+    redact,
     env,
     outIsTerminal,
     errIsTerminal: process.stderr.isTTY,

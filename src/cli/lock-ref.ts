@@ -2,6 +2,7 @@
 import type { LockRef } from '../domain/lock/lock.ts';
 import { parseText } from '../domain/text.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
+import { commandArgument } from './output-redactor.ts';
 
 export interface LockRefOptions {
   readonly convention?: string;
@@ -25,6 +26,6 @@ export function refFlags(
   return [
     ...pattern.flatMap((glob) => ['--pattern', shellQuote(glob)]),
     ...(convention === undefined ? [] : ['--convention', shellQuote(convention)]),
-    ...(holder === undefined ? [] : ['--holder', shellQuote(holder)]),
+    ...(holder === undefined ? [] : ['--holder', commandArgument(holder, 'LOCK_HOLDER')]),
   ];
 }

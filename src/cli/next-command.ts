@@ -5,16 +5,17 @@ import type { SuggestedRelease } from '../inspect/release/suggestion.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import { refFlags, type LockRefOptions } from './lock-ref.ts';
 import { targetFlag, type TargetOptions } from './target-options.ts';
+import { commandArgument } from './output-redactor.ts';
 
 type Options = TargetOptions & LockRefOptions;
 
 /** Returns the command that plans a suggested release. */
 export function planReleaseCommand(
-  { ref, expect, endSession, edit }: SuggestedRelease,
+  { ref, expect, isBlocker, endSession, edit }: SuggestedRelease,
   options: Options,
 ): string {
-  if (expect === undefined) return endBlockerCommand(ref.name, options);
-  const flags = ['--expect', shellQuote(expect), ...(endSession ? ['--end-session'] : [])];
+  const flags = [...(endSession ? ['--end-session'] : []), ...expectFlag(expect)];
+  if (isBlocker) return aboutLock('release', ref.name, [...targetFlag(options), ...flags]);
   return releaseCommand({ ref }, withConvention(options, ref), [
     ...flags,
     ...editFlags(edit),
@@ -27,9 +28,17 @@ export function withConvention(options: Options, { convention }: LockRef): Optio
   return convention === undefined ? options : { ...options, convention };
 }
 
-/** Returns the command that plans to end the root of a chain of blocked sessions. */
-export function endBlockerCommand(name: string, options: Options): string {
-  return aboutLock('release', name, [...targetFlag(options), '--end-session']);
+/** Binds a command to the grant that was seen, so that it cannot affect a later holder. */
+export function expectFlag(expect: string | undefined): readonly string[] {
+  return expect === undefined ? [] : ['--expect', shellQuote(expect)];
+}
+
+export function confirmFlag(name: string): readonly string[] {
+  return ['--confirm', commandArgument(name, 'LOCK_NAME')];
+}
+
+export function waitCommand(lock: LockDetail, options: Options): string {
+  return releaseCommand(lock, options, ['--wait-expiry', ...expectFlag(lock.identity?.expect)]);
 }
 
 /** Returns a `release` command. It only plans unless `more` has `--execute`. */
@@ -61,8 +70,10 @@ export function cleanCommand(
 
 /** A name that looks like an option goes last, after `--`. */
 export function aboutLock(command: string, name: string, flags: readonly string[]): string {
-  const words = name.startsWith('-')
-    ? [...flags, '--', shellQuote(name)]
-    : [shellQuote(name), ...flags];
+  // `release` and `clean` refuse a name that looks like a pattern.
+  const literal = name.replaceAll('*', '\\x2a').replaceAll('?', '\\x3f');
+  const quoted = commandArgument(name, 'LOCK_NAME');
+  const word = quoted === shellQuote(name) ? shellQuote(literal) : quoted;
+  const words = name.startsWith('-') ? [...flags, '--', word] : [word, ...flags];
   return ['fencepost', command, ...words].join(' ');
 }

@@ -10,7 +10,7 @@ import {
   type FoundPassword,
 } from '../domain/find-passwords.ts';
 import { blot } from '../domain/redact.ts';
-import { escapeMarkdown, escapeXml, printable } from '../platform/terminal/escape.ts';
+import { escapeMarkdown, escapeXml, printable, shellQuote } from '../platform/terminal/escape.ts';
 
 export type Redactor = (text: string) => string;
 
@@ -62,4 +62,14 @@ function escapedForms(text: string): string {
       .map(escapeRegExp);
     return `(?:${alternatives.join('|')})`;
   });
+}
+
+/**
+ * Quotes an argument of a printed command. A mask would run as a glob or be stored as a value, so
+ * an argument with a password becomes a variable. The shell refuses the command until that is set.
+ */
+export function commandArgument(value: string, variable: string): string {
+  return outputRedactor([value], {})(value) === value
+    ? shellQuote(value)
+    : `"\${${variable}:?set it to the value that you gave}"`;
 }

@@ -90,7 +90,8 @@ export async function contextRules(
 /** Opens the release log, and warns if its chain is broken. */
 export async function openAuditLog({ auditLog, auditCopy }: ActOptions, io: Io): Promise<AuditLog> {
   const fromEnvironment = io.env['FENCEPOST_AUDIT_COPY'] ?? '';
-  const copyTo = auditCopy ?? (fromEnvironment.trim() === '' ? undefined : fromEnvironment);
+  const command = auditCopy ?? (fromEnvironment.trim() === '' ? undefined : fromEnvironment);
+  const copyTo = command === undefined ? undefined : { command, redact: io.redact };
   const log = await AuditLog.open(auditLog ?? auditLogFile(io.env), copyTo);
   if (log.brokenAt !== undefined) {
     io.err(

@@ -7,7 +7,6 @@ import type { CustomConventions } from '../locks/conventions/convention-set.ts';
 import { exactDuration } from '../domain/duration.ts';
 import { UsageError } from '../domain/errors.ts';
 import { urlWithoutPassword } from '../domain/full-url.ts';
-import { redactSecrets } from '../domain/redact.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import type { Context } from './config/contexts-schema.ts';
 import {
@@ -22,6 +21,7 @@ import { durationValue, listValue, wordsValue } from './option-values.ts';
 import type { PasswordOptions } from './passwords.ts';
 import { openBackend, parseTarget, urlSchemes } from '../systems/registry.ts';
 import { findScheme } from '../domain/target.ts';
+import { commandArgument } from './output-redactor.ts';
 
 /** The parsed target options. */
 export interface TargetOptions extends ChoiceOptions {
@@ -164,7 +164,7 @@ export function targetFlag(options: TargetOptions): readonly string[] {
   const { passwordFile, askPassword }: PasswordOptions = options.passwordIsReadOnly ? {} : options;
   const hidden = passwordFile === undefined && target.some((url) => withoutPassword(url) !== url);
   return [
-    ...target.flatMap((url) => ['--target', shellQuote(typedUrl(url.trim(), options))]),
+    ...target.flatMap((url) => ['--target', urlArgument(url.trim(), options)]),
     ...context.flatMap((name) => ['--context', shellQuote(name)]),
     ...(config === undefined ? [] : ['--config', shellQuote(config)]),
     ...(conventions === undefined ? [] : ['--conventions', shellQuote(conventions)]),
@@ -177,13 +177,15 @@ export function targetFlag(options: TargetOptions): readonly string[] {
   ];
 }
 
-/** Redacts a lone word before the `@`, which may be a password, unless a password was given. */
-function typedUrl(url: string, options: TargetOptions): string {
+/** Withholds a URL with a lone word before the `@`, which may be a password, unless a password was given. */
+function urlArgument(url: string, options: TargetOptions): string {
   const typed = withoutPassword(url);
   if (findScheme(url.replace(/:\/\/.*/s, ''), urlSchemes())?.scheme.requiresUser === true)
-    return typed;
+    return shellQuote(typed);
   const given = options.passwordFile ?? options.askPassword ?? options.passwordInEnvironment;
-  return given === undefined && typed === url ? redactSecrets(url) : typed;
+  return given === undefined && typed === url
+    ? commandArgument(url, 'TARGET_URL')
+    : shellQuote(typed);
 }
 
 /** `redis://:secret@host` becomes `redis://host`, `redis://me:secret@host` becomes `redis://me@host`. */

@@ -19,7 +19,8 @@ const settings: readonly RegExp[] = [
   String.raw`${keyStart}(${keyword}(?:["']?\s*=>?\s*|["']\s*:\s*))(${quoted}|${untilNextSetting})`,
   String.raw`${keyStart}(password:(?:\s+|(?=["'])))(${quoted}|${untilNextSetting})`,
   String.raw`((?:--${keyword}|requirepass|masterauth)\s+)(${quoted}|\S+)`,
-  String.raw`(?<=^|\s)(-a\s+|--user[\s=][^\s:]+:)(${quoted}|\S+)`,
+  // `-a` gives the password to redis-cli and its wrappers. For tee, it means append.
+  String.raw`(?<=^|\s)((?<!\btee\s+(?:-\w+\s+)?)-a\s+|--user[\s=][^\s:]+:)(${quoted}|\S+)`,
 ].map((source) => new RegExp(source, 'gim'));
 
 const credentials: readonly RegExp[] = [

@@ -93,9 +93,15 @@ export class CopyFailed extends Error {
   }
 }
 
+interface AuditCopy {
+  readonly command: string;
+  /** The filter of the screen. */
+  readonly redact?: ((line: string) => string) | undefined;
+}
+
 export class AuditLog {
   readonly #file: string;
-  readonly #copyTo: string | undefined;
+  readonly #copyTo: AuditCopy | undefined;
   readonly #lines: readonly AuditLine[];
   /** Saves a bulk release from reading the whole file again for each line. */
   #tail: (Tail & { readonly version: string }) | undefined;
@@ -108,7 +114,7 @@ export class AuditLog {
     file: string,
     text: string,
     problem: string | undefined,
-    copyTo: string | undefined,
+    copyTo: AuditCopy | undefined,
   ) {
     this.#file = file;
     this.#copyTo = copyTo;
@@ -122,7 +128,7 @@ export class AuditLog {
    * Reads the log and checks that it is writable. Sets `problem` instead of throwing. New lines are
    * also sent to the command `copyTo`, if given.
    */
-  static async open(file: string, copyTo?: string): Promise<AuditLog> {
+  static async open(file: string, copyTo?: AuditCopy): Promise<AuditLog> {
     try {
       makeFolder(dirname(file), 0o700);
       const handle = await open(file, 'a+', 0o600);
@@ -175,8 +181,9 @@ export class AuditLog {
   async append(entry: AuditEntry): Promise<AuditPlace> {
     const { line, ...place } = await this.#write(entry);
     if (this.#copyTo === undefined) return place;
+    const { command, redact = String } = this.#copyTo;
     // Ignore Ctrl-C, because the outcome must still be reported.
-    const failure = await tellCommand(this.#copyTo, line, copyMs, new AbortController().signal);
+    const failure = await tellCommand(command, redact(line), copyMs, new AbortController().signal);
     if (failure === undefined) return place;
     throw new CopyFailed(place, failure);
   }

@@ -2,9 +2,12 @@
 import type { RowAlternative, RowEdit } from '../../domain/lock/row.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';
 
-export function editFlags(edit: RowEdit | undefined): readonly string[] {
+export function editFlags(
+  edit: RowEdit | undefined,
+  quote: (pair: string, index: number) => string = shellQuote,
+): readonly string[] {
   if (edit === undefined) return [];
-  return edit.deletes ? ['--delete-row'] : edit.set.map((one) => `--set ${shellQuote(one)}`);
+  return edit.deletes ? ['--delete-row'] : edit.set.map((one, at) => `--set ${quote(one, at)}`);
 }
 
 /** Clauses that continue a sentence about the offered values. */

@@ -14,8 +14,9 @@ import { isReplica } from './presence.ts';
 export interface SuggestedRelease {
   /** Has a convention only if the plan requires the option. */
   readonly ref: LockRef;
-  /** Undefined if another lock is released instead: that of the session which blocks the holder. */
-  readonly expect: string | undefined;
+  readonly expect: string;
+  /** Another lock is released instead: that of the session which blocks the holder. */
+  readonly isBlocker?: true;
   readonly endSession: boolean;
   readonly edit?: RowEdit | undefined;
   readonly alternatives?: readonly RowAlternative[] | undefined;
@@ -60,8 +61,13 @@ export async function suggest(
 /** The blocker has its own plan: it can have waiters that the blocked lock does not show. */
 async function endBlocker(backend: Backend, name: Text, signal: AbortSignal): Promise<Suggestion> {
   const detail = await backend.inspect({ name }, signal).catch(expectedError);
-  if (detail === undefined || detail instanceof Error) return {};
-  const release = { ref: { name }, expect: undefined, endSession: true };
+  if (detail instanceof Error || detail?.identity === undefined) return {};
+  const release = {
+    ref: { name },
+    expect: detail.identity.expect,
+    isBlocker: true,
+    endSession: true,
+  } as const;
   return { release, ...objectionsTo(detail, plannedRelease(backend, detail, {}).preview) };
 }
 

@@ -21,9 +21,12 @@ export async function withDetail(
   signal: AbortSignal,
 ): Promise<Subject> {
   const { lock } = subject;
-  if (subject.detail !== undefined || causeOf(lock).action !== 'release') return subject;
+  if (subject.detail !== undefined || causeOf(lock).action === 'show') return subject;
   const detail = await backend.inspect(lock.ref, signal).catch(expectedError);
-  return detail === undefined || detail instanceof Error ? subject : { ...subject, detail };
+  if (detail instanceof Error) return subject;
+  const isSameGrant =
+    lock.identity === undefined || lock.identity.expect === detail?.identity?.expect;
+  return detail !== undefined && isSameGrant ? { ...subject, detail } : subject;
 }
 
 /** Falls back to `show` if the usual fix would be refused, or if the record may not be a lock. */
@@ -41,8 +44,8 @@ export async function cureOf(
   const suggestion = await suggest(backend, known, signal);
   if (action === 'release' || lock.blockedBy !== undefined) return releaseCure(subject, suggestion);
   const { clean } = suggestion;
-  if (action === 'clean' && clean !== undefined && clean.convention === undefined)
-    return { action, ref: clean, expect: detail?.leftovers?.identity.expect };
+  if (action === 'clean' && detail?.leftovers && clean && clean.convention === undefined)
+    return { action, ref: clean, expect: detail.leftovers.identity.expect };
   return { action: 'show', ref: lock.ref };
 }
 

@@ -13,7 +13,8 @@ export function printable(text: string): string {
 
 /** Quotes one argument for a POSIX shell. Words that need no quotes stay as they are. */
 export function shellQuote(argument: string): string {
-  if (/^[\w%+,./:=@-]+$/.test(argument)) return argument;
+  // zsh replaces `=name` with the path of that program.
+  if (/^(?!=)[\w%+,./:=@-]+$/.test(argument)) return argument;
   return `'${argument.replaceAll("'", "'\\''")}'`;
 }
 

@@ -12,14 +12,13 @@ import {
   type CleanPlan,
   type CleanReport,
 } from '../../../inspect/release/clean.ts';
-import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { ownerWord } from '../../../reports/locks/words.ts';
 import { planLines } from '../../../reports/locks/release-plan.ts';
 import { hang } from '../../../platform/terminal/width.ts';
 import type { Io } from '../../io.ts';
 import { namedLock } from '../../lock-name.ts';
-import { cleanCommand } from '../../next-command.ts';
+import { cleanCommand, confirmFlag } from '../../next-command.ts';
 import { paintFor, progressOn, ticking, asLines } from '../../output.ts';
 import {
   requestedAction,
@@ -134,7 +133,7 @@ async function showPlan(plan: CleanPlan, options: ActOptions, io: Io): Promise<v
         ...reasonFlags(plan),
         ...auditFlags(options),
         '--execute',
-        ...(request.interactive ? [] : ['--confirm', shellQuote(detail.ref.name)]),
+        ...(request.interactive ? [] : confirmFlag(detail.ref.name)),
       ]),
     },
     await paintFor(io),

@@ -11,7 +11,7 @@ import { cureLines } from '../../../reports/locks/stuck.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import type { Io } from '../../io.ts';
 import { refFlags } from '../../lock-ref.ts';
-import { aboutLock } from '../../next-command.ts';
+import { aboutLock, expectFlag } from '../../next-command.ts';
 import { withProgress } from '../../output.ts';
 import { targetFlag } from '../../target-options.ts';
 import type { ListOptions } from './options.ts';
@@ -108,14 +108,14 @@ export class StuckListing {
     const { pattern = [] } = this.#options;
     const isShared = ref.name === lock.ref.name && this.#isShared.get(`${target} ${ref.name}`);
     const selection = isShared === true ? { convention: lock.recognition.convention } : {};
-    // Production requires the grant and a reason on the command line, so the plan comes first.
-    const execution = context?.production === true ? expectFlags(expect) : ['--execute'];
+    // Production requires a reason on the command line, so the plan comes first.
+    const execution = context?.production === true ? '--reason "…"' : '--execute';
     return aboutLock(action, ref.name, [
       ...this.#targetFlags(target, action),
       ...refFlags({ pattern, ...selection }, ref),
       ...editFlags(edit),
       ...(endSession ? ['--end-session'] : []),
-      ...(action === 'show' ? [] : execution),
+      ...(action === 'show' ? [] : [...expectFlag(expect), execution]),
     ]);
   }
 
@@ -125,8 +125,9 @@ export class StuckListing {
     const options: ListOptions = usesOtherAccount
       ? { ...this.#options, passwordIsReadOnly: true }
       : this.#options;
-    if (this.#sources.length === 1) return targetFlag(options);
+    // The current context can change before the command is run.
     if (context !== undefined) return targetFlag({ ...options, context: [context.name] });
+    if (this.#sources.length === 1) return targetFlag(options);
     const urls = options.target ?? urlsOfEnvironment(this.#io) ?? [];
     return targetFlag({ ...options, target: urls.slice(index, index + 1) });
   }
@@ -141,8 +142,4 @@ export class StuckListing {
       `  fencepost release --from ${words.join(' ')}`,
     ];
   }
-}
-
-function expectFlags(expect: string | undefined): readonly string[] {
-  return [...(expect === undefined ? [] : ['--expect', shellQuote(expect)]), '--reason "…"'];
 }

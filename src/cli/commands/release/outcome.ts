@@ -14,6 +14,7 @@ import { asLines } from '../../output.ts';
 import { targetFlag } from '../../target-options.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { auditFlags, planJson, releasedOwner } from './output.ts';
+import { confirmFlag } from '../../next-command.ts';
 
 export async function showOutcome(
   plan: ReleasePlan,
@@ -60,7 +61,7 @@ export function undoCommand(
   options: ReleaseCommandOptions,
   name = ref.name,
 ): string {
-  const confirm = interactive ? [] : ['--confirm', shellQuote(name)];
+  const confirm = interactive ? [] : confirmFlag(name);
   return [
     'fencepost release --undo',
     shellQuote(place),

@@ -14,11 +14,19 @@ import { schemaVersion } from '../../../platform/terminal/json.ts';
 import { ownerWord } from '../../../reports/locks/words.ts';
 import { briefPlanLines, planLines, type ShownGuard } from '../../../reports/locks/release-plan.ts';
 import type { Io } from '../../io.ts';
-import { endBlockerCommand, releaseCommand } from '../../next-command.ts';
+import {
+  aboutLock,
+  confirmFlag,
+  expectFlag,
+  releaseCommand,
+  waitCommand,
+} from '../../next-command.ts';
 import { paintFor, asLines } from '../../output.ts';
 import type { ActOptions } from '../../release-consent.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { canAsk } from './questions.ts';
+import { commandArgument } from '../../output-redactor.ts';
+import { targetFlag } from '../../target-options.ts';
 
 export async function showPlan(
   plan: ReleasePlan,
@@ -106,15 +114,15 @@ export function serverWord(plan: Pick<ReleasePlan, 'probe' | 'display' | 'reques
   return marks.length === 0 ? plan.display : `${plan.display} (${marks.join(', ')})`;
 }
 
-/** Suggests a safer command: ending the holder's blocker, or waiting for a lease that expires soon. */
+/** Suggests a safer command: checking the holder's blocker, or waiting for a lease that expires soon. */
 function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOptions): ShownGuard {
   const { blockedBy } = plan.detail;
   if (guard.name === 'owner-connection' && blockedBy !== undefined) {
-    const remedy = 'the holder waits behind another session; to end that session instead:';
-    return { ...guard, remedy, command: endBlockerCommand(blockedBy, options) };
+    const remedy = 'the holder waits behind another session; check that session instead:';
+    return { ...guard, remedy, command: aboutLock('show', blockedBy, targetFlag(options)) };
   }
   if (guard.name !== 'expires-soon' || guard.state !== 'refused') return guard;
-  const command = releaseCommand(plan.detail, options, ['--wait-expiry']);
+  const command = waitCommand(plan.detail, options);
   return { ...guard, remedy: 'to wait for the expiry instead:', command };
 }
 
@@ -135,25 +143,26 @@ export function reasonFlags(
 /** Returns the command that executes this plan, bound to its grant. Missing reasons are `…`. */
 function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string {
   const { request, detail } = plan;
-  const name = shellQuote(detail.ref.name);
   // The remedy for a doubtful format is to name the convention, so it gets no override.
   const refusedBy = plan.refusedBy.filter((guard) => guard.name !== 'format-recognised');
   const named = refusedBy.length < plan.refusedBy.length && {
     convention: detail.recognition.convention,
   };
   return releaseCommand(detail, { ...options, ...named }, [
-    ...(detail.identity === undefined ? [] : ['--expect', shellQuote(detail.identity.expect)]),
-    ...editFlags(nextEdit(plan)),
+    ...expectFlag(detail.identity?.expect),
+    ...editFlags(nextEdit(plan), (pair, at) => commandArgument(pair, `SET_${at + 1}`)),
     ...reasonFlags(plan, refusedBy),
     ...observeFlag(options, plan),
     ...(request.holdMs === undefined ? [] : ['--hold', exactDuration(request.holdMs)]),
     ...((plan.preview.endsSession ?? request.endSession) ? ['--end-session'] : []),
     ...(request.fenceFloor === undefined ? [] : ['--fence-floor', shellQuote(request.fenceFloor)]),
-    ...(request.notify === undefined ? [] : ['--notify', shellQuote(request.notify)]),
+    ...(request.notify === undefined
+      ? []
+      : ['--notify', commandArgument(request.notify, 'NOTIFY_COMMAND')]),
     ...auditFlags(options),
     ...(options.verify === undefined ? [] : ['--verify', exactDuration(options.verify)]),
     '--execute',
-    ...(request.interactive ? [] : ['--confirm', name]),
+    ...(request.interactive ? [] : confirmFlag(detail.ref.name)),
   ]);
 }
 
@@ -166,7 +175,9 @@ function nextEdit({ request, preview }: ReleasePlan): RowEdit | undefined {
 export function auditFlags({ auditLog, auditCopy }: ActOptions): readonly string[] {
   return [
     ...(auditLog === undefined ? [] : ['--audit-log', shellQuote(auditLog)]),
-    ...(auditCopy === undefined ? [] : ['--audit-copy', shellQuote(auditCopy)]),
+    ...(auditCopy === undefined
+      ? []
+      : ['--audit-copy', commandArgument(auditCopy, 'AUDIT_COPY_COMMAND')]),
   ];
 }
 

@@ -29,7 +29,7 @@ import { perhapsMeant } from '../../near-lock.ts';
 import {
   cleanCommand,
   planReleaseCommand,
-  releaseCommand,
+  waitCommand,
   withConvention,
 } from '../../next-command.ts';
 import { paintFor, withProgress, asLines } from '../../output.ts';
@@ -194,7 +194,7 @@ async function nextCommands(
 > {
   const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
-  const command = releaseCommand(lock, options, ['--wait-expiry']);
+  const command = waitCommand(lock, options);
   return {
     releaseCommand: release && planReleaseCommand(release, options),
     alternatives: release?.alternatives?.map((edit) => ({

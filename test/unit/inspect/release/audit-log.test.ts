@@ -109,7 +109,7 @@ describe('the release log', () => {
   test('records a refused outcome for an intent that could not be copied', async () => {
     const facts = { lock: 'a', clusterId: 'c1' };
     await (await AuditLog.open(file)).append({ kind: 'intent', ...facts });
-    const deaf = await AuditLog.open(file, 'cat > /dev/null; exit 1');
+    const deaf = await AuditLog.open(file, { command: 'cat > /dev/null; exit 1' });
     expect(await recordIntent(deaf, facts)).toMatchObject({ outcome: 'refused' });
     const [other, own, end] = readChain(await readFile(file, 'utf8')).lines;
     expect(end).toMatchObject({ kind: 'outcome', outcome: 'refused', intent: own?.place });
