@@ -10,6 +10,8 @@ export const missingValue = '…';
 /** The rows of one table that have been claimed for unusually long. They are not counted as locks. */
 export interface PossibleClaims {
   readonly table: Text;
+  /** Their age is unknown, or their leases are still running. */
+  readonly isUndecided?: boolean;
   readonly count: number;
   /** The first few, oldest first, as `show` accepts them. */
   readonly names: readonly Text[];

@@ -17,16 +17,18 @@ export function claimLines(
           `${what}: ${tables.slice(0, 5).join(', ')}${tables.length > 5 ? ` and ${tables.length - 5} more` : ''} (use --table TABLE)`,
         ];
   return [
-    ...possible.slice(0, maxTables).flatMap(({ table, text, count, names: [name = ''] }) => {
-      const command =
-        count === 1 && !name.startsWith('-')
-          ? ['show', shellQuote(name)]
-          : ['ls --stuck --table', shellQuote(table)];
-      return [
-        `possible claim: ${text}`,
-        `  ${['fencepost', ...command, ...targetFlags].join(' ')}`,
-      ];
-    }),
+    ...possible
+      .slice(0, maxTables)
+      .flatMap(({ table, text, count, isUndecided, names: [name = ''] }) => {
+        const command =
+          count === 1 && !name.startsWith('-')
+            ? ['show', shellQuote(name)]
+            : ['ls --stuck --table', shellQuote(table)];
+        return [
+          `${isUndecided === true ? 'undecided' : 'possible claim'}: ${text}`,
+          `  ${['fencepost', ...command, ...targetFlags].join(' ')}`,
+        ];
+      }),
     ...named(
       'more possible claims',
       possible.slice(maxTables).map(({ table }) => table),

@@ -42,7 +42,8 @@ export const claimedRows: readonly (readonly [name: string, set: string[], schem
     'bundle:0xaa',
     ['state=staged'],
     `CREATE TABLE bundle (uuid varchar(9) PRIMARY KEY, state text);
-      INSERT INTO bundle VALUES ('0xaa', 'starting'), ('0xab', 'staged'), ('0xac', 'ready'), ('0xad', 'ready')`,
+      INSERT INTO bundle VALUES ('0xaa', 'starting'), ('0xab', 'staged'), ('0xac', 'ready'), ('0xad', 'ready');
+      ALTER TABLE bundle ADD updated_at timestamptz; UPDATE bundle SET updated_at = ${hours}`,
   ],
   [
     'node_assignments:a',
@@ -161,6 +162,17 @@ export const claimedRows: readonly (readonly [name: string, set: string[], schem
       INSERT INTO batches VALUES (1, 'R', 1598500000000, NULL), (2, 'W', NULL, NULL)`,
   ],
   [
+    'mailboxes:1',
+    ['locked_until=0'],
+    `CREATE TABLE mailboxes (id int PRIMARY KEY, locked_until bigint NOT NULL);
+      INSERT INTO mailboxes VALUES (1, 9999999999), (2, 0), (3, 1598500000), (4, ${Math.round(Date.now() / 1000) + 300})`,
+  ],
+  [
+    'sources:1',
+    ['lock_time=NULL'],
+    `CREATE TABLE sources (id int PRIMARY KEY, lock_time bigint); INSERT INTO sources VALUES (1, 9223372036854775807), (2, NULL)`,
+  ],
+  [
     'sync_state:7/mail',
     ['busy=0'],
     `CREATE TABLE sync_state (tenant_id int NOT NULL, name varchar(9) NOT NULL, busy smallint);
@@ -190,4 +202,10 @@ export const lookalikes = `
       INSERT INTO migrations VALUES (1, '0002_lock', ${days}), (2, 'CreateLock', ${days}), (3, 'add_locked_to_jobs', ${days});
       CREATE TABLE postmeta (id int PRIMARY KEY, meta_key text, meta_value text);
       INSERT INTO postmeta VALUES (1, '_edit_lock', '1598500000:1'), (2, 'order_status', 'processing'), (3, 'state', 'Wyoming');
+      CREATE TABLE sales_status (id int PRIMARY KEY, sales_status text, created_at timestamptz);
+      INSERT INTO sales_status VALUES (1, 'NEW', ${days}), (2, 'PROCESSING', ${days});
+      CREATE TABLE shipments (id int PRIMARY KEY, picked_by text, picked_at timestamptz);
+      INSERT INTO shipments VALUES (1, 'picker-7', ${days});
+      CREATE TABLE parcels (id int PRIMARY KEY, status text, picked_by text, picked_at timestamptz);
+      INSERT INTO parcels VALUES (1, 'shipped', 'emp12', ${days});
       CREATE TABLE addresses (id int PRIMARY KEY, state text); INSERT INTO addresses VALUES (1, 'Ohio')`;

@@ -1,5 +1,5 @@
 /** Claims in an application's own tables: found from the data, and released without a convention. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReleasePreview } from '../../../../src/domain/lock/release.ts';
@@ -150,6 +150,32 @@ export function describeClaims(server: TestDatabase) {
     });
   });
 
+  test('a state alone is undecided, and an old row that is still written is recent', async () => {
+    const { claims } = await searched(`CREATE TABLE runs (id int PRIMARY KEY, status text);
+      INSERT INTO runs VALUES (1, 'running');
+      CREATE TABLE scans (id int PRIMARY KEY, status text, started_at timestamptz, updated_at timestamptz);
+      INSERT INTO scans VALUES (1, 'running', ${hours}, now())`);
+    expect(await claims()).toMatchObject({ possible: [], undecided: ['runs'], recent: ['scans'] });
+  });
+
+  test('a value that the screen hides reaches neither the log nor its copy', async () => {
+    const encoded = Buffer.from('{"password":"hunter4"}').toString('base64');
+    const database =
+      await seeded(`CREATE TABLE runs (name varchar(9) PRIMARY KEY, locked_at timestamptz, body text);
+      INSERT INTO runs VALUES ('a', ${hours}, '${encoded}')`);
+    const copy = join(database.folder, 'copy');
+    const flags = ['--delete-row', '--audit-copy', `tee -a ${copy}`];
+    await database.release(
+      await database.plan('runs:a', ...flags),
+      ['owner-connection'],
+      ...quick,
+      ...flags,
+    );
+    const log = readFileSync(join(database.folder, 'fencepost', 'releases.jsonl'), 'utf8');
+    expect(log).not.toContain(encoded);
+    expect(readFileSync(copy, 'utf8')).toBe(log);
+  });
+
   test('a table of work with only a numeric state is undecided, and --table shows its states', async () => {
     const { ls } = await seeded(
       'CREATE TABLE imports (id int PRIMARY KEY, status int); INSERT INTO imports VALUES (1, 2), (2, 1), (3, 2)',
@@ -208,7 +234,9 @@ export function describeClaims(server: TestDatabase) {
         'table: bundle, columns: { name: uuid, held: state }, values: { held: starting, free: staged }',
       ),
     );
-    expect((await database.ls('--stuck', '--conventions', file)).stderr).toMatch(/^0xaa \(.+\):/m);
+    expect((await database.ls('--stuck', '--conventions', file)).stderr).toMatch(
+      /^undecided: 0xaa \(.+\):/m,
+    );
     const { preview } = await database.plan('0xaa', '--conventions', file);
     expect(preview.row?.after).toEqual(['state=staged']);
     expect(JSON.stringify(preview)).not.toContain('_utf8mb4');
@@ -220,7 +248,7 @@ export function describeClaims(server: TestDatabase) {
       (_, id) => `(${id}, '${id === 5 ? 'running' : 'done'}')`,
     );
     const database = await seeded(
-      `CREATE TABLE runs (id int PRIMARY KEY, status varchar(9)); INSERT INTO runs VALUES ${rows.join()}`,
+      `CREATE TABLE runs (id int PRIMARY KEY, status varchar(9), created_at int DEFAULT 1598500000); INSERT INTO runs (id, status) VALUES ${rows.join()}`,
     );
     expect((await database.ls()).summary.claims).toMatchObject({ possible: [], sampled: ['runs'] });
     expect((await database.ls('--table', 'runs')).locks).toMatchObject([{ name: 'runs:5' }]);
@@ -311,7 +339,10 @@ export function describeClaims(server: TestDatabase) {
     const database = await seeded(
       'CREATE TABLE mails (id int PRIMARY KEY, step int); INSERT INTO mails VALUES (1, 7)',
     );
-    expect((await database.run('show', 'mails:1')).code).toBe(6);
+    expect(await database.run('show', 'mails:1')).toMatchObject({
+      code: 6,
+      stdout: 'id = 1\nstep = 7\n',
+    });
     const flags = ['--convention=claim', '--set=step=0'];
     await database.release(
       await database.plan('mails:1', ...flags),

@@ -17,6 +17,8 @@ export interface ClaimAge {
   readonly heartbeatMs: number | undefined;
   /** The time until its expiry, which is negative afterwards. */
   readonly ttlMs: number | undefined;
+  /** The time since the row was last written. */
+  readonly touchedMs: number | undefined;
   /** A time has no zone, so the ages may be wrong by hours. */
   readonly isEstimate: boolean;
 }
@@ -25,11 +27,13 @@ export interface ClaimAge {
 export const recentClaimMs = 60_000;
 /** For a table without heartbeats or finished rows. */
 const defaultLimitMs = 600_000;
+/** No worker means to hold a row for longer than this. */
+const maxLeaseMs = 30 * 86_400_000;
 
 /** Finds a date, or epoch seconds or a finer unit. */
 function timeIn(text: string | null | undefined): number | undefined {
   const [, day, time = '', zone = 'Z'] =
-    /(2\d{3}-\d\d-\d\d)[T ]([\d:.]+)(Z|[+-]\d\d:\d\d)?/.exec(text ?? '') ?? [];
+    /([2-9]\d{3}-\d\d-\d\d)[T ]([\d:.]+)(Z|[+-]\d\d:\d\d)?/.exec(text ?? '') ?? [];
   const ms =
     day === undefined
       ? Number(/(?<![\w.-])(1\d{9})(?:\d{3})*(?!\w)/.exec(text ?? '')?.[1]) * 1000
@@ -75,9 +79,40 @@ function startField(
   cells: Cells,
   ...others: (TableField | undefined)[]
 ): TableField | undefined {
-  return [...locks.filter((one) => one !== owner), times.started, setting?.value, ...others].find(
-    (one) => timeIn(cellOf(cells, one)) !== undefined,
-  );
+  return [
+    ...locks.filter((one) => one !== owner && one !== times.expiry),
+    times.started,
+    setting?.value,
+    ...others,
+  ].find((one) => timeIn(cellOf(cells, one)) !== undefined);
+}
+
+/** A lock column that holds a future time is an expiry, whatever it is called. */
+function storedLeaseMs(
+  { locks, owner, times, setting }: ClaimRoles,
+  cells: Cells,
+  clock: RowClock,
+): number | undefined {
+  const leaseOf = (field: TableField | undefined): number => {
+    const text = cellOf(cells, field) ?? '';
+    if (/^\d{10,}(?:\.\d+)?$/.test(text)) return epochMsOf(Number(text)) - clock.epochMs;
+    const leftMs = -(agoMs(field, cells, clock) ?? 0);
+    // A date that is hours ahead may only be in another zone.
+    return leftMs > maxLeaseMs ? leftMs : 0;
+  };
+  return [times.expiry, ...locks.filter((one) => one !== owner), setting?.value]
+    .map(leaseOf)
+    .find((ms) => ms > recentClaimMs);
+}
+
+/** Takes the finest unit, from seconds to nanoseconds, in which the number is after 2001. */
+function epochMsOf(value: number): number {
+  const perSecond = [1e9, 1e6, 1e3].find((unit) => value / unit >= 1e9) ?? 1;
+  return Math.round((value / perSecond) * 1000);
+}
+
+export function hasFarExpiry({ ttlMs = 0 }: ClaimAge): boolean {
+  return ttlMs > maxLeaseMs;
 }
 
 export function ageOfClaim(roles: ClaimRoles, cells: Cells, clock: RowClock): ClaimAge {
@@ -90,7 +125,8 @@ export function ageOfClaim(roles: ClaimRoles, cells: Cells, clock: RowClock): Cl
     // A time in the future is an expiry, or is in another zone.
     heldMs: heldMs !== undefined && heldMs > -recentClaimMs ? Math.max(0, heldMs) : undefined,
     heartbeatMs,
-    ttlMs: expiredMs && -expiredMs,
+    touchedMs: agoMs(touched, cells, clock),
+    ttlMs: storedLeaseMs(roles, cells, clock) ?? (expiredMs && -expiredMs),
     isEstimate: lacksZone(start, cells),
   };
 }
@@ -112,11 +148,11 @@ export function usualDurationMs(roles: ClaimRoles, rows: readonly Cells[]): numb
   return durations[Math.ceil(durations.length * 0.95) - 1];
 }
 
-/** A claim of unknown age may be old. */
-export function isOldClaim(
-  { heldMs = Infinity, heartbeatMs }: ClaimAge,
-  usualMs: number | undefined,
-): boolean {
+/** A claim of unknown age may be old. One whose row is still written, or whose lease is short, is not. */
+export function isOldClaim(age: ClaimAge, usualMs: number | undefined): boolean {
+  const { heldMs = Infinity, touchedMs = Infinity, heartbeatMs, ttlMs = 0 } = age;
   if (heartbeatMs !== undefined) return heartbeatMs > recentClaimMs;
-  return heldMs > (usualMs === undefined ? defaultLimitMs : Math.max(recentClaimMs, 5 * usualMs));
+  if (ttlMs > 0 && ttlMs <= defaultLimitMs) return false;
+  const limitMs = usualMs === undefined ? defaultLimitMs : Math.max(recentClaimMs, 5 * usualMs);
+  return heldMs > limitMs && Math.abs(touchedMs) > recentClaimMs;
 }

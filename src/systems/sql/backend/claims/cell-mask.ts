@@ -15,8 +15,8 @@ export function cellMask(
   // A key is part of the lock's name, so it is not read as a document.
   if (keys.includes(field))
     return namesSecret(field.name) || redactSecrets(value) !== value ? blot : undefined;
-  const settingName = field === setting?.value ? cellOf(cells, setting.name) : null;
-  const mask = maskOf(`${field.name} ${settingName ?? ''}`, value);
+  const settingName = field === setting?.value ? cellOf(cells, setting.name) : '';
+  const mask = maskOf([field.name, settingName].join(' '), value);
   if (/blob|bytea/.test(field.type)) return encodedMask;
   // A pod name with a UUID is as long as encoded data.
   return field === owner && mask === encodedMask ? undefined : mask;

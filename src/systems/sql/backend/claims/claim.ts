@@ -11,6 +11,7 @@ import { toIdentityRecord } from '../../../../locks/identity-record.ts';
 import type { SqlContext } from '../context.ts';
 import {
   ageOfClaim,
+  hasFarExpiry,
   isOldClaim,
   readRowClock,
   recentClaimMs,
@@ -18,7 +19,15 @@ import {
   type ClaimAge,
   type RowClock,
 } from './ages.ts';
-import { cellOf, claimMarks, isCellSet, progressMarks, type Cells } from './marks.ts';
+import {
+  cellOf,
+  claimMarks,
+  isCellSet,
+  isHandledByPerson,
+  isLookupTable,
+  progressMarks,
+  type Cells,
+} from './marks.ts';
 import { isTimeField, type ClaimRoles } from './roles.ts';
 import { shownCell, shownPair, type RowImage } from './row-image.ts';
 import { withRowView } from './row-view.ts';
@@ -29,6 +38,7 @@ export interface ClaimTable {
   readonly roles: ClaimRoles;
   readonly peers: readonly Cells[];
   readonly usualMs: number | undefined;
+  readonly isLookup: boolean;
   readonly clock: RowClock;
 }
 
@@ -46,6 +56,7 @@ export async function readClaimTable(context: SqlContext, roles: ClaimRoles): Pr
     roles,
     peers,
     usualMs: usualDurationMs(roles, peers),
+    isLookup: isLookupTable(roles, peers),
     clock: await readRowClock(context),
   };
 }
@@ -56,7 +67,7 @@ export function claimName({ shape, keys }: ClaimRoles, cells: Cells): Text {
 
 /** @param isForced the operator says that the row is claimed */
 export function claimOf(
-  { roles, clock, usualMs }: ClaimTable,
+  { roles, clock, usualMs, isLookup }: ClaimTable,
   cells: Cells,
   isForced = false,
 ): RowClaim | undefined {
@@ -65,14 +76,15 @@ export function claimOf(
   // An expired row of a lock table still blocks an INSERT.
   const hasExpired =
     (age.ttlMs ?? 0) < 0 && !roles.rowIsLock && progressMarks(roles, cells).length === 0;
-  if (!isForced && (mark === undefined || hasExpired)) return undefined;
+  const isData = isLookup || (roles.isBusiness && isHandledByPerson(roles, cells));
+  if (!isForced && (mark === undefined || hasExpired || isData)) return undefined;
   const usual =
     usualMs === undefined ? '' : `, while finished rows took up to ${formatDuration(usualMs)}`;
   return {
     name: claimName(roles, cells),
     age,
     isOld: isOldClaim(age, usualMs),
-    text: `${labelWords(roles, cells)}has ${markWords(roles, mark, cells)} ${ageWords(age)}${usual}`,
+    text: `${labelWords(roles, cells)}has ${markWords(roles, mark, cells)} ${ageWords(age)}${expiryWords(age)}${usual}`,
   };
 }
 
@@ -96,6 +108,19 @@ function ageWords({ heldMs, heartbeatMs = 0, isEstimate }: ClaimAge): string {
   return `for ${formatDuration(heldMs)}${isEstimate ? ' (time zone assumed)' : ''}${silence}`;
 }
 
+function expiryWords({ ttlMs = 0 }: ClaimAge): string {
+  return ttlMs > 0 ? `, and expires in ${formatDuration(ttlMs)}` : '';
+}
+
+function notesOf({ age, isOld, text: words }: RowClaim): LockDetail['notes'] {
+  const text = `possible claim: the row ${words}`;
+  if (!isOld) return [{ code: 'recent-claim', severity: 'info', text }];
+  const far = hasFarExpiry(age)
+    ? [warning('far-expiry', 'the expiry is too far away for a lease')]
+    : [];
+  return [warning('old-claim', text), ...far];
+}
+
 export function claimDetail(
   { clusterId, server }: SqlContext,
   facts: ClaimTable,
@@ -105,8 +130,7 @@ export function claimDetail(
   const { roles, peers } = facts;
   const claim = claimOf(facts, image.cells, isForced);
   if (claim === undefined) return undefined;
-  const { name, age, isOld } = claim;
-  const text = `possible claim: the row ${claim.text}`;
+  const { name, age } = claim;
   const token = createHash('sha256')
     .update(JSON.stringify([clusterId, name, image.digest]))
     .digest('hex')
@@ -131,7 +155,7 @@ export function claimDetail(
     fence: { kind: 'none' },
     heldForMs: heldForMsOf(age),
     helpers: [],
-    notes: [isOld ? warning('old-claim', text) : { code: 'recent-claim', severity: 'info', text }],
+    notes: notesOf(claim),
     identity: { expect: `s1.${token}`, record: toIdentityRecord({ name }) },
     server,
     evidence: [evidenceOf(roles.shape.name, age)],

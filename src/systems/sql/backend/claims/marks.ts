@@ -2,7 +2,7 @@
 import { stringToText } from '../../../../domain/text.ts';
 import { hasLockWord } from '../../../../locks/conventions/lock-names.ts';
 import { isProcessName } from '../../../../locks/conventions/owner-shape.ts';
-import { isStartTelling, isTimeField, runTimesOf, type ClaimRoles } from './roles.ts';
+import { isStartTelling, isTimeField, markerFields, runTimesOf, type ClaimRoles } from './roles.ts';
 import { isLockSetting } from './settings.ts';
 import type { TableField } from './shapes.ts';
 import { claimWords, phaseOfState } from './vocabulary.ts';
@@ -118,7 +118,9 @@ function unstartedMarks(
 
 /** Whether the marks point to a program, and not to a person who edits or owns the row. */
 export function isProgramClaim(roles: ClaimRoles, cells: Cells): boolean {
-  if (roles.isWork || isProcessName(stringToText(cellOf(cells, roles.owner) ?? ''))) return true;
+  if (roles.isWork) return true;
+  if (isHandledByPerson(roles, cells)) return false;
+  if (isProcessName(stringToText(cellOf(cells, roles.owner) ?? ''))) return true;
   return claimMarks(roles, cells).some(
     (field) =>
       field === roles.setting?.value ||
@@ -126,5 +128,50 @@ export function isProgramClaim(roles: ClaimRoles, cells: Cells): boolean {
       (roles.locks.includes(field) && phaseOfState(field.words) === 'working') ||
       claimWords.work.test(field.words.replace('lock', '')) ||
       phaseOfState(cellOf(cells, field)) === 'working',
+  );
+}
+
+/** `picked_by` names a person, such as `emp-17`, unless the value can only be a process. */
+export function isHandledByPerson(roles: ClaimRoles, cells: Cells): boolean {
+  const isHandling = (field: TableField): boolean =>
+    claimWords.handling.test(
+      roles.states.includes(field) ? (cellOf(cells, field) ?? '').toLowerCase() : field.words,
+    );
+  return (
+    !roles.isWork &&
+    claimMarks(roles, cells).every(isHandling) &&
+    !/worker|^(?:node|host|pod|server|instance|ip-)|:\d{3,}$|^\d+@|-[\da-z]{8,10}-[\da-z]{5}$/.test(
+      cellOf(cells, roles.owner) ?? '',
+    )
+  );
+}
+
+/** A state alone says nothing of when the work began, or of who does it. */
+export function hasTimeOrWorker(roles: ClaimRoles, cells: Cells): boolean {
+  const { owner, states, times } = roles;
+  return (
+    claimMarks(roles, cells).some((field) => !states.includes(field)) ||
+    [owner, ...Object.values(times)].some((field) => isCellSet(cells, field))
+  );
+}
+
+/** A table that lists the possible states has each of them once, and no column about a run. */
+export function isLookupTable(roles: ClaimRoles, rows: readonly Cells[]): boolean {
+  const {
+    shape,
+    states: [state],
+    times,
+  } = roles;
+  if (state === undefined || markerFields(roles).length > 0 || times.heartbeat || rows.length < 2)
+    return false;
+  if (new Set(rows.map((cells) => cellOf(cells, state))).size < rows.length) return false;
+  return (
+    shape.words === state.words ||
+    /(?:statuses|stages|phases|types|choices|lookups?)$/.test(shape.words) ||
+    shape.indexes.some(
+      ({ isUnique, predicate, fields }) =>
+        isUnique && predicate === null && fields.every((one) => one === state),
+    ) ||
+    (!roles.isWork && shape.fields.some(({ words }) => claimWords.presentation.test(words)))
   );
 }

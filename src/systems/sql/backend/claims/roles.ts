@@ -45,9 +45,13 @@ export function rolesOf(shape: TableShape): ClaimRoles {
   const hasProcess = (named(claimWords.process)[0] ?? times.heartbeat) !== undefined;
   const { isWork, isBusiness } = purposeOf(shape, hasProcess);
   const flags = named(claimWords.activityFlag).filter((one) => canBeFlag(one) && !isMeasure(one));
-  const locks = named(claimWords.lock).filter(
+  const lockColumns = named(claimWords.lock).filter(
     (one) => !flags.includes(one) && !isMeasure(one) && !/^last_|^processing_time/.test(one.words),
   );
+  const locks =
+    lockColumns.length + flags.length > 0
+      ? lockColumns
+      : expiryAsLock(times, named(claimWords.process));
   const [owner] = [
     ...locks.filter(({ words }) => claimWords.lockOwner.test(words)),
     ...named(claimWords.process),
@@ -84,6 +88,15 @@ export function rolesOf(shape: TableShape): ClaimRoles {
     ),
     rowIsLock: isLockTable(shape) && !isBusiness && !canBeFree,
   };
+}
+
+/** A column such as `locked_until` can be the whole lock, unless another names the worker. */
+function expiryAsLock({ expiry }: ClaimRoles['times'], processes: Fields): Fields {
+  return expiry &&
+    processes.length === 0 &&
+    /(?:^|_)lock(?:ed)?_?(?:until|till|exp)/.test(expiry.words)
+    ? [expiry]
+    : [];
 }
 
 function statesOf(fields: Fields): Fields {
@@ -159,7 +172,7 @@ function purposeOf(
 
 /** A number or a text with such a name is a time. `start` and `end` alone can be positions. */
 const timeName =
-  /time|date|_(?:at|on|ts)$|edat$|beat|until|expir|^(?:last|next)|^(?:created|started|ended|finished|modified|changed)$/;
+  /time|date|_(?:at|on|ts)$|edat$|beat|until|till$|expir|^(?:last|next)|^(?:created|started|ended|finished|modified|changed)$/;
 
 function timesOf(fields: Fields): ClaimRoles['times'] {
   const candidates = [

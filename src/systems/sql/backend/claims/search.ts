@@ -7,12 +7,20 @@ import type { ListTally } from '../../../../locks/backend.ts';
 import { orUnknown } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';
 import { everyTable } from '../tables.ts';
-import { claimOf, readClaimTable, type ClaimTable } from './claim.ts';
-import { cellOf, claimMarks, isProgramClaim, progressMarks } from './marks.ts';
+import { claimOf, readClaimTable, type ClaimTable, type RowClaim } from './claim.ts';
+import {
+  cellOf,
+  claimMarks,
+  hasTimeOrWorker,
+  isProgramClaim,
+  progressMarks,
+  type Cells,
+} from './marks.ts';
 import { isStartTelling, roleFields, rolesOf, type ClaimRoles } from './roles.ts';
 import { briefSample, maxClaims, readClaimed, sampleTables, type TableSample } from './samples.ts';
 import { readShapes, snakeWords, type TableShape } from './shapes.ts';
 import { claimWords } from './vocabulary.ts';
+import { ageOfClaim, hasFarExpiry } from './ages.ts';
 
 const tablesPerStatement = 25;
 const searchTimeMs = 3000;
@@ -125,6 +133,35 @@ function isRunByProgram({
   );
 }
 
+function rowsOfPrograms(
+  facts: ClaimTable,
+  sample: TableSample,
+  rows: readonly Cells[],
+): readonly Cells[] {
+  const { roles, clock } = facts;
+  // If most rows have an owner or a start time, finished rows keep them.
+  const isUsual = sample.claimedRows > Math.max(20, sample.rows / 2) && !roles.rowIsLock;
+  const isProgram = isRunByProgram(facts);
+  return rows.filter((cells) => {
+    if (progressMarks(roles, cells).length > 0) return isProgram || isProgramClaim(roles, cells);
+    if (hasFarExpiry(ageOfClaim(roles, cells, clock)) && hasLockColumn(roles)) return true;
+    return !isUsual && isProgramClaim(roles, cells);
+  });
+}
+
+/** Outside a table of work, a date such as `locked_until` can be a ban. Programs also use numbers. */
+function hasLockColumn({ locks, isWork, isBusiness }: ClaimRoles): boolean {
+  return (
+    !isBusiness &&
+    locks.some(({ words, kind }) => words.includes('lock') && (isWork || kind === 'number'))
+  );
+}
+
+/** A healthy worker's row looks the same if its age is unknown, or its lease still runs. */
+function hasEvidence({ age }: RowClaim): boolean {
+  return age.heldMs !== undefined && (hasFarExpiry(age) || (age.ttlMs ?? 0) <= 0);
+}
+
 async function judge(
   context: SqlContext,
   sample: TableSample,
@@ -134,25 +171,23 @@ async function judge(
   const rows = await readClaimed(context, sample, briefSample);
   if (rows.length === 0) return isOpaque(sample) ? 'undecided' : 'none';
   const facts = await readClaimTable(context, roles);
-  // If most rows have an owner or a start time, finished rows keep them.
-  const isUsual = sample.claimedRows > Math.max(20, sample.rows / 2) && !roles.rowIsLock;
-  const isProgram = isRunByProgram(facts);
-  const ofPrograms = rows.filter((cells) =>
-    progressMarks(roles, cells).length > 0
-      ? isProgram || isProgramClaim(roles, cells)
-      : !isUsual && isProgramClaim(roles, cells),
-  );
+  if (facts.isLookup) return 'none';
+  const ofPrograms = rowsOfPrograms(facts, sample, rows);
   // Without finished rows, nothing shows that the rows wait for people.
   if (ofPrograms.length === 0)
     return facts.usualMs === undefined &&
       rows.some((cells) => progressMarks(roles, cells).length > 0)
       ? 'undecided'
       : 'none';
-  const claims = ofPrograms
+  const supported = ofPrograms.filter((cells) => hasTimeOrWorker(roles, cells));
+  if (supported.length === 0) return 'undecided';
+  const claims = supported
     .flatMap((cells) => claimOf(facts, cells) ?? [])
     .filter(({ name }) => matches(name));
-  const old = claims
-    .filter(({ isOld }) => isOld)
+  const suspected = claims.filter(({ isOld }) => isOld);
+  const isUndecided = !suspected.some(hasEvidence);
+  const old = suspected
+    .filter((claim) => isUndecided || hasEvidence(claim))
     .sort((a, b) => (b.age.heldMs ?? 0) - (a.age.heldMs ?? 0));
   const [oldest] = old;
   if (oldest === undefined) return claims.length > 0 ? 'recent' : 'none';
@@ -160,6 +195,7 @@ async function judge(
   const count = `${rows.length >= maxClaims ? 'at least ' : ''}${amount(old.length, 'row')}`;
   return {
     table,
+    isUndecided,
     count: old.length,
     names: old.slice(0, maxNames).map(({ name }) => name),
     text: `${count} of ${table}${old.length > 1 ? '; the oldest' : ''} ${oldest.text}`,

@@ -43,6 +43,11 @@ export const claimWords = {
   lock: endsWith(
     `(?:is)?${taken} ${taken}_?${anyOf(`${time} by(?:_\\w+)? owner holder token id uuid`)} ${anyOf(activities)}_since`,
   ),
+  /** People do these too, to goods and rooms. */
+  handling: /(?:^|_)(?:picked|reserved|acquired|grabbed|checked_out|claimed)/,
+  /** Columns that arrange the choices of a list. */
+  presentation:
+    /^(?:position|rank|ordinal|(?:sort|display)_?(?:order|index)?|label|colou?r|icon|is_default)$/,
   lockOwner: /by(?:_|$)|(?:owner|holder|token|id)$/,
   process: endsWith(
     `(?:worker|runner|executor|processor|consumer|node|pod)(?:_?(?:id|name|uuid))? pid`,
@@ -58,7 +63,7 @@ export const claimWords = {
   ended: event('end ended finish finished completed? closed done processed stopped failed sent'),
   touched: event('updated? modified changed?'),
   created: event('created? creation inserted (?:en)?queued submitted'),
-  expiry: new RegExp(`${taken}_?(?:until|exp(?:ir|_|$)|deadline|ends?(?:_|$))`),
+  expiry: new RegExp(`${taken}_?(?:until|exp(?:ir|_|$)|deadline|till$|ends?(?:_|$))`),
   /** The row stands for work that recurs. */
   next: /^next_?(?:run|exec|fire|sched)/,
   lastRun: /^last_?(?:run|exec|fire)/,
