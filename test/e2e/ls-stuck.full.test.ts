@@ -58,9 +58,9 @@ describe('Redis', () => {
     const file = join(folder, 'stuck.jsonl');
     const found = await ls(lab.target, '--stuck', '--save', file);
     expect(causes(found)).toEqual([
-      'lock:forever no-ttl',
       'skewed implausible-deadline',
       'dead dead-waiter',
+      'lock:forever no-ttl',
       'lock:year implausible-ttl',
     ]);
     expect(found.summary.stuck).toMatchObject({
@@ -68,8 +68,8 @@ describe('Redis', () => {
       observedMs: 0,
       undecided: [{ code: 'long-lease', names: ['lock:fine'] }],
     });
-    expect(found.stderr).toContain('fencepost release lock:forever --execute');
-    expect(found.stderr).toContain('fencepost clean dead --execute');
+    expect(found.stderr).toContain('fencepost show lock:forever');
+    expect(found.stderr).toMatch(/fencepost clean dead --expect c1\.\w+ --execute/);
     const saved = await ls(lab.target, '--stuck', '--from', file);
     expect(causes(saved)).toEqual(causes(found));
     expect(saved.summary.stuck.checked).toBe(4);
@@ -109,7 +109,15 @@ describe('Redis', () => {
       ...cycle('f'),
       'busy still-renewed',
     ]);
-    const shown = await fencepost(['show', 'busy', '--observe', '1s', '--target', lab.target]);
+    const shown = await fencepost([
+      'show',
+      'busy',
+      '--verbose',
+      '--observe',
+      '1s',
+      '--target',
+      lab.target,
+    ]);
     expect(shown.stdout).toMatch(/suspects .*\n.*named watchdog/);
   });
 });
@@ -165,7 +173,7 @@ describe('ZooKeeper', () => {
     await contend(waiting, '/slow/q');
     expect(causes(await ls(lab.target, '/slow/q', ...briefly))).toEqual(['/slow/q stalled-queue']);
     await Promise.all(Array.from({ length: 204 }, () => contend(waiting, '/slow/q')));
-    const show = ['show', '/slow/q', '--observe', 'off', '--target', lab.target];
+    const show = ['show', '/slow/q', '--verbose', '--observe', 'off', '--target', lab.target];
     expect((await fencepost(show)).stdout).toMatch(
       / 5 more waiters;.* 5 more stranded-waiter notes;/s,
     );

@@ -21,12 +21,14 @@ export async function withDetail(
   signal: AbortSignal,
 ): Promise<Subject> {
   const { lock } = subject;
-  if (subject.detail !== undefined || causeOf(lock).action === 'show') return subject;
+  if (subject.detail !== undefined) return subject;
   const detail = await backend.inspect(lock.ref, signal).catch(expectedError);
   if (detail instanceof Error) return subject;
   const isSameGrant =
     lock.identity === undefined || lock.identity.expect === detail?.identity?.expect;
-  return detail !== undefined && isSameGrant ? { ...subject, detail } : subject;
+  return detail !== undefined && isSameGrant
+    ? { ...subject, detail }
+    : { ...subject, hasMoved: true };
 }
 
 /** Falls back to `show` if the usual fix would be refused, or if the record may not be a lock. */
@@ -64,6 +66,11 @@ function releaseCure(
   return release.ref.convention === undefined
     ? { action: 'release', ...release, ...doubt }
     : { ...show, ...doubt };
+}
+
+/** Without evidence, the next step is to check the holder. A cleanup removes only expired entries. */
+export function withoutRelease(cure: Cure, { lock }: Subject): Cure {
+  return cure.action === 'release' ? { action: 'show', ref: lock.ref } : cure;
 }
 
 /** Each lock needs evidence of its own. A cycle needs the release of just one of its locks. */

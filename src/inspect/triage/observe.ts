@@ -27,6 +27,10 @@ export interface Subject {
   detail?: LockDetail;
   isGone?: true;
   isRenewed?: true;
+  /** The listed grant has ended. */
+  hasMoved?: true;
+  /** Its age alone would make it stuck, so it is observed for signs of work. */
+  readonly isOld?: boolean;
   isInCycle?: boolean;
 }
 
@@ -69,10 +73,12 @@ export class Observer {
     return Math.round(performance.now() - startedMs);
   }
 
-  #canDecide({ lock, isInCycle }: Subject): boolean {
+  #canDecide({ lock, isInCycle, isOld }: Subject): boolean {
     if (this.#observe === 'off') return false;
     const hasQueue = lock.state === 'held' && blocksForUnknownTime(lock);
-    return isInCycle === true || hasQueue || hasObservableLease(lock, this.#observe);
+    return (
+      isInCycle === true || isOld === true || hasQueue || hasObservableLease(lock, this.#observe)
+    );
   }
 
   async #each(
@@ -112,7 +118,8 @@ export class Observer {
   async #watch(subject: Subject, backend: Backend): Promise<void> {
     const periodMs = typeof this.#observe === 'number' ? this.#observe : defaultPeriodMs;
     const { detail } = subject;
-    if (detail?.identity !== undefined && hasObservableLease(subject.lock, this.#observe)) {
+    const canSample = subject.isOld === true || hasObservableLease(subject.lock, this.#observe);
+    if (detail?.identity !== undefined && canSample) {
       const sample = await backend.sample(detail, periodMs, this.#signal);
       subject.lock = diagnoseHolder(subject.lock, detail.evidence, sample);
       recordSample(subject, sample);
@@ -148,6 +155,7 @@ function withNewChain(
 
 function recordProgress(subject: Subject, isGone: boolean): void {
   subject.undecided = undefined;
+  subject.hasMoved = true;
   subject.isInCycle = false;
   subject.lock = withoutWaitNotes(subject.lock);
   if (isGone) subject.isGone = true;

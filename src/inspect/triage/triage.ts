@@ -16,6 +16,7 @@ import {
 import type { Backend } from '../../locks/backend.ts';
 import { hasObservableLease, Observer, type ObserveOption, type Subject } from './observe.ts';
 import { findWaitCycles } from './wait-cycles.ts';
+import { oldAge } from './verdict.ts';
 
 /** Each observed lock is polled, so this bounds the requests in flight. */
 const maxObserved = 100;
@@ -36,7 +37,12 @@ export class Triage {
   add(lock: LockSnapshot, target: number): void {
     if (isOtherRecord(lock)) return;
     this.#checked += 1;
-    const subject = { lock, target, undecided: this.#initialDoubt(lock) };
+    const subject = {
+      lock,
+      target,
+      isOld: oldAge(lock) !== undefined,
+      undecided: this.#initialDoubt(lock),
+    };
     if (needsAttention(lock) || waiterCount(lock) > 0) this.#subjects.push(subject);
     else if (!hasObservableLease(lock, this.#observe)) this.#count(lock, subject.undecided);
     else if (this.#withoutSymptoms++ < maxObserved) this.#subjects.push(subject);
@@ -78,7 +84,10 @@ export class Triage {
     const priority = ({ isInCycle, lock }: Subject): number =>
       isInCycle === true ? Number.MAX_SAFE_INTEGER : waiterCount(lock);
     const wanted = this.#subjects
-      .filter(({ lock }) => waiterCount(lock) > 0 || hasObservableLease(lock, this.#observe))
+      .filter(
+        ({ lock, isOld }) =>
+          isOld === true || waiterCount(lock) > 0 || hasObservableLease(lock, this.#observe),
+      )
       .sort((a, b) => priority(b) - priority(a));
     for (const subject of wanted.slice(maxObserved)) subject.undecided = 'too-many';
     return wanted.slice(0, maxObserved);

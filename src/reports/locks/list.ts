@@ -310,9 +310,9 @@ export function tailLines({
       locks + (claims?.possible.length ?? 0),
     ),
     ...holes.map((gap) => `incomplete: ${gap}`),
+    ...cures,
     ...(stuck?.undecided ?? []).map(undecidedLine),
     ...undecidedAdvice(stuck?.undecided ?? []),
-    ...cures,
   ];
 }
 

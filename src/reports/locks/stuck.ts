@@ -2,8 +2,10 @@
 import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
-import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
+import { mayBeData, type LockDetail, type LockSnapshot } from '../../domain/lock/lock.ts';
 import { chainLines } from './chain.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import { valueOf } from '../../domain/known.ts';
 
 export const undecidedReasons = {
   'not-observed': 'not observed',
@@ -12,7 +14,7 @@ export const undecidedReasons = {
   'no-renewal-seen':
     'no renewal was seen, but none is known to be overdue; `show` observes for longer',
   'age-unknown':
-    'the lease was renewed, but the hold time is unknown; use `show` to find the client',
+    'the lease was renewed, but the hold time is unknown; `show --verbose` helps to find the client',
   'open-session': 'held by a session; the server cannot show whether its client is making progress',
   'too-many': 'too many locks to observe at once; use a narrower pattern',
   failed: 'the observation failed; `show` gives the reason',
@@ -32,30 +34,43 @@ export interface StuckSummary {
   readonly checked: number;
   /** 0 if the observation was skipped. */
   readonly observedMs: number;
+  /** How many of the listed locks have the verdict `stuck`. */
+  readonly confirmed?: number;
+  /** The locks without a symptom. */
   readonly undecided: readonly Undecided[];
 }
 
 export interface StuckDiagnosis {
   readonly cause: string;
   readonly text: string;
+  readonly verdict: 'stuck' | 'undecided';
+  /** The reason for the verdict. */
+  readonly evidence: string;
   readonly advice: string;
   /** Undefined for a capture, which does not store how to connect. */
   readonly command: string | undefined;
 }
 
+export interface DiagnosedLock {
+  readonly lock: LockSnapshot;
+  readonly diagnosis: StuckDiagnosis;
+}
+
+const maxPrinted = 10;
+
 export function stuckHeadline(
-  found: number,
-  { checked, observedMs, undecided }: StuckSummary,
+  listed: number,
+  { checked, observedMs, undecided, confirmed = listed }: StuckSummary,
   noun = 'lock',
 ): string {
   const observed = observedMs === 0 ? '' : ` · observed for ${formatDuration(observedMs)}`;
-  const open = undecided.reduce((sum, { count }) => sum + count, 0);
+  const open = undecided.reduce((sum, { count }) => sum + count, listed - confirmed);
   const total = amount(checked, noun);
   // An undecided lock may be stuck, so zero would be an all-clear without evidence.
-  if (found === 0 && open > 0)
-    return `${countWord(open)} of ${total} ${open === 1 ? 'is' : 'are'} undecided and may be stuck${observed}`;
+  if (confirmed === 0 && open > 0)
+    return `${countWord(open)} of ${total} ${open === 1 ? 'is' : 'are'} undecided${observed}`;
   const more = open === 0 ? '' : `, ${countWord(open)} undecided`;
-  return `${countWord(found)} of ${total} ${found === 1 ? 'needs' : 'need'} attention${more}${observed}`;
+  return `${countWord(confirmed)} of ${total} ${confirmed === 1 ? 'is' : 'are'} stuck${more}${observed}`;
 }
 
 export function undecidedLine({ count, names, reason }: Undecided): string {
@@ -63,17 +78,64 @@ export function undecidedLine({ count, names, reason }: Undecided): string {
   return `undecided: ${amount(count, 'lock')} (${names.join(', ')}${more}): ${reason}`;
 }
 
-export function cureLines(
-  { ref, recognition, chain = [] }: LockSnapshot,
-  { text, advice, command }: StuckDiagnosis,
-): readonly string[] {
-  // An ID alone does not say what is locked.
-  const kind = /^(?:\d+|0x[\da-f]+|[\da-f-]{32,})$/.test(ref.name) ? ` (${recognition.title})` : '';
+/** Locks that share their advice are printed together, and the advice once. */
+export function cureLines(locks: readonly DiagnosedLock[]): readonly string[] {
+  const groups = groupBy(locks.slice(0, maxPrinted), ({ diagnosis }) => diagnosis.advice);
   return [
-    `${ref.name}${kind}: ${text}. ${advice}`,
-    ...chainLines(chain).map((line) => `    ${line}`),
-    ...(command === undefined ? [] : [`  ${command}`]),
+    ...[...groups].flatMap(([advice, group]) => [
+      ...group.flatMap(({ lock, diagnosis: { text, evidence } }) => [
+        `stuck: ${labelOf(lock)}: ${text}${evidence === text ? '' : `; ${evidence}`}`,
+        ...indentedChain(lock),
+      ]),
+      advice,
+      ...new Set(group.flatMap(commandLines)),
+    ]),
+    ...(locks.length > maxPrinted ? ['For the other diagnoses, use -o json.'] : []),
   ];
+}
+
+/** One entry for each symptom, with the command for its first lock. Each chain of waits has its own. */
+export function doubtLines(locks: readonly DiagnosedLock[]): readonly string[] {
+  const groups = groupBy(locks, ({ lock, diagnosis }) =>
+    [diagnosis.cause, diagnosis.evidence, lock.chain?.[0]?.session].join(),
+  );
+  return [
+    ...[...groups.values()].slice(0, maxPrinted).flatMap(doubtEntry),
+    ...(groups.size > maxPrinted ? ['For the other undecided locks, use -o json.'] : []),
+  ];
+}
+
+function doubtEntry(group: readonly DiagnosedLock[]): readonly string[] {
+  const heldMs = ({ lock }: DiagnosedLock): number => valueOf(lock.heldForMs) ?? 0;
+  const named = group.toSorted((a, b) => heldMs(b) - heldMs(a)).slice(0, maxPrinted);
+  const [first] = named;
+  if (first === undefined) return [];
+  const { cause, text, evidence } = first.diagnosis;
+  const names = named.map(
+    (one) => labelOf(one.lock) + (heldMs(one) > 0 ? ` (${formatDuration(heldMs(one))})` : ''),
+  );
+  const more =
+    group.length > named.length ? ` and ${countWord(group.length - named.length)} more` : '';
+  const symptom = group.every(({ diagnosis }) => diagnosis.text === text) ? text : cause;
+  const data = group.every(({ lock }) => mayBeData(lock)) ? '; may be application data' : '';
+  return [
+    `undecided: ${names.join(', ')}${more}: ${symptom}; ${evidence}${data}`,
+    ...indentedChain(first.lock),
+    ...commandLines(first),
+  ];
+}
+
+/** An ID alone does not say what is locked. */
+function labelOf({ ref: { name }, recognition }: LockSnapshot): string {
+  return /^(?:\d+|0x[\da-f]+|[\da-f-]{32,})$/.test(name) ? `${name} (${recognition.title})` : name;
+}
+
+function indentedChain({ chain = [] }: LockSnapshot): readonly string[] {
+  return chainLines(chain).map((line) => `    ${line}`);
+}
+
+function commandLines({ diagnosis: { command } }: DiagnosedLock): readonly string[] {
+  return command === undefined ? [] : [`  ${command}`];
 }
 
 export function suspectLines(
@@ -84,7 +146,7 @@ export function suspectLines(
   const suspects = evidence.flatMap((one) => one.suspects ?? []);
   if (!isRenewed || suspects.length === 0) return [];
   return [
-    'these connections may be renewing the lock; the server does not report their keys',
+    'these connections recently ran a command that can renew this lock or any other',
     ...suspects,
   ];
 }
@@ -92,9 +154,6 @@ export function suspectLines(
 /** Only the operator can know that the holder of such a lock has stopped. */
 export function undecidedAdvice(undecided: readonly Undecided[]): readonly string[] {
   return undecided.some(({ code }) => code === 'long-lease' || code === 'open-session')
-    ? [
-        'if you know that a holder has stopped: fencepost release NAME --execute',
-        'for many locks, use `ls PATTERN --save FILE`, then `release --from FILE`',
-      ]
+    ? ['to check a holder and get the command that releases it, run `fencepost show NAME`']
     : [];
 }

@@ -2,12 +2,18 @@
 import { causeOf, type StuckCause } from '../../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { editFlags } from '../../../inspect/release/edit-flags.ts';
-import { cureOf, fitsBulkRelease, withDetail, type Cure } from '../../../inspect/triage/cure.ts';
+import {
+  cureOf,
+  fitsBulkRelease,
+  withDetail,
+  withoutRelease,
+  type Cure,
+} from '../../../inspect/triage/cure.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import type { Subject } from '../../../inspect/triage/observe.ts';
 import { Triage } from '../../../inspect/triage/triage.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
-import { cureLines } from '../../../reports/locks/stuck.ts';
+import { cureLines, doubtLines, type DiagnosedLock } from '../../../reports/locks/stuck.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import type { Io } from '../../io.ts';
 import { refFlags } from '../../lock-ref.ts';
@@ -19,6 +25,8 @@ import type { ListingSink } from './output.ts';
 import type { SavedListing } from './save.ts';
 import type { Totals } from './totals.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
+import { verdictOf } from '../../../inspect/triage/verdict.ts';
+import { groupBy } from '../../../domain/group-by.ts';
 
 /** A target. One read from a capture has only `display`. */
 interface Source {
@@ -33,7 +41,8 @@ interface Output {
   readonly save?: SavedListing | undefined;
 }
 
-const maxPrintedCures = 10;
+/** Each of the first locks is read again, for the evidence about its holder. */
+const maxInspected = 20;
 const maxRememberedNames = 50_000;
 
 export class StuckListing {
@@ -63,36 +72,54 @@ export class StuckListing {
     const { stuck, summary } = await withProgress('observing the locks', this.#io, () =>
       this.#triage.finish(backends, this.#io.signal),
     );
-    const cures: string[] = [];
-    let allNeedRelease = true;
     const wanted = stuck.filter(({ lock }) => this.#options.state?.includes(lock.state) !== false);
-    for (const [index, subject] of wanted.entries()) {
+    const isTable = ['table', 'wide'].includes(this.#options.output);
+    const found: Record<'stuck' | 'undecided', DiagnosedLock[]> = { stuck: [], undecided: [] };
+    let allNeedRelease = true;
+    for (const subject of stuckFirst(await this.#withDetails(stuckFirst(wanted)))) {
       if (totals.full()) break;
       const { lock, target } = subject;
-      const { code, text, advice } = causeOf(lock);
-      const cure = await this.#cure(subject, index);
+      const { diagnosis, cure } = await this.#diagnose(subject);
       allNeedRelease &&= fitsBulkRelease(subject, cure);
-      const command = cure && this.#command(subject, cure);
-      const diagnosis = { cause: code, text, advice: cure?.advice ?? advice, command };
+      found[diagnosis.verdict].push({ lock, diagnosis });
       totals.count(lock);
       await save?.lock(lock, target);
-      await sink.lock({ ...this.#origin(target), lock, diagnosis });
-      if (index < maxPrintedCures) cures.push(...cureLines(lock, diagnosis));
-      if (index === maxPrintedCures) cures.push('For the other diagnoses, use -o json.');
+      if (diagnosis.verdict === 'stuck' || !isTable)
+        await sink.lock({ ...this.#origin(target), lock, diagnosis });
     }
-    const bulkCure = allNeedRelease && wanted.length > 1 ? this.#bulkCure() : [];
-    totals.setStuck(summary, [...cures, ...bulkCure]);
+    const lacksVerdicts = save !== undefined || this.#options.output === 'name';
+    totals.setStuck({ ...summary, confirmed: found.stuck.length }, [
+      ...cureLines(found.stuck),
+      ...(allNeedRelease && wanted.length > 1 ? this.#bulkCure() : []),
+      ...doubtLines(found.undecided),
+      ...(lacksVerdicts && found.undecided.length > 0
+        ? ['--save and -o name include these undecided locks; check each holder before a release']
+        : []),
+    ]);
   }
 
-  async #cure(subject: Subject, index: number): Promise<Cure | undefined> {
+  async #withDetails(subjects: readonly Subject[]): Promise<readonly Subject[]> {
+    const detailed: Subject[] = [];
+    for (const subject of subjects.slice(0, maxInspected)) {
+      const backend = this.#sources[subject.target]?.backend;
+      detailed.push(backend ? await withDetail(subject, backend, this.#io.signal) : subject);
+    }
+    return [...detailed, ...subjects.slice(maxInspected)];
+  }
+
+  async #diagnose(
+    subject: Subject,
+  ): Promise<Pick<DiagnosedLock, 'diagnosis'> & { readonly cure: Cure | undefined }> {
     const backend = this.#sources[subject.target]?.backend;
-    if (backend === undefined) return undefined;
-    const { signal } = this.#io;
-    return cureOf(
-      index < maxPrintedCures ? await withDetail(subject, backend, signal) : subject,
-      backend,
-      signal,
-    );
+    const { code, text, advice } = causeOf(subject.lock);
+    const { verdict, evidence } = verdictOf(subject);
+    const usual = backend && (await cureOf(subject, backend, this.#io.signal));
+    const cure = verdict === 'stuck' ? usual : usual && withoutRelease(usual, subject);
+    const command = cure && this.#command(subject, cure);
+    return {
+      diagnosis: { cause: code, text, verdict, evidence, advice: usual?.advice ?? advice, command },
+      cure,
+    };
   }
 
   #origin(target: number): { readonly target: string; readonly context: string | undefined } {
@@ -142,4 +169,9 @@ export class StuckListing {
       `  fencepost release --from ${words.join(' ')}`,
     ];
   }
+}
+
+function stuckFirst(subjects: readonly Subject[]): readonly Subject[] {
+  const byVerdict = groupBy(subjects, (subject) => verdictOf(subject).verdict);
+  return [...(byVerdict.get('stuck') ?? []), ...(byVerdict.get('undecided') ?? [])];
 }

@@ -60,7 +60,14 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         const operator = operatorOf(database.url());
         await frozen.query(lockRow);
         const { done } = await block(waiter, lockRow);
-        const { locks, stderr } = await operator.ls('--stuck');
+        const { locks, stderr } = await until(
+          'it has been idle for long',
+          async () => {
+            const listing = await operator.ls('--stuck');
+            return listing.locks[0]?.diagnosis?.verdict === 'stuck' && listing;
+          },
+          30_000,
+        );
         expect(locks).toMatchObject([
           {
             name: `blocker:${frozen.id}`,
@@ -190,7 +197,16 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         await root.query('BEGIN; SELECT * FROM orders');
         await migration.query(isMysql ? `DO GET_LOCK('${name}', 0)` : server.lock(Number(name)));
         await block(migration, 'ALTER TABLE orders ADD COLUMN b int');
-        const command = `fencepost release blocker:${root.id} --end-session`;
+        const command = `fencepost release blocker:${root.id} --end-session --expect `;
+        await until(
+          'it has waited for long',
+          async () => {
+            const { locks } = await operator.ls('--stuck', '--observe', 'off', name);
+            await fresh();
+            return locks[0]?.diagnosis?.verdict === 'stuck';
+          },
+          30_000,
+        );
         const [{ locks }, plan, shown] = await Promise.all([
           operator.ls('--stuck', '--observe', 'off', name),
           operator.run('release', name, '--end-session'),
@@ -199,11 +215,11 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         expect(locks).toMatchObject([
           {
             blockedBy: `blocker:${root.id}`,
-            diagnosis: { cause: 'holder-blocked', command: `${command} --execute` },
+            diagnosis: { cause: 'holder-blocked', command: containing(command) },
             notes: [{ code: 'migration-lock', text: containing('Prisma') }, {}],
           },
         ]);
-        expect(plan).toMatchObject({ code: 5, stdout: containing(command) });
+        expect(plan).toMatchObject({ code: 5, stdout: containing(`show blocker:${root.id}`) });
         expect(shown.stdout).toContain(command);
       });
 

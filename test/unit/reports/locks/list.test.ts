@@ -216,7 +216,7 @@ test('the summary names hidden records that may be locks', () => {
 test('the headline of --stuck counts undecided locks', () => {
   const undecided = [{ code: 'long-lease' as const, reason: '', count: 2, names: [] }];
   const summary = { checked: 3, observedMs: 0, undecided };
-  expect(stuckHeadline(0, summary)).toBe('2 of 3 locks are undecided and may be stuck');
-  expect(stuckHeadline(1, summary)).toBe('1 of 3 locks needs attention, 2 undecided');
-  expect(stuckHeadline(0, { ...summary, undecided: [] })).toBe('0 of 3 locks need attention');
+  expect(stuckHeadline(0, summary)).toBe('2 of 3 locks are undecided');
+  expect(stuckHeadline(1, summary)).toBe('1 of 3 locks is stuck, 2 undecided');
+  expect(stuckHeadline(0, { ...summary, undecided: [] })).toBe('0 of 3 locks are stuck');
 });

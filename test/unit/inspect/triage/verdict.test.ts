@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { known, partial } from '../../../../src/domain/known.ts';
+import { warning } from '../../../../src/domain/lock/diagnosis.ts';
+import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
+import type { Subject } from '../../../../src/inspect/triage/observe.ts';
+import { verdictOf } from '../../../../src/inspect/triage/verdict.ts';
+import { lockOf } from '../../../helpers/looks.ts';
+
+function verdict(code: string, more: Partial<LockSnapshot> = {}, seen: Partial<Subject> = {}) {
+  const lock = { ...lockOf({}), notes: [warning(code, code)], ...more };
+  return verdictOf({ lock, target: 0, undecided: undefined, ...seen }).verdict;
+}
+
+const old = { heldForMs: known(7_200_000) };
+
+test.each(['no-ttl', 'implausible-ttl', 'migration-lock'])(
+  '%s is stuck only if it is old and shows no work',
+  (code) => {
+    expect(verdict(code)).toBe('undecided');
+    expect(verdict(code, { heldForMs: known(60_000) })).toBe('undecided');
+    expect(verdict(code, old)).toBe('stuck');
+    expect(verdict(code, old, { isRenewed: true })).toBe('undecided');
+    expect(verdict(code, old, { hasMoved: true })).toBe('undecided');
+  },
+);
+
+test.each(['still-renewed', 'stalled-queue', 'long-held', 'not-renewed', 'clock-skew'])(
+  '%s fits a healthy holder',
+  (code) => {
+    expect(verdict(code, old)).toBe('undecided');
+  },
+);
+
+test('a transaction may idle for less time than the holder of a session lock', () => {
+  const idle = (ms: number, convention: string) =>
+    verdict('blocker', {
+      heldForMs: partial(ms, 'idle'),
+      recognition: { ...lockOf({}).recognition, convention },
+    });
+  expect([idle(200, 'blocker'), idle(20_000, 'blocker')]).toEqual(['undecided', 'stuck']);
+  expect([idle(20_000, 'advisory'), idle(900_000, 'advisory')]).toEqual(['undecided', 'stuck']);
+});
