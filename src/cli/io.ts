@@ -55,11 +55,10 @@ export interface Lost {
  * pending. It aborts the signal, and later output is discarded.
  */
 export function processIo(argv: readonly string[]): Io {
-  const abort = new AbortController();
-  // Every pending request adds a listener, so more than ten is not a leak.
-  setMaxListeners(0, abort.signal);
+  const abort = sharedAbort();
   let lost: Lost | undefined;
-  const redact = outputRedactor(argv, process.env);
+  const { env } = process;
+  const redact = outputRedactor(argv, env);
   const stdout = outputStream(process.stdout, redact, (error) => {
     const closed = nobodyThere(error);
     if (closed === undefined) lost = { stream: 'standard output', error, reportedElsewhere: false };
@@ -83,7 +82,6 @@ export function processIo(argv: readonly string[]): Io {
     });
   }
   leaveClosedTerminal();
-  const env = process.env;
   const outIsTerminal = process.stdout.isTTY;
   return {
     out: (text) => stdout.write(text),
@@ -182,4 +180,11 @@ function wantsColor(argv: readonly string[], env: Io['env'], outIsTerminal: bool
   const forced = env['FORCE_COLOR'];
   if (forced !== undefined && forced !== '') return forced !== '0' && forced !== 'false';
   return outIsTerminal && env['TERM'] !== 'dumb';
+}
+
+/** Every pending request adds a listener, so more than ten is not a leak. */
+function sharedAbort(): AbortController {
+  const abort = new AbortController();
+  setMaxListeners(0, abort.signal);
+  return abort;
 }

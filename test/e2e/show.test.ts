@@ -48,6 +48,13 @@ describe('lock details', () => {
     expect(stdout).toMatch(/waiters +0 \(count only/);
   });
 
+  test('the usual output fits in 20 lines of 80 columns', async () => {
+    const args = ['show', 'invoice:close', '--target', redis.target, '--observe', '100ms'];
+    const { stdout } = await onTerminal(args);
+    const lines = stdout.slice(stdout.indexOf('invoice:close')).trimEnd().split('\n');
+    expect(lines.length).toBeLessThanOrEqual(20);
+  });
+
   test('suggests waiting for a short lease and shows the TTL after the observation', async () => {
     await redisDo(redis, ['SET', 'lock:short', 'f0f1f2f3f4f5', 'PX', '10000']);
     const { stdout } = await show('lock:short', '--observe', '500ms');
@@ -56,7 +63,7 @@ describe('lock details', () => {
     expect(parseDuration(left)).toBeLessThanOrEqual(parseDuration(ended));
     expect(stdout).toContain(`Next: the lock expires in ${left} unless it is renewed`);
     const wait = `fencepost release lock:short --target ${redis.target} --wait-expiry`;
-    expect(stdout.trimEnd().split('\n').at(-1)).toBe(`  ${wait}`);
+    expect(stdout.trimEnd().split('\n').at(-1)).toContain(`  ${wait} --expect r1.`);
     // The expires-soon guard gives the same advice.
     await redisDo(redis, ['PEXPIRE', 'lock:short', '9000']);
     const plan = await fencepost([

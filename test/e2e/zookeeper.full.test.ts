@@ -92,9 +92,7 @@ describe('ls, show and history', () => {
     expect(stdout).toMatch(
       new RegExp(`1 +worker-b +${nodeOf(b)} +session +127\\.0\\.0\\.1:\\d+ +${nodeOf(a)}$`, 'm'),
     );
-    expect(stdout).toContain(
-      'Next: the holder appears to be alive: wait for it or stop it, because a release would let two clients work concurrently',
-    );
+    expect(stdout).toContain('Next: the holder appears to be alive: wait for it, or stop it');
   });
 
   test('history lists current contenders and notes that past holders are not stored', async () => {

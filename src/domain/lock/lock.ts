@@ -170,6 +170,16 @@ export interface ServerCopy {
   readonly clockOffsetMs: Known<number>;
 }
 
+/** What a record holds. Secrets are masked. */
+export interface RecordContent {
+  readonly type: string;
+  /** Its value, or the fields or members that were read. */
+  readonly entries: readonly string[];
+  readonly total: number;
+  /** Reads the record as a lock, if the operator says that it is one. */
+  readonly convention?: ConventionId;
+}
+
 /** The full details of a lock, returned by `inspect`. */
 export interface LockDetail extends LockSnapshot {
   /** The key that was read, on backends where one name can refer to several keys. */
@@ -181,6 +191,8 @@ export interface LockDetail extends LockSnapshot {
   readonly deadSuccessors?: readonly Text[];
   /** The columns of a held row. Secrets are masked, and long values are truncated. */
   readonly row?: Readonly<Record<string, Text | null>>;
+  /** Only for a record that is not recognized as a lock. */
+  readonly content?: RecordContent;
   /** One entry per server, if the lock spans independent servers. */
   readonly copies?: readonly ServerCopy[];
   /** Raw facts for `-o json`, already escaped. */

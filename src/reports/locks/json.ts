@@ -88,6 +88,7 @@ export function detailJson(
     evidence: lock.evidence,
     copies: lock.copies,
     row: lock.row,
+    content: lock.content,
     facts: lock.facts,
     history,
   };

@@ -8,26 +8,28 @@ import type { Column } from '../../platform/terminal/table.ts';
 import { foldedTable } from './fitted-table.ts';
 import { knownWord, leaseCell, unknownSentence } from './words.ts';
 
-const maxRows = 200;
+const rowLimit = (verbose: boolean): number => (verbose ? 200 : 3);
 
-function omitted(total: number, noun: string): readonly string[] {
+function omitted(total: number, maxRows: number, noun: string): readonly string[] {
   return total > maxRows ? [`${amount(total - maxRows, noun)}; -o json lists all`] : [];
 }
 
 export function waiterLines(
   { waiters }: LockDetail,
   columns: number | undefined,
+  verbose: boolean,
 ): readonly string[] {
+  const maxRows = rowLimit(verbose);
   switch (waiters.kind) {
     case 'unknown':
       return [unknownSentence(waiters)];
     case 'count':
-      return [`${waiters.count} (count only; source: ${waiters.source})`];
+      return [`${waiters.count} (count only${verbose ? `; source: ${waiters.source}` : ''})`];
     case 'exact':
       if (waiters.list.length === 0) return ['0'];
       return [
         ...waiterTable(waiters.list.slice(0, maxRows), columns),
-        ...omitted(waiters.list.length, 'more waiter'),
+        ...omitted(waiters.list.length, maxRows, 'more waiter'),
       ];
   }
 }
@@ -67,12 +69,18 @@ function waiterTable(waiters: readonly Waiter[], columns: number | undefined): r
 }
 
 /** The limit applies to each code, so that a frequent note cannot hide another. */
-export function noteLines({ notes }: LockDetail, paint: Paint): readonly string[] {
+export function noteLines(
+  { notes }: LockDetail,
+  paint: Paint,
+  verbose: boolean,
+): readonly string[] {
+  const maxRows = rowLimit(verbose);
   return [...new Set(notes.map(({ code }) => code))].flatMap((code) => {
+    if (code === 'owner-not-unique' && !verbose) return [];
     const same = notes.filter((note) => note.code === code);
     const lines = same
       .slice(0, maxRows)
       .map(({ severity, text }) => (severity === 'warn' ? paint.warn(text) : text));
-    return [...lines, ...omitted(same.length, `more ${code} note`)];
+    return [...lines, ...omitted(same.length, maxRows, `more ${code} note`)];
   });
 }

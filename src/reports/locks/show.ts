@@ -5,13 +5,8 @@ import { hasLapsed } from '../../domain/lock/lock-now.ts';
 import type { Holder } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
-import type { Liveness, LivenessVerdict } from '../../domain/lock/liveness.ts';
-import {
-  mayBeData,
-  unrecognized,
-  type LockDetail,
-  type ServerCopy,
-} from '../../domain/lock/lock.ts';
+import type { LivenessVerdict } from '../../domain/lock/liveness.ts';
+import type { LockDetail, ServerCopy } from '../../domain/lock/lock.ts';
 import type { FilledLink } from '../../domain/lock/owner-link.ts';
 import { stringToText } from '../../domain/text.ts';
 import { chainLines } from './chain.ts';
@@ -32,6 +27,8 @@ import { hang, hangFields } from '../../platform/terminal/width.ts';
 import { suspectLines } from './stuck.ts';
 import { noteLines, waiterLines } from './show-queue.ts';
 import { foldedTable } from './fitted-table.ts';
+import { introduced, nextLines, type NextSteps } from './show-next.ts';
+import { contentLines, firstLines, rowLines } from './show-record.ts';
 
 export interface ShownHistory {
   /** The newest few, oldest first. */
@@ -61,26 +58,13 @@ export interface ShownRecording {
   readonly statements: readonly string[];
 }
 
-export interface ShownLock {
-  readonly lock: LockDetail;
+export interface ShownLock extends NextSteps {
   readonly sample: RenewalSample | undefined;
-  readonly liveness: Liveness | undefined;
   readonly history: ShownHistory;
   readonly recorded: ShownRecording | undefined;
   /** The context's owner links. */
   readonly links: readonly FilledLink[];
-  readonly releaseCommand: string | undefined;
-  readonly alternatives?: readonly Record<'purpose' | 'command', string>[] | undefined;
-  /** Why the holder cannot be released. */
-  readonly refusal?: string | undefined;
-  /** Why the guard `no-data-loss` would refuse `releaseCommand`. */
-  readonly dataLoss?: string | undefined;
-  /**
-   * Set if the lock expires so soon that waiting is better than a release. `command` waits for it.
-   */
-  readonly freesItself: { readonly leftMs: number; readonly command: string } | undefined;
-  /** The command that removes leftover entries, if there are any. */
-  readonly cleanCommand: string | undefined;
+  readonly verbose: boolean;
 }
 
 const labelCells = 11;
@@ -107,29 +91,79 @@ export async function showText(
     ),
     ...block('server', [serverSentence(lock)]),
     ...block('servers', await renderTable((lock.copies ?? []).map(copyRow))),
-    ...block('owner', holderLines(lock)),
-    ...block(
-      'row',
-      Object.entries(lock.row ?? {}).map(([name, value]) => `${name} = ${value ?? 'NULL'}`),
+    ...sectionsOf(shown, paint, columns && columns - blockCells).flatMap(([label, lines]) =>
+      block(label, lines),
     ),
-    ...block('links', shown.links.map(linkLine)),
-    ...block('lease', [ended === undefined ? leaseLine(lock) : `ended: ${ended.note}`]),
-    ...block('held', [heldLine(lock)]),
-    ...block('waiters', waiterLines(lock, columns && columns - blockCells)),
-    ...block('chain', chainLines(lock.chain ?? [])),
-    ...block('fence', [fenceLine(lock)]),
-    ...block('history', historyLines(shown.history, columns && columns - blockCells)),
-    ...block('recording', recordingLines(shown.recorded, paint)),
-    ...block('helpers', lock.helpers),
-    ...block('note', noteLines(lock, paint)),
-    ...block('liveness', livenessLines(shown, paint)),
-    ...block('suspects', suspectLines(lock, shown.sample)),
     ...(ended === undefined
       ? [
           ...block('expect', lock.identity === undefined ? [] : [lock.identity.expect]),
           ...nextLines(shown, columns),
         ]
       : introduced([ended.next], columns)),
+  ];
+}
+
+type Section = readonly [label: string, lines: readonly string[]];
+
+const briefLines = 3;
+const briefHolders = 6;
+const pipedRowWidth = 100;
+
+/** Without `--verbose`, long lists are cut, and unknown values are only named. */
+function sectionsOf(shown: ShownLock, paint: Paint, width: number | undefined): readonly Section[] {
+  const { lock, verbose } = shown;
+  const ended = endedMeanwhile(shown);
+  const lease: Section = [
+    'lease',
+    [ended === undefined ? leaseLine(lock) : `ended: ${ended.note}`],
+  ];
+  const notes = noteLines(lock, paint, verbose);
+  if (lock.content !== undefined)
+    return [[lock.content.type, contentLines(lock.content, verbose)], lease, ['note', notes]];
+  const cut = (lines: readonly string[], max = briefLines): readonly string[] =>
+    verbose ? lines : firstLines(lines, max);
+  const records = shown.history.records.slice(verbose ? 0 : -briefLines);
+  const sections: readonly Section[] = [
+    ['owner', cut(holderLines(lock, verbose), briefHolders)],
+    ['row', cut(rowLines(lock, verbose ? 0 : (width ?? pipedRowWidth)))],
+    ['links', shown.links.map(linkLine)],
+    lease,
+    ['held', [heldLine(lock)]],
+    ['waiters', waiterLines(lock, width, verbose)],
+    ['chain', chainLines(lock.chain ?? [])],
+    ['fence', [fenceLine(lock)]],
+    ['history', historyLines({ ...shown.history, records }, width)],
+    ['recording', recordingLines(shown.recorded, paint)],
+    ['helpers', lock.helpers],
+    ['note', notes],
+    ['liveness', livenessLines(shown, paint)],
+    ['suspects', suspectLines(lock, shown.sample)],
+  ];
+  return verbose ? sections : briefSections(sections, shown);
+}
+
+function briefSections(
+  sections: readonly Section[],
+  { lock: { heldForMs, waiters, chain = [] }, history }: ShownLock,
+): readonly Section[] {
+  const unknowns = [
+    ...(heldForMs.kind === 'unknown' ? ['held'] : []),
+    ...(waiters.kind === 'unknown' && waiters.remedy === undefined ? ['waiters'] : []),
+  ];
+  // The chain has the waiters too.
+  const details = [
+    ...(history.total > 1 ? [] : ['history']),
+    'helpers',
+    'suspects',
+    ...(chain.length > 1 ? ['waiters'] : []),
+  ];
+  const omitted = sections
+    .filter(([label, lines]) => lines.length > 0 && [...unknowns, ...details].includes(label))
+    .map(([label]) => label);
+  const names = omitted.map((label) => (unknowns.includes(label) ? `${label} (unknown)` : label));
+  return [
+    ...sections.filter(([label]) => !omitted.includes(label)),
+    ['omitted', names.length === 0 ? [] : [`${names.join(', ')}; use --verbose`]],
   ];
 }
 
@@ -213,22 +247,32 @@ function linkLine(link: FilledLink): string {
     : `${name}   no link: the ${link.missing} of this holder is unknown`;
 }
 
-function holderLines(lock: LockDetail): readonly string[] {
+function holderLines(lock: LockDetail, verbose: boolean): readonly string[] {
   if (lock.holders.kind === 'unknown') return [unknownSentence(lock.holders)];
-  const lines = lock.holders.value.map((holder) => holderLine(holder, lock));
+  const isSelected = ({ owner }: Holder): number => Number(owner === lock.ref.holder);
+  const lines = lock.holders.value
+    .toSorted((a, b) => isSelected(b) - isSelected(a))
+    .map((holder) => holderLine(holder, lock, verbose));
   if (lock.holders.kind === 'partial')
     lines.push(`there may be more holders: ${lock.holders.reason}`);
   return lines.length === 0 ? ['none'] : lines;
 }
 
-function holderLine(holder: Holder, lock: LockDetail): string {
-  const parts = [holder.owner === '' ? '(empty value)' : holder.owner, placeWords(holder)];
+function holderLine(holder: Holder, lock: LockDetail, verbose: boolean): string {
+  const parts: string[] = [holder.owner === '' ? '(empty value)' : holder.owner];
+  if (verbose || holder.place.kind !== 'unknown') parts.push(placeWords(holder));
   if (holder.holds > 1) parts.push(`${holder.holds} holds`);
   if (holder.mode !== undefined) parts.push(`mode ${holder.mode}`);
   if (hasLapsed(holder.lease, lock)) parts.push("holder's lease: expired");
-  else if (holder.lease !== undefined) parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
+  else if (holder.lease !== undefined && (verbose || !isOnlyLease(holder.lease, lock)))
+    parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
   if (holder.record !== undefined) parts.push(`record ${holder.record}`);
   return parts.join('   ');
+}
+
+/** Whether the line of the lock's lease says the same. */
+function isOnlyLease(own: Lease, { holders, lease }: LockDetail): boolean {
+  return valueOf(holders)?.length === 1 && leaseSentence(own) === leaseSentence(lease);
 }
 
 function placeWords({ place }: Holder): string {
@@ -294,12 +338,29 @@ function recordingLines(recorded: ShownRecording | undefined, paint: Paint): rea
   return [renewal, ...flags.map((flag) => paint.bad(flag)), ...statements];
 }
 
-function livenessLines({ liveness, sample }: ShownLock, paint: Paint): readonly string[] {
+function livenessLines(
+  { lock, liveness, sample, verbose }: ShownLock,
+  paint: Paint,
+): readonly string[] {
   if (liveness === undefined) return [];
   const verdict = paintVerdict(liveness.verdict, paint);
   const watched =
     sample === undefined ? ['the lease was not watched for renewals (--observe off)'] : [];
-  return [verdict, ...liveness.reasons, ...watched];
+  if (verbose) return [verdict, ...liveness.reasons, ...watched];
+  // The reasons end with one for each piece of evidence.
+  const observed = liveness.reasons.slice(0, liveness.reasons.length - lock.evidence.length);
+  const findings = lock.evidence
+    .filter(
+      ({ name, points }) => points !== 'none' || (name !== 'idle-time' && lock.chain === undefined),
+    )
+    .flatMap(({ finding }) =>
+      finding.kind !== 'unknown'
+        ? finding.value
+        : finding.remedy === undefined
+          ? []
+          : finding.reason,
+    );
+  return [`${verdict}: ${[...observed, ...findings, ...watched].join('; ')}`];
 }
 
 function paintVerdict(verdict: LivenessVerdict, paint: Paint): string {
@@ -314,77 +375,4 @@ function paintVerdict(verdict: LivenessVerdict, paint: Paint): string {
     case 'dead':
       return paint.bad(word);
   }
-}
-
-function whyNoRelease({ holders }: LockDetail, refusal: string | undefined): readonly string[] {
-  if (refusal !== undefined) return [`a release is refused: ${refusal}`];
-  const several = holders.kind === 'known' && holders.value.length > 1;
-  return several ? ['to release one of the owners, run this command with --holder OWNER'] : [];
-}
-
-function nextLines(shown: ShownLock, columns: number | undefined): readonly string[] {
-  const { lock, liveness, releaseCommand, freesItself, cleanCommand, refusal, dataLoss } = shown;
-  const remedies = new Set<string>();
-  for (const { finding } of lock.evidence) {
-    if (finding.kind !== 'known' && finding.remedy !== undefined) remedies.add(finding.remedy);
-  }
-  const evidence = [...remedies].map((remedy) => `for stronger evidence: ${remedy}`);
-  const clean = cleanCommand === undefined ? [] : [`  ${cleanCommand}`];
-  if (lock.recognition.convention === unrecognized) return introduced([nameItsLayout], columns);
-  const where = lock.server.replicaOf;
-  if (where !== undefined && lock.state !== 'free')
-    return [`Next: release the lock on the primary, ${where.primary}`];
-  if (releaseCommand === undefined) {
-    evidence.push(...whyNoRelease(lock, refusal));
-    const next =
-      cleanCommand === undefined
-        ? evidence
-        : [...evidence, 'preview the cleanup of the leftover entries (dry run):'];
-    return [...introduced(next, columns), ...clean];
-  }
-  const orClean = clean.length === 0 ? [] : ['or remove the entries of dead waiters:', ...clean];
-  if (freesItself !== undefined) {
-    const left = formatDuration(freesItself.leftMs);
-    const wait = `the lock expires in ${left} unless it is renewed; to wait for the expiry:`;
-    return [...introduced([wait], columns), `  ${freesItself.command}`, ...orClean];
-  }
-  return [
-    ...introduced([...evidence, ...dataLossLines(dataLoss), ...planning(lock, liveness)], columns),
-    `  ${releaseCommand}`,
-    ...alternativeLines(shown),
-    ...orClean,
-  ];
-}
-
-function alternativeLines({ alternatives = [] }: ShownLock): readonly string[] {
-  return alternatives.flatMap(({ purpose, command }) => [`or ${purpose}:`, `  ${command}`]);
-}
-
-function dataLossLines(dataLoss: string | undefined): readonly string[] {
-  return dataLoss === undefined
-    ? []
-    : [`the release requires an override of no-data-loss: ${dataLoss}`];
-}
-
-const nameItsLayout =
-  'if this record is a lock, describe it in a conventions file, or add --convention ID if it has that format (see `fencepost conventions`; `plain` fits any Redis string or etcd key, and `plain-persistent` any ZooKeeper node)';
-
-/** If the holder is alive, the lock is not stuck, so advise waiting before a release. */
-function planning(lock: LockDetail, liveness: Liveness | undefined): readonly string[] {
-  if (lock.blockedBy !== undefined)
-    return ['the holder waits behind another session; preview ending that session (dry run):'];
-  const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
-  if (!lives && mayBeData(lock)) {
-    return ['this record may be application data; if it is a lock, preview its release (dry run):'];
-  }
-  return lives
-    ? [
-        'the holder appears to be alive: wait for it or stop it, because a release would let two clients work concurrently',
-        'to release the lock anyway, preview the release first (dry run):',
-      ]
-    : ['preview the release (dry run):'];
-}
-
-function introduced(lines: readonly string[], columns: number | undefined): readonly string[] {
-  return lines.flatMap((line, at) => hang(`${at === 0 ? 'Next: ' : '      '}${line}`, 6, columns));
 }

@@ -93,7 +93,7 @@ for (const { system, members, readOnly } of deployments) {
       const listed = await run('inspector', 'ls', '-o', 'name');
       expect(listed.stdout.split('\n').sort(), listed.stderr).toEqual(['', ...names]);
       for (const name of names) {
-        const shown = await run('inspector', 'show', name, '--observe', '1s');
+        const shown = await run('inspector', 'show', name, '--verbose', '--observe', '1s');
         expect(shown.code, shown.stderr).toBe(0);
         expect(shown.stdout).not.toMatch(
           /lacks permission|not allowed|NOPERM|(?:needs|grant) \+|warning/,

@@ -39,6 +39,7 @@ export const registerShow: RegisterCommand = (program, io, setExit) => {
     '--recording <file>',
     'add the hold time and renewal timing from this `watch --record` file',
   );
+  command.option('--verbose', 'print every detail, and the reason for each unknown value');
   addOutputOption(command, ['text', 'json', 'jsonl', 'name']);
   addConventionsOption(command);
   addTargetOptions(command)

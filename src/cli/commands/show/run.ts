@@ -6,7 +6,7 @@ import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { partial, unknown, valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { judgeLiveness, sampleBefore } from '../../../domain/lock/liveness.ts';
-import type { LockDetail, LockRef } from '../../../domain/lock/lock.ts';
+import { unrecognized, type LockDetail, type LockRef } from '../../../domain/lock/lock.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
 import { fillOwnerLink, type FilledLink, type OwnerLink } from '../../../domain/lock/owner-link.ts';
 import { toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
@@ -24,9 +24,10 @@ import { changeSentence } from '../../../inspect/watch/change-words.ts';
 import type { Io } from '../../io.ts';
 import { leaseWatch } from '../../lease-watch.ts';
 import { namedLock } from '../../lock-name.ts';
-import { lockRef, type LockRefOptions } from '../../lock-ref.ts';
+import { lockRef, refFlags, type LockRefOptions } from '../../lock-ref.ts';
 import { perhapsMeant } from '../../near-lock.ts';
 import {
+  aboutLock,
   cleanCommand,
   planReleaseCommand,
   waitCommand,
@@ -35,15 +36,19 @@ import {
 import { paintFor, withProgress, asLines } from '../../output.ts';
 import { isReplica } from '../../../inspect/release/presence.ts';
 import { suggest } from '../../../inspect/release/suggestion.ts';
-import { withTarget, type TargetOptions } from '../../target-options.ts';
+import { targetFlag, withTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedSentences } from '../history/recorded.ts';
 import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
+import { claimConvention } from '../../../domain/lock/row.ts';
+import { rowLines } from '../../../reports/locks/show-record.ts';
+import { maskOf } from '../../../domain/secret-values.ts';
 
 export interface ShowOptions extends TargetOptions, LockRefOptions {
   /** A number is in milliseconds. */
   readonly observe: number | 'auto' | 'off';
   /** A file written by `watch --record`. */
   readonly recording?: string;
+  readonly verbose?: true;
   readonly output: string;
 }
 
@@ -59,7 +64,10 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
   return withTarget(options, io, async (backend, { context }) => {
     const ref = lockRef(name, options);
     const lock = await withProgress('reading the lock', io, () => backend.inspect(ref, io.signal));
-    if (lock === undefined) throw await noSuchLock(ref, backend, io);
+    if (lock === undefined) {
+      if (options.output === 'text') await printUnclaimedRow(ref, backend, io);
+      throw await noSuchLock(ref, backend, io);
+    }
     const readAtMs = performance.now();
     if (options.output === 'name') {
       await io.out(`${lock.ref.name}\n`);
@@ -75,17 +83,32 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const now = lockNow(lock, sample, readAtMs, performance.now());
     const diagnosed = diagnoseHolder(diagnose(withHeldFor(now, recorded)), lock.evidence, sample);
-    const shown = { lock: diagnosed, sample, history, recorded, links };
+    const shown = { lock: withContent(diagnosed), sample, history, recorded, links };
     const other = context?.release === undefined ? {} : ({ passwordIsReadOnly: true } as const);
     await render(shown, backend, { ...options, ...other }, io);
     return exitCodes.ok;
   });
 }
 
+/** An unrecognized record with a single value has it among its facts. */
+function withContent(lock: LockDetail): LockDetail {
+  const { value } = lock.facts;
+  if (lock.recognition.convention !== unrecognized || lock.content || value === undefined)
+    return lock;
+  const entries = [maskOf(lock.ref.name, value) ?? value];
+  return { ...lock, content: { type: 'value', entries, total: 1, convention: 'plain' } };
+}
+
 /** Fills in the context's owner links for each known holder. */
 function linksOf({ holders }: LockDetail, links: readonly OwnerLink[]): readonly FilledLink[] {
   const known = valueOf(holders) ?? [];
   return known.flatMap((holder) => links.map((link) => fillOwnerLink(link, holder)));
+}
+
+async function printUnclaimedRow({ name }: LockRef, backend: Backend, io: Io): Promise<void> {
+  if (!backend.hasTables) return;
+  const row = await backend.inspect({ name, convention: claimConvention }, io.signal);
+  if (row !== undefined) await io.out(asLines(rowLines(row, 0)));
 }
 
 async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockChanged> {
@@ -209,6 +232,17 @@ async function nextCommands(
   };
 }
 
+/** The command that reads an unrecognized record as a lock. */
+function selectCommand({ ref, content }: LockDetail, options: ShowOptions): string {
+  const convention = content?.convention;
+  const needsHolder = ref.holder === undefined && (content?.total ?? 0) > 1;
+  return aboutLock('show', ref.name, [
+    ...targetFlag(options),
+    ...refFlags({ ...options, ...(convention !== undefined && { convention }) }, ref),
+    ...(needsHolder ? ['--holder MEMBER'] : []),
+  ]);
+}
+
 async function render(
   seen: Pick<ShownLock, 'lock' | 'sample' | 'history' | 'recorded' | 'links'>,
   backend: Backend,
@@ -218,7 +252,13 @@ async function render(
   const { lock, sample, history } = seen;
   const liveness = lock.identity === undefined ? undefined : judgeLiveness(lock.evidence, sample);
   if (options.output === 'text') {
-    const shown = { ...seen, liveness, ...(await nextCommands(backend, seen, options, io.signal)) };
+    const shown = {
+      ...seen,
+      liveness,
+      verbose: options.verbose === true,
+      selectCommand: selectCommand(lock, options),
+      ...(await nextCommands(backend, seen, options, io.signal)),
+    };
     const lines = await showText(shown, await paintFor(io), io.columns);
     await io.out(asLines(lines));
     return;

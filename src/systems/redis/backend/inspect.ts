@@ -21,6 +21,7 @@ import type {
   RedisRecord,
   RedisSibling,
 } from '../conventions/types.ts';
+import { contentOf } from './content.ts';
 
 export interface InspectContext {
   readonly sender: Sender;
@@ -63,6 +64,7 @@ export async function toDetail(
   return {
     ...snapshot,
     key: record.key,
+    ...(recognized === undefined && { content: contentOf(record) }),
     evidence: await gatherEvidence(backendContext, snapshot, idle),
     ...leftoversIn(backendContext.context, record, recognized?.convention),
     facts: factsOf(found, backendContext.context),

@@ -28,6 +28,7 @@ import { completed, type Candidate } from './complete-candidates.ts';
 import { redisConventions } from '../conventions/built-in.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
+import { mayLimitWork } from '../conventions/member.ts';
 
 export interface ListContext {
   readonly sender: Sender;
@@ -238,7 +239,7 @@ class Chooser {
     if (this.#query.all) return this.#wanted({ record, recognized, maybeData: isClaimed });
     countOther(this.#tally, record.key, {
       isLockName: this.#isLockName(record.key),
-      isClaimed,
+      isClaimed: isClaimed || mayLimitWork(record),
     });
     return undefined;
   }

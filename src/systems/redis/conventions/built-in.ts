@@ -5,6 +5,7 @@ import { distributedLockReadWrite } from './distributed-lock-read-write.ts';
 import { fencepostFenced } from './fencepost-fenced.ts';
 import { huey } from './huey.ts';
 import { laravel } from './laravel.ts';
+import { anyMember } from './member.ts';
 import { ownerSet } from './owner-set.ts';
 import { plainRedis } from './plain.ts';
 import { pythonRedisLock } from './python-redis-lock.ts';
@@ -39,6 +40,7 @@ export const redisConventions: readonly RedisConvention[] = [
   ...redisTokenSets,
   tokenList,
   ownerSet,
+  anyMember,
   distributedLockMutex,
   resqueLock,
   laravel,

@@ -1,12 +1,14 @@
 /** Reads one lock in full: its ordered contenders, sessions, clients and watches. */
 import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
-import type {
-  LockDetail,
-  LockRef,
-  LockSnapshot,
-  OwnerEvidence,
-  ServerView,
+import {
+  unrecognized,
+  type LockDetail,
+  type LockRef,
+  type LockSnapshot,
+  type OwnerEvidence,
+  type ServerView,
+  type RecordContent,
 } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -21,6 +23,7 @@ import { withWatches } from './watching.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 import type { ZooKeeperRecord } from '../conventions/types.ts';
 import { chrootOf } from '../client/chroot.ts';
+import { maskOf } from '../../../domain/secret-values.ts';
 
 export interface InspectContext extends FindContext {
   readonly target: Target;
@@ -72,10 +75,25 @@ export async function inspectLock(
     ...shared,
     evidence: evidenceOf(shared, record, connections),
     ...deadSuccessorsOf(shared, connections),
+    ...(recognized.recognition.convention === unrecognized && { content: contentOf(record) }),
     facts: { parentCversion: String(record.cversion) },
   };
   records.set(lock, record);
   return { lock, record };
+}
+
+function contentOf({ path, node, children }: ZooKeeperRecord): RecordContent {
+  const entries = [
+    node.data === '' ? '(no data)' : (maskOf(path, node.data) ?? node.data),
+    ...children.map(({ name }) => `child ${name}`),
+  ];
+  const convention = node.ephemeralOwner === 0n ? 'plain-persistent' : 'plain-ephemeral';
+  return {
+    type: 'znode',
+    entries,
+    total: entries.length,
+    ...(children.length === 0 && { convention }),
+  };
 }
 
 const records = new WeakMap<LockDetail, ZooKeeperRecord>();

@@ -1,0 +1,37 @@
+/** Describes a key that no convention recognizes. */
+import { formatDuration } from '../../../domain/duration.ts';
+import { valueOf } from '../../../domain/known.ts';
+import type { RecordContent } from '../../../domain/lock/lock.ts';
+import { maskOf } from '../../../domain/secret-values.ts';
+import { anyMember } from '../conventions/member.ts';
+import { shownMember } from '../conventions/members.ts';
+import { plainRedis } from '../conventions/plain.ts';
+import type { RedisRecord } from '../conventions/types.ts';
+
+export function contentOf(record: RedisRecord): RecordContent {
+  const { key, type, value, fields = [], members = [], memberCount, tooBig } = record;
+  const shown = (text: string, field = ''): string => maskOf(`${key} ${field}`, text) ?? text;
+  const entries = [
+    ...(value === undefined ? [] : [shown(value)]),
+    ...[...fields].map(([field, text]) => `${shown(field)} = ${shown(text, field)}`),
+    ...members.map(({ member, score }) => shown(shownMember(member)) + scoreWords(score, record)),
+  ];
+  if (type === 'string') return { type, entries, total: 1, convention: plainRedis.id };
+  const total = memberCount ?? tooBig ?? entries.length;
+  return {
+    type,
+    entries,
+    total,
+    ...(anyMember.types.includes(type) && { convention: anyMember.id }),
+  };
+}
+
+/** A score is often a time in seconds or milliseconds. */
+function scoreWords(score: number | undefined, { serverTimeMs }: RedisRecord): string {
+  if (score === undefined) return '';
+  const atMs = [score, score * 1000].find((ms) => ms > 1e12 && ms < 1e13);
+  const nowMs = valueOf(serverTimeMs);
+  if (atMs === undefined || nowMs === undefined) return `   score ${score}`;
+  const distance = formatDuration(Math.abs(nowMs - atMs));
+  return `   score ${score} (${atMs > nowMs ? `in ${distance}` : `${distance} ago`})`;
+}
