@@ -60,13 +60,13 @@ describe('redis', () => {
     ]);
   });
 
-  test('a dead waiter gets a clean command from each of the three', async () => {
+  test('a dead waiter gets a plan from show, and the same command from ls and from that plan', async () => {
     const waiter = '8743c9c0-0795-4907-87fd-6c719a6b4586:1';
     const commands = await follow('fair', [
       ['RPUSH', 'redisson_lock_queue:{fair}', waiter],
       ['ZADD', 'redisson_lock_timeout:{fair}', '1', waiter],
     ]);
-    expect(commands.map((command) => command.split(' ')[1])).toEqual(['clean', 'clean', 'clean']);
+    expect(commands.map((command) => command.split(' ')[1])).toEqual(['clean', 'clean']);
   });
 });
 
