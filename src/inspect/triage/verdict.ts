@@ -25,7 +25,6 @@ const faults: ReadonlySet<string> = new Set([
   'stranded-waiter',
   'reader-expired',
   'count-missing',
-  'older-key-under-prefix',
   'awaiting-fencing',
   'unreadable-instant',
 ]);
