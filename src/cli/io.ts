@@ -8,6 +8,8 @@ import { outputRedactor, type Redactor } from './output-redactor.ts';
 import { wrapDiagnostic } from './wrap-diagnostic.ts';
 
 export interface Io {
+  /** The filter that hides passwords on both streams. */
+  readonly redact?: Redactor;
   /** Writes data. Resolves when the stream can accept more (back-pressure). */
   out(text: string): Promise<void>;
   /**
@@ -53,11 +55,10 @@ export interface Lost {
  * pending. It aborts the signal, and later output is discarded.
  */
 export function processIo(argv: readonly string[]): Io {
-  const abort = new AbortController();
-  // Every pending request adds a listener, so more than ten is not a leak.
-  setMaxListeners(0, abort.signal);
+  const abort = sharedAbort();
   let lost: Lost | undefined;
-  const redact = outputRedactor(argv, process.env);
+  const { env } = process;
+  const redact = outputRedactor(argv, env);
   const stdout = outputStream(process.stdout, redact, (error) => {
     const closed = nobodyThere(error);
     if (closed === undefined) lost = { stream: 'standard output', error, reportedElsewhere: false };
@@ -81,7 +82,6 @@ export function processIo(argv: readonly string[]): Io {
     });
   }
   leaveClosedTerminal();
-  const env = process.env;
   const outIsTerminal = process.stdout.isTTY;
   return {
     out: (text) => stdout.write(text),
@@ -96,6 +96,7 @@ export function processIo(argv: readonly string[]): Io {
     get lost() {
       return lost;
     },
+    redact,
     env,
     outIsTerminal,
     errIsTerminal: process.stderr.isTTY,
@@ -179,4 +180,11 @@ function wantsColor(argv: readonly string[], env: Io['env'], outIsTerminal: bool
   const forced = env['FORCE_COLOR'];
   if (forced !== undefined && forced !== '') return forced !== '0' && forced !== 'false';
   return outIsTerminal && env['TERM'] !== 'dumb';
+}
+
+/** Every pending request adds a listener, so more than ten is not a leak. */
+function sharedAbort(): AbortController {
+  const abort = new AbortController();
+  setMaxListeners(0, abort.signal);
+  return abort;
 }
