@@ -1,5 +1,4 @@
 /** Globs in Redis syntax: `*`, `?`, `[abc]`, `[^a-z]`, and `\` before a literal. */
-import type { Text } from './text.ts';
 
 /** The default lock names. conventions/lock-names.ts narrows these globs to words. */
 export const defaultLockPatterns: readonly string[] = ['*lock*', '*mutex*', '*lease*', '*leader*'];
@@ -16,7 +15,7 @@ export function isWholeName(pattern: string): boolean {
 export function globMatcher(
   patterns: readonly string[],
   letters: 'any-case' | 'exact' = 'any-case',
-): (name: Text) => boolean {
+): (name: string) => boolean {
   if (patterns.length === 0) return () => false;
   const flags = letters === 'exact' ? 'su' : 'isu';
   const union = new RegExp(`^(?:${patterns.map(toRegExp).join('|')})$`, flags);

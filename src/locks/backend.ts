@@ -110,6 +110,8 @@ export interface Listing {
 
 /** The past grants of one lock. */
 export interface LockHistory {
+  /** The last token that the lock's own counter issued, if any. Call it after reading `records`. */
+  readonly counter?: () => bigint | undefined;
   /** Oldest first. */
   readonly records: AsyncIterable<FenceRecord>;
   /** The period covered, such as `since revision 9`. Final when `records` has ended. */
@@ -119,7 +121,29 @@ export interface LockHistory {
 /** The changes that a server sends notifications for. `writes` excludes lease renewals. */
 export type ReportedByServer = 'everything' | 'writes' | 'nothing';
 
+/** The locks for which a server reports every single write. All other locks are polled. */
+export interface TrackingStatus {
+  /** Prefixes of lock names. */
+  readonly prefixes: readonly Text[];
+  /** Whether the prefixes cover the whole query. */
+  readonly complete: boolean;
+  /** Why no lock is tracked, and what to do about it. */
+  readonly problem?: string | undefined;
+}
+
+/** What a reread found out about the locks that it does not return. */
+export interface RereadNotes {
+  /** Names without a record, and whether each is known or named as a lock. */
+  readonly absent: Map<Text, { readonly isLock: boolean }>;
+  /** Names whose server did not answer. These locks may still exist. */
+  readonly unread: Set<Text>;
+}
+
 export interface FollowerEvents {
+  /** Called once for each write to a tracked lock, before a `reread` that saw the write resolves. */
+  readonly written?: (ref: LockRef) => void;
+  /** With `lostSinceMs`, writes since that monotonic time may not have been reported. */
+  readonly tracking?: (status: TrackingStatus, lostSinceMs?: number) => void;
   /** The lock may have been created, changed or deleted. Duplicate calls are possible. */
   readonly touched: (ref: LockRef) => void;
   /** The subscription has ended. Called at most once. */
@@ -136,7 +160,13 @@ export interface LockFollower {
    */
   listen(on: FollowerEvents, signal: AbortSignal): Promise<ReportedByServer>;
   /** Reads locks in batches. Omits those that no longer exist or do not match the query. */
-  reread(refs: readonly LockRef[], signal: AbortSignal): Promise<readonly LockSnapshot[]>;
+  reread(
+    refs: readonly LockRef[],
+    signal: AbortSignal,
+    notes?: RereadNotes,
+  ): Promise<readonly LockSnapshot[]>;
+  /** Receives the result of each listing, to extend tracking to those locks. */
+  listed?(locks: readonly LockSnapshot[]): void;
 }
 
 /** Owns the connections to a target. Every request has a timeout and stops on its abort signal. */

@@ -77,13 +77,20 @@ async function otherServerSince(
     : `${server.endpoint} was restarted or replaced during the listing: locks may be missing, list again`;
 }
 
-/** Rereads the locks at these keys. Omits keys that are gone or are not locks. */
+export interface RereadKey {
+  readonly key: Text;
+  readonly convention: ConventionId | undefined;
+  /** Whether to look for a queue if the key is gone, which takes three more requests. */
+  readonly mayLeaveQueue: boolean;
+}
+
+/** Rereads the locks at these keys. `present` has the keys that exist, whether locks or not. */
 export async function rereadLocks(
   backendContext: ListContext,
   query: LockQuery,
-  refs: readonly { readonly key: Text; readonly convention: ConventionId | undefined }[],
+  refs: readonly RereadKey[],
   signal: AbortSignal,
-): Promise<readonly LockSnapshot[]> {
+): Promise<{ readonly locks: readonly LockSnapshot[]; readonly present: ReadonlySet<Text> }> {
   const { conventions, reader } = backendContext;
   const tally = { read: 0, others: 0, hidden: 0, holes: [] };
   const chooser = new Chooser(conventions, query, tally);
@@ -96,8 +103,8 @@ export async function rereadLocks(
   ]);
   const there = new Set(page.records.flatMap(({ key, type }) => (type === 'none' ? [] : [key])));
   // A lock that is gone may have left its queue.
-  const left = refs.flatMap(({ key, convention: id }): Candidate[] => {
-    if (there.has(key)) return [];
+  const left = refs.flatMap(({ key, convention: id, mayLeaveQueue }): Candidate[] => {
+    if (there.has(key) || !mayLeaveQueue) return [];
     // A reference names its convention only if the lock's name differs from its key.
     const convention = conventions.all.find(
       (one) =>
@@ -119,7 +126,10 @@ export async function rereadLocks(
     pattern: query.pattern,
     classify: (one) => chooser.classify(one),
   });
-  return describe(context, locks.filter(isFoundByScan), new Recent<string>());
+  return {
+    locks: describe(context, locks.filter(isFoundByScan), new Recent<string>()),
+    present: there,
+  };
 }
 
 /** A reread must agree with a listing, which finds an absent lock only by an auxiliary key. */

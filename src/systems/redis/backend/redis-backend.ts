@@ -13,6 +13,7 @@ import { cleanLeftovers } from './release/clean.ts';
 import { redisColumns } from './columns.ts';
 import { RedisConnection } from '../client/connection.ts';
 import { followLocks } from './follow.ts';
+import { onePrimary } from './tracking/primaries.ts';
 import { lockHistory } from './history.ts';
 import { inspectLock, type InspectContext } from './inspect.ts';
 import { listLocks, type ListContext } from './list.ts';
@@ -90,7 +91,8 @@ function redisBackend(
       const locks = listLocks(listContext(signal), query, tally, signal);
       return { locks: flatten(withScope(locks, { target, connection }, tally, signal)), tally };
     },
-    follow: (query) => followLocks({ context: listContext, conventions, connection }, query),
+    follow: (query) =>
+      followLocks(onePrimary(connection, listContext, sentinels), conventions, query),
     inspect: async (ref, signal) => inspectLock(await backendContext(signal), ref),
     locate: (name, signal) => locate({ target, connection, options, conventions }, name, signal),
     async probe(signal) {

@@ -100,6 +100,11 @@ export class Cluster extends ConnectionPool {
     this.#known = Promise.resolve(await this.#fetchMap(signal));
   }
 
+  /** The slot map of one node. The cached map is not changed. */
+  async mapOf(endpoint: Endpoint, signal: AbortSignal): Promise<ClusterMap> {
+    return (await this.#queryNode(endpoint, signal)).map;
+  }
+
   /** @throws {TargetError} `slot-unserved` */
   async ownerOf(key: Text, signal: AbortSignal): Promise<RedisConnection> {
     const slot = slotOf(key);

@@ -13,14 +13,9 @@ import {
   type Endpoint,
   type Target,
 } from '../../../domain/target.ts';
-import {
-  requestTimeout,
-  rootCause,
-  tolerated,
-  toFencepostError,
-  type ErrorContext,
-} from './errors.ts';
+import { rootCause, tolerated, toFencepostError, type ErrorContext } from './errors.ts';
 import { explainAnnounced } from './announced-address.ts';
+import { withDeadline } from './deadline.ts';
 import { checkHandshake, handshake, parseDatabase } from './handshake.ts';
 import { throughKeyProxy } from './key-proxy.ts';
 import type {
@@ -141,6 +136,11 @@ export class RedisConnection implements Sender {
 
   close(): void {
     this.#closed = true;
+    this.disconnect();
+  }
+
+  /** Drops the socket. The next request locates the server again. */
+  disconnect(): void {
     this.#current?.client.disconnect();
     this.#current = undefined;
   }
@@ -184,9 +184,13 @@ export class RedisConnection implements Sender {
   /**
    * Reports on a separate socket the keys that any client changes, in any database.
    * @param onChange gets null if the server was flushed
+   * @param prefixes of the keys to report, none of which may begin with another. Default: all keys.
    * @throws {PermissionError | TargetError} for example before Redis 6
    */
-  async trackKeys(onChange: (keys: readonly Buffer[] | null) => void): Promise<KeyTracking> {
+  async trackKeys(
+    onChange: (keys: readonly Buffer[] | null) => void,
+    prefixes: readonly Buffer[] = [],
+  ): Promise<KeyTracking> {
     const how = { signal: neverAborted() };
     const { client, cause } = await this.#connect(how.signal);
     const session = this.#bind(client, cause);
@@ -196,7 +200,8 @@ export class RedisConnection implements Sender {
     });
     try {
       const id = String(await session.send(['CLIENT', 'ID'], how));
-      await session.send(['CLIENT', 'TRACKING', 'ON', 'REDIRECT', id, 'BCAST'], how);
+      const scope = prefixes.flatMap((prefix) => ['PREFIX', prefix]);
+      await session.send(['CLIENT', 'TRACKING', 'ON', 'REDIRECT', id, 'BCAST', ...scope], how);
       await session.send(['subscribe', '__redis__:invalidate'], how);
     } catch (error) {
       close();
@@ -344,46 +349,6 @@ async function pipeline(client: Redis, commands: readonly Command[]): Promise<un
     if (error !== null && error.name !== 'ReplyError') throw error;
   }
   return answers.map(([error, value]) => error ?? value);
-}
-
-/**
- * Runs `work` until the timeout or the caller's signal. Either one drops the connection, because
- * later requests would queue behind the unanswered one.
- */
-async function withDeadline<T>(
-  work: () => Promise<T>,
-  limit: {
-    readonly drop: () => void;
-    readonly timeoutMs: number;
-    readonly at: ErrorContext;
-    readonly signal?: AbortSignal;
-  },
-): Promise<T> {
-  const { drop, timeoutMs, at, signal } = limit;
-  let timer: NodeJS.Timeout | undefined;
-  let lastTurn: NodeJS.Immediate | undefined;
-  let onAbort: (() => void) | undefined;
-  const cut = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
-      // After SIGCONT the timer is overdue, but the reply may be in the socket. Read it first.
-      lastTurn = setImmediate(() => {
-        reject(requestTimeout(timeoutMs, at));
-        drop();
-      });
-    }, timeoutMs);
-    onAbort = () => {
-      reject(new Interrupted());
-      drop();
-    };
-    signal?.addEventListener('abort', onAbort, { once: true });
-  });
-  try {
-    return await Promise.race([work(), cut]);
-  } finally {
-    clearTimeout(timer);
-    clearImmediate(lastTurn);
-    if (onAbort !== undefined) signal?.removeEventListener('abort', onAbort);
-  }
 }
 
 function isClosedByPeer(error: Error): boolean {

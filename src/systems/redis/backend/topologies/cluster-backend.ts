@@ -24,6 +24,8 @@ import { Cluster } from '../../client/cluster.ts';
 import type { RedisConnection, RequestOptions } from '../../client/connection.ts';
 import { redirection, tolerated } from '../../client/errors.ts';
 import { slotOf } from '../../client/hash-slot.ts';
+import { followLocks } from '../follow.ts';
+import { clusterPrimaries } from '../tracking/primaries.ts';
 import { lockHistory } from '../history.ts';
 import { readIdentity } from '../release/identity.ts';
 import { inspectLock, type InspectContext, candidateKeys } from '../inspect.ts';
@@ -66,7 +68,17 @@ interface Shard {
 class ClusterBackend implements Backend {
   readonly kind = 'redis-cluster';
   readonly columns = redisColumns;
-  readonly follow = { unsupported: 'change notifications are not supported on Redis Cluster' };
+  readonly follow: Backend['follow'] = (query) => {
+    const primaries = clusterPrimaries(this.#cluster, (connection, signal) => {
+      const shard = this.#shard(connection);
+      return {
+        ...shard,
+        conventions: this.#conventions,
+        context: () => this.#context(shard, signal),
+      };
+    });
+    return followLocks(primaries, this.#conventions, query);
+  };
   readonly cleaning: Cleaning = {
     can: true,
     preflight: async (seen, signal) =>
