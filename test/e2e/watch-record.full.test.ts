@@ -89,7 +89,9 @@ describe('a recorder', () => {
     await handOverTo('later', 'orders:43');
     await until('it goes on', () => first.shown().includes('"owner":"later"'));
     await first.kill();
-    expect(await readFile(file, 'utf8')).toMatch(/"kind":"handed-over".*"owner":"C","fence":"3"/);
+    expect(await readFile(file, 'utf8')).toMatch(
+      /"kind":"(?:handed-over|taken)".*"owner":"C","fence":"3"/,
+    );
 
     await putFenceBack();
     await handOverTo('D');
@@ -131,12 +133,12 @@ describe('a recorder', () => {
       const line = watching
         .shown()
         .split('\n')
-        .find((one) => one.includes(`"kind":"${kind}"`) && one.includes('"owner":"F"'));
+        .find((one) => new RegExp(`"kind":"(?:${kind})"`).test(one) && one.includes('"owner":"F"'));
       if (line === undefined) throw new Error(`no ${kind} event for owner F`);
       return (JSON.parse(line) as { at: unknown }).at;
     };
     expect(of('fence-fell')).toBeTypeOf('string');
-    expect(of('fence-fell')).toBe(of('handed-over'));
+    expect(of('fence-fell')).toBe(of('handed-over|taken'));
     expect(scraped).toMatch(
       /^fencepost_fence_anomalies_total\{.*group="orders:\*",kind="fell"\} 1$/m,
     );

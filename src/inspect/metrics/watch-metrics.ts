@@ -6,8 +6,8 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 import { groupBy } from '../../domain/group-by.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
-import { type Change, type ChangeKind, waiterCount } from '../watch/changes.ts';
-import type { Memory, Track } from '../watch/observation.ts';
+import { type Change, type ChangeKind, isHandOver, waiterCount } from '../watch/changes.ts';
+import type { Memory, Observation, Track } from '../watch/observation.ts';
 import type { LockGroups } from './lock-groups.ts';
 
 const byGroup = ['target', 'group'] as const;
@@ -48,14 +48,14 @@ export class WatchMetrics {
 
   /** Records the result of one poll. */
   take(
-    poll: { readonly target: string; readonly endedMs: number },
+    poll: Pick<Observation, 'target' | 'endedMs' | 'locks'>,
     changes: readonly Change[],
     memory: Memory,
   ): void {
     const { target, endedMs } = poll;
     this.#latest.set(target, { memory, up: true, lookedMs: endedMs });
     for (const change of changes) this.#count(change);
-    this.#begin(target, memory);
+    this.#begin(target, poll.locks);
   }
 
   /** Records whether the target is reachable. */
@@ -77,8 +77,8 @@ export class WatchMetrics {
   }
 
   /** Initializes the counters of every observed group. */
-  #begin(target: string, memory: Memory): void {
-    for (const { snapshot } of memory.tracks.values()) {
+  #begin(target: string, locks: readonly LockSnapshot[]): void {
+    for (const snapshot of locks) {
       const labels = { target, group: this.#options.groups.of(snapshot.ref.name) };
       this.#counters.handOvers.inc(labels, 0);
       if (snapshot.lease.kind === 'ttl') {
@@ -100,7 +100,8 @@ export class WatchMetrics {
     if (anomaly !== undefined) this.#counters.anomalies.inc({ ...labels, kind: anomaly });
     if (kind === 'renewed') this.#counters.renewals.inc(labels);
     if (kind === 'renewal-missed') this.#counters.missed.inc(labels);
-    if (kind === 'handed-over' || kind === 'retaken') this.#counters.handOvers.inc(labels);
+    if (kind === 'missed') this.#counters.missedHolders.inc(labels);
+    if (isHandOver(change) || kind === 'retaken') this.#counters.handOvers.inc(labels);
   }
 
   #describe(target: string, memory: Memory, nowMs: number): void {
@@ -229,6 +230,11 @@ function countersIn(registry: Registry) {
       byGroup,
     ),
     handOvers: counter('handovers_total', 'Observed changes of lock holder.', byGroup),
+    missedHolders: counter(
+      'holders_missed_total',
+      'Changes of a lock in which a holder may have been missed.',
+      byGroup,
+    ),
     anomalies: counter(
       'fence_anomalies_total',
       'Fencing tokens that decreased, were reused by another owner, or jumped.',

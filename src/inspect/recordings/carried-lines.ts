@@ -11,6 +11,7 @@ const lastWords: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'seen',
   'taken',
   'retaken',
+  'rewritten',
   'handed-over',
   'freed',
 ]);

@@ -1,18 +1,8 @@
 /** Computes the periods in which a lock was observed, and the gaps between them. */
 import { globMatcher } from '../../domain/glob.ts';
+import type { RecordedGap, Stretch } from '../../domain/lock/lock-history.ts';
 import type { Text } from '../../domain/text.ts';
 import type { RecorderLines, Recording } from './read-recording.ts';
-
-/** A wall-clock interval, in RFC 3339. */
-export interface Stretch {
-  readonly from: string;
-  readonly to: string;
-}
-
-/** A period in which no recorder observed the lock, with the reason. */
-export interface RecordedGap extends Stretch {
-  readonly reason: string;
-}
 
 export interface Coverage {
   /** From the first poll of any recorder to the last; undefined if there were none. */
@@ -45,6 +35,44 @@ export function coverageOf(recording: Recording, lock: Text): Coverage {
     if (one.toMs > end.toMs) end = one;
   }
   return { whole: { from: timeOf(first.fromMs), to: timeOf(end.toMs) }, gaps };
+}
+
+const untracked = 'the server did not report each write to this lock';
+
+/** The periods in which the lock was only polled, so that a short hold left no trace. */
+export function polledPeriods(
+  { recorders }: Recording,
+  lock: Text,
+  isWanted: (target: Text) => boolean,
+): readonly RecordedGap[] {
+  const periods = recorders
+    .filter(({ header }) => watches(header.pattern, lock))
+    .flatMap((recorder) =>
+      recorder.header.targets
+        .filter(isWanted)
+        .flatMap((target) => polledBy(recorder, target, lock)),
+    )
+    .sort((a, b) => Date.parse(a.from) - Date.parse(b.from));
+  const merged: RecordedGap[] = [];
+  for (const period of periods) {
+    const last = merged.at(-1);
+    if (last === undefined || last.to < period.from) merged.push(period);
+    else if (last.to < period.to) merged[merged.length - 1] = { ...last, to: period.to };
+  }
+  return merged;
+}
+
+function polledBy(
+  { tracking, firstAt, lastAt }: RecorderLines,
+  target: Text,
+  lock: Text,
+): readonly RecordedGap[] {
+  const lines = tracking.filter((line) => line.target === target);
+  if (lines.length === 0) return [{ from: firstAt, to: lastAt, reason: untracked }];
+  return lines.flatMap(({ at, prefixes, problem }, index) => {
+    if (prefixes.some((prefix) => lock.startsWith(prefix))) return [];
+    return [{ from: at, to: lines[index + 1]?.at ?? lastAt, reason: problem ?? untracked }];
+  });
 }
 
 function watches(pattern: Text | undefined, lock: Text): boolean {

@@ -28,7 +28,7 @@ export function knownFences(
   return fences;
 }
 
-function tokenIn(
+export function tokenIn(
   line: RecordedLockLine,
 ): { readonly token: bigint | undefined; readonly owner: Text | undefined } | undefined {
   if (line.kind === 'seen') return { token: line.fence, owner: line.owners[0] };

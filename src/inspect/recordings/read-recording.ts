@@ -30,6 +30,7 @@ export interface RecorderLines {
   /** The lines for the requested locks. */
   readonly locks: readonly RecordedLockLine[];
   readonly gaps: readonly Extract<RecordingLine, { readonly kind: 'gap' }>[];
+  readonly tracking: readonly Extract<RecordingLine, { readonly kind: 'tracking' }>[];
   readonly dropped: readonly DroppedPeriod[];
   /** The recorded period, in RFC 3339. Lines carried over from a rotated file are older. */
   readonly firstAt: string;
@@ -193,6 +194,7 @@ function toRecorder(
     header,
     locks: lines.filter(isLockLine),
     gaps: lines.filter((line) => line.kind === 'gap'),
+    tracking: lines.filter((line) => line.kind === 'tracking'),
     dropped: droppedPeriods(lines, seen),
     firstAt: header.at,
     lastAt: times.at(-1) ?? header.at,

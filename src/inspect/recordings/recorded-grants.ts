@@ -45,7 +45,8 @@ function flagsOf(hold: RecordedHold, anomalies: readonly RecordedAnomaly[]): rea
     .filter(({ fence, owner }) => fence === hold.fence && (owner ?? hold.owner) === hold.owner)
     .map((one) => changeSentence({ ...one, atMs: 0 }));
   const late = hold.lowest?.late === true ? [`renewed late: ${lowestSentence(hold.lowest)}`] : [];
-  return [...fences, ...late];
+  const missed = hold.afterMissed === true ? ['a holder before this one may have been missed'] : [];
+  return [...fences, ...late, ...missed];
 }
 
 function isGrant(record: FenceRecord, hold: RecordedHold): boolean {
@@ -90,8 +91,14 @@ function recordOf(hold: RecordedHold, flags: readonly string[]): FenceRecord {
   };
 }
 
-function seenOf({ seenAt, sawGrant }: RecordedHold): SeenGrant {
-  return { at: seenAt, afterGrant: sawGrant };
+function seenOf({ seenAt, sawGrant, end, watchedUntil }: RecordedHold): SeenGrant {
+  return {
+    at: seenAt,
+    afterGrant: sawGrant,
+    until: end?.at ?? watchedUntil,
+    ended: end !== undefined,
+    endedInGap: end?.afterGap === true,
+  };
 }
 
 function endOf({ end, watchedUntil }: RecordedHold): FenceRecord['ended'] {
@@ -99,6 +106,10 @@ function endOf({ end, watchedUntil }: RecordedHold): FenceRecord['ended'] {
     return { how: 'unknown', reason: `still held at the last poll, ${watchedUntil}` };
   }
   if (end.by === 'retaken') return { how: 'replaced', at: end.at };
+  if (end.by === 'rewritten') {
+    return { how: 'unknown', reason: 'taken again, reentered or renewed by the same owner' };
+  }
+  if (end.expired === true) return { how: 'expired', at: end.at };
   switch (end.how) {
     case 'before-its-lease':
       return { how: 'released-or-deleted', at: end.at };

@@ -1,8 +1,9 @@
 /** Converts each recorder's lines into holds, and merges holds that several recorders saw. */
+import { groupBy } from '../../domain/group-by.ts';
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { ConventionId } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
-import type { Ended } from '../watch/changes.ts';
+import type { Ended } from '../watch/grant-track.ts';
 import { nearEndShare } from '../watch/lease-track.ts';
 import type { RecorderLines, Recording } from './read-recording.ts';
 import { isSameTarget, type RecordedLockLine, recordedKey } from './recording-format.ts';
@@ -26,15 +27,25 @@ export interface RecordedHold {
   readonly seenAt: string;
   /** True if granted between two polls, false if already held when the recorder started. */
   readonly sawGrant: boolean;
+  /** The lock was written since the previous hold, but no holder was read. */
+  readonly afterMissed?: true;
   /** The first poll at which the hold was gone, and how it ended. */
-  readonly end: { readonly at: string; readonly how: Ended; readonly by: EndedBy } | undefined;
+  readonly end:
+    | {
+        readonly at: string;
+        readonly how: Ended;
+        readonly by: EndedBy;
+        readonly expired?: true;
+        readonly afterGap?: true;
+      }
+    | undefined;
   /** The hold was observed until this time without ending. */
   readonly watchedUntil: string;
   readonly lowest: LowestTtl | undefined;
 }
 
-/** What the poll found instead: no holder, another owner, or a new grant to the same owner. */
-export type EndedBy = 'freed' | 'handed-over' | 'retaken';
+/** What the poll found instead: no holder, another owner, or the same owner again. */
+export type EndedBy = 'freed' | 'handed-over' | 'retaken' | 'rewritten';
 
 /** A token that decreased, was reused by another owner, or jumped. */
 export type RecordedAnomaly = Extract<
@@ -50,13 +61,12 @@ export interface RecordedLock {
 
 /** Merges all recorders' observations of the selected locks. */
 export function recordedLock(recording: Recording): RecordedLock {
-  const holds: RecordedHold[] = [];
+  let holds: readonly RecordedHold[] = [];
   const anomalies: RecordedAnomaly[] = [];
   for (const recorder of recording.recorders) {
-    for (const hold of holdsOf(recorder)) join(holds, hold);
+    holds = join(holds, holdsOf(recorder));
     for (const line of recorder.locks) if (isAnomaly(line)) anomalies.push(line);
   }
-  holds.sort((a, b) => compareTimes(a.seenAt, b.seenAt));
   return { holds, anomalies: distinct(anomalies) };
 }
 
@@ -83,6 +93,7 @@ class Holds {
   readonly all: OpenHold[] = [];
   /** By lock and owner: several may share a lock. */
   readonly #open = new Map<string, OpenHold>();
+  readonly #missed = new Set<Text>();
   readonly #lastAt: string;
 
   constructor(lastAt: string) {
@@ -94,6 +105,7 @@ class Holds {
     const hold: OpenHold = {
       ...{ target, convention, owner, fence, seenAt: at },
       sawGrant: line.kind !== 'seen' && !line.afterGap,
+      ...(this.#missed.delete(target) && { afterMissed: true }),
       end: undefined,
       watchedUntil: this.#lastAt,
       lowest: undefined,
@@ -105,9 +117,20 @@ class Holds {
   end(line: RecordedLockLine, owner: Text, how: Ended, by: EndedBy): void {
     const hold = this.#open.get(key(line, owner));
     if (hold === undefined) return;
-    hold.end = { at: line.at, how, by };
+    const hasExpired = 'expired' in line && line.expired === true;
+    hold.end = {
+      at: line.at,
+      how,
+      by,
+      ...(hasExpired && { expired: true }),
+      ...(line.afterGap && { afterGap: true }),
+    };
     hold.watchedUntil = line.at;
     this.#open.delete(key(line, owner));
+  }
+
+  missed({ target }: RecordedLockLine): void {
+    this.#missed.add(target);
   }
 
   /** Ignores shared locks, where the record's lease belongs to no single holder. */
@@ -132,13 +155,20 @@ function lowestOf({ at, lowestTtlMs, ttlMs }: Renewal): LowestTtl {
 
 function holdsOf({ locks, lastAt }: RecorderLines): readonly RecordedHold[] {
   const holds = new Holds(lastAt);
-  for (const line of locks) addLine(holds, line);
+  for (const line of locks) {
+    // Skipped tokens are evident from the holds themselves.
+    if (line.kind === 'missed' && line.tokens === undefined) holds.missed(line);
+    else if (line.kind === 'renewed') holds.renewed(line);
+    else addLine(holds, line);
+  }
   return holds.all;
 }
 
 function addLine(holds: Holds, line: RecordedLockLine): void {
-  if (line.kind === 'renewed') holds.renewed(line);
-  if (line.kind === 'retaken') holds.end(line, line.owner, 'unknown', line.kind);
+  if (line.kind === 'retaken' || line.kind === 'rewritten') {
+    holds.end(line, line.owner, 'unknown', line.kind);
+  }
+  if (line.kind === 'rewritten') holds.begin(line, line.owner, undefined);
   if (line.kind === 'handed-over' || line.kind === 'freed') {
     holds.end(line, line.oldOwner, line.ended, line.kind);
   }
@@ -148,12 +178,22 @@ function addLine(holds: Holds, line: RecordedLockLine): void {
   }
 }
 
-/** Merges two observations of one grant, using the earlier start and the earlier end. */
-function join(holds: RecordedHold[], hold: RecordedHold): void {
-  const at = holds.findIndex((one) => isSame(one, hold));
-  const found = holds[at];
-  if (found === undefined) holds.push(hold);
-  else holds[at] = joined(found, hold);
+/**
+ * Adds the holds of one recorder, in time order. Each is merged with at most one hold of the other
+ * recorders, using the earlier start and the earlier end.
+ */
+function join(others: readonly RecordedHold[], own: readonly RecordedHold[]): RecordedHold[] {
+  const all = new Set(others);
+  const newestFirst = groupBy(others.toReversed(), ({ owner }) => owner);
+  for (const hold of own) {
+    const candidates = newestFirst.get(hold.owner) ?? [];
+    candidates.length = candidates.findLastIndex((one) => !endedBefore(one, hold)) + 1;
+    const at = candidates.findLastIndex((one) => isSame(one, hold));
+    const [found] = at < 0 ? [] : candidates.splice(at, 1);
+    if (found !== undefined) all.delete(found);
+    all.add(found === undefined ? hold : joined(found, hold));
+  }
+  return [...all].sort((a, b) => compareTimes(a.seenAt, b.seenAt));
 }
 
 function isSame(a: RecordedHold, b: RecordedHold): boolean {

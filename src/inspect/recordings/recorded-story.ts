@@ -36,9 +36,11 @@ function storyOf(hold: RecordedHold, name: string): readonly SeenEvent[] {
   ];
 }
 
-function causeOf({ how, by }: NonNullable<RecordedHold['end']>): string {
+function causeOf({ how, by, expired }: NonNullable<RecordedHold['end']>): string {
   if (by === 'retaken') return ': the same owner acquired it again';
+  if (by === 'rewritten') return ', unless it only reentered or renewed it';
   const next = by === 'handed-over' ? ', and another owner acquired it' : '';
+  if (expired === true) return `: its lease expired${next}`;
   switch (how) {
     case 'before-its-lease':
       return `: released or deleted before its lease ended${next}`;

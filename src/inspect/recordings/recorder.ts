@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
+import type { TrackingStatus } from '../../locks/backend.ts';
 import type { Change } from '../watch/changes.ts';
 import { CarriedLines } from './carried-lines.ts';
 import { defaultLimitBytes, firstChars, RecordingFile } from './recording-file.ts';
@@ -39,6 +40,8 @@ export class WatchRecorder {
   readonly #facts: RecorderFacts;
   readonly #options: RecorderOptions;
   readonly #carried = new CarriedLines();
+  /** The last `tracking` line of each target. */
+  readonly #tracking = new Map<string, string>();
   readonly #timer: NodeJS.Timeout;
   #seq = 0;
   #pending: string[] = [];
@@ -85,6 +88,10 @@ export class WatchRecorder {
       if (change.kind !== 'gap') this.#carried.keep(change, line);
     }
     if (performance.now() - this.#lastLineMs >= aliveEveryMs) this.#push({ kind: 'alive', at });
+  }
+
+  setTracking(target: string, status: TrackingStatus, at: string): void {
+    this.#tracking.set(target, this.#push({ kind: 'tracking', at, target, ...status }));
   }
 
   /** Writes a `stopped` line and flushes to disk. Safe to call more than once. */
@@ -148,7 +155,9 @@ export class WatchRecorder {
     };
     this.#seq += 1;
     const following = new Set(lines);
-    const carried = this.#carried.lines().filter((line) => !following.has(line));
+    const carried = [...this.#tracking.values(), ...this.#carried.lines()].filter(
+      (line) => !following.has(line),
+    );
     return [formatLine(header), ...carried].join('');
   }
 

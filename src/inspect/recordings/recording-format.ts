@@ -55,6 +55,16 @@ const gap = z.object({
   reason: text,
 });
 
+/** From now on, the server reports every write to locks with these prefixes. Others are polled. */
+const tracking = z.object({
+  ...line,
+  kind: z.literal('tracking'),
+  target: text,
+  prefixes: z.array(text),
+  complete: z.boolean(),
+  problem: text.optional(),
+});
+
 const lock = {
   ...line,
   target: text,
@@ -66,6 +76,7 @@ const ended = z.enum(['before-its-lease', 'lease-may-have-ended', 'unknown']);
 /** JSON omits undefined properties. */
 const maybe = <T>(value: z.ZodType<T>): z.ZodType<T | undefined> => value.optional();
 const token = maybe(decimal);
+const expired = maybe(z.literal(true));
 const owners = z.array(text);
 
 const lockChanges = [
@@ -75,9 +86,11 @@ const lockChanges = [
   z.object({
     ...lock,
     kind: z.literal('handed-over'),
-    ...{ oldOwner: text, oldFence: token, owner: text, fence: token, ended },
+    ...{ oldOwner: text, oldFence: token, owner: text, fence: token, ended, expired },
   }),
-  z.object({ ...lock, kind: z.literal('freed'), oldOwner: text, oldFence: token, ended }),
+  z.object({ ...lock, kind: z.literal('freed'), oldOwner: text, oldFence: token, ended, expired }),
+  z.object({ ...lock, kind: z.literal('rewritten'), owner: text, writes: z.int() }),
+  z.object({ ...lock, kind: z.literal('missed'), writes: maybe(z.int()), tokens: token }),
   z.object({ ...lock, kind: z.literal('no-ttl'), owners }),
   z.object({ ...lock, kind: z.literal('state'), oldState: state, state }),
   z.object({
@@ -108,6 +121,7 @@ export const recordingLine = z.discriminatedUnion('kind', [
   stopped,
   dropped,
   gap,
+  tracking,
   ...lockChanges,
 ]);
 

@@ -1,7 +1,9 @@
 /** One sentence for each kind of change, shared by all outputs. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { FencingToken } from '../../domain/lock/fence.ts';
-import type { Change, ChangeKind, Ended } from './changes.ts';
+import type { Change, ChangeKind } from './changes.ts';
+import type { Ended } from './grant-track.ts';
+import type { MissedNews } from './missed-holders.ts';
 
 /** Describes the change without the lock's name. */
 export function changeSentence(change: Change): string {
@@ -9,6 +11,10 @@ export function changeSentence(change: Change): string {
   return change.kind !== 'gap' && change.afterGap
     ? `${sentence} (during a gap in observation)`
     : sentence;
+}
+
+export function pollingSentence(problem: string, everyMs: number): string {
+  return `polling every ${formatDuration(everyMs)}, which misses shorter holds: ${problem}`;
 }
 
 type OfKind<C, K> = C extends { readonly kind: infer Own } ? (K extends Own ? C : never) : never;
@@ -25,10 +31,13 @@ const sentences: { readonly [K in ChangeKind]: (change: ByKind[K]) => string } =
   taken: ({ owner, fence }) => `taken by ${ownerName(owner)}${withFence(fence)}`,
   retaken: ({ owner, oldFence, fence }) =>
     `taken again by ${ownerName(owner)}${fromTo(oldFence, fence)}`,
-  'handed-over': ({ oldOwner, owner, oldFence, fence, ended }) =>
-    `handed over from ${ownerName(oldOwner)} to ${ownerName(owner)}${fromTo(oldFence, fence)}${endedWords(ended)}`,
-  freed: ({ oldOwner, oldFence, ended }) =>
-    `no longer held by ${ownerName(oldOwner)}${withFence(oldFence)}${endedWords(ended)}`,
+  'handed-over': ({ oldOwner, owner, oldFence, fence, ended, expired }) =>
+    `handed over from ${ownerName(oldOwner)} to ${ownerName(owner)}${fromTo(oldFence, fence)}${endedWords(ended, expired)}`,
+  freed: ({ oldOwner, oldFence, ended, expired }) =>
+    `no longer held by ${ownerName(oldOwner)}${withFence(oldFence)}${endedWords(ended, expired)}`,
+  rewritten: ({ owner, writes }) =>
+    `written ${writes} times and still held by ${ownerName(owner)}: taken again, reentered or renewed`,
+  missed: missedSentence,
   'no-ttl': ({ owners }) => `no TTL${list(owners, ', held by ')}: the lock never expires`,
   state: ({ oldState, state }) => `state changed from ${oldState} to ${state}`,
   'queue-grew': queueSentence,
@@ -49,6 +58,13 @@ const sentences: { readonly [K in ChangeKind]: (change: ByKind[K]) => string } =
 
 /** The kind names used in options and JSON. */
 export const changeKinds: readonly string[] = Object.keys(sentences);
+
+export function missedSentence({ tokens, writes = 1 }: Omit<MissedNews, 'kind'>): string {
+  if (tokens === undefined) {
+    return `a holder may have been missed: ${writes} write${writes === 1 ? '' : 's'} between two reads`;
+  }
+  return `the counter issued ${tokens} token${tokens === 1n ? '' : 's'} whose holder was not seen`;
+}
 
 function queueSentence(change: ByKind['queue-grew' | 'queue-shrank']): string {
   const { from, to, appeared, vanished } = change;
@@ -77,7 +93,8 @@ function fromTo(from: FencingToken | undefined, to: FencingToken | undefined): s
   return from === undefined ? `, fence ${to}` : `, fence ${from} → ${to}`;
 }
 
-function endedWords(ended: Ended): string {
+function endedWords(ended: Ended, expired = false): string {
+  if (expired) return '; its lease expired';
   switch (ended) {
     case 'before-its-lease':
       return '; released or deleted before its lease ended';

@@ -1,11 +1,11 @@
 /**
- * Computes the changes between two polls of a target, as a pure function. Changes that leave no
- * trace, such as an acquire and release between polls, are not reported.
+ * Computes the changes between two polls of a target. A hold between them is reported as missed if
+ * it left a trace: a reported write, or a step of the counter.
  */
 import type { FencingToken } from '../../domain/lock/fence.ts';
-import type { Holder, Waiter, Waiters } from '../../domain/lock/holder.ts';
+import type { Waiter, Waiters } from '../../domain/lock/holder.ts';
 import { valueOf } from '../../domain/known.ts';
-import { hasLapsed } from '../../domain/lock/lock-now.ts';
+import { remember } from '../../domain/remember.ts';
 import type { ConventionId, LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import { fenceAnomalies, tokenOf, lastFence, type FenceNews } from './fence-track.ts';
@@ -16,19 +16,16 @@ import {
   type LeaseNews,
   type LeaseUpdate,
 } from './lease-track.ts';
+import { goneNews, grantNews, holdersOf, taken, type GrantNews } from './grant-track.ts';
+import { skippedTokens, withMissed, type MissedNews } from './missed-holders.ts';
 import {
+  copyMemory,
   lockKey,
-  type LastFence,
+  type MutableMemory,
   type Memory,
   type Observation,
   type Track,
 } from './observation.ts';
-
-/**
- * How a hold ended, inferred from its remaining TTL. `before-its-lease`: released or deleted,
- * because it could not have expired. `lease-may-have-ended`: it may also have expired.
- */
-export type Ended = 'before-its-lease' | 'lease-may-have-ended' | 'unknown';
 
 export type LockNews =
   /** Present at the first poll, or a new lock without a holder. */
@@ -38,28 +35,8 @@ export type LockNews =
       readonly owners: readonly Text[];
       readonly fence: FencingToken | undefined;
     }
-  | { readonly kind: 'taken'; readonly owner: Text; readonly fence: FencingToken | undefined }
-  /** A new grant to the same owner. */
-  | {
-      readonly kind: 'retaken';
-      readonly owner: Text;
-      readonly fence: FencingToken | undefined;
-      readonly oldFence: FencingToken | undefined;
-    }
-  | {
-      readonly kind: 'handed-over';
-      readonly oldOwner: Text;
-      readonly oldFence: FencingToken | undefined;
-      readonly owner: Text;
-      readonly fence: FencingToken | undefined;
-      readonly ended: Ended;
-    }
-  | {
-      readonly kind: 'freed';
-      readonly oldOwner: Text;
-      readonly oldFence: FencingToken | undefined;
-      readonly ended: Ended;
-    }
+  | GrantNews
+  | MissedNews
   | { readonly kind: 'no-ttl'; readonly owners: readonly Text[] }
   /** Any other change of state, e.g. to orphan waiters or a split majority. */
   | { readonly kind: 'state'; readonly oldState: LockState; readonly state: LockState }
@@ -101,62 +78,88 @@ export type ChangeKind = Change['kind'];
 
 /** The maximum number of deleted locks whose last token is retained. */
 const rememberedGone = 10_000;
+const rememberedVacated = 2000;
+/** A lock that is free for less than this between two owners counts as handed over. */
+const handOverMs = 1000;
 
 /** Returns a poll's changes in lock order, and the state for the next comparison. */
 export function comparePolls(
   memory: Memory,
   poll: Observation,
 ): { readonly changes: readonly Change[]; readonly memory: Memory } {
+  const next = copyMemory(memory);
+  return { changes: applyPoll(next, poll), memory: next };
+}
+
+/** Updates `memory` and returns the changes. A partial poll costs only as much as its locks. */
+export function applyPoll(memory: MutableMemory, poll: Observation): readonly Change[] {
   const changes: Change[] = [...gapOf(poll)];
-  const tracks = new Map<string, Track>();
-  const tell = (lock: LockSnapshot, news: readonly LockNews[]): void => {
-    for (const one of news) changes.push({ ...envelope(poll), ...about(lock, poll), ...one });
+  const { target, endedMs: atMs, at } = poll;
+  const afterGap = poll.gap !== undefined;
+  const report = (lock: Text, convention: ConventionId, news: readonly LockNews[]): void => {
+    for (const one of news) changes.push({ target, atMs, at, lock, convention, afterGap, ...one });
   };
+  const missing = new Set(poll.complete ? memory.tracks.keys() : poll.gone);
   for (const lock of poll.locks) {
     const key = lockKey(lock);
     const before = memory.tracks.get(key);
     const { track, news } =
-      before === undefined
-        ? firstSight(lock, poll, memory.gone.get(key), memory.begun)
-        : nextSight(before, lock, poll);
-    tracks.set(key, track);
-    tell(lock, news);
+      before === undefined ? firstSight(lock, poll, memory) : nextSight(before, lock, poll);
+    memory.tracks.set(key, track);
+    memory.gone.delete(key);
+    missing.delete(key);
+    report(lock.ref.name, lock.recognition.convention, news);
   }
-  const gone = new Map(memory.gone);
-  const missing = new Set(poll.gone);
-  for (const key of tracks.keys()) gone.delete(key);
-  for (const [key, track] of memory.tracks) {
-    if (tracks.has(key)) continue;
-    if (poll.complete || missing.has(key)) {
-      tell(track.snapshot, goneNews(track, poll));
-      if (track.fence !== undefined) gone.set(key, track.fence);
-    } else tracks.set(key, track);
+  for (const key of missing) {
+    const track = memory.tracks.get(key);
+    if (track === undefined) continue;
+    const { ref, recognition } = track.snapshot;
+    report(ref.name, recognition.convention, vacate(memory, track, poll));
   }
-  for (const key of gone.keys()) {
-    if (gone.size <= rememberedGone) break;
-    gone.delete(key);
+  for (const name of poll.vanished ?? []) {
+    const writes = poll.writes?.get(name)?.count;
+    report(name, forgetOwner(memory, name), [{ kind: 'missed', writes }]);
   }
-  return { changes, memory: { begun: true, tracks, gone } };
+  memory.begun = true;
+  return changes;
+}
+
+/** Another holder has followed the last known one. Returns the convention of the lock. */
+function forgetOwner({ vacated }: MutableMemory, name: Text): ConventionId {
+  const last = vacated.get(name);
+  if (last !== undefined) vacated.set(name, { ...last, owner: undefined });
+  return last?.convention ?? 'unknown';
+}
+
+function vacate(memory: MutableMemory, track: Track, poll: Observation): readonly LockNews[] {
+  const { snapshot, fence, handOvers } = track;
+  const key = lockKey(snapshot);
+  const news = withMissed(goneNews(track, poll), snapshot, poll, undefined);
+  const last = news.at(-1);
+  const vacated = {
+    convention: snapshot.recognition.convention,
+    owner: last?.kind === 'freed' ? last.oldOwner : undefined,
+    atMs: poll.endedMs,
+    handOvers,
+  };
+  memory.tracks.delete(key);
+  remember(memory.vacated, snapshot.ref.name, vacated, rememberedVacated);
+  if (fence !== undefined) remember(memory.gone, key, fence, rememberedGone);
+  return news;
+}
+
+/** Whether the lock passed to another owner, directly or after a moment without a holder. */
+export function isHandOver(news: LockNews): boolean {
+  return news.kind === 'handed-over' || (news.kind === 'taken' && news.oldOwner !== undefined);
 }
 
 function envelope(poll: Observation): ChangeBase {
   return { target: poll.target, atMs: poll.endedMs, at: poll.at };
 }
 
-function about(
-  lock: LockSnapshot,
-  poll: Observation,
-): Pick<LockChange, 'lock' | 'convention' | 'afterGap'> {
-  return {
-    lock: lock.ref.name,
-    convention: lock.recognition.convention,
-    afterGap: poll.gap !== undefined,
-  };
-}
-
 function gapOf(poll: Observation): readonly GapChange[] {
   if (poll.gap === undefined) return [];
-  const lostMs = poll.startedMs - poll.gap.sinceMs;
+  const lostMs = poll.endedMs - poll.gap.sinceMs;
   return [{ ...envelope(poll), kind: 'gap', lostMs, reason: poll.gap.reason }];
 }
 
@@ -168,14 +171,18 @@ interface Sight {
 function firstSight(
   lock: LockSnapshot,
   poll: Observation,
-  last: LastFence | undefined,
-  begun: boolean,
+  { begun, gone, vacated }: Memory,
 ): Sight {
+  const last = gone.get(lockKey(lock));
+  const previous = vacated.get(lock.ref.name);
   const owners = holdersOf(lock).map((holder) => holder.owner);
   const fence = tokenOf(lock);
+  const isRecent = previous !== undefined && poll.endedMs - previous.atMs < handOverMs;
+  const oldOwner = isRecent && previous.owner !== owners[0] ? previous.owner : undefined;
+  const grants = holdersOf(lock).map((holder) => taken(lock, holder, oldOwner));
   const grant: readonly LockNews[] =
     begun && owners.length > 0
-      ? holdersOf(lock).map((holder) => taken(lock, holder))
+      ? withMissed(grants, lock, poll, skippedTokens(last, lock))
       : [{ kind: 'seen', state: lock.state, owners, fence }];
   const lease = leaseOf(lock, poll, undefined);
   const track: Track = {
@@ -186,7 +193,7 @@ function firstSight(
     sawGrant: begun,
     lease: lease.track,
     fence: lastFence(last, lock, poll),
-    handOvers: 0,
+    handOvers: (previous?.handOvers ?? 0) + grant.filter(isHandOver).length,
   };
   const news = [
     ...grant,
@@ -198,7 +205,8 @@ function firstSight(
 }
 
 function nextSight(before: Track, lock: LockSnapshot, poll: Observation): Sight {
-  const grants = grantNews(before, lock, poll);
+  const skipped = skippedTokens(before.fence, lock);
+  const grants = withMissed(grantNews(before, lock, poll), lock, poll, skipped);
   const another = grants.some(({ kind }) => kind !== 'freed');
   const sameHold = grants.length === 0;
   const past = poll.gap === undefined ? before.lease : before.lease && acrossGap(before.lease);
@@ -211,7 +219,7 @@ function nextSight(before: Track, lock: LockSnapshot, poll: Observation): Sight 
     sawGrant: before.sawGrant || another,
     lease: lease.track,
     fence: lastFence(before.fence, lock, poll),
-    handOvers: before.handOvers + grants.filter(({ kind }) => kind === 'handed-over').length,
+    handOvers: before.handOvers + grants.filter(isHandOver).length,
   };
   const news = [
     ...grants,
@@ -221,94 +229,6 @@ function nextSight(before: Track, lock: LockSnapshot, poll: Observation): Sight 
     ...lease.news,
   ];
   return { track, news };
-}
-
-/** Reports every holder of a deleted record as freed. */
-function goneNews(track: Track, poll: Observation): readonly LockNews[] {
-  return holdersOf(track.snapshot).map((one) =>
-    freed(track.snapshot, one, endOf(track, one, poll)),
-  );
-}
-
-function taken(lock: LockSnapshot, holder: Holder): LockNews {
-  return { kind: 'taken', owner: holder.owner, fence: holderToken(lock, holder) };
-}
-
-function freed(lock: LockSnapshot, holder: Holder, ended: Ended): LockNews {
-  return { kind: 'freed', oldOwner: holder.owner, oldFence: holderToken(lock, holder), ended };
-}
-
-/** A snapshot has only the first holder's token. */
-function holderToken(lock: LockSnapshot, holder: Holder): FencingToken | undefined {
-  return valueOf(lock.holders)?.[0] === holder ? tokenOf(lock) : undefined;
-}
-
-function grantNews(before: Track, lock: LockSnapshot, poll: Observation): readonly LockNews[] {
-  const [was, is] = [before.snapshot.holders, lock.holders];
-  if (was.kind === 'unknown' || is.kind === 'unknown') return [];
-  const [old, now] = [holdersOf(before.snapshot), holdersOf(lock)];
-  const [from, to] = [old[0], now[0]];
-  if (isOnly(old, lock) && isOnly(now, lock) && from !== undefined && to !== undefined) {
-    return successor(before, lock, poll, from, to);
-  }
-  const [had, has] = [new Set(old.map(holderKey)), new Set(now.map(holderKey))];
-  // A holder missing from a partial list may still hold the lock.
-  const left = is.kind === 'known' ? old.filter((one) => !has.has(holderKey(one))) : [];
-  const came = was.kind === 'known' ? now.filter((one) => !had.has(holderKey(one))) : [];
-  return [
-    ...left.map((one) => freed(before.snapshot, one, endOf(before, one, poll))),
-    ...came.map((one) => taken(lock, one)),
-  ];
-}
-
-function successor(
-  before: Track,
-  lock: LockSnapshot,
-  poll: Observation,
-  from: Holder,
-  to: Holder,
-): readonly LockNews[] {
-  const { owner } = to;
-  const [oldFence, fence] = [tokenOf(before.snapshot), tokenOf(lock)];
-  if (from.owner !== owner) {
-    const ended = endOf(before, from, poll);
-    return [{ kind: 'handed-over', oldOwner: from.owner, oldFence, owner, fence, ended }];
-  }
-  const tokens = oldFence !== undefined && fence !== undefined;
-  const another = tokens ? oldFence !== fence : from.record !== to.record;
-  return another ? [{ kind: 'retaken', owner, fence, oldFence }] : [];
-}
-
-/** Only an exclusive lock has successive grants. */
-function isOnly(holders: readonly Holder[], lock: LockSnapshot): boolean {
-  return holders.length === 1 && lock.mode === 'exclusive';
-}
-
-function holderKey(holder: Holder): string {
-  return `${holder.owner}\n${holder.record ?? ''}`;
-}
-
-/** Omits holders whose lease has ended, and lists a writer that also reads only once. */
-function holdersOf(lock: LockSnapshot): readonly Holder[] {
-  const all = valueOf(lock.holders) ?? [];
-  if (all.length < 2) return all;
-  const keys = new Set<string>();
-  return all.filter((one) => {
-    if (hasLapsed(one.lease, lock) || keys.has(holderKey(one))) return false;
-    keys.add(holderKey(one));
-    return true;
-  });
-}
-
-/** Allowance for error in a reported TTL, in addition to the time between polls. */
-const slackMs = 1000;
-
-function endOf(before: Track, holder: Holder, poll: Observation): Ended {
-  const lease = holder.lease?.kind === 'ttl' ? holder.lease : before.snapshot.lease;
-  if (lease.kind === 'never') return 'before-its-lease';
-  if (lease.kind !== 'ttl') return 'unknown';
-  const passedMs = poll.endedMs - before.startedMs;
-  return lease.ttlMs > passedMs + slackMs ? 'before-its-lease' : 'lease-may-have-ended';
 }
 
 function leaseOf(

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { Backend, LockFollower, LockQuery } from '../../locks/backend.ts';
+import type { Backend, LockFollower, LockQuery, RereadNotes } from '../../locks/backend.ts';
 import {
   FencepostError,
   PermissionError,
@@ -16,6 +16,7 @@ import { sleep, Wakeable } from '../../domain/waiting.ts';
 import { FollowedLocks } from './followed-locks.ts';
 import { ChangeListener } from './listener.ts';
 import type { Observation } from './observation.ts';
+import { TrackedWrites } from './tracked-writes.ts';
 
 export interface FollowOptions {
   readonly query: LockQuery;
@@ -56,10 +57,10 @@ export async function* follow(
     for (;;) {
       try {
         const poll = await pursuit.next();
-        const gap = reason === undefined ? {} : { gap: { sinceMs: seenMs, reason } };
+        const result = reason === undefined ? poll : afterOutage(poll, seenMs, reason);
         if (reason !== undefined) options.onTrouble?.(undefined);
         [begun, failures, reason, seenMs] = [true, 0, undefined, poll.endedMs];
-        yield { ...poll, ...gap };
+        yield result;
       } catch (error) {
         if (!begun || !isOutage(error) || signal.aborted) throw error;
         if (reason === undefined) options.onTrouble?.(error.message);
@@ -74,6 +75,10 @@ export async function* follow(
   }
 }
 
+function afterOutage(poll: Observation, seenMs: number, reason: string): Observation {
+  return { ...poll, gap: { sinceMs: Math.min(seenMs, poll.gap?.sinceMs ?? Infinity), reason } };
+}
+
 function isOutage(error: unknown): error is FencepostError {
   return error instanceof TargetError || error instanceof PermissionError;
 }
@@ -84,6 +89,10 @@ function backOffMs(failures: number): number {
 
 /** The minimum time between polls, because notifications arrive in bursts. */
 const quietMs = 200;
+/** The same for tracked locks, whose holder must be read before it releases the lock. */
+const trackedQuietMs = 10;
+/** With tracking, an empty poll at this interval shows that the watch was running. */
+const heartbeatMs = 500;
 /** Listings use at most 1/listShare of the time. */
 const listShare = 20;
 /** With server notifications, listings are only a periodic safety check. */
@@ -97,6 +106,7 @@ class Pursuit {
   readonly #locks: FollowedLocks;
   readonly #wake: Wakeable;
   readonly #listener: ChangeListener;
+  readonly #writes = new TrackedWrites();
   #whole = true;
   #lookedMs = 0;
   #listAtMs = 0;
@@ -116,6 +126,18 @@ class Pursuit {
         // If there is no room for the name, the next listing finds it.
         if (this.#locks.touch(ref)) this.#wake.up();
       },
+      written: (ref) => {
+        if (this.#locks.touch(ref)) this.#writes.add(ref.name);
+        else if (this.#locks.full) options.onLimit?.();
+        else this.#writes.overflow();
+        this.#wake.up();
+      },
+      tracking: (status, lostSinceMs) => {
+        const wasActive = this.#writes.isActive;
+        this.#writes.setStatus(status, lostSinceMs);
+        if (wasActive !== this.#writes.isActive) this.startAgain();
+        this.#wake.up();
+      },
       lost: () => {
         this.startAgain();
         this.#wake.up();
@@ -130,9 +152,14 @@ class Pursuit {
 
   stop(): void {
     this.#listener.stop();
+    this.#writes.stop();
   }
 
   async next(): Promise<Observation> {
+    return this.#writes.annotate(await this.#poll());
+  }
+
+  async #poll(): Promise<Observation> {
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure.error;
       const now = performance.now();
@@ -141,32 +168,41 @@ class Pursuit {
         if (poll !== undefined) return poll;
         continue;
       }
-      if (now < this.#lookedMs + quietMs) {
-        await sleep(this.#lookedMs + quietMs - now, this.#signal);
+      const { isActive } = this.#writes;
+      const restMs = this.#lookedMs + (isActive ? trackedQuietMs : quietMs) - now;
+      if (restMs > 0) {
+        await sleep(Math.ceil(restMs), this.#signal);
         continue;
       }
       const { follower, told: reported } = this.#listener;
-      const refs = follower === undefined ? [] : this.#locks.choose(reported, now);
-      if (follower !== undefined && refs.length > 0) return await this.#reread(follower, refs);
-      const readAtMs = follower === undefined ? Infinity : this.#locks.nextMs(reported, now);
-      await this.#wake.sleep(Math.min(readAtMs, this.#listAtMs) - now);
+      if (follower === undefined) {
+        await this.#wake.sleep(this.#listAtMs - now);
+        continue;
+      }
+      const refs = this.#locks.choose(reported, now, isActive);
+      const heartbeatAtMs = isActive ? this.#lookedMs + heartbeatMs : Infinity;
+      if (refs.length > 0 || now >= heartbeatAtMs) return await this.#reread(follower, refs);
+      const readAtMs = this.#locks.nextMs(reported, now);
+      await this.#wake.sleep(Math.min(readAtMs, heartbeatAtMs, this.#listAtMs) - now);
     }
   }
 
   /**
    * Runs a listing. If it outlasts the poll interval, it continues in the background and is used
-   * only to discover names, because its data is stale by then.
+   * only to discover names, because its data is stale by then. With tracking, it does so at once.
    */
   async #list(): Promise<Observation | undefined> {
-    const whole = this.#whole;
     // Subscribe first, so that changes during the listing are reported.
     await this.#listener.start(this.#signal);
+    const whole = this.#whole;
+    this.#whole = false;
     this.#listAtMs = Infinity;
     const listing = listOnce(this.#backend, this.#options, this.#signal);
     const timely = whole || this.#listener.follower === undefined;
-    const first = timely
-      ? await listing
-      : await Promise.race([listing, delay(this.#options.everyMs)]);
+    let first: Listed | FencepostError | undefined;
+    if (timely) first = await listing;
+    else if (!this.#writes.isActive)
+      first = await Promise.race([listing, delay(this.#options.everyMs, undefined)]);
     if (first === undefined) {
       listing
         .then((listed) => {
@@ -180,8 +216,9 @@ class Pursuit {
     }
     this.#planNext(first);
     if (first instanceof FencepostError) throw first;
-    this.#whole = false;
+    this.#listener.follower?.listed?.(first.locks);
     this.#locks.listed(first.locks, first.complete, first.startedMs);
+    this.#writes.listed(first.startedMs);
     this.#lookedMs = first.endedMs;
     return { target: this.#backend.display, at: new Date().toISOString(), ...first };
   }
@@ -190,7 +227,10 @@ class Pursuit {
     this.#planNext(listed);
     // The rereads will also fail, and report the error.
     if (listed instanceof FencepostError) return;
-    for (const lock of listed.locks) this.#locks.touch(lock.ref);
+    this.#listener.follower?.listed?.(listed.locks);
+    for (const { ref } of listed.locks) {
+      if (!this.#writes.isActive || !this.#locks.has(ref.name)) this.#locks.touch(ref);
+    }
     this.#wake.up();
   }
 
@@ -198,18 +238,23 @@ class Pursuit {
     const now = performance.now();
     const { everyMs } = this.#options;
     const tookMs = listed instanceof FencepostError ? everyMs : listed.endedMs - listed.startedMs;
-    const minMs = this.#listener.told === 'nothing' ? everyMs : auditMs;
+    const minMs = this.#listener.told === 'nothing' && !this.#writes.isComplete ? everyMs : auditMs;
     this.#listAtMs = now + Math.max(minMs, tookMs * listShare);
   }
 
   async #reread(follower: LockFollower, refs: readonly LockRef[]): Promise<Observation> {
     const startedMs = performance.now();
-    const locks = await follower.reread(refs, this.#signal);
+    const notes: RereadNotes = { absent: new Map(), unread: new Set() };
+    const finishRead = this.#writes.beginRead(refs);
+    const found = await follower.reread(refs, this.#signal, notes);
     const endedMs = performance.now();
-    this.#lookedMs = endedMs;
-    const gone = this.#locks.reread(refs, locks);
-    const at = new Date().toISOString();
-    return { target: this.#backend.display, startedMs, endedMs, at, locks, complete: false, gone };
+    this.#lookedMs = this.#writes.isActive ? startedMs : endedMs;
+    const { locks, writes, vanished } = finishRead(found, notes, (name) => this.#locks.has(name));
+    this.#locks.postpone(notes.unread);
+    const read = refs.filter(({ name }) => !notes.unread.has(name));
+    const gone = this.#locks.reread(read, locks);
+    const [target, at] = [this.#backend.display, new Date().toISOString()];
+    return { target, startedMs, endedMs, at, locks, complete: false, gone, writes, vanished };
   }
 }
 

@@ -16,6 +16,8 @@ interface Touched {
 
 /** The batch size, which fits in one page on every backend. */
 const maxAtOnce = 500;
+/** With tracking, unchanged locks are read in small batches, so that a write does not wait long. */
+const routine = { atOnce: 100, everyMs: 50 };
 
 export class FollowedLocks {
   readonly #limit: number;
@@ -27,6 +29,7 @@ export class FollowedLocks {
   /** Two conventions may share a name. */
   readonly #keysOf = new Map<Text, readonly string[]>();
   readonly #touched = new Map<Text, Touched>();
+  #routineAtMs = 0;
   #tokens = 0;
   #filledMs = performance.now();
 
@@ -44,6 +47,10 @@ export class FollowedLocks {
 
   get full(): boolean {
     return this.#locks.size >= this.#limit;
+  }
+
+  has(name: Text): boolean {
+    return this.#keysOf.has(name);
   }
 
   /** Marks a changed or newly found lock for rereading. Returns false if there is no room. */
@@ -86,12 +93,25 @@ export class FollowedLocks {
     return gone;
   }
 
+  /** Moves locks that could not be read to the end of the read order. */
+  postpone(names: Iterable<Text>): void {
+    const readMs = performance.now();
+    for (const key of [...names].flatMap((name) => this.#keysOf.get(name) ?? [])) {
+      const lock = this.#locks.get(key);
+      this.#locks.delete(key);
+      if (lock !== undefined) this.#locks.set(key, { ref: lock.ref, readMs });
+    }
+  }
+
   /** Selects the next reads within the rate limit: visible locks, then touched, then the oldest. */
-  choose(reported: ReportedByServer, nowMs: number): readonly LockRef[] {
+  choose(reported: ReportedByServer, nowMs: number, isTracking = false): readonly LockRef[] {
     this.#fill(nowMs);
-    const max = Math.min(maxAtOnce, Math.floor(this.#tokens));
+    const isRoutineDue = nowMs >= this.#routineAtMs;
+    const wanted = isTracking ? this.#touched.size + routine.atOnce : Infinity;
+    const max = Math.min(maxAtOnce, wanted, Math.floor(this.#tokens));
     if (max === 0) return [];
-    const dueMs = reported === 'everything' ? -Infinity : nowMs - this.#everyMs;
+    if (isTracking && isRoutineDue) this.#routineAtMs = nowMs + routine.everyMs;
+    const dueMs = reported === 'everything' || !isRoutineDue ? -Infinity : nowMs - this.#everyMs;
     const chosen = new Map<Text, LockRef>();
     for (const ref of this.#wanted(dueMs)) {
       chosen.set(ref.name, ref);
@@ -127,7 +147,7 @@ export class FollowedLocks {
         ? nowMs
         : reported === 'everything' || oldest === undefined
           ? Infinity
-          : oldest.readMs + this.#everyMs;
+          : Math.max(oldest.readMs + this.#everyMs, this.#routineAtMs);
     const tokenMs = nowMs + ((1 - this.#tokens) / this.#perSecond) * 1000;
     return Math.max(dueMs, tokenMs);
   }

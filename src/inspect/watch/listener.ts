@@ -38,7 +38,7 @@ export class ChangeListener {
     try {
       const reported = await this.#follower.listen(
         {
-          touched: this.#on.touched,
+          ...this.#on,
           lost: () => {
             if (this.#end !== end) return;
             this.stop();

@@ -1,8 +1,20 @@
 /** Data types for a full or partial poll of a target, and the state retained between polls. */
 import type { FencingToken } from '../../domain/lock/fence.ts';
-import type { LockSnapshot } from '../../domain/lock/lock.ts';
+import type { ConventionId, LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
+import type { TrackingStatus } from '../../locks/backend.ts';
 import type { LeaseTrack } from './lease-track.ts';
+
+/** The writes to one lock that the server reported since its previous read. */
+export interface Writes {
+  /** Includes writes reported during this read, which it may not have seen. */
+  readonly count: number;
+  /** Those that certainly happened between the two reads. */
+  readonly between: number;
+  /** The first report arrived in this interval of the monotonic clock. */
+  readonly earliestMs: number;
+  readonly latestMs: number;
+}
 
 /** The result of one poll. */
 export interface Observation {
@@ -20,6 +32,12 @@ export interface Observation {
   readonly gone?: readonly string[];
   /** Set if the preceding polls failed, so changes may have been missed. */
   readonly gap?: { readonly sinceMs: number; readonly reason: string };
+  /** Set if tracking has changed since the previous poll. */
+  readonly tracking?: TrackingStatus;
+  /** By lock name, for tracked locks. */
+  readonly writes?: ReadonlyMap<Text, Writes>;
+  /** Locks that were written, but had no record at this read or the previous one. */
+  readonly vanished?: readonly Text[];
 }
 
 /** The tracked state of one lock. */
@@ -45,6 +63,15 @@ export interface LastFence {
   readonly seenMs: number;
 }
 
+/** What is retained of a lock whose record was deleted. */
+export interface Vacated {
+  readonly convention: ConventionId;
+  /** Undefined if another holder may have followed. */
+  readonly owner: Text | undefined;
+  readonly atMs: number;
+  readonly handOvers: number;
+}
+
 /** The tracked state of one target. */
 export interface Memory {
   /** False before the first poll. */
@@ -52,10 +79,29 @@ export interface Memory {
   readonly tracks: ReadonlyMap<string, Track>;
   /** Tokens of deleted locks, which often reappear. Bounded, oldest first. */
   readonly gone: ReadonlyMap<string, LastFence>;
+  /** By lock name. Bounded, oldest first. */
+  readonly vacated: ReadonlyMap<Text, Vacated>;
+}
+
+/** A watch updates its state in place, because it may poll a hundred times a second. */
+export interface MutableMemory extends Memory {
+  begun: boolean;
+  readonly tracks: Map<string, Track>;
+  readonly gone: Map<string, LastFence>;
+  readonly vacated: Map<Text, Vacated>;
+}
+
+export function copyMemory({ begun, tracks, gone, vacated }: Memory): MutableMemory {
+  return { begun, tracks: new Map(tracks), gone: new Map(gone), vacated: new Map(vacated) };
 }
 
 /** The state before the first poll. */
-export const nothingSeen: Memory = { begun: false, tracks: new Map(), gone: new Map() };
+export const nothingSeen: Memory = {
+  begun: false,
+  tracks: new Map(),
+  gone: new Map(),
+  vacated: new Map(),
+};
 
 /** One name under two conventions is two locks. `Text` has no newlines. */
 export function lockKey(lock: LockSnapshot): string {

@@ -1,14 +1,16 @@
 /** Follows several targets and reports changes to the live screen, line output and recorder. */
 import type { Backend } from '../../locks/backend.ts';
-import { comparePolls, type Change } from './changes.ts';
+import { neverAborted, Wakeable } from '../../domain/waiting.ts';
+import { applyPoll, type Change } from './changes.ts';
 import { follow, type FollowOptions } from './follow.ts';
-import { nothingSeen, type Memory, type Observation } from './observation.ts';
+import { copyMemory, nothingSeen, type Memory, type Observation } from './observation.ts';
 
 /** One poll of a target, its changes and the resulting state. */
 export interface Watched {
   readonly backend: Backend;
   readonly look: Observation;
   readonly changes: readonly Change[];
+  /** Updated in place by the next poll. */
   readonly memory: Memory;
 }
 
@@ -29,18 +31,29 @@ export async function* watchLocks(
   signal: AbortSignal,
 ): AsyncGenerator<Watched> {
   const polls = backends.map((backend) => watchOne(backend, options(backend), signal));
-  const next = new Map(polls.map((stream) => [stream, turnOf(stream)]));
+  // Promise.race would retain every result for as long as another target is silent.
+  const settled: Promise<Turn>[] = [];
+  const wake = new Wakeable(neverAborted());
+  const advance = (stream: AsyncGenerator<Watched>): void => {
+    const turn = turnOf(stream);
+    const onSettled = (): void => {
+      settled.push(turn);
+      wake.up();
+    };
+    turn.then(onSettled, onSettled);
+  };
+  for (const stream of polls) advance(stream);
   try {
-    while (next.size > 0) {
-      const { stream, result } = await Promise.race(next.values());
-      if (result.done === true) next.delete(stream);
+    for (let running = polls.length; running > 0;) {
+      const turn = await settled.shift();
+      if (turn === undefined) await wake.sleep(Infinity);
+      else if (turn.result.done === true) running -= 1;
       else {
-        yield result.value;
-        next.set(stream, turnOf(stream));
+        yield turn.result.value;
+        advance(turn.stream);
       }
     }
   } finally {
-    for (const turn of next.values()) turn.catch(() => undefined);
     // Not awaited: a pending poll ends on abort, or when its target is closed.
     for (const stream of polls) void stream.return(undefined);
   }
@@ -60,10 +73,8 @@ async function* watchOne(
   options: WatchOneOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Watched> {
-  let memory = options.remembered ?? nothingSeen;
+  const memory = copyMemory(options.remembered ?? nothingSeen);
   for await (const poll of follow(backend, options, signal)) {
-    const step = comparePolls(memory, poll);
-    memory = step.memory;
-    yield { backend, look: poll, changes: step.changes, memory };
+    yield { backend, look: poll, changes: applyPoll(memory, poll), memory };
   }
 }

@@ -26,10 +26,11 @@ Examples:
 On a terminal, watch shows a live table; press ? for the keys. Otherwise it
 prints one JSON line for each existing lock (kind "seen"), then one per change.
 
-etcd and ZooKeeper push changes, and Redis does if keyspace events are enabled.
-Other changes and all leases are polled at the --every interval, so a lock that
-is acquired and released between two polls is missed. If a target is
-unavailable, watch retries and reports the missed time (kind "gap").
+etcd and ZooKeeper push changes. Redis reports every write under the prefix of
+the pattern, or of the locks found; a holder that left before it could be read
+has the kind "missed". Everything else is polled at the --every interval, which
+misses shorter holds. If a target is unavailable, watch retries and reports the
+missed time (kind "gap").
 
 --record writes each change within a second. At 32 MiB, FILE is renamed to
 FILE.1, replacing the previous one. Several recorders can share a file.

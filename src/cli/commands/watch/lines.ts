@@ -3,7 +3,7 @@ import { countWord } from '../../../domain/amount.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { changeLine } from '../../../inspect/watch/change-json.ts';
-import { changeSentence } from '../../../inspect/watch/change-words.ts';
+import { changeSentence, pollingSentence } from '../../../inspect/watch/change-words.ts';
 import type { Change } from '../../../inspect/watch/changes.ts';
 import { lineWriter } from '../../output.ts';
 import type { ViewPlace, WatchView } from './view.ts';
@@ -16,9 +16,14 @@ export function lineView(form: 'text' | 'jsonl', { options, io, backends }: View
   const say = (backend: Backend, text: string): void => {
     io.err(`${backend.display}: ${printable(text)}\n`);
   };
+  const polled = new Set<Backend>();
   const limited = new Set<Backend>();
   return {
-    async take({ changes }) {
+    async take({ backend, look: { tracking }, changes }) {
+      if (tracking?.problem !== undefined) {
+        polled.add(backend);
+        say(backend, pollingSentence(tracking.problem, options.every));
+      } else if (tracking !== undefined && polled.delete(backend)) say(backend, 'tracking resumed');
       for (const change of changes) {
         if (wanted?.has(change.kind) !== false) await writer.line(line(change));
       }

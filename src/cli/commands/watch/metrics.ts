@@ -6,6 +6,7 @@ import { LockGroups } from '../../../inspect/metrics/lock-groups.ts';
 import { ResourceMetrics } from '../../../inspect/metrics/resource-metrics.ts';
 import { serveMetrics, type MetricsPlace } from '../../../inspect/metrics/serve-metrics.ts';
 import { WatchMetrics, type ForcedRelease } from '../../../inspect/metrics/watch-metrics.ts';
+import { hasRemoved } from '../../../inspect/lock-history/forced-releases.ts';
 import { auditLogFile, readChain } from '../../../inspect/release/audit-log.ts';
 import { auditRecords } from '../../../inspect/release/audit-records.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
@@ -81,8 +82,6 @@ async function resourceMetrics(
   return new ResourceMetrics(registry, groups, count);
 }
 
-const released: ReadonlySet<string> = new Set(['released', 'taken-over-by', 'came-back']);
-
 /** Returns undefined if this machine has no release log, which differs from a count of 0. */
 async function forcedReleases(file: string): Promise<readonly ForcedRelease[] | undefined> {
   let text: string;
@@ -92,7 +91,7 @@ async function forcedReleases(file: string): Promise<readonly ForcedRelease[] | 
     if (systemCode(error, '') === 'ENOENT') return undefined;
     throw error;
   }
-  return auditRecords(readChain(text).lines).flatMap(({ target, lock, outcome }) =>
-    target !== undefined && released.has(outcome ?? '') ? [{ target, lock }] : [],
-  );
+  return auditRecords(readChain(text).lines)
+    .filter(hasRemoved)
+    .flatMap(({ target, lock }) => (target === undefined ? [] : [{ target, lock }]));
 }

@@ -1,6 +1,6 @@
 /** `watch --record`: writes the recording and restores earlier state from it. */
 import type { Backend } from '../../../locks/backend.ts';
-import { knownFences } from '../../../inspect/recordings/known-fences.ts';
+import { knownFences, tokenIn } from '../../../inspect/recordings/known-fences.ts';
 import { readRecording } from '../../../inspect/recordings/read-recording.ts';
 import { WatchRecorder } from '../../../inspect/recordings/recorder.ts';
 import { nothingSeen, type Memory } from '../../../inspect/watch/observation.ts';
@@ -34,6 +34,7 @@ export async function openRecording(
   });
   return {
     take: ({ look: poll, changes }) => {
+      if (poll.tracking !== undefined) recorder.setTracking(poll.target, poll.tracking, poll.at);
       recorder.add(changes, poll.at);
     },
     end: () => recorder.close(),
@@ -45,7 +46,7 @@ export async function rememberedFrom(
   file: string,
   backends: readonly Backend[],
 ): Promise<ReadonlyMap<Backend, Memory>> {
-  const recording = await readRecording(file, () => true);
+  const recording = await readRecording(file, (line) => tokenIn(line)?.token !== undefined);
   const now = { monotonicMs: performance.now(), wallMs: Date.now() };
   return new Map(
     backends.map((backend) => {

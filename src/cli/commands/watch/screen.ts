@@ -11,6 +11,7 @@ import {
   type SortOrder,
 } from '../../../inspect/watch/live-locks.ts';
 import { liveFrame, lockLines } from '../../../inspect/watch/live-frame.ts';
+import { pollingSentence } from '../../../inspect/watch/change-words.ts';
 import type { Watched } from '../../../inspect/watch/watch-locks.ts';
 import { openFullScreen, type FullScreen, type Key } from '../../full-screen.ts';
 import { paintFor } from '../../output.ts';
@@ -33,6 +34,7 @@ class ScreenView implements WatchView {
   readonly #ticker: NodeJS.Timeout;
   readonly #troubles = new Map<number, string>();
   readonly #limited = new Set<number>();
+  readonly #polled = new Map<Backend, string>();
   #locks: readonly LiveLock[] = [];
   #selected: LiveLock | undefined;
   #from = 0;
@@ -63,7 +65,10 @@ class ScreenView implements WatchView {
     }, framesMs.max);
   }
 
-  take({ backend, changes, memory }: Watched): Promise<void> {
+  take({ backend, look: { tracking }, changes, memory }: Watched): Promise<void> {
+    if (tracking?.problem !== undefined) {
+      this.#polled.set(backend, pollingSentence(tracking.problem, this.#place.options.every));
+    } else if (tracking !== undefined) this.#polled.delete(backend);
     this.#live.take(this.#place.backends.indexOf(backend), memory, changes);
     const waitMs = this.#drawnMs + framesMs.min - performance.now();
     this.#soon ??= setTimeout(
@@ -95,6 +100,8 @@ class ScreenView implements WatchView {
     clearInterval(this.#ticker);
     clearTimeout(this.#soon);
     this.#screen.close();
+    for (const [{ display }, text] of this.#polled)
+      this.#place.io.err(`${display}: ${printable(text)}\n`);
     return Promise.resolve();
   }
 
@@ -121,10 +128,12 @@ class ScreenView implements WatchView {
       paint: this.#paint,
       targets: names,
       troubles: this.#troubles,
-      notes:
-        this.#limited.size === 0
+      notes: [
+        ...(this.#limited.size === 0
           ? []
-          : [`watching only ${countWord(options.limit)} locks (--limit)`],
+          : [`watching only ${countWord(options.limit)} locks (--limit)`]),
+        ...(this.#polled.size === 0 ? [] : ['polling only']),
+      ],
       locks: this.#locks,
       total: this.#live.begun ? this.#live.count : undefined,
       events: this.#live.events,

@@ -1,65 +1,181 @@
-/** Follows locks by rereading their keys and auxiliary keys in one batch. */
-import { FencepostError } from '../../../domain/errors.ts';
-import type { LockRef } from '../../../domain/lock/lock.ts';
+/** Follows locks with client tracking, which names each written key, and rereads those keys. */
+import { groupBy } from '../../../domain/group-by.ts';
+import type { LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
+import type {
+  FollowerEvents,
+  LockFollower,
+  LockQuery,
+  ReportedByServer,
+  RereadNotes,
+} from '../../../locks/backend.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { RedisConnection } from '../client/connection.ts';
-import { keysFor, rereadLocks, type ListContext } from './list.ts';
+import { tolerated } from '../client/errors.ts';
+import { keysFor, rereadLocks, type ListContext, type RereadKey } from './list.ts';
 import type { RedisConventions } from './recognize.ts';
+import { withCachedSubscribers } from './tracking/cached-subscribers.ts';
+import { KeyTracker, maxWritesPerSecond } from './tracking/key-tracker.ts';
+import { KnownKeys } from './tracking/known-keys.ts';
+import { TrackedPrefixes } from './tracking/prefixes.ts';
+import type { Primaries } from './tracking/primaries.ts';
 
-interface FollowedServer {
-  readonly context: (signal: AbortSignal) => ListContext;
-  readonly conventions: RedisConventions;
-  readonly connection: RedisConnection;
+interface Request {
+  readonly name: Text;
+  readonly record: RereadKey;
+  readonly primary: RedisConnection;
 }
 
-/** Size limit of the cache for locks whose name differs from their key. */
-const maxKeys = 20_000;
-
-/**
- * Uses keyspace notifications if the server has them enabled. They trigger an immediate poll but
- * never replace polling: they cover only the usual lock names, and the server may drop some.
- */
 export function followLocks(
-  { context, conventions, connection }: FollowedServer,
+  primaries: Primaries,
+  conventions: RedisConventions,
   query: LockQuery,
 ): LockFollower {
-  const refs = new Map<Text, LockRef>();
-  return {
-    maxPerSecond: 2000,
-    async listen(on, signal) {
-      const channel = `__keyspace@${connection.database}__:`;
-      const patterns = patternsFor(query, conventions).map(
-        (pattern) => channel + textToBuffer(pattern).toString(),
-      );
-      const message = (bytes: Buffer): void => {
-        const key = bytesToText(bytes.subarray(channel.length));
-        on.touched(refs.get(key) ?? { name: key });
-      };
-      try {
-        await connection.listen(patterns, { message, lost: on.lost }, signal);
-      } catch (error) {
-        // The next poll reports the permission or connection error.
-        if (!(error instanceof FencepostError) || signal.aborted) throw error;
+  return new RedisFollower(primaries, conventions, query);
+}
+
+class RedisFollower implements LockFollower {
+  readonly maxPerSecond = maxWritesPerSecond;
+  readonly #primaries: Primaries;
+  readonly #conventions: RedisConventions;
+  readonly #query: LockQuery;
+  readonly #prefixes: TrackedPrefixes;
+  readonly #keys: KnownKeys;
+  readonly #isLockName: (name: Text) => boolean;
+  /** While a tracking socket is open, its server has not restarted, so INFO is read only once. */
+  readonly #contexts = new Map<RedisConnection, ListContext>();
+  #tracker: KeyTracker | undefined;
+
+  constructor(primaries: Primaries, conventions: RedisConventions, query: LockQuery) {
+    this.#primaries = primaries;
+    this.#conventions = conventions;
+    this.#query = query;
+    this.#prefixes = new TrackedPrefixes(query, conventions);
+    this.#keys = new KnownKeys(conventions);
+    this.#isLockName = conventions.lockNames(query.lockPatterns);
+  }
+
+  get #isTracking(): boolean {
+    return this.#tracker?.isActive === true;
+  }
+
+  /** Promises nothing, because tracking can be suspended at any time. `on.tracking` reports that. */
+  async listen(on: FollowerEvents, signal: AbortSignal): Promise<ReportedByServer> {
+    this.#tracker = new KeyTracker(
+      this.#primaries,
+      this.#prefixes,
+      {
+        written: (key, mayRepeat) => {
+          this.#report(key, mayRepeat, on);
+        },
+        status: (status, lostSinceMs) => {
+          this.#contexts.clear();
+          on.tracking?.(status, lostSinceMs);
+        },
+      },
+      signal,
+    );
+    await this.#tracker.start();
+    const isCovered = this.#isTracking && this.#prefixes.status.complete;
+    if (!isCovered && this.#tracker.maySubscribe) await this.#listenToKeyspace(on, signal);
+    return 'nothing';
+  }
+
+  listed(locks: readonly LockSnapshot[]): void {
+    for (const lock of locks) {
+      const key = this.#keys.addLock(lock);
+      // With `all`, the prefixes of the records found would add up to the whole keyspace.
+      if (key !== undefined && !this.#query.all) this.#prefixes.include(key, lock.ref.name);
+    }
+    this.#tracker?.refresh();
+  }
+
+  async reread(
+    refs: readonly LockRef[],
+    signal: AbortSignal,
+    notes: RereadNotes = { absent: new Map(), unread: new Set() },
+  ): Promise<readonly LockSnapshot[]> {
+    const requests: Request[] = [];
+    for (const ref of refs) {
+      for (const record of this.#keys.keysOf(ref, this.#isTracking)) {
+        const primary = await this.#primaries.ownerOf(record.key, signal);
+        requests.push({ name: ref.name, record, primary });
       }
-      return 'nothing';
-    },
-    async reread(requested, signal) {
-      const keys = requested.map((ref) => ({
-        key: keyOf(ref, conventions),
-        convention: ref.convention,
-      }));
-      const locks = await rereadLocks(context(signal), query, keys, signal);
-      if (refs.size > maxKeys) refs.clear();
-      for (const { ref, recognition } of locks) {
-        const known = { name: ref.name, convention: recognition.convention };
-        const key = keyOf(known, conventions);
-        if (key !== ref.name) refs.set(key, known);
+    }
+    const groups = groupBy(requests, ({ primary }) => primary);
+    const reads = [...groups].map(([primary, group]) =>
+      this.#readFrom(primary, group, notes, signal).catch((error: unknown) => {
+        this.#contexts.clear();
+        if (this.#isTracking || this.#primaries.only !== undefined) throw error;
+        // The other nodes of a Cluster are still polled.
+        tolerated(error);
+        for (const { name } of group) notes.unread.add(name);
+        return [];
+      }),
+    );
+    const locks = (await Promise.all(reads)).flat();
+    for (const { ref } of locks) notes.absent.delete(ref.name);
+    await this.#tracker?.catchUp(groups.keys());
+    return locks;
+  }
+
+  async #readFrom(
+    primary: RedisConnection,
+    requests: readonly Request[],
+    notes: RereadNotes,
+    signal: AbortSignal,
+  ): Promise<readonly LockSnapshot[]> {
+    const context = await this.#contextOf(primary, signal);
+    const records = requests.map(({ record }) => record);
+    const { locks, present } = await rereadLocks(context, this.#query, records, signal);
+    const lockKeys = new Set(locks.map((lock) => this.#keys.addLock(lock)));
+    for (const { name, record } of requests) {
+      const { key } = record;
+      if (lockKeys.has(key)) continue;
+      if (present.has(key)) this.#keys.addData(key);
+      else if (!this.#keys.removeData(key)) {
+        notes.absent.set(name, { isLock: this.#keys.wasLock(key) || this.#isLockName(key) });
       }
-      return locks;
-    },
-  };
+    }
+    return locks;
+  }
+
+  async #contextOf(primary: RedisConnection, signal: AbortSignal): Promise<ListContext> {
+    const cached = this.#contexts.get(primary);
+    if (cached !== undefined) return cached;
+    const fresh = this.#primaries.contextOf(primary, signal);
+    const server = await fresh.context();
+    const context = {
+      ...fresh,
+      sender: withCachedSubscribers(fresh.sender),
+      context: () => Promise.resolve(server),
+    };
+    if (this.#isTracking) this.#contexts.set(primary, context);
+    return context;
+  }
+
+  #report(key: Buffer, mayRepeat: boolean, { touched, written = touched }: FollowerEvents): void {
+    if (!this.#prefixes.matches(key)) return;
+    const affected = this.#keys.affectedBy(bytesToText(key));
+    if (affected === undefined) return;
+    if (affected.isRecord && !mayRepeat) written(affected.ref);
+    else touched(affected.ref);
+  }
+
+  /** Keyspace events, if the server has them enabled, find untracked locks before the next poll. */
+  async #listenToKeyspace(on: FollowerEvents, signal: AbortSignal): Promise<void> {
+    const connection = this.#primaries.only;
+    if (connection === undefined) return;
+    const channel = `__keyspace@${connection.database}__:`;
+    const patterns = patternsFor(this.#query, this.#conventions).map(
+      (pattern) => channel + textToBuffer(pattern).toString(),
+    );
+    const message = (bytes: Buffer): void => {
+      this.#report(bytes.subarray(channel.length), true, on);
+    };
+    // They are optional, and the next poll reports a connection error.
+    await connection.listen(patterns, { message, lost: on.lost }, signal).catch(tolerated);
+  }
 }
 
 function patternsFor(
@@ -68,9 +184,4 @@ function patternsFor(
 ): readonly Text[] {
   if (pattern !== undefined && pattern !== '*') return keysFor(pattern, conventions);
   return (lockPatterns ?? conventions.lockPatterns).map(stringToText);
-}
-
-/** Returns a lock's key, which some conventions derive from its name. */
-function keyOf({ name, convention }: LockRef, { every }: RedisConventions): Text {
-  return every.find(({ id }) => id === convention)?.keyOf?.(name) ?? name;
 }

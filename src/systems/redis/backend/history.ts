@@ -23,9 +23,12 @@ const streamSource = 'acquire stream';
 
 export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef): LockHistory {
   let complete: Known<string> = unknown('the history was not read completely');
+  let counter: bigint | undefined;
   async function* records(): AsyncGenerator<FenceRecord> {
     const open = await context();
     const found = await findLock(open, ref);
+    const fence = found && toSnapshot(open.context, found.record, found.recognized).fence;
+    if (fence?.kind === 'token' && fence.source === 'counter') counter = fence.token;
     const fenced = found?.recognized?.convention === fencepostFenced;
     if (found === undefined || !fenced) {
       complete = unknown(
@@ -39,7 +42,7 @@ export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef
     yield* reading.records();
     complete = await reading.completeness();
   }
-  return { records: records(), completeness: () => complete };
+  return { records: records(), completeness: () => complete, counter: () => counter };
 }
 
 function* presentHolders(context: InspectContext, found: Found): Generator<FenceRecord> {

@@ -201,8 +201,11 @@ describe('fences', () => {
     );
   });
 
-  test('ignores a small counter gap and reports a large jump', () => {
-    expect(saidOf({ fence: 42n }, { owners: ['B'], fence: 900n })).toHaveLength(1);
+  test('reports a small counter gap as missed holders, and a large one also as a jump', () => {
+    expect(saidOf({ fence: 42n }, { owners: ['B'], fence: 900n })).toEqual([
+      'the counter issued 857 tokens whose holder was not seen',
+      expect.stringContaining('handed over'),
+    ]);
     expect(saidOf({ fence: 42n }, { owners: ['B'], fence: 1_000_000n })).toContain(
       'fencing token jumped from 42 to 1000000 of B: too large an increase for the elapsed time',
     );
