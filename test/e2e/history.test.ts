@@ -40,7 +40,7 @@ describe('a lock with a history on the server', () => {
     const { stdout, stderr, code } = await history('orders:42');
     expect(code).toBe(0);
     const [heading, ...rows] = stdout.trimEnd().split('\n');
-    expect(heading).toMatch(/^FENCE +OWNER +GRANTED +ENDED +RECORD +SOURCE$/);
+    expect(heading).toMatch(/^FENCE +OWNER +GRANTED +HELD +ENDED +RECORD +SOURCE$/);
     expect(rows.map((row) => row.split(/ {2,}/).slice(0, 2))).toEqual([
       ['1', 'owner-1'],
       ['2', 'owner-2'],

@@ -25,6 +25,11 @@ export interface SeenGrant {
   readonly at: string;
   /** True if it was granted since the previous poll. Otherwise it may be arbitrarily older. */
   readonly afterGrant: boolean;
+  /** The first poll that no longer saw the grant if it `ended`, or else the end of the recording. */
+  readonly until: string;
+  readonly ended: boolean;
+  /** It may have ended long before `until`. */
+  readonly endedInGap: boolean;
 }
 
 /** One past or present grant of a lock. */

@@ -1,5 +1,10 @@
 /** Past and present grants of a lock as rows. */
 import type { FenceRecord } from '../../domain/lock/fence.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import type { AuditRecord } from '../../domain/lock/audit-record.ts';
+import type { JoinedGrant } from '../../domain/lock/lock-history.ts';
+import { auditRecordJson } from '../audit/list.ts';
+import { fenceRecordJson } from './json.ts';
 import { fenceWord, knownWord } from './words.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 
@@ -18,11 +23,40 @@ export const historyColumns: readonly Column<FenceRecord>[] = [
   { title: 'SOURCE', cell: ({ source }) => source, dropRank: 1 },
 ];
 
-/** Adds a column for the anomalies that a recording found. */
-export const flaggedColumns: readonly Column<FenceRecord>[] = [
-  ...historyColumns,
-  { title: 'FLAG', cell: ({ flags = [] }) => flags.join('; '), dropRank: 0 },
-];
+const heldColumn: Column<JoinedGrant> = { title: 'HELD', cell: heldWord, dropRank: 7 };
+const flagColumn: Column<JoinedGrant> = {
+  title: 'FLAG',
+  cell: ({ flags = [] }) => flags.join('; '),
+  dropRank: 0,
+};
+
+/** Adds the duration, and a column for anomalies if there are any. */
+export function joinedColumns(grants: readonly JoinedGrant[]): readonly Column<JoinedGrant>[] {
+  const columns = historyColumns.flatMap((one) =>
+    one.title === 'GRANTED' ? [one, heldColumn] : [one],
+  );
+  return grants.some(({ flags = [] }) => flags.length > 0) ? [...columns, flagColumn] : columns;
+}
+
+export function joinedGrantJson(grant: JoinedGrant): object {
+  const { heldForMs, fellFrom, release } = grant;
+  return {
+    ...fenceRecordJson(grant),
+    heldForMs,
+    fellFrom,
+    release: release && auditRecordJson(release),
+  };
+}
+
+export function releaseSentence({ place, at, user, outcome, reason }: AuditRecord): string {
+  const why = reason === undefined ? '' : `; reason: ${reason}`;
+  return `release log ${place}: ${user ?? 'unknown user'} at ${at}, outcome ${outcome ?? 'unknown'}${why}`;
+}
+
+function heldWord({ heldForMs }: JoinedGrant): string {
+  if (heldForMs.kind === 'unknown') return '?';
+  return `${heldForMs.kind === 'partial' ? '≥' : ''}${formatDuration(heldForMs.value)}`;
+}
 
 /** The grant time or, if that is unknown, when a recording first saw the grant. */
 function grantedWord({ grantedAt, seen }: FenceRecord): string {

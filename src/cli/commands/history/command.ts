@@ -12,11 +12,13 @@ Examples:
   fencepost history orders:42 --target redis://redis.example.com:6379
   fencepost history /locks/deploy --target etcd://a,b,c --limit 20 -o jsonl
   fencepost history orders:42 --recording locks.jsonl
+  fencepost history orders:42 --recording locks.jsonl -o html >history.html
   fencepost history orders:42 --events fencepost-runs/latest/history.jsonl
   fencepost history orders:42 --events app.jsonl --resource postgres://db/shop
 
 Servers retain different amounts of history. The summary on stderr reports the
-point from which the history is complete, or why that is unknown.
+point from which the history is complete, or why that is unknown. Forced
+releases are added from the release log of this machine.
 
 --recording works without a target. It flags fencing tokens that decreased,
 repeated or jumped, and renewals in the last third of a lease.
@@ -44,14 +46,16 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
       'with --events, add the accepted and rejected writes logged in this PostgreSQL database',
     )
     .option('--recording <file>', 'include the grants saved in this `watch --record` file')
+    .option('--audit-log <file>', 'release log file to read')
     .option('--limit <n>', 'show only the newest n entries', countValue)
     .option('--no-headers', 'omit the table header');
-  addOutputOption(command, ['table', 'json', 'jsonl']);
+  addOutputOption(command, ['table', 'json', 'jsonl', 'html']);
   addConventionsOption(command);
   addTargetOptions(command)
     .addHelpText('after', details)
     .action(async (name: string, options: HistoryOptions) => {
       if (options.events !== undefined) {
+        refuseHtml(options);
         const { tellHistory } = await import('./events.ts');
         setExit(await tellHistory(name, options.events, options, io));
         return;
@@ -61,6 +65,14 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
       setExit(await showHistory(name, options, io));
     });
 };
+
+function refuseHtml({ output }: HistoryOptions): void {
+  if (output !== 'html') return;
+  throw new UsageError('-o html cannot be combined with --events', {
+    code: 'html-with-events',
+    hint: 'omit --events, or use -o table or -o json',
+  });
+}
 
 function refuseResourceAlone({ resource }: HistoryOptions): void {
   if (resource === undefined) return;

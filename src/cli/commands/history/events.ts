@@ -23,7 +23,7 @@ import type { Io } from '../../io.ts';
 import { namedLock } from '../../lock-name.ts';
 import { lineWriter, paintFor } from '../../output.ts';
 import type { HistoryOptions } from './run.ts';
-import { recordedFrom, recordedSentences, type Recorded } from './recorded.ts';
+import { missedSentences, recordedFrom, recordedSentences, type Recorded } from './recorded.ts';
 import { writeNotes } from '../../fitted-output.ts';
 import { hang } from '../../../platform/terminal/width.ts';
 
@@ -56,7 +56,10 @@ export async function tellHistory(
   const timeline = tellLock(lock, index, seenBy(recorded, lock, wallMs));
   await write({ name: called, timeline, index, wallMs, recorded }, options, io);
   writeNotes(statements(lock, timeline, wallMs), io);
-  writeNotes(recorded === undefined ? [] : recordedSentences(recorded), io);
+  writeNotes(
+    recorded === undefined ? [] : [...recordedSentences(recorded), ...missedSentences(recorded)],
+    io,
+  );
   return exitCodes.ok;
 }
 

@@ -1,20 +1,30 @@
 /** Implements `history`: lists a lock's grants, oldest first, and reports their completeness. */
 import type { Backend, LockHistory } from '../../../locks/backend.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
-import type { FenceRecord } from '../../../domain/lock/fence.ts';
+import type { FenceRecord, FencingToken } from '../../../domain/lock/fence.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { parseText } from '../../../domain/text.ts';
 import { withRecorded } from '../../../inspect/recordings/recorded-grants.ts';
-import { flaggedColumns, historyColumns } from '../../../reports/locks/history.ts';
-import { fenceRecordJson } from '../../../reports/locks/json.ts';
+import type { JoinedGrant } from '../../../domain/lock/lock-history.ts';
+import { withReleases } from '../../../inspect/lock-history/forced-releases.ts';
+import { counterSentence, joinedGrants } from '../../../inspect/lock-history/joined-grants.ts';
+import { auditRecordJson } from '../../../reports/audit/list.ts';
+import { joinedColumns, joinedGrantJson, releaseSentence } from '../../../reports/locks/history.ts';
 import { unknownSentence } from '../../../reports/locks/words.ts';
 import type { Io } from '../../io.ts';
 import { namedLock } from '../../lock-name.ts';
 import { writeFoldedRows, writeNotes } from '../../fitted-output.ts';
 import { progressOn, readWords, ticking } from '../../output.ts';
 import { openTarget, type TargetOptions } from '../../target-options.ts';
-import { recordedFrom, recordedJson, recordedSentences, type Recorded } from './recorded.ts';
+import { loggedReleases, type LoggedReleases } from './releases.ts';
+import {
+  missedSentences,
+  recordedFrom,
+  recordedJson,
+  recordedSentences,
+  type Recorded,
+} from './recorded.ts';
 
 export interface HistoryOptions extends TargetOptions {
   readonly convention?: string;
@@ -25,6 +35,7 @@ export interface HistoryOptions extends TargetOptions {
   readonly resource?: string;
   /** File of `watch --record`. */
   readonly recording?: string;
+  readonly auditLog?: string;
   readonly headers: boolean;
   readonly output: string;
 }
@@ -42,7 +53,8 @@ export async function showHistory(word: string, given: HistoryOptions, io: Io): 
   const backend = await openUnlessOffline(options, io);
   try {
     const shown = await gather(backend, ref, options, io);
-    await write(shown, options, io);
+    if (options.output === 'html') await writePage(shown, io);
+    else await write(shown, options, io);
     writeNotes(statements(shown), io);
     return exitCodes.ok;
   } finally {
@@ -66,30 +78,64 @@ async function gather(
   options: HistoryOptions,
   io: Io,
 ): Promise<ShownHistory> {
-  const { recording, limit } = options;
+  const { recording, auditLog } = options;
+  const limit = Math.min(
+    options.limit ?? Infinity,
+    options.output === 'html' ? maxOnPage : Infinity,
+  );
   const [target, name] = [backend?.display, ref.name];
-  // Merge the recording with the server's full history before applying the limit.
   const recorded = recording === undefined ? undefined : await recordedFrom(recording, ref, target);
-  const history = backend?.history(ref, io.signal);
-  const kept = recorded === undefined ? limit : undefined;
-  const server = history === undefined ? nothing : await newest(history, kept, io);
-  const complete = history?.completeness();
-  if (recorded === undefined) return { target, name, complete, recorded, ...server };
-  const joined = withRecorded(server.records, recorded.lock);
-  const records = limit === undefined ? joined : joined.slice(-limit);
-  const { waiting } = server;
-  return { target, name, complete, recorded, total: joined.length, waiting, records };
+  const log = await loggedReleases(name, targetsOf(target, recorded), auditLog, io);
+  // Other sources are joined with the server's full history. A token is compared with the one before.
+  const kept = recorded === undefined && log.releases.length === 0 ? limit + 1 : Infinity;
+  const server =
+    backend === undefined ? nothing : await newest(backend.history(ref, io.signal), kept, io);
+  const grants = join(server, recorded, log);
+  const total = server.total + grants.length - server.records.length;
+  return { ...server, ...log, target, name, recorded, total, records: grants.slice(-limit) };
 }
 
-const nothing = { records: [], total: 0, waiting: 0 };
+function targetsOf(target: string | undefined, recorded: Recorded | undefined): readonly string[] {
+  return target === undefined ? (recorded?.targets ?? []) : [target];
+}
 
-interface ShownHistory {
+function join(
+  { records, counter }: ServerHistory,
+  recorded: Recorded | undefined,
+  { releases }: LoggedReleases,
+): readonly JoinedGrant[] {
+  const lock = recorded?.lock ?? { holds: [], anomalies: [] };
+  const hasSkipped = recorded?.missed.some(({ tokens }) => tokens !== undefined) === true;
+  return joinedGrants(withReleases(withRecorded(records, lock), releases), {
+    hasCounter: counter !== undefined || hasSkipped,
+    anomalies: lock.anomalies,
+    nowMs: Date.now(),
+  });
+}
+
+/** A larger page is slow to zoom. */
+const maxOnPage = 5000;
+
+const nothing: ServerHistory = {
+  records: [],
+  total: 0,
+  waiting: 0,
+  complete: undefined,
+  counter: undefined,
+};
+
+interface ShownHistory extends ServerHistory, LoggedReleases {
   /** Undefined: only the recording was read. */
   readonly target: string | undefined;
   readonly name: string;
+  readonly recorded: Recorded | undefined;
+  readonly records: readonly JoinedGrant[];
+}
+
+interface ServerHistory {
   /** The completeness of the server's history. */
   readonly complete: Known<string> | undefined;
-  readonly recorded: Recorded | undefined;
+  readonly counter: FencingToken | undefined;
   /** The number of records before the limit is applied. */
   readonly total: number;
   /** The number of records that are queued waiters instead of grants. */
@@ -97,11 +143,7 @@ interface ShownHistory {
   readonly records: readonly FenceRecord[];
 }
 
-async function newest(
-  history: LockHistory,
-  limit = Infinity,
-  io: Io,
-): Promise<Pick<ShownHistory, 'records' | 'total' | 'waiting'>> {
+async function newest(history: LockHistory, limit: number, io: Io): Promise<ServerHistory> {
   const records: FenceRecord[] = [];
   let [total, waiting] = [0, 0];
   await ticking(
@@ -116,32 +158,59 @@ async function newest(
       }
     },
   );
-  return { records, total, waiting };
+  return {
+    records,
+    total,
+    waiting,
+    complete: history.completeness(),
+    counter: history.counter?.(),
+  };
 }
 
 function write(shown: ShownHistory, options: HistoryOptions, io: Io): Promise<void> {
-  const { target, name, complete, total, records } = shown;
+  const { target, name, complete, counter, total, records } = shown;
   const recording = shown.recorded && recordedJson(shown.recorded);
-  const flagged = records.some(({ flags = [] }) => flags.length > 0);
+  const releases = shown.releases.map(auditRecordJson);
   const listed = {
     rows: records,
-    columns: flagged ? flaggedColumns : historyColumns,
-    json: fenceRecordJson,
+    columns: joinedColumns(records),
+    json: joinedGrantJson,
     key: 'records',
-    document: { target, name, complete, recording, total },
+    document: { target, name, complete, counter, recording, releases, total },
     line: { target, name },
   };
   return writeFoldedRows(listed, options, io);
 }
 
+async function writePage(shown: ShownHistory, io: Io): Promise<void> {
+  const { historyDocument } = await import('../../../reports/locks/history-page.ts');
+  const { writeHtml } = await import('../../../reports/writers/html.ts');
+  const { name, target, records: grants, recorded } = shown;
+  const [gaps, missed] = [recorded?.coverage.gaps ?? [], recorded?.missed ?? []];
+  await io.out(
+    writeHtml(historyDocument({ name, target, grants, gaps, missed, notes: statements(shown) })),
+  );
+}
+
+/** `fencepost log` lists all of them. */
+const maxReleaseNotes = 10;
+
 function statements(shown: ShownHistory): readonly string[] {
-  const { complete, total, records, recorded } = shown;
+  const { complete, counter, total, records, recorded, releases, warnings } = shown;
   const amount =
     records.length < total
       ? `the newest ${records.length} of ${grantWords(shown)}`
       : grantWords(shown);
   const server = complete === undefined ? '' : ` · ${completeWords(complete)}`;
-  return [amount + server, ...(recorded === undefined ? [] : recordedSentences(recorded))];
+  return [
+    amount + server,
+    counter === undefined ? undefined : counterSentence(counter, records),
+    ...(recorded === undefined
+      ? []
+      : [...recordedSentences(recorded), ...missedSentences(recorded)]),
+    ...releases.slice(-maxReleaseNotes).map(releaseSentence),
+    ...warnings,
+  ].filter((line) => line !== undefined);
 }
 
 function grantWords({ name, total, waiting }: ShownHistory): string {

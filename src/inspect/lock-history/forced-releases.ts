@@ -1,0 +1,82 @@
+/** Finds the grant that each release in the release log ended. */
+import { known, unknown, valueOf } from '../../domain/known.ts';
+import type { AuditRecord } from '../../domain/lock/audit-record.ts';
+import type { FenceRecord } from '../../domain/lock/fence.ts';
+import { timesOf, type JoinedGrant } from '../../domain/lock/lock-history.ts';
+import type { Text } from '../../domain/text.ts';
+
+export type ReleasedGrant = FenceRecord & Pick<JoinedGrant, 'release'>;
+
+const source = 'release log';
+const removing: ReadonlySet<string> = new Set(['released', 'taken-over-by', 'came-back']);
+/** Allows for the duration of a release, and for the clocks of different machines. */
+const skewMs = 2000;
+
+export function hasRemoved({ outcome }: AuditRecord): boolean {
+  return removing.has(outcome ?? '');
+}
+
+/** A release whose grant no other source has becomes a record of its own. */
+export function withReleases(
+  records: readonly FenceRecord[],
+  releases: readonly AuditRecord[],
+): readonly ReleasedGrant[] {
+  const joined: ReleasedGrant[] = [...records];
+  for (const release of releases.filter(hasRemoved)) {
+    for (const owner of release.owners) addRelease(joined, release, owner);
+  }
+  return joined;
+}
+
+function addRelease(joined: ReleasedGrant[], release: AuditRecord, owner: Text): void {
+  const atMs = Date.parse(release.at);
+  const [best, second] = joined
+    .filter((record) => valueOf(record.owner) === owner && mayHaveBeenForced(record))
+    .map((record) => ({ record, offMs: distanceMs(record, atMs) }))
+    .filter(({ offMs }) => offMs <= skewMs)
+    .sort((a, b) => a.offMs - b.offMs);
+  if (best === undefined) {
+    const later = joined.findIndex((record) => isLater(record, atMs));
+    joined.splice(later < 0 ? joined.length : later, 0, recordOf(release, owner));
+    return;
+  }
+  // If two grants fit equally well, the release is only listed.
+  if (best.offMs === second?.offMs) return;
+  const { record } = best;
+  const ended = record.ended.how === 'unknown' ? {} : record.ended;
+  joined[joined.indexOf(record)] = {
+    ...record,
+    ended: { at: release.at, ...ended, how: 'force-released' },
+    source: `${record.source}, ${source}`,
+    release,
+  };
+}
+
+function mayHaveBeenForced({ ended, release }: ReleasedGrant): boolean {
+  return (
+    release === undefined && !['holding', 'waiting', 'released', 'expired'].includes(ended.how)
+  );
+}
+
+/** How far the time lies outside the hold. A hold without a known end fits least. */
+function distanceMs(record: FenceRecord, atMs: number): number {
+  const { fromMs = -Infinity, toMs } = timesOf(record);
+  const hasEnd = 'at' in record.ended || record.seen?.ended === true;
+  return Math.max(0, fromMs - atMs, hasEnd && toMs !== undefined ? atMs - toMs : skewMs);
+}
+
+function isLater(record: FenceRecord, atMs: number): boolean {
+  const { fromMs, toMs } = timesOf(record);
+  return ['holding', 'waiting'].includes(record.ended.how) || (fromMs ?? toMs ?? 0) > atMs;
+}
+
+function recordOf(release: AuditRecord, owner: Text): ReleasedGrant {
+  return {
+    fence: { kind: 'unknown', reason: 'the release log does not store the token' },
+    owner: known(owner),
+    grantedAt: unknown('the release log does not store the acquisition time'),
+    ended: { how: 'force-released', at: release.at },
+    source,
+    release,
+  };
+}

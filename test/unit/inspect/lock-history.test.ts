@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { known, unknown } from '../../../src/domain/known.ts';
+import type { AuditRecord } from '../../../src/domain/lock/audit-record.ts';
+import type { FenceRecord } from '../../../src/domain/lock/fence.ts';
+import { parseText } from '../../../src/domain/text.ts';
+import { withReleases } from '../../../src/inspect/lock-history/forced-releases.ts';
+import { counterSentence, joinedGrants } from '../../../src/inspect/lock-history/joined-grants.ts';
+
+const at = (seconds: number): string => new Date(seconds * 1000).toISOString();
+
+function hold(token: bigint, fromS: number, toS: number, seen = {}): FenceRecord {
+  return {
+    fence: { kind: 'token', token, source: 'counter' },
+    owner: known(parseText('A')),
+    grantedAt: unknown('not stored'),
+    seen: {
+      at: at(fromS),
+      afterGrant: true,
+      until: at(toS),
+      ended: true,
+      endedInGap: false,
+      ...seen,
+    },
+    ended: { how: 'released-or-deleted', at: at(toS) },
+    source: 'recording',
+  };
+}
+
+function endsWith(records: readonly FenceRecord[], atS: number, outcome = 'released') {
+  const release = { at: at(atS), outcome, owners: ['A'] } as unknown as AuditRecord;
+  return withReleases(records, [release]).map(({ ended }) => ended.how === 'force-released');
+}
+
+test('a release marks the hold of its time, or becomes a record of its own', () => {
+  const holds = [hold(1n, 0, 10), hold(2n, 11, 20)];
+  expect(endsWith(holds, 9.9)).toEqual([true, false]);
+  expect(endsWith(holds, 19.9)).toEqual([false, true]);
+  expect(endsWith(holds, 60)).toEqual([false, false, true]);
+});
+
+test('a release marks nothing if its outcome or its hold is not known', () => {
+  expect(endsWith([hold(1n, 0, 10)], 9.9, 'unknown')).toEqual([false]);
+  expect(endsWith([hold(1n, 0, 10), hold(2n, 11, 20)], 10.5)).toEqual([false, false]);
+});
+
+test('a duration is exact only if both ends were observed', () => {
+  const holds = [
+    hold(1n, 0, 1, { afterGrant: false }),
+    hold(2n, 1, 3),
+    hold(3n, 3, 9, { endedInGap: true }),
+  ];
+  const grants = joinedGrants(holds, { hasCounter: true, anomalies: [], nowMs: 0 });
+  expect(grants.map(({ heldForMs }) => heldForMs)).toMatchObject([
+    { kind: 'partial', value: 1000 },
+    { kind: 'known', value: 2000 },
+    { kind: 'unknown' },
+  ]);
+});
+
+test('tokens are compared with each other and with the counter', () => {
+  const holds = [hold(7n, 0, 1), hold(3n, 1, 2)];
+  const grants = joinedGrants(holds, { hasCounter: true, anomalies: [], nowMs: 0 });
+  expect(grants.map(({ fellFrom }) => fellFrom)).toEqual([undefined, 7n]);
+  expect(counterSentence(3n, holds)).toBeUndefined();
+  expect(counterSentence(9n, holds)).toContain('after token 3');
+  expect(counterSentence(1n, holds)).toContain('below');
+});
