@@ -73,7 +73,7 @@ export async function measure(run: ProgramRun): Promise<Sample> {
 }
 
 /** Returns the process's resource usage, or undefined if it has exited or /proc is missing. */
-function inspect(pid: number): Pick<Sample, 'cpuMs' | 'peakMib'> | undefined {
+export function inspect(pid: number): Pick<Sample, 'cpuMs' | 'peakMib'> | undefined {
   let status: string, stat: string;
   try {
     status = readFileSync(`/proc/${pid}/status`, 'utf8');

@@ -18,6 +18,7 @@ import { etcdListing } from './etcd-listing.ts';
 import { proxies } from './proxies.ts';
 import { redisCache, redisDistant } from './redis-cache.ts';
 import { redisListing } from './redis-listing.ts';
+import { redisWatch } from './redis-watch.ts';
 import { toJson, toTable } from './report.ts';
 import { sqlBlockers, sqlClaims, sqlListing } from './sql-listing.ts';
 import { startUp } from './start-up.ts';
@@ -34,6 +35,7 @@ const benches: readonly Bench[] = [
   redisListing,
   redisCache,
   redisDistant,
+  redisWatch,
   etcdListing,
   zooKeeperListing,
   zooKeeperQueue,
