@@ -6,6 +6,8 @@ import type { FenceRecord, FencingToken } from './fence.ts';
 export interface JoinedGrant extends FenceRecord {
   /** How long the hold lasted. A partial value is a lower bound. */
   readonly heldForMs: Known<number>;
+  /** The duration was measured by polling, so it may be off by a poll interval. */
+  readonly approximate?: true;
   /** The forced release that ended it. */
   readonly release?: AuditRecord;
   /** The previous token, if this one is lower. */

@@ -1,7 +1,12 @@
 /** Adds to each grant its duration, and compares its token with the previous one. */
 import { known, partial, unknown, valueOf, type Known } from '../../domain/known.ts';
-import type { FenceRecord, FencingToken } from '../../domain/lock/fence.ts';
-import { timesOf, type JoinedGrant } from '../../domain/lock/lock-history.ts';
+import type { FenceRecord, FencingToken, SeenGrant } from '../../domain/lock/fence.ts';
+import {
+  timesOf,
+  type JoinedGrant,
+  type MissedChange,
+  type Stretch,
+} from '../../domain/lock/lock-history.ts';
 import type { RecordedAnomaly } from '../recordings/recorded-holds.ts';
 import { missedSentence } from '../watch/change-words.ts';
 import type { ReleasedGrant } from './forced-releases.ts';
@@ -10,6 +15,7 @@ interface JoinFacts {
   /** Whether the tokens come from a counter, which rises by one with each grant. */
   readonly hasCounter: boolean;
   readonly anomalies: readonly RecordedAnomaly[];
+  readonly polled: readonly Stretch[];
   readonly nowMs: number;
 }
 
@@ -33,6 +39,7 @@ export function joinedGrants(
     return {
       ...record,
       heldForMs: heldFor(record, facts.nowMs),
+      ...(isTimedByPolls(record, facts.polled) && { approximate: true }),
       fellFrom: recordedFall ?? step.fellFrom,
       ...(flags.length > 0 && { flags }),
     };
@@ -69,11 +76,34 @@ export function counterSentence(
   return `${start}; the holders after token ${token} are not known`;
 }
 
+/** Omits the step of the counter that a forced release caused. */
+export function unexplained(
+  missed: readonly MissedChange[],
+  records: readonly FenceRecord[],
+): readonly MissedChange[] {
+  const successors = records.filter((_, at) => records[at - 1]?.ended.how === 'force-released');
+  const times = new Set(successors.map(({ seen }) => seen?.at));
+  return missed.filter(({ at, tokens }) => tokens !== 1n || !times.has(at));
+}
+
+function isTimedByServer({ grantedAt, ended }: FenceRecord): boolean {
+  return grantedAt.kind === 'known' && (ended.how === 'released' || ended.how === 'holding');
+}
+
+function isTimedByPolls(record: FenceRecord, polled: readonly Stretch[]): boolean {
+  const { seen } = record;
+  if (seen?.ended !== true || isTimedByServer(record)) return false;
+  return polled.some(({ from, to }) => from <= seen.until && seen.at <= to);
+}
+
+function isSeenWhole({ afterGrant, ended, endedInGap }: SeenGrant): boolean {
+  return afterGrant && ended && !endedInGap;
+}
+
 function heldFor(record: FenceRecord, nowMs: number): Known<number> {
   const { grantedAt, seen, ended } = record;
   if (ended.how === 'waiting') return unknown('the lock has not been granted');
-  // Both times then come from the recorder's clock.
-  if (seen?.afterGrant === true && seen.ended && !seen.endedInGap) {
+  if (seen !== undefined && isSeenWhole(seen) && !isTimedByServer(record)) {
     return known(Date.parse(seen.until) - Date.parse(seen.at));
   }
   const fromMs = Date.parse(valueOf(grantedAt) ?? seen?.at ?? '');

@@ -30,7 +30,11 @@ export function coverageOf(recording: Recording, lock: Text): Coverage {
   let end = first;
   for (const one of covered) {
     if (one.fromMs > end.toMs) {
-      gaps.push({ from: timeOf(end.toMs), to: timeOf(one.fromMs), reason: end.reason });
+      const gap = { from: timeOf(end.toMs), to: timeOf(one.fromMs), reason: end.reason };
+      const last = gaps.at(-1);
+      // A recorder that stays behind reports a gap with every poll.
+      if (last?.to !== gap.from || last.reason !== gap.reason) gaps.push(gap);
+      else gaps[gaps.length - 1] = { ...last, to: gap.to };
     }
     if (one.toMs > end.toMs) end = one;
   }

@@ -51,7 +51,9 @@ export class TrackedWrites {
       this.stop();
       return;
     }
-    this.#timer ??= setInterval(() => {
+    if (this.#timer !== undefined) return;
+    this.#ticks = { earlierMs: performance.now(), lastMs: performance.now() };
+    this.#timer = setInterval(() => {
       this.#ticks = { earlierMs: this.#ticks.lastMs, lastMs: performance.now() };
     }, tickMs).unref();
   }
@@ -143,7 +145,7 @@ export class TrackedWrites {
       writes.set(name, { count: between + (during?.count ?? 0), between, earliestMs, latestMs });
       // Keep the time for the next read, which may be the first to see these writes.
       if (during !== undefined) during.count = 0;
-      if (nowMs - latestMs > maxDelayMs) this.#addGap(latestMs, behind);
+      if (nowMs - earliestMs > maxDelayMs) this.#addGap(earliestMs, behind);
     }
     return writes;
   }

@@ -33,6 +33,7 @@ interface Timed {
 /** With more owners than this, all holds share the lane of the lock. */
 const maxOwnerLanes = 6;
 const maxMissedMarks = 500;
+const maxOwnerChars = 17;
 const lockLane = 0;
 
 const legend = [
@@ -129,10 +130,7 @@ function drawHistory(page: HistoryPage, timed: readonly Timed[], startMs: number
       ...[...holds, ...bands].map(({ toMs }) => toMs),
       ...missed.map(({ atMs }) => atMs),
     ),
-    lanes: [
-      { kind: 'service', title: page.name },
-      ...ownerLanes.map((title): PictureLane => ({ kind: 'worker', title })),
-    ],
+    lanes: [{ kind: 'service', title: page.name }, ...ownerLanes.map(ownerLane)],
     bands,
     bars: holds.map(barOf),
     marks: [...holds.flatMap(marksOf), ...missed],
@@ -142,6 +140,12 @@ function drawHistory(page: HistoryPage, timed: readonly Timed[], startMs: number
       count === 0 ? [] : [`${what} are not drawn: ${count}.`],
     ),
   };
+}
+
+/** Keeps the end of a long owner, which names the thread. */
+function ownerLane(owner: string): PictureLane {
+  const title = owner.length > maxOwnerChars ? `…${owner.slice(1 - maxOwnerChars)}` : owner;
+  return { kind: 'worker', title };
 }
 
 type Placed = Timed & { readonly lane: number };

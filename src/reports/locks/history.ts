@@ -39,10 +39,11 @@ export function joinedColumns(grants: readonly JoinedGrant[]): readonly Column<J
 }
 
 export function joinedGrantJson(grant: JoinedGrant): object {
-  const { heldForMs, fellFrom, release } = grant;
+  const { heldForMs, approximate, fellFrom, release } = grant;
   return {
     ...fenceRecordJson(grant),
     heldForMs,
+    approximate,
     fellFrom,
     release: release && auditRecordJson(release),
   };
@@ -53,9 +54,9 @@ export function releaseSentence({ place, at, user, outcome, reason }: AuditRecor
   return `release log ${place}: ${user ?? 'unknown user'} at ${at}, outcome ${outcome ?? 'unknown'}${why}`;
 }
 
-function heldWord({ heldForMs }: JoinedGrant): string {
+function heldWord({ heldForMs, approximate }: JoinedGrant): string {
   if (heldForMs.kind === 'unknown') return '?';
-  return `${heldForMs.kind === 'partial' ? '≥' : ''}${formatDuration(heldForMs.value)}`;
+  return `${heldForMs.kind === 'partial' ? '≥' : ''}${approximate === true ? '~' : ''}${formatDuration(heldForMs.value)}`;
 }
 
 /** The grant time or, if that is unknown, when a recording first saw the grant. */

@@ -49,7 +49,13 @@ test('a duration is exact only if both ends were observed', () => {
     hold(2n, 1, 3),
     hold(3n, 3, 9, { endedInGap: true }),
   ];
-  const grants = joinedGrants(holds, { hasCounter: true, anomalies: [], nowMs: 0 });
+  const grants = joinedGrants(holds, {
+    hasCounter: true,
+    anomalies: [],
+    polled: [{ from: at(0), to: at(0.5) }],
+    nowMs: 0,
+  });
+  expect(grants.map(({ approximate }) => approximate)).toEqual([true, undefined, undefined]);
   expect(grants.map(({ heldForMs }) => heldForMs)).toMatchObject([
     { kind: 'partial', value: 1000 },
     { kind: 'known', value: 2000 },
@@ -59,7 +65,7 @@ test('a duration is exact only if both ends were observed', () => {
 
 test('tokens are compared with each other and with the counter', () => {
   const holds = [hold(7n, 0, 1), hold(3n, 1, 2)];
-  const grants = joinedGrants(holds, { hasCounter: true, anomalies: [], nowMs: 0 });
+  const grants = joinedGrants(holds, { hasCounter: true, anomalies: [], polled: [], nowMs: 0 });
   expect(grants.map(({ fellFrom }) => fellFrom)).toEqual([undefined, 7n]);
   expect(counterSentence(3n, holds)).toBeUndefined();
   expect(counterSentence(9n, holds)).toContain('after token 3');

@@ -8,7 +8,11 @@ import { parseText } from '../../../domain/text.ts';
 import { withRecorded } from '../../../inspect/recordings/recorded-grants.ts';
 import type { JoinedGrant } from '../../../domain/lock/lock-history.ts';
 import { withReleases } from '../../../inspect/lock-history/forced-releases.ts';
-import { counterSentence, joinedGrants } from '../../../inspect/lock-history/joined-grants.ts';
+import {
+  counterSentence,
+  joinedGrants,
+  unexplained,
+} from '../../../inspect/lock-history/joined-grants.ts';
 import { auditRecordJson } from '../../../reports/audit/list.ts';
 import { joinedColumns, joinedGrantJson, releaseSentence } from '../../../reports/locks/history.ts';
 import { unknownSentence } from '../../../reports/locks/words.ts';
@@ -92,7 +96,15 @@ async function gather(
     backend === undefined ? nothing : await newest(backend.history(ref, io.signal), kept, io);
   const grants = join(server, recorded, log);
   const total = server.total + grants.length - server.records.length;
-  return { ...server, ...log, target, name, recorded, total, records: grants.slice(-limit) };
+  return {
+    ...server,
+    ...log,
+    target,
+    name,
+    recorded: recorded && { ...recorded, missed: unexplained(recorded.missed, grants) },
+    total,
+    records: grants.slice(-limit),
+  };
 }
 
 function targetsOf(target: string | undefined, recorded: Recorded | undefined): readonly string[] {
@@ -109,6 +121,7 @@ function join(
   return joinedGrants(withReleases(withRecorded(records, lock), releases), {
     hasCounter: counter !== undefined || hasSkipped,
     anomalies: lock.anomalies,
+    polled: recorded?.polled ?? [],
     nowMs: Date.now(),
   });
 }
@@ -201,7 +214,7 @@ function statements(shown: ShownHistory): readonly string[] {
     records.length < total
       ? `the newest ${records.length} of ${grantWords(shown)}`
       : grantWords(shown);
-  const server = complete === undefined ? '' : ` · ${completeWords(complete)}`;
+  const server = complete === undefined ? '' : ` · ${completeWords(complete, recorded)}`;
   return [
     amount + server,
     counter === undefined ? undefined : counterSentence(counter, records),
@@ -220,7 +233,9 @@ function grantWords({ name, total, waiting }: ShownHistory): string {
   return `${grants} grant${grants === 1 ? '' : 's'}${queue}`;
 }
 
-function completeWords(complete: Known<string>): string {
+function completeWords(complete: Known<string>, recorded: Recorded | undefined): string {
+  if (complete.kind === 'unknown' && recorded !== undefined)
+    return `outside the recording, completeness unknown: ${complete.reason}`;
   if (complete.kind === 'unknown') return `completeness ${unknownSentence(complete)}`;
   const gap = complete.kind === 'partial' ? ` (${complete.reason})` : '';
   return `complete ${complete.value}${gap}`;
