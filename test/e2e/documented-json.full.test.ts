@@ -30,6 +30,7 @@ async function collectFromServer(): Promise<void> {
     collect(command, `${command} ${args} --target ${redis.target}`);
   const waiter = '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51';
   await redisDo(redis, ['MSET', 'lock:a', '9f31c0aa55e2417d', 'lock:b', '9f31c0aa55e2417e']);
+  await redisDo(redis, ['SET', 'redisson_lock_token:{counted}', '7']);
   await redisDo(redis, ['RPUSH', 'redisson_lock_queue:{fair}', waiter]);
   await redisDo(redis, ['ZADD', 'redisson_lock_timeout:{fair}', '1', waiter]);
   await workspace.run(`context add lab ${redis.target} --config lab.yaml`);
@@ -41,6 +42,7 @@ async function collectFromServer(): Promise<void> {
     on('ls --diff', 'capture.jsonl'),
     on('ls --explain', '--no-color'),
     on('history', 'lock:a'),
+    on('history', 'counted'),
     on('audit', '--check R02,R04,R10,R11,R17 --profile profile.yaml --waivers waivers.yaml'),
     collect('context test', 'context test --config lab.yaml'),
   ]);
@@ -93,7 +95,7 @@ const declared: Readonly<Record<string, () => readonly string[]>> = {
   'ls .summary.claims': () => fields('ClaimSearch'),
   'release .preview.row': () => fields('RowPreview'),
   'show .': () => [...lockFields(), ...fields('detailJson')],
-  'history .records[]': () => fields('fenceRecordJson'),
+  'history .records[]': () => fields('fenceRecordJson', 'joinedGrantJson'),
   'release .': () =>
     fieldsOf(declarationOf('planJson', 'release/output.ts')).concat(
       fieldsOf(declarationOf('showOutcome', 'release/outcome.ts')),

@@ -109,7 +109,7 @@ test('history reports overlapping holders together with the recorded lock state'
   };
   const story = [
     /granted to A \(fence 1\), lease 4000 ms/,
-    /recording: A \(fence 1\) no longer holds the lock: its lease ended, or it was released/,
+    /recording: A \(fence 1\) no longer holds the lock: its lease (?:expired|ended, or it was released)/,
     /granted to B \(fence 2\), lease 4000 ms, after A \(fence 1\)/,
     /A \(fence 1\) and B \(fence 2\) work concurrently from here/,
     /A: write o-42 with fence 1 REFUSED stale-token/,

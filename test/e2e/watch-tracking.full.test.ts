@@ -56,6 +56,13 @@ test('without a pattern, tracks the locks that are named like one that it found'
   expect((await watch.history('other:1')).recording.polled).toHaveLength(1);
 });
 
+test('keeps polling for locks outside the tracked prefixes', async () => {
+  const watch = await recordedWatch(lab.target, '--every', '100ms');
+  await raw.hset('mail:1', thread(1), 1);
+  await watch.recorded({ kind: 'taken', lock: 'mail:1' });
+  expect((await watch.recorded({ kind: 'tracking' }, 2)).prefixes).toContain('mail:');
+});
+
 test('polls if tracking is denied, and names the permissions that enable it', async () => {
   await raw.call('ACL', 'SETUSER', 'reader', 'on', '>pw', '~*', '+@read', '+info', '+role');
   const target = lab.target.replace('://', '://reader:pw@');

@@ -113,7 +113,7 @@ export class KeyTracker {
   }
 
   async #resume(): Promise<void> {
-    if (this.#prefixes.keys.length === 0) {
+    if (this.#prefixes.status.prefixes.length === 0) {
       this.#suspend('no key prefix is known yet; specify a pattern that begins with one', 0);
       return;
     }

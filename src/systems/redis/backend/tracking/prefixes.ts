@@ -29,13 +29,17 @@ export class TrackedPrefixes {
       (one) => one.fieldLocks !== undefined && (one.keysMatching?.(glob) ?? []).length > 0,
     );
     this.#isComplete = prefix !== '' && !hasFields;
+    const derived = conventions.all.flatMap((one) =>
+      one.keyOf === undefined ? [] : (one.keysMatching?.(glob) ?? []),
+    );
     if (prefix !== '') {
-      const derived = conventions.all.flatMap((one) =>
-        one.keyOf === undefined ? [] : (one.keysMatching?.(glob) ?? []),
-      );
       for (const key of [glob, ...derived]) this.#add(literalPrefix(toBytes(key)), prefix);
       return;
     }
+    // Some conventions have a namespace of their own.
+    this.#ofKeys = derived
+      .map((key) => literalPrefix(toBytes(key)))
+      .filter((one) => /^\w+:/.test(one));
     // Many of the names that match `*lock*` begin with "lock".
     const globs =
       glob === '*' ? (lockPatterns ?? conventions.lockPatterns).map(stringToText) : [glob];
@@ -64,7 +68,7 @@ export class TrackedPrefixes {
     if (this.#isComplete) return;
     const [key, name] = [toBytes(lockKey), toBytes(lockName)];
     const offset = key.lastIndexOf(name);
-    if (offset < 0 || this.#covers(key)) return;
+    if (offset < 0 || (offset === 0 && this.#covers(key))) return;
     const prefix = familyPrefix(name);
     this.#add(key.slice(0, offset) + prefix, prefix);
   }
@@ -74,11 +78,13 @@ export class TrackedPrefixes {
   }
 
   #add(ofKey: string, ofName: string): void {
-    if (ofKey === '' || ofName === '' || this.#covers(ofKey)) return;
-    // Redis rejects overlapping prefixes.
-    const others = this.#ofKeys.filter((prefix) => !prefix.startsWith(ofKey));
-    if (others.length >= maxPrefixes) return;
-    this.#ofKeys = [...others, ofKey];
+    if (ofKey === '' || ofName === '') return;
+    if (!this.#covers(ofKey)) {
+      // Redis rejects overlapping prefixes.
+      const others = this.#ofKeys.filter((prefix) => !prefix.startsWith(ofKey));
+      if (others.length >= maxPrefixes) return;
+      this.#ofKeys = [...others, ofKey];
+    } else if (this.#ofNames.has(ofName) || this.#ofNames.size >= maxPrefixes) return;
     this.#ofNames.add(ofName);
     this.version += 1;
   }
