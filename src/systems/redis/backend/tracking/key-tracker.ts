@@ -1,4 +1,5 @@
 /** Keeps client tracking running on every primary, and reports whenever it is not. */
+import { setMaxListeners } from 'node:events';
 import type { FencepostError } from '../../../../domain/errors.ts';
 import { sleep, untilAborted, Wakeable } from '../../../../domain/waiting.ts';
 import type { TrackingStatus } from '../../../../locks/backend.ts';
@@ -52,6 +53,8 @@ export class KeyTracker {
     this.#on = on;
     this.#signal = signal;
     this.#wake = new Wakeable(signal);
+    // Each request to a primary adds a listener.
+    setMaxListeners(0, signal);
   }
 
   get isActive(): boolean {
