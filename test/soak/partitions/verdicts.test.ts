@@ -86,13 +86,24 @@ test.each(['sentinel', 'cluster'] as const)(
 test.each([
   ['etcd', 'etcd'],
   ['zk', 'zookeeper'],
-] as const)('a program on %s mails twice, unless it has an idempotency key', async (kind, system) => {
-  const { folder, expectExit } = await nsClusterForTest(kind);
-  for (const [variant, exitCode, outcome] of [['no-key', 1, 'violated'], ['', 0, 'passed']] as const) {
-    const report = await expectExit(exitCode, 'test', appFile(folder, mailerOn(system, variant)), ...trials);
-    expect(report.trials).toContainEqual(expect.objectContaining({ outcome, takeover: true }));
-  }
-});
+] as const)(
+  'a program on %s mails twice, unless it has an idempotency key',
+  async (kind, system) => {
+    const { folder, expectExit } = await nsClusterForTest(kind);
+    for (const [variant, exitCode, outcome] of [
+      ['no-key', 1, 'violated'],
+      ['', 0, 'passed'],
+    ] as const) {
+      const report = await expectExit(
+        exitCode,
+        'test',
+        appFile(folder, mailerOn(system, variant)),
+        ...trials,
+      );
+      expect(report.trials).toContainEqual(expect.objectContaining({ outcome, takeover: true }));
+    }
+  },
+);
 
 test.each([
   ['3.4', 1, 'violated'],

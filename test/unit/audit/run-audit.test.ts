@@ -1,7 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { selectChecks } from '../../helpers/audit-checks.ts';
 import { judgeAll, verdictOf, type AuditPlan } from '../../../src/audit/run-audit.ts';
-import { facts, lock, lockSample, refusedFacts, serverChecksOf, soundGroup } from '../../helpers/audit-facts.ts';
+import {
+  facts,
+  lock,
+  lockSample,
+  refusedFacts,
+  serverChecksOf,
+  soundGroup,
+} from '../../helpers/audit-facts.ts';
 
 const redisChecks = serverChecksOf('redis');
 

@@ -212,7 +212,9 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
 
 describe('every check', () => {
   test.each(redisChecks.map(({ id }) => id))('%s passes on a healthy server', (id) => {
-    expect(judge(id, facts(['R10', 'R18'].includes(id) ? counting() : {}))).toMatchObject({ state: 'pass' });
+    expect(judge(id, facts(['R10', 'R18'].includes(id) ? counting() : {}))).toMatchObject({
+      state: 'pass',
+    });
   });
 
   test.each(failing)('%s fails on %s', (id, _title, change, found) => {
