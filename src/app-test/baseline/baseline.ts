@@ -281,7 +281,7 @@ export class BaselineRuns {
     const { mode, trigger, after, replicas, timeout } = this.#testbed.file.app;
     const { chaos, lock } = this.#testbed;
     return {
-      needsQuorum: chaos.supportOf(lock?.target?.kind ?? '').members !== undefined,
+      needsQuorum: chaos.supportOf(lock?.target.kind ?? '').members !== undefined,
       kind: mode === 'job' ? 'job' : trigger === undefined ? 'looping' : 'triggered',
       canShareProcess: trigger !== undefined && !isOtherProgram(this.#testbed.file.app),
       mustShareProcess: replicas === 1,

@@ -29,7 +29,7 @@ export interface AppProcess extends Pick<Workspace, 'testbed' | 'variables'> {
   /** Those that have logged in to it without writing to a server, so that a restore leaves them valid. */
   readonly callers: Map<string, CallerState>;
   /** Closes its proxies to the lock servers across a partition, and opens the others. */
-  divide(sideOf: SideOf | undefined): void;
+  readonly divide: (sideOf: SideOf | undefined) => void;
   /** Kills the program, and removes its proxies and files. @throws {UndoFailed} */
   end(): Promise<void>;
 }
@@ -42,28 +42,9 @@ export async function startProcess(
   const own = await instanceTestbed(shared, name);
   const { app } = own.file;
   const container = app.container && new Container(own, app.container);
-  const addresses = { ...own.variables, instance: name, container: container?.name };
   const gates = new GateSwitch(gate);
-  const proxies: Listener[] = [];
-  const lockProxies = new Map<Listener, Endpoint>();
+  const { proxies, addresses, stubs, divide } = await openProxies(own, name, gates, container);
   const closeProxies = (): Promise<unknown> => Promise.all(proxies.map((proxy) => proxy.close()));
-  const stubs: Pick<StubClient, 'channel' | 'direct' | 'proxy'>[] = [];
-  for (const [channel, service] of own.services) {
-    const dependency = own.file.dependencies[channel];
-    const { seeds, listeners } = await openProxyGroup(
-      topologyOfConnection(service),
-      gates.forChannel(channel),
-      async (channelGate, routes) => {
-        const proxy = await service.openProxy(channelGate, routes);
-        if (channel === lockChannel) lockProxies.set(proxy, routes.server);
-        if (dependency !== undefined && isStub(dependency))
-          stubs.push({ channel, direct: service.endpoint, proxy: proxy.endpoint });
-        return container?.expose(proxy) ?? proxy;
-      },
-    );
-    proxies.push(...listeners);
-    Object.assign(addresses, addressVariables(channel, service, seeds));
-  }
   const workspace = await openWorkspace(own, addresses).catch(async (error: unknown) => {
     await closeProxies();
     throw error;
@@ -90,9 +71,6 @@ export async function startProcess(
       await workspace.remove();
     }
   };
-  const divide: AppProcess['divide'] = (sideOf) => {
-    for (const [proxy, server] of lockProxies) proxy.refuse(isAcross(sideOf, server, name === 'A'));
-  };
   return {
     testbed,
     variables,
@@ -104,4 +82,44 @@ export async function startProcess(
     divide,
     end,
   };
+}
+
+type ProxiedStub = Pick<StubClient, 'channel' | 'direct' | 'proxy'>;
+
+interface ProcessProxies extends Pick<AppProcess, 'proxies' | 'divide'> {
+  /** The testbed's variables, with each server's address replaced by that of its proxy. */
+  readonly addresses: Testbed['variables'];
+  readonly stubs: readonly ProxiedStub[];
+}
+
+async function openProxies(
+  own: Testbed,
+  name: InstanceName,
+  gates: GateSwitch,
+  container: Container | undefined,
+): Promise<ProcessProxies> {
+  const addresses = { ...own.variables, instance: name, container: container?.name };
+  const proxies: Listener[] = [];
+  const lockProxies = new Map<Listener, Endpoint>();
+  const stubs: ProxiedStub[] = [];
+  for (const [channel, service] of own.services) {
+    const dependency = own.file.dependencies[channel];
+    const { seeds, listeners } = await openProxyGroup(
+      topologyOfConnection(service),
+      gates.forChannel(channel),
+      async (channelGate, routes) => {
+        const proxy = await service.openProxy(channelGate, routes);
+        if (channel === lockChannel) lockProxies.set(proxy, routes.server);
+        if (dependency !== undefined && isStub(dependency))
+          stubs.push({ channel, direct: service.endpoint, proxy: proxy.endpoint });
+        return container?.expose(proxy) ?? proxy;
+      },
+    );
+    proxies.push(...listeners);
+    Object.assign(addresses, addressVariables(channel, service, seeds));
+  }
+  const divide: AppProcess['divide'] = (sideOf) => {
+    for (const [proxy, server] of lockProxies) proxy.refuse(isAcross(sideOf, server, name === 'A'));
+  };
+  return { proxies, addresses, stubs, divide };
 }

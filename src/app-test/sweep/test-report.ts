@@ -25,7 +25,6 @@ import type { TestRequest, TestState } from './test-state.ts';
 import { listOf } from '../verdict/serial-findings.ts';
 import { coverageGaps } from './coverage.ts';
 import { restartHints } from './speed-hints.ts';
-import { isolationLines } from '../../domain/run/cluster-report.ts';
 
 export function reportOf(request: TestRequest, state: TestState): AppReport {
   const { file, runId, tool } = request;

@@ -89,11 +89,7 @@ function execute(
       id: trialId(plan),
       ...plan,
       ...resultOf(record, verdict, trial),
-      expiry: trial.expiry,
-      takeover: trial.takeoverMs !== undefined,
-      delivered: trial.actors.get('A')?.gate.delivered === true,
-      blocked: trial.blocked,
-      isolation: trial.serverFault?.isolation?.(),
+      ...faultEffects(trial),
       exercised: verdict.exercised,
       warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,
       record: runPath(testbed, `${folder}/record.json`),
@@ -119,6 +115,18 @@ function execute(
       interleaving,
     };
   });
+}
+
+function faultEffects(
+  trial: TrialExecutor,
+): Pick<TrialReport, 'expiry' | 'takeover' | 'delivered' | 'blocked' | 'isolation'> {
+  return {
+    expiry: trial.expiry,
+    takeover: trial.takeoverMs !== undefined,
+    delivered: trial.actors.get('A')?.gate.delivered === true,
+    blocked: trial.blocked,
+    isolation: trial.serverFault?.isolation?.(),
+  };
 }
 
 /** Whether the planned `overlap` schedule took place, in two processes. */

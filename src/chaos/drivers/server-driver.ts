@@ -5,17 +5,10 @@
 import { formatDuration } from '../../domain/duration.ts';
 import { errorMessage, notApplied, UndoFailed } from '../../domain/errors.ts';
 import type { ClusterReport } from '../../domain/run/cluster-report.ts';
-import { untilTrue } from '../../platform/until-true.ts';
 import { problemTexts, type ClusterHealth, type Member } from '../protocol/cluster-access.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import { commandLimitMs } from './server-command.ts';
-import {
-  effectAfterFailureMs,
-  pollHealth,
-  probeIntervalMs,
-  type CommandFailure,
-  type ServerSource,
-} from './server-source.ts';
+import { pollHealth, type CommandFailure, type ServerSource } from './server-source.ts';
 import { commandFailed, watchEffect } from './command-effect.ts';
 import { quorumLoss } from '../protocol/quorum.ts';
 import {
@@ -26,7 +19,15 @@ import {
   type ServerAction,
 } from '../../domain/run/server-command.ts';
 import { ClusterWatch } from './cluster-watch.ts';
-import { intervalFor, isAffected, isAnswering, requireBack } from './server-state.ts';
+import {
+  intervalFor,
+  isAffected,
+  isAnswering,
+  requireBack,
+  silentMembers,
+  watchProcess,
+  watchAddress,
+} from './server-state.ts';
 import { neverAborted } from '../../domain/waiting.ts';
 
 /** The run that has to leave these servers whole. */
@@ -128,13 +129,9 @@ export class ServerDriver {
    */
   async kill(name: string, { losesQuorum } = { losesQuorum: false }): Promise<void> {
     if (!losesQuorum) this.#requireQuorumWithout([name]);
-    const { access, target, recoveryMs } = this.source;
+    const { recoveryMs } = this.source;
     const member = this.#member(name);
-    const idBefore = await access.identify?.(target, member.endpoint);
-    const hasEnded = async (): Promise<boolean> =>
-      !(await this.answers(name)) ||
-      (idBefore !== undefined &&
-        ((await access.identify?.(target, member.endpoint)) ?? idBefore) !== idBefore);
+    const hasEnded = await watchProcess(this.source, member);
     if (!(await this.#takeDown('kill', member, hasEnded, recoveryMs)))
       throw notApplied(
         `${name} still answers ${formatDuration(recoveryMs)} after its "kill" command`,
@@ -173,18 +170,14 @@ export class ServerDriver {
 
   /** Makes a replica the primary at the target's address. @throws {FaultNotApplied} */
   async promote(name: string): Promise<void> {
-    const { access, target, recoveryMs } = this.source;
+    const { recoveryMs } = this.source;
     const member = this.#member(name);
     const what = `"promote" command for server ${name}`;
-    const id = await access.identify?.(target, member.endpoint);
-    const hasMoved = async (): Promise<boolean> =>
-      id !== undefined && id === (await access.identify?.(target, target.endpoints[0]));
+    const hasMoved = await watchAddress(this.source, member);
     this.#requireSafe();
-    if (
-      !(await this.#journaled(what, undefined, () =>
-        watchEffect(what, this.#act('promote', member), hasMoved, recoveryMs),
-      ))
-    )
+    const move = (): Promise<boolean> =>
+      watchEffect(what, this.#act('promote', member), hasMoved, recoveryMs);
+    if (!(await this.#journaled(what, undefined, move)))
       throw notApplied(`the target's address does not lead to ${name} after its "promote" command`);
     this.#promoted = member;
     await this.#followPromoted();
@@ -349,18 +342,8 @@ export class ServerDriver {
     throw notApplied(this.#failure);
   }
 
-  /** The servers that should answer, but do not. An election can drop a single probe. */
-  async #silentOthers(): Promise<readonly Member[]> {
-    const { lab, members, recoveryMs } = this.source;
-    const isExpected = ({ name }: Member): boolean => !lab && !this.#outages.has(name);
-    const others = members.filter(isExpected);
-    const withinMs = Math.min(recoveryMs, effectAfterFailureMs);
-    const areUp = await Promise.all(
-      others.map(({ name }) =>
-        untilTrue(() => this.answers(name), withinMs, undefined, probeIntervalMs),
-      ),
-    );
-    return others.filter((member, at) => areUp[at] === false && isExpected(member));
+  #silentOthers(): Promise<readonly Member[]> {
+    return silentMembers(this.source, ({ name }) => !this.source.lab && !this.#outages.has(name));
   }
 
   #countKills(count: number): void {

@@ -39,6 +39,44 @@ export function isAnswering(
   return answers(endpoint, { greeting: access?.greeting, tls: target?.tls }, timeoutMs);
 }
 
+/** The servers that should answer, but do not. An election can drop a single probe. */
+export async function silentMembers(
+  source: ServerSource,
+  isExpected: (member: Member) => boolean,
+): Promise<readonly Member[]> {
+  const expected = source.members.filter(isExpected);
+  const withinMs = Math.min(source.recoveryMs, effectAfterFailureMs);
+  const areUp = await Promise.all(
+    expected.map((member) =>
+      untilTrue(() => isAnswering(source, member), withinMs, undefined, probeIntervalMs),
+    ),
+  );
+  return expected.filter((member, at) => areUp[at] === false && isExpected(member));
+}
+
+/** The result tells whether the server's current process has ended, also if another has replaced it. */
+export async function watchProcess(
+  source: ServerSource,
+  member: Member,
+): Promise<() => Promise<boolean>> {
+  const { access, target } = source;
+  const idBefore = await access.identify?.(target, member.endpoint);
+  return async () =>
+    !(await isAnswering(source, member)) ||
+    (idBefore !== undefined &&
+      ((await access.identify?.(target, member.endpoint)) ?? idBefore) !== idBefore);
+}
+
+/** The result tells whether the target's address leads to this server. */
+export async function watchAddress(
+  { access, target }: ServerSource,
+  member: Member,
+): Promise<() => Promise<boolean>> {
+  const id = await access.identify?.(target, member.endpoint);
+  return async () =>
+    id !== undefined && id === (await access.identify?.(target, target.endpoints[0]));
+}
+
 /** Whether the server is in the state that `undo` ends. Undefined if neither was seen. */
 export async function isAffected(
   reach: ServerReach,

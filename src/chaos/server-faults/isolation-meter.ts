@@ -8,6 +8,7 @@ export class IsolationMeter {
   readonly #server: string;
   readonly #probe: LeaseProbe;
   #cutMs = Infinity;
+  #stoppedMs = 0;
   #lastServedMs = 0;
   #isServed = true;
   #isOver = false;
@@ -24,7 +25,9 @@ export class IsolationMeter {
 
   /** Call it before the server rejoins. */
   stop(): void {
-    if (!this.#isOver) this.#probe.close();
+    if (this.#isOver) return;
+    this.#probe.close();
+    this.#stoppedMs = performance.now();
     this.#isOver = true;
   }
 
@@ -33,6 +36,7 @@ export class IsolationMeter {
       server: this.#server,
       served: this.#probe.tries,
       servedMs: Math.round(Math.max(0, this.#lastServedMs - this.#cutMs)),
+      lastedMs: Math.round(Math.max(0, this.#stoppedMs - this.#cutMs)),
       hasStopped: !this.#isServed,
     };
   }

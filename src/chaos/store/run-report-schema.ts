@@ -39,6 +39,7 @@ const fault = z.object({
       server: z.string(),
       served: z.enum(['grants', 'renewals']),
       servedMs: z.number(),
+      lastedMs: z.number(),
       hasStopped: z.boolean(),
     })
     .optional(),

@@ -24,6 +24,8 @@ export interface IsolationReport {
   readonly served: 'grants' | 'renewals';
   /** From the end of the `isolate` command to the last request that it accepted. */
   readonly servedMs: number;
+  /** From the end of `isolate` to the start of `rejoin`. The fault itself ends when the cluster is whole. */
+  readonly lastedMs: number;
   /** False if it still accepted them when the partition ended. */
   readonly hasStopped: boolean;
 }

@@ -40,6 +40,7 @@ import {
 import { needGroups, verdictTable } from './findings.ts';
 import { trialPicture } from './picture.ts';
 import {
+  clusterLines,
   coverageLines,
   faultTables,
   headline,
@@ -81,6 +82,7 @@ export function appDocument(report: AppReport): ReportDocument {
       paragraph(finding && summary(report)),
       paragraph({ text: about, tone: 'faint' }),
       paragraph(servers && { text: `Servers: ${servers}`, tone: 'faint' }),
+      ...clusterLines(report).map((line) => paragraph(line)),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
         resultSection(

@@ -11,6 +11,7 @@ import { problemText } from '../problem-text.ts';
 import { tableLines } from '../writers/terminal.ts';
 import { needGroups, verdictTable } from './findings.ts';
 import {
+  clusterLines,
   coverageLines,
   faultTables,
   headline,
@@ -19,7 +20,6 @@ import {
   tones,
   type FaultTable,
 } from './text.ts';
-import { clusterText } from '../../domain/run/cluster-report.ts';
 
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 100;
@@ -59,7 +59,7 @@ export function renderAppTerminal(
     listed('Covered:', coveredLines(report)),
     listed('Not covered:', shownGaps(report)),
     [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
-    report.cluster === undefined ? [] : [wrap(clusterText(report.cluster))],
+    clusterLines(report).map((line) => wrap(line)),
     [paint[tones[report.outcome]](wrap(summary(report)))],
   ];
   return `${blocks

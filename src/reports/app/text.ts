@@ -20,6 +20,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { Tone, TonedText } from '../model.ts';
+import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts';
 
 export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'], Tone>> = {
   passed: 'good',
@@ -195,5 +196,13 @@ export function coverageLines({
       (request) =>
         `${shortRequest(request)} appears to be sent by a timer, so no fault was injected at it.`,
     ),
+  ];
+}
+
+/** What the faults did to the lock servers. */
+export function clusterLines({ trials, cluster }: AppReport): readonly string[] {
+  return [
+    ...isolationLines(trials.flatMap(({ isolation }) => isolation ?? [])),
+    ...(cluster ? [clusterText(cluster)] : []),
   ];
 }

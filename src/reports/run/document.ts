@@ -178,9 +178,13 @@ function faultRow({
   proven,
   beganAtMs,
   endedAtMs,
+  isolation,
   evidence,
 }: FaultReport): readonly TableCell[] {
-  const lasted = endedAtMs === undefined ? 'not ended' : `${seconds(endedAtMs - beganAtMs)} s`;
+  const lasted =
+    endedAtMs === undefined
+      ? 'not ended'
+      : `${seconds(isolation?.lastedMs ?? endedAtMs - beganAtMs)} s`;
   const lines = evidence.map(({ source, fact, proves, holds }): TextSpan => ({
     text: `${source}: ${holds ? '' : 'not confirmed: '}${fact}: ${proves}`,
     tone: holds ? undefined : 'bad',

@@ -22,7 +22,8 @@ function entryOf(step: StepReport, fault: FaultReport | undefined): TimelineEntr
     const refused = /^(stale|not-owner|busy|token|fence-fault|wrong-state)/.test(step.note);
     return { atMs, text: step.text, result: step.note, tone: refused ? 'refused' : 'plain' };
   }
-  const lastedMs = (fault.endedAtMs ?? fault.beganAtMs) - fault.beganAtMs;
+  const lastedMs =
+    fault.isolation?.lastedMs ?? (fault.endedAtMs ?? fault.beganAtMs) - fault.beganAtMs;
   const lasted = lastedMs >= 50 ? `, ${(lastedMs / 1000).toFixed(1)} s` : '';
   // A fault that waits for a trigger has no evidence when it begins.
   const shown = step.note === '' ? fault.evidence.map(({ fact }) => fact).join(', ') : step.note;

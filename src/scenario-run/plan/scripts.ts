@@ -44,7 +44,7 @@ export function customScripts(fault: string, work: CompiledWork): readonly Gener
 export function scriptsFor(
   fault: SituationFault,
   work: CompiledWork,
-  needsQuorum = false,
+  needsQuorum: boolean,
 ): readonly GeneratedScript[] {
   const places = placesOf(work);
   const every = overlapsOf(places);

@@ -1,7 +1,7 @@
 /** Scenarios and application tests on ZooKeeper servers that require TLS or SASL. */
 import { describe, expect, test } from 'vitest';
 import { parseTarget } from '../../../src/systems/registry.ts';
-import { memberRole } from '../../../src/systems/zookeeper/faults/cluster-access.ts';
+import { memberRole } from '../../../src/systems/zookeeper/faults/membership.ts';
 import { allSavedText, expectExit, fixture, mailer } from '../../e2e/app/harness.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { scratchFolder } from '../../e2e/app/harness.ts';

@@ -4,7 +4,7 @@ import { judgeAll, verdictOf } from '../../../src/audit/run-audit.ts';
 import type { LockGroup, Purpose } from '../../../src/domain/audit/profile.ts';
 import { facts, lock, lockSample } from '../../helpers/audit-facts.ts';
 
-const noReplicas = { settings: { 'min-replicas-to-write': '0' } };
+const noReplicas: Parameters<typeof facts>[0] = { settings: { 'min-replicas-to-write': '0' } };
 const group = (name: string, purpose: Purpose): LockGroup => ({
   names: [name],
   purpose,

@@ -23,7 +23,11 @@ it('asks whether to fail the same copy of a request that it admitted', async () 
     },
     (gate, { server }) => {
       gates.push(gate);
-      return Promise.resolve({ endpoint: server, close: () => Promise.resolve() });
+      return Promise.resolve({
+        endpoint: server,
+        refuse: () => undefined,
+        close: () => Promise.resolve(),
+      });
     },
   );
   for (const gate of gates) {

@@ -67,13 +67,9 @@ async function runRequest(
   const planJson = (more?: object): string =>
     `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan, compose, ...more })}\n`;
   if (options.dryRun === true) {
-    await io.out(
-      options.output === 'json'
-        ? planJson({ serverCommands: commands })
-        : printable(composePlanText(compose)) +
-            renderCommands(commands, 'trial') +
-            planText(file.name, plan),
-    );
+    const serversText = printable(composePlanText(compose)) + renderCommands(commands, 'trial');
+    const text = serversText + planText(file.name, plan);
+    await io.out(options.output === 'json' ? planJson({ serverCommands: commands }) : text);
     return 0;
   }
   const runId = newRunId(new Date());

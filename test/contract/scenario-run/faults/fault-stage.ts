@@ -113,6 +113,7 @@ export async function openFaultStage(
     journal,
     context: {
       ...logContext,
+      divideClients: () => undefined,
       id: 'A-fault',
       worker: participantOf(handle, proxies),
       get owner() {
