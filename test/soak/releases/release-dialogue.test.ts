@@ -55,8 +55,7 @@ describe('ZooKeeper', () => {
     for (const path of paths)
       await raw.create(`${path}/_c_${randomUUID()}-lock-0000000000`, 'host-1');
     raw.client.close();
-    // The server dates the nodes, so they are recent grants.
-    await releaseThree(zookeeper.target, '--override', 'owner-connection=host-1 is off');
+    await releaseThree(zookeeper.target);
   });
 });
 
