@@ -33,7 +33,7 @@ export const redisWatch: Bench = {
     withLab('redis', async (_lab, port) => {
       const rows: Row[] = [];
       for (const grantsPerSecond of grantRates) {
-        const load = { port, grantsPerSecond, requests: Math.ceil(sizes.redisKeys * 0.2) };
+        const load = { port, grantsPerSecond, requests: Math.ceil(sizes.redisKeys * 0.1) };
         const peer: Contestant = { name: 'no watch', measure: () => runLoad(load) };
         const name = `redis-watch, ${grantsPerSecond} grants/s`;
         rows.push(...(await compare(name, peer, [watched(load, options.tell)], options)));

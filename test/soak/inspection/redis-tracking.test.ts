@@ -95,6 +95,14 @@ describe.each([
       process.kill(Number(/process_id:(\d+)/.exec(info)?.[1]), 'SIGKILL');
     } else if (system === 'redis-cluster') await connect(other).call('CLUSTER', 'FAILOVER');
     else await connect(other).call('SENTINEL', 'FAILOVER', 'mymaster');
+    // Until then, a sentinel can send redis-py to the old primary, which still accepts writes.
+    for (const { port } of lab.lab.servers.filter((one) => one.name.startsWith('sentinel'))) {
+      const sentinel = connect(port);
+      await until('the sentinel lists the new primary', async () => {
+        const fields = (await sentinel.call('SENTINEL', 'MASTER', 'mymaster')) as string[];
+        return Number(fields[fields.indexOf('port') + 1]) !== primary;
+      });
+    }
     await watch.recorded({ kind: 'tracking', complete: true }, 2);
     const target =
       system === 'redis-cluster' ? `redis+cluster://127.0.0.1:${other ?? 0}` : lab.target;
