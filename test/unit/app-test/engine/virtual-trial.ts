@@ -176,7 +176,14 @@ export class VirtualTrial {
         const program = new FakeProgram(name, gates, this.server);
         this.programs.set(name, program);
         if (testbed.file.app.trigger === undefined) void run(name, name);
-        const process = { testbed, variables: { name }, program, gates, sessions: [] };
+        const process = {
+          testbed,
+          variables: { name },
+          program,
+          gates,
+          sessions: [],
+          divide: vi.fn(),
+        };
         return Promise.resolve(process as unknown as processes.AppProcess);
       }),
       vi.spyOn(actions, 'canConnect').mockResolvedValue({ ok: true, text: 'connected' }),
