@@ -28,6 +28,4 @@ export interface AuditSuite<B extends Backend = Backend, F extends TargetFacts =
   readonly fenceSource?: IssuedFence;
   /** The ids of the checks that `checklist init` lists under each point. */
   readonly checklist: Readonly<Partial<Record<PointId, readonly string[]>>>;
-  /** The built-in failover scenario of each topology that has one. */
-  readonly failoverScenarios?: Readonly<Record<TargetKind, string>>;
 }

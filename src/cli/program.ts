@@ -21,9 +21,8 @@ Chaos in CI, on temporary servers or on your own cluster:
   fencepost test --lab
 
 The release checklist:
-  fencepost audit -o json > audit.json
-  fencepost checklist init
-  fencepost checklist --audit audit.json`;
+  fencepost checklist init --context staging
+  fencepost checklist --collect --context staging --allow lose-primary`;
 
 /**
  * Builds the program. Commands for which `wanted` is false are stubs, so that listing them loads no

@@ -33,8 +33,11 @@ export interface ReportSection {
   readonly kind: 'section';
   readonly title: Phrase;
   readonly blocks: readonly Block[];
-  /** A callout stands out. Markdown is a summary, and omits folded sections and appendices. */
-  readonly style?: 'callout' | 'folded' | 'appendix' | undefined;
+  /**
+   * A callout stands out. Markdown is a summary, and omits folded sections and appendices.
+   * `unprinted` is folded on screen, and stays folded in print.
+   */
+  readonly style?: 'callout' | 'folded' | 'appendix' | 'unprinted' | undefined;
 }
 
 export interface Picture {

@@ -155,7 +155,11 @@ function contentOf(draft: AppFileDraft): object {
     prepareInputs: draft.startsFirst ? undefined : draft.prepareInputs,
     invariants: [
       {
-        serial: { name: 'same-as-serial', bodies: true, under: lockSystem && ['overlap', 'pause'] },
+        serial: {
+          name: 'same-as-serial',
+          bodies: true,
+          under: lockSystem && ['overlap', 'pause', 'cut'],
+        },
       },
       { 'no-errors': { name: 'no-new-errors' } },
       ...draft.atMostOnce.map((one) => ({ 'at-most-once': one })),

@@ -1,6 +1,6 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
 import { EarlyEnd } from '../../chaos/early-end.ts';
-import { exitCodes, PermissionError, TargetError } from '../../domain/errors.ts';
+import { PermissionError, TargetError } from '../../domain/errors.ts';
 import type { AppProblem, AppReport } from '../../domain/run/app-report.ts';
 import { pairName } from '../../domain/run/operation-pairs.ts';
 import { withJobLeases } from '../baseline/job-leases.ts';
@@ -18,7 +18,6 @@ import { TimelineBudget } from '../explain/timeline.ts';
 import { roughDuration } from './progress.ts';
 import type { CarryOver } from './carry-over.ts';
 import { primaryFaults } from '../../domain/run/app-faults.ts';
-import { isLeftBroken } from '../../domain/run/cluster-report.ts';
 import { clusterFailure } from './server-trials.ts';
 import { RuntimeSurvey } from '../locate/observers.ts';
 import { isExplainedFailure } from './confirmations.ts';
@@ -81,15 +80,9 @@ function finalReport(
   state.problems.push(...undoFailures);
   if (liveServers?.failure !== undefined)
     state.problems.push(clusterFailure(liveServers.failure).problem);
-  const cluster = liveServers?.report();
-  const report = {
-    ...secrets.hideInNames(withLocations(reportOf(request, state), state.locations)),
-    name: request.file.name,
-    cluster,
-  };
-  return undoFailures.length > 0 || isLeftBroken(cluster)
-    ? { ...report, exitCode: exitCodes.undo }
-    : report;
+  const ending = { cluster: liveServers?.report(), undoFailed: undoFailures.length > 0 };
+  const report = withLocations(reportOf(request, state, ending), state.locations);
+  return { ...secrets.hideInNames(report), name: request.file.name };
 }
 
 /** Other servers would have other sessions than the serial runs had. */

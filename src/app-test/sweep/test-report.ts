@@ -1,6 +1,5 @@
 /** Makes the report of a test from the results of its parts. */
 import { actionText } from '../file/actions.ts';
-import { exitCodes } from '../../domain/errors.ts';
 import {
   unrepeatedTexts,
   type AppProblem,
@@ -25,8 +24,16 @@ import type { TestRequest, TestState } from './test-state.ts';
 import { listOf } from '../verdict/serial-findings.ts';
 import { coverageGaps } from './coverage.ts';
 import { restartHints } from './speed-hints.ts';
+import { withTestOutcome, type TestEnding, type TestFacts } from '../../domain/result/of-test.ts';
+import { processInspection } from '../../platform/processes/connections.ts';
 
-export function reportOf(request: TestRequest, state: TestState): AppReport {
+export function reportOf(
+  request: TestRequest,
+  state: TestState,
+  { cluster, undoFailed }: Pick<AppReport, 'cluster'> & Pick<TestEnding, 'undoFailed'> = {
+    undoFailed: false,
+  },
+): AppReport {
   const { file, runId, tool } = request;
   const { startedAt, runs } = state;
   const schedulers = runs.flatMap(({ scheduler }) => scheduler ?? []);
@@ -35,12 +42,11 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
   const findings = findingsOf([...trials, ...confirmations], request.command, file.app);
   const problems = problemsOf(request, state, findings);
   const invariants = invariantsOf(file);
-  const outcome = outcomeOf(request, findings, problems);
   const equivalent = {
     count: schedulers.reduce((sum, scheduler) => sum + scheduler.equivalent.count, 0),
     points: schedulers.flatMap((scheduler) => scheduler.equivalent.points),
   };
-  const report: AppReport = {
+  const facts: TestFacts = {
     schemaVersion: 1,
     kind: 'application',
     runId,
@@ -49,8 +55,7 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
     origin: request.origin,
     startedAt: startedAt.toISOString(),
     tookMs: Date.now() - startedAt.getTime(),
-    outcome,
-    exitCode: { ...exitCodes, passed: exitCodes.ok, listed: exitCodes.ok }[outcome],
+    cluster,
     invariants: invariants.map(({ invariant }) => invariant),
     verdicts: invariantVerdicts(invariants, { trials, findings }),
     ...scopeOf(request, state),
@@ -59,6 +64,7 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
     scope: requestedScope(file),
     servers: state.serverNotes?.servers,
     notCovered: [...gapsOf(request, state)],
+    notChecked: unobservable(),
     speedHints: [
       ...state.speedHints,
       ...commonTableHints(state.plan?.pairs ?? []),
@@ -73,6 +79,8 @@ export function reportOf(request: TestRequest, state: TestState): AppReport {
     operations: pairReports(request, state),
     confirmations,
   };
+  const report = withTestOutcome(facts, { isInterrupted: request.signal.aborted, undoFailed });
+  if (request.listOnly && report.outcome === 'passed') return { ...report, outcome: 'listed' };
   return withShard(report, request, state);
 }
 
@@ -149,15 +157,32 @@ function scopeOf(
   };
 }
 
-function outcomeOf(
-  { signal, listOnly }: TestRequest,
-  findings: readonly Finding[],
-  problems: readonly AppProblem[],
-): Exclude<AppReport['outcome'], 'empty'> {
-  if (signal.aborted) return 'interrupted';
-  if (findings.some(isFailure)) return 'violated';
-  if (problems.length > 0) return 'inconclusive';
-  return listOnly ? 'listed' : 'passed';
+function unobservable(): readonly string[] | undefined {
+  const inspection = processInspection();
+  if (inspection.can) return undefined;
+  return [
+    `whether the program uses a server without a proxy, or is still busy while it is silent (${inspection.reason})`,
+  ];
+}
+
+/** A fault that the user named cannot pass on the lock alone, if the file asks for a check of the data. */
+function uncheckedFaults({
+  file,
+  namedFaults,
+  only,
+  listOnly,
+}: TestRequest): readonly AppProblem[] {
+  const rules = serialRules(file);
+  const [rule] = rules;
+  const hasOther = file.invariants.some((one) => (one.serial ?? one['no-errors']) === undefined);
+  if (rule === undefined || hasOther || listOnly || only !== undefined) return [];
+  return namedFaults
+    .filter((fault) => !rules.some(({ under }) => under.includes(fault)))
+    .map((fault) => ({
+      code: 'invariant-unchecked',
+      message: `no invariant checks the data under ${fault}`,
+      hint: `Add an invariant that must be satisfied after this fault, or set in ${rule.name}: under: [${[...rule.under, fault].join(', ')}]`,
+    }));
 }
 
 function problemsOf(
@@ -181,5 +206,6 @@ function problemsOf(
     ...ofParts.map(([message, problem]) => ({ ...problem, message })),
     ...unconfirmed,
   ];
+  if (problems.length === 0 && !findings.some(isFailure)) return uncheckedFaults(request);
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 }

@@ -8,6 +8,7 @@ import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { points, type Point } from './points.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { AuditSuite } from '../suite.ts';
+import { ruleOf } from './rules.ts';
 
 export interface ChecklistDraft {
   readonly service: string;
@@ -16,8 +17,8 @@ export interface ChecklistDraft {
   readonly answers: ReadonlyMap<PointId, Answer>;
   /** Observations about the target, one per line. */
   readonly seen: readonly string[];
-  /** If true, application tests take the place of the built-in scenarios. */
-  readonly hasAppFile?: boolean;
+  /** Without its account. Undefined for the lab, whose address does not last. */
+  readonly target?: string | undefined;
 }
 
 /** Returns a complete, valid file. Points without an answer stay unanswered. */
@@ -29,6 +30,7 @@ export function draftChecklist(draft: ChecklistDraft): string {
     ...draft.seen.map((line) => `# Seen: ${line}`),
     'version: 1',
     `service: ${JSON.stringify(draft.service)}`,
+    ...lockLines(draft),
     'maxAge: 7d # Maximum age of audits and runs. A point can override it.',
     'points:',
     ...points.flatMap((point, at) => pointLines(point, at + 1, draft)),
@@ -38,21 +40,18 @@ export function draftChecklist(draft: ChecklistDraft): string {
 
 function pointLines(point: Point, number: number, draft: ChecklistDraft): readonly string[] {
   const { id, question, person } = point;
-  const scenarios =
-    draft.hasAppFile === true ? [] : [...point.scenarios, ...failoverScenarios(id, draft)];
   const checks = [...(point.checks ?? []), ...systemChecks(id, draft)];
   const answer = draft.answers.get(id);
   const fields = [
     ...(checks.length === 0 ? [] : [`    checks: [${checks.join(', ')}]`]),
-    ...(scenarios.length === 0 ? [] : [`    scenarios: [${scenarios.join(', ')}]`]),
     ...(answer === undefined ? [] : answerLines(answer)),
   ];
   return [
     `  # ${number}. ${question}`,
     ...(person === undefined ? [] : [`  #    Manual sign-off required: ${person}.`]),
-    ...(point.codeInvariants === undefined
+    ...(ruleOf(id).requires === undefined
       ? []
-      : ['  #    Requires `fencepost test`, a scenario with your own worker, or a signed answer.']),
+      : ['  #    Requires `fencepost test`, a scenario with your own code, or a signed answer.']),
     fields.length === 0 ? `  ${id}: {} # To add an answer, remove {}.` : `  ${id}:`,
     ...fields,
     ...(answer === undefined && person !== undefined ? exampleLines : []),
@@ -66,9 +65,13 @@ function systemChecks(point: PointId, { system }: ChecklistDraft): readonly stri
   return applicable.map(({ id }) => id).filter((id) => suite.checklist[point]?.includes(id));
 }
 
-function failoverScenarios(id: PointId, { system }: ChecklistDraft): readonly string[] {
-  const scenario = system?.suite.failoverScenarios?.[system.kind];
-  return scenario !== undefined && (id === 'failover' || id === 'fault-tests') ? [scenario] : [];
+function lockLines({ system, target }: ChecklistDraft): readonly string[] {
+  if (system === undefined) return [];
+  return [
+    'lock: # Evidence from another system does not count.',
+    `  system: ${system.kind}`,
+    ...(target === undefined ? [] : [`  target: ${JSON.stringify(target)}`]),
+  ];
 }
 
 const exampleLines = [

@@ -7,19 +7,15 @@ import {
   type SourceResult,
 } from '../../domain/audit/checklist.ts';
 import { decisionSeeds, points, type Point } from './points.ts';
-import {
-  answerResult,
-  checkResults,
-  coverageResult,
-  provenByCustomWorker,
-  scenarioResult,
-  type SavedEvidence,
-} from './sources.ts';
-import { appResults } from './app-evidence.ts';
-import { statementResults, statementScenarios } from './statement-evidence.ts';
+import { answerResult, checkResults, auditRisk } from './sources.ts';
+import { caseEvidence } from './case-evidence.ts';
+import { withServices, type SavedEvidence, type ServiceEvidence } from './evidence.ts';
+import { overviewOf } from './overview.ts';
+import { ruleOf } from './rules.ts';
 
 /** Pure: the same checklist, evidence and time give the same report. */
-export function judgeChecklist(checklist: Checklist, evidence: SavedEvidence): ChecklistReport {
+export function judgeChecklist(checklist: Checklist, saved: SavedEvidence): ChecklistReport {
+  const evidence = withServices(checklist, saved);
   const results = points.map((point, at) =>
     judgePoint(point, at + 1, checklist.points.get(point.id), evidence),
   );
@@ -29,6 +25,7 @@ export function judgeChecklist(checklist: Checklist, evidence: SavedEvidence): C
     file: checklist.file,
     at: new Date(evidence.nowMs).toISOString(),
     verdict: has('failed') ? 'failed' : has('unanswered') ? 'unanswered' : 'passed',
+    ...overviewOf(checklist, results, evidence),
     points: results,
     decisions: decisionSeeds,
   };
@@ -38,11 +35,11 @@ function judgePoint(
   point: Point,
   number: number,
   given: PointSources | undefined,
-  evidence: SavedEvidence,
+  evidence: ServiceEvidence,
 ): PointResult {
   const { id, question } = point;
   const sources = given === undefined ? [] : sourcesOf(point, given, evidence);
-  if (given === undefined || sources.every(({ state }) => state === 'idle')) {
+  if (given === undefined || sources.every(({ state }) => state === 'idle' || state === 'risk')) {
     const next = `add checks, scenarios or an answer under points.${id}`;
     const nothing: SourceResult = {
       source: 'evidence',
@@ -64,42 +61,23 @@ function judgePoint(
 function sourcesOf(
   point: Point,
   given: PointSources,
-  evidence: SavedEvidence,
+  evidence: ServiceEvidence,
 ): readonly SourceResult[] {
-  const { answer, maxAgeMs } = given;
-  const age = { ...evidence, maxAgeMs };
-  const tests = [
-    ...appResults(point.id, evidence.tests ?? [], age),
-    ...statementResults(point.id, evidence.runs, age),
-  ];
-  // These count for the points that they prove, whether or not they are listed.
-  const generated = statementScenarios(evidence.runs);
-  const scenarios = given.scenarios.filter((named) => !generated.has(named.split('@')[0] ?? ''));
-  const isTested = tests.length > 0;
-  const coverage = point.id === 'fault-tests' ? coverageResult(given, evidence) : undefined;
+  const { answer } = given;
+  const { sources, isTested } = caseEvidence(point.id, given, evidence);
   return [
     ...given.checks.flatMap((check) => checkResults(check, given, evidence)),
-    ...scenarios.map((scenario) => scenarioResult(scenario, given, evidence)),
-    ...withCoverage(tests, coverage),
+    ...auditRisk(given, evidence),
+    ...sources,
     ...(answer === undefined
-      ? answerMissing(point, given, evidence, isTested)
+      ? answerMissing(point, evidence, isTested)
       : [answerResult(answer, evidence.nowMs)]),
   ];
 }
 
-/** Either application tests or the team's worker can cover the faults. */
-function withCoverage(
-  tests: readonly SourceResult[],
-  coverage: SourceResult | undefined,
-): readonly SourceResult[] {
-  if (coverage?.state === 'ok') return [...tests.filter(({ absent }) => absent !== true), coverage];
-  return coverage === undefined || tests.length > 0 ? tests : [coverage];
-}
-
 function answerMissing(
-  { person, id, codeInvariants }: Point,
-  given: PointSources,
-  evidence: SavedEvidence,
+  { person, id }: Point,
+  { files }: ServiceEvidence,
   isTested: boolean,
 ): readonly SourceResult[] {
   const sign = `sign an answer under points.${id}.answer`;
@@ -107,19 +85,13 @@ function answerMissing(
     return [
       { source: 'manual sign-off', state: 'missing', text: person, next: sign, absent: true },
     ];
-  if (
-    codeInvariants === undefined ||
-    isTested ||
-    provenByCustomWorker(codeInvariants, given, evidence)
-  )
-    return [];
-  const shown =
-    codeInvariants.length === 0 ? 'passed' : `shown that ${codeInvariants.join(', ')} holds`;
-  const text = `no application test or run of your own worker has ${shown}`;
-  const next = `run fencepost test, list a scenario with your worker under points.${id}.scenarios, or ${sign}`;
+  const { requires } = ruleOf(id);
+  if (requires === undefined || isTested) return [];
+  const text = `no test or run of your own code covers ${requires.join(', ')}`;
+  const next = `run fencepost test or a scenario with your own worker, or ${sign}`;
   const fault = id === 'fault-tests' ? 'all' : 'pause';
-  const need =
-    evidence.hasAppFile === true ? ({ kind: 'test', file: undefined, fault } as const) : undefined;
+  const app = files.find(({ isApplication }) => isApplication);
+  const need = app && ({ kind: 'test', file: app.file, fault } as const);
   return [
     { source: 'a fault test of your own code', state: 'missing', text, next, absent: true, need },
   ];

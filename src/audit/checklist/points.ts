@@ -6,16 +6,10 @@ export interface Point {
   readonly question: string;
   /** Set if a manual sign-off is required: what to review, or why. */
   readonly person?: string;
-  /**
-   * Set if the point is about the team's code. It then requires a signed answer, an application
-   * test, or a run of the team's worker in which these invariants held.
-   */
-  readonly codeInvariants?: readonly string[];
   /** A check that failed below `--fail-on` cannot answer it, because it asks whether something exists. */
   readonly requiresPass?: true;
   /** The common checks for this point. Each audit suite adds its own. */
   readonly checks?: readonly string[];
-  readonly scenarios: readonly string[];
 }
 
 /** In the order of the checklist. */
@@ -25,73 +19,58 @@ export const points: readonly Point[] = [
     question: 'Which resource does the lock protect, and does its key match that scope?',
     person: 'confirm that the key has the tenant, type and ID, encoded and limited in length',
     checks: ['X02'],
-    scenarios: [],
   },
   {
     id: 'writers',
     question: 'Do all writers take the lock, including scripts and old services?',
     person: 'the lock service cannot detect a writer that takes no lock',
-    scenarios: [],
   },
   {
     id: 'waiting',
     question: 'Is waiting limited by a deadline, and do retries use backoff and jitter?',
     person: 'review the wait and retry logic in your code',
-    scenarios: [],
   },
   {
     id: 'ttl',
     question: 'How was the TTL chosen, and what happens if the work outlasts it?',
     person: 'state how long the work takes, and what happens if renewal stops',
-    scenarios: ['renewals-late', 'renewals-starve'],
   },
   {
     id: 'owner',
     question: 'Do release and renewal atomically check a unique owner token?',
-    codeInvariants: ['no-foreign-release'],
-    scenarios: ['unlock-after-expiry'],
   },
   {
     id: 'isolation',
     question: 'Is the lock service safe from eviction, and is persistence configured?',
-    scenarios: [],
   },
   {
     id: 'failover',
     question: 'Can a failover lose the lock, and is that risk acceptable?',
     person: 'state whether the client waits for replication, and accept the remaining risk',
-    scenarios: [],
   },
   {
     id: 'fence-checked',
     question: 'Is the resource safe from a stale holder, such as by a fencing token?',
-    codeInvariants: ['no-stale-write-accepted'],
     checks: ['X01'],
-    scenarios: ['paused-holder-resumes'],
   },
   {
     id: 'fence-source',
     question: 'Are the scope, source and durability of fencing tokens defined?',
     requiresPass: true,
-    scenarios: [],
   },
   {
     id: 'idempotence',
     question: 'Are retries idempotent, and are results of old attempts rejected?',
     person: 'review how your code assigns and checks operation IDs',
-    scenarios: ['reply-lost'],
   },
   {
     id: 'alternatives',
     question: 'Could a constraint, conditional update or queue replace the lock?',
     person: 'this is a design decision',
-    scenarios: [],
   },
   {
     id: 'fault-tests',
     question: 'Do fault tests cover pause, expiry, takeover, resumption and failover?',
-    codeInvariants: [],
-    scenarios: ['paused-holder-resumes'],
   },
 ];
 

@@ -1,4 +1,4 @@
-/** Evaluates the audit checks, scenarios and signed answer of a point. */
+/** Evaluates the audit checks and the signed answer of a point. */
 import { severities } from '../../domain/audit/audit-report.ts';
 import type {
   Answer,
@@ -7,39 +7,24 @@ import type {
   SourceResult,
 } from '../../domain/audit/checklist.ts';
 import { isPast } from '../../domain/day.ts';
-import type { AppReport, SourceChange, TestedSource } from '../../domain/run/app-report.ts';
-import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { staleText } from './staleness.ts';
-import { newestFirst } from '../../domain/run/shard.ts';
-
-export interface SavedRun extends RunReport {
-  /** Names of the scenarios that ran the team's own program. */
-  readonly customWorkerScenarios: readonly string[];
-}
-
-/** The saved audits and runs, and the current time. */
-export interface SavedEvidence {
-  readonly audits: readonly SavedAudit[];
-  readonly runs: readonly SavedRun[];
-  readonly tests?: readonly AppReport[];
-  /** Compares the code that a test ran with the current files. */
-  readonly changeSince?: ((source: TestedSource) => SourceChange | undefined) | undefined;
-  /** Whether `fencepost test` would find its default file. */
-  readonly hasAppFile?: boolean;
-  readonly nowMs: number;
-}
+import {
+  auditCounts,
+  auditedServers,
+  newestAudits,
+  standingOf,
+  type ServiceEvidence,
+} from './evidence.ts';
+import { caseServersText } from '../../domain/result/result.ts';
 
 /** The latest result of one check for each target. */
 export function checkResults(
   id: string,
   { maxAgeMs }: PointSources,
-  { audits, nowMs }: SavedEvidence,
+  evidence: ServiceEvidence,
 ): readonly SourceResult[] {
-  const newest = new Map<string, SavedAudit>();
-  for (const audit of [...audits].sort((a, b) => a.at.localeCompare(b.at))) {
-    if (audit.checks.some((check) => check.id === id)) newest.set(audit.target, audit);
-  }
-  if (newest.size === 0) {
+  const newest = auditsWith(id, evidence);
+  if (newest.length === 0) {
     const next = 'pass a report with --audit';
     return [
       {
@@ -52,7 +37,30 @@ export function checkResults(
       },
     ];
   }
-  return [...newest.values()].map((audit) => checkResult(id, audit, maxAgeMs, nowMs));
+  return newest.map((audit) => checkResult(id, audit, maxAgeMs, evidence.nowMs));
+}
+
+export function auditsWith(id: string, evidence: ServiceEvidence): readonly SavedAudit[] {
+  return newestAudits(
+    evidence.audits.filter(
+      (audit) => auditCounts(audit, evidence) && audit.checks.some((check) => check.id === id),
+    ),
+  );
+}
+
+/** Empty if the deployment itself was audited for these checks, or nothing was. */
+export function auditRisk(
+  { checks }: PointSources,
+  evidence: ServiceEvidence,
+): readonly SourceResult[] {
+  const other = checks
+    .map((id) => auditsWith(id, evidence).map(auditedServers))
+    .filter((all) => !all.some((one) => standingOf(one, evidence) === 'deployment'))
+    .flat()
+    .at(0);
+  if (other === undefined) return [];
+  const text = `it is of ${caseServersText(other)}, and not of your deployment`;
+  return [{ source: 'the audit', state: 'risk', text }];
 }
 
 function checkResult(id: string, audit: SavedAudit, maxAgeMs: number, nowMs: number): SourceResult {
@@ -85,133 +93,24 @@ function checkResult(id: string, audit: SavedAudit, maxAgeMs: number, nowMs: num
   return { source, state: 'ok', text };
 }
 
-/** The newest run of a scenario, over all its columns or one. */
-export function scenarioResult(
-  named: string,
-  { maxAgeMs }: PointSources,
-  { runs, nowMs }: SavedEvidence,
-): SourceResult {
-  const source = `scenario ${named}`;
-  const [name = '', column] = named.split('@');
-  const matrix = column === undefined ? '' : ` --matrix ${column}`;
-  const next = `fencepost run ${name} --lab${matrix}`;
-  const need = { kind: 'scenario', name, column } as const;
-  const found = newestRun(named, runs);
-  if (found === undefined)
-    return { source, state: 'missing', text: 'no saved run', next, absent: true, need };
-  const { run, cells } = found;
-  const bad = cells.filter(({ outcome }) => outcome !== 'passed');
-  const text = `${cells.map(({ column, outcome }) => `${column} ${outcome}`).join(', ')} in run ${run.runId}`;
-  const report = `fencepost report ${run.runId}`;
-  if (bad.some(({ outcome }) => outcome === 'failed')) {
-    return { source, state: 'contradicted', text, next: report };
-  }
-  const tooOld = staleText(run.startedAt, maxAgeMs, nowMs);
-  if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, next, need };
-  // A signed answer cannot replace an inconclusive run.
-  const [shardProblem] = run.merged?.problems ?? [];
-  if (shardProblem !== undefined)
-    return { source, state: 'missing', text: shardProblem.message, next: report, need };
-  if (bad.length > 0) return { source, state: 'missing', text, next: report, need };
-  if (run.customWorkerScenarios.includes(name)) return { source, state: 'ok', text };
-  return { source, state: 'idle', text: `${text}, with built-in workers instead of your code` };
-}
-
-/** Whether one of the point's scenarios passed with the team's worker, and all `invariants` held. */
-export function provenByCustomWorker(
-  invariants: readonly string[],
-  { scenarios }: PointSources,
-  { runs }: SavedEvidence,
-): boolean {
-  return passedCustomCells(scenarios, runs).some((cell) =>
-    invariants.every((invariant) => held(cell, invariant)),
-  );
-}
-
-function passedCustomCells(
-  scenarios: readonly string[],
-  runs: readonly SavedRun[],
-): readonly CellReport[] {
-  return scenarios
-    .flatMap((named) => newestRun(named, runs) ?? [])
-    .filter(({ run }) => (run.merged?.problems ?? []).length === 0)
-    .flatMap(({ run, cells }) =>
-      cells.filter(({ scenario }) => run.customWorkerScenarios.includes(scenario)),
-    )
-    .filter(({ outcome }) => outcome === 'passed');
-}
-
-interface ScenarioRun {
-  readonly run: SavedRun;
-  readonly cells: readonly CellReport[];
-}
-
-function newestRun(named: string, runs: readonly SavedRun[]): ScenarioRun | undefined {
-  const [scenario = '', column] = named.split('@');
-  return runs
-    .map((run) => ({
-      run,
-      cells: run.cells.filter(
-        (cell) => cell.scenario === scenario && (column === undefined || cell.column === column),
-      ),
-    }))
-    .filter(({ cells }) => cells.length > 0)
-    .sort((a, b) => newestFirst(a.run, b.run))[0];
-}
-
-/** The conditions that fault tests must cover, each with a predicate on a cell. */
-const coverage: Readonly<Record<string, (cell: CellReport) => boolean>> = {
-  pause: (cell) => proven(cell, 'pause'),
-  expiry: (cell) => held(cell, 'takeover'),
-  takeover: (cell) => held(cell, 'takeover'),
-  resumption: (cell) => proven(cell, 'pause') && held(cell, 'no-stale-write-accepted'),
-  failover: (cell) =>
-    ['lose-primary', 'change-leader', 'failover', 'partition'].some((fault) => proven(cell, fault)),
-};
-
-/** Reports whether the listed runs cover pause, expiry, takeover, resumption and failover. */
-export function coverageResult(
-  { scenarios }: PointSources,
-  { runs }: SavedEvidence,
-): SourceResult | undefined {
-  if (scenarios.length === 0) return undefined;
-  const cells = passedCustomCells(scenarios, runs);
-  const lacking = Object.entries(coverage)
-    .filter(([, shows]) => !cells.some(shows))
-    .map(([name]) => name);
-  const source = 'coverage of the runs';
-  if (lacking.length === 0) return { source, state: 'ok', text: Object.keys(coverage).join(', ') };
-  const text = `no listed run of your own worker covers ${lacking.join(', ')}`;
-  return {
-    source,
-    state: 'unknown',
-    text,
-    next: 'list a scenario that covers it, or add a signed answer to the checklist',
-  };
-}
-
-function proven({ main }: CellReport, fault: string): boolean {
-  return main?.faults.some((one) => one.fault === fault && one.proven) ?? false;
-}
-
-function held({ main }: CellReport, invariant: string): boolean {
-  return (
-    main?.invariants.some((one) => one.invariant === invariant && one.verdict === 'held') ?? false
-  );
-}
-
 /** The placeholders in a new checklist. */
 export const exampleAnswer = { who: 'Your Name', text: 'What you checked, and the result' };
+
+export function isPlaceholder(text: string): boolean {
+  const words =
+    /^[\p{P}\p{S}\s]*(?:todo|tbd|tbc|fixme|wip|xxx+|to be (?:done|determined|confirmed))\b|^(?:to do|pending|later)\.?$/iu;
+  return Object.values(exampleAnswer).includes(text) || words.test(text) || !/\p{L}/u.test(text);
+}
 
 export function answerResult(answer: Answer, nowMs: number): SourceResult {
   const { who, when, expires, text, link, satisfied } = answer;
   const words = `${text} (${when}${link === undefined ? '' : `, ${link}`})`;
-  if (satisfied && (who === exampleAnswer.who || text === exampleAnswer.text)) {
-    const next = 'replace the example values of who and text';
+  if (satisfied && [who, text].some(isPlaceholder)) {
+    const next = 'state who checked what, and the result';
     return {
       source: who,
       state: 'missing',
-      text: 'the checklist answer still contains the example values',
+      text: 'the checklist answer is still a placeholder',
       next,
     };
   }

@@ -1,7 +1,7 @@
 /** Decides whether saved evidence is still current. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { SourceResult } from '../../domain/audit/checklist.ts';
-import type { SourceChange, TestedSource } from '../../domain/run/app-report.ts';
+import type { SourceChange, TestedSource } from '../../domain/run/provenance.ts';
 
 export interface Age {
   readonly nowMs: number;
@@ -16,13 +16,10 @@ export function staleText(at: string, maxAgeMs: number, nowMs: number): string |
   return `${formatDuration(ageMs)} old (maxAge is ${formatDuration(maxAgeMs)})`;
 }
 
-export function outdatedResult(
-  startedAt: string,
+export function changedResult(
   source: TestedSource | undefined,
-  { maxAgeMs, nowMs, changeSince }: Age,
+  { changeSince }: Pick<Age, 'changeSince'>,
 ): Pick<SourceResult, 'state' | 'text'> | undefined {
-  const tooOld = staleText(startedAt, maxAgeMs, nowMs);
-  if (tooOld !== undefined) return { state: 'stale', text: tooOld };
   const change = source && changeSince?.(source);
   return change && { state: change.known ? 'stale' : 'unknown', text: change.text };
 }

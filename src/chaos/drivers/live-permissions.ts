@@ -72,6 +72,9 @@ export function serverCommand(
   return server && commandFor(server, action);
 }
 
+/** Begins the reason for a fault that an opt-in or a command would allow. */
+export const needsPermission = 'this fault affects live servers';
+
 /** Names every flag and key that a fault lacks, if any. */
 export function missingPermission(
   fault: string,
@@ -85,9 +88,7 @@ export function missingPermission(
     ...missingKeys(needs, permissions),
     ...(allowed.includes(fault) || allowed.includes(flag) ? [] : [`allow it with --allow ${flag}`]),
   ];
-  return remedies.length === 0
-    ? undefined
-    : `this fault affects live servers: ${remedies.join(', and ')}`;
+  return remedies.length === 0 ? undefined : `${needsPermission}: ${remedies.join(', and ')}`;
 }
 
 function missingKeys(needs: readonly LiveNeed[], permissions: LivePermissions): readonly string[] {

@@ -25,11 +25,13 @@ export function mergeShards(shards: readonly SavedShard[]): StoredRun {
   const reports = shards.map(headerOf);
   const problems = [...problemsOf(headerOf(first), reports)];
   const startsMs = reports.map(({ startedAt }) => Date.parse(startedAt));
+  const places = new Set(reports.map(({ deployment }) => deployment?.place));
   const header = {
     runId: headerOf(first).runId,
     startedAt: new Date(Math.min(...startsMs)).toISOString(),
     tookMs: Math.max(...reports.map(({ tookMs }) => tookMs)),
     shard: undefined,
+    deployment: places.size === 1 ? headerOf(first).deployment : undefined,
     merged: {
       lastStartedAt: new Date(Math.max(...startsMs)).toISOString(),
       shards: reports.map(({ runId, shard: { index, count } }) => ({ index, count, runId })),
@@ -37,7 +39,10 @@ export function mergeShards(shards: readonly SavedShard[]): StoredRun {
     },
   };
   return 'folder' in first
-    ? { folder: first.folder, report: { ...combineScenarios(first, runs, problems), ...header } }
+    ? {
+        folder: first.folder,
+        report: { ...combineScenarios(first, runs, header.merged), ...header },
+      }
     : { ...combineTrials(first, tests, problems), ...header };
 }
 

@@ -1,15 +1,15 @@
 /** Combines the results in the shards of `run`. */
 import { join, relative } from 'node:path';
 import { isLeftBroken } from '../../domain/run/cluster-report.ts';
-import { joinOutcomes, runExitCode } from '../../domain/run/run-outcome.ts';
 import type {
   CellReport,
   ExecutionReport,
   PlannedCell,
   RunReport,
 } from '../../domain/run/run-report.ts';
-import type { ShardProblem, ShardRecord } from '../../domain/run/shard.ts';
+import type { ShardRecord, Merge } from '../../domain/run/shard.ts';
 import type { FinishedRun } from '../store/run-folder.ts';
+import { withRunOutcome } from '../../domain/result/of-run.ts';
 
 export interface ScenarioShard extends FinishedRun {
   readonly report: RunReport & { readonly shard: ShardRecord<PlannedCell> };
@@ -21,7 +21,7 @@ export const cellKey = ({ scenario, column }: PlannedCell): string => `${scenari
 export function combineScenarios(
   { folder, report: first }: ScenarioShard,
   shards: readonly ScenarioShard[],
-  shardProblems: readonly ShardProblem[],
+  merged: Merge,
 ): RunReport {
   const ran = shards.flatMap((shard) =>
     shard.report.cells.map((cell) => ({
@@ -36,13 +36,10 @@ export function combineScenarios(
   const cells = [...ran, ...absent.map(notRun)].sort(
     (a, b) => order.indexOf(cellKey(a)) - order.indexOf(cellKey(b)),
   );
-  const worst = joinOutcomes(cells);
-  const outcome = worst === 'passed' && shardProblems.length > 0 ? 'inconclusive' : worst;
   const undoFailed = shards.some(({ report }) => report.undoFailed);
   // Each shard has its own cluster, so only one that needs attention is carried over.
   const cluster = shards.map(({ report }) => report.cluster).find(isLeftBroken);
-  const exitCode = runExitCode(outcome, undoFailed, cluster);
-  return { ...first, outcome, exitCode, undoFailed, cluster, cells, seal: undefined };
+  return withRunOutcome({ ...first, merged, undoFailed, cluster, cells, seal: undefined });
 }
 
 function relocate(cell: CellReport, prefix: string): CellReport {

@@ -15,6 +15,7 @@ import {
   isFailure,
   untestedFaults,
 } from '../../domain/run/app-verdicts.ts';
+import { withTestOutcome } from '../../domain/result/of-test.ts';
 
 export type TrialShard = AppReport & { readonly shard: ShardRecord<string> };
 
@@ -33,12 +34,12 @@ export function combineTrials(
   const problems: AppProblem[] = [...shardProblems, ...shards.flatMap((shard) => shard.problems)];
   if (problems.length === 0 && !findings.some(isFailure))
     problems.push(...lostTrials(shards), ...untestedFaults(first.faults, trials));
-  const outcome = outcomeOf(shards, problems);
+  if (problems.length === 0) problems.push(...interruptions(shards));
   const undoFailed = shards.some(({ exitCode }) => exitCode === exitCodes.undo);
-  return {
+  const notChecked = unique(shards.flatMap((shard) => shard.notChecked ?? []));
+  const facts = {
     ...first,
-    outcome,
-    exitCode: undoFailed ? exitCodes.undo : { ...exitCodes, passed: exitCodes.ok }[outcome],
+    ...(notChecked.length > 0 && { notChecked }),
     ...coverageOf(shards),
     verdicts: first.verdicts && invariantVerdicts(first.verdicts, { trials, findings }),
     findings,
@@ -54,15 +55,17 @@ export function combineTrials(
     locationHint: shards.find(({ locationHint }) => locationHint)?.locationHint,
     confirmations: shards.flatMap((shard) => shard.confirmations),
   };
+  return withTestOutcome(facts, { isInterrupted: false, undoFailed });
 }
 
-function outcomeOf(
-  shards: readonly TrialShard[],
-  problems: readonly AppProblem[],
-): 'passed' | 'violated' | 'inconclusive' {
-  if (shards.some(({ findings }) => findings.some(isFailure))) return 'violated';
-  const finished = shards.every(({ outcome }) => outcome === 'passed' || outcome === 'empty');
-  return finished && problems.length === 0 ? 'passed' : 'inconclusive';
+function interruptions(shards: readonly TrialShard[]): readonly AppProblem[] {
+  return shards
+    .filter(({ outcome }) => outcome === 'interrupted')
+    .map(({ shard }) => ({
+      code: 'not-finished',
+      message: `shard ${shardName(shard)} was interrupted`,
+      hint: 'Run that shard again.',
+    }));
 }
 
 /** Trials that one shard expected and their own shard did not run. */

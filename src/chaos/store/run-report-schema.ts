@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { reasonCodes, type ExecutionReport, type RunReport } from '../../domain/run/run-report.ts';
 import { statementOutcomes } from '../../domain/run/sql-work.ts';
+import { serverPlaces } from '../../domain/run/provenance.ts';
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
 const outcome = z.enum(['passed', 'failed', 'inconclusive', 'interrupted', 'unreachable']);
@@ -99,6 +100,15 @@ const maybeArm = execution.optional();
 
 export const shardShape = z.object({ index: z.int().positive(), count: z.int().positive() });
 
+const source = z.object({ paths: z.array(z.string()), files: z.record(z.string(), z.string()) });
+
+export const provenanceShape = z.object({
+  place: z.enum(serverPlaces),
+  target: z.string().optional(),
+  versions: z.record(z.string(), z.string()).optional(),
+  source: source.optional(),
+});
+
 export const runReportShape: z.ZodType<RunReport> = z.object({
   schemaVersion: z.literal(1),
   runId: z.string(),
@@ -110,6 +120,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
   outcome: outcome.or(z.literal('empty')),
   exitCode: z.number(),
   undoFailed: z.boolean(),
+  deployment: provenanceShape.optional(),
   compose: z
     .object({
       files: z.array(z.string()),
@@ -143,6 +154,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       title: z.string(),
       column: z.string(),
       protocol: z.string(),
+      kind: z.string().optional(),
       target: z.string(),
       situation: z.object({ scenario: z.string(), fault: z.string().optional() }).optional(),
       round: z.number(),
@@ -171,7 +183,13 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
   // Older reports lack this field.
   notApplicable: z
     .array(
-      z.object({ scenario: z.string(), title: z.string(), column: z.string(), reason: z.string() }),
+      z.object({
+        scenario: z.string(),
+        title: z.string(),
+        column: z.string(),
+        reason: z.string(),
+        requested: z.literal(true).optional(),
+      }),
     )
     .default([]),
   shard: shardShape
@@ -200,12 +218,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       ),
     })
     .optional(),
-  sources: z
-    .record(
-      z.string(),
-      z.object({ paths: z.array(z.string()), files: z.record(z.string(), z.string()) }),
-    )
-    .optional(),
+  sources: z.record(z.string(), source).optional(),
   seal: z
     .object({
       files: z.array(z.object({ path: z.string(), bytes: z.number(), sha256: z.string() })),

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import type { SourceChange, TestedSource } from '../../domain/run/app-report.ts';
+import type { SourceChange, TestedSource } from '../../domain/run/provenance.ts';
 import { scriptDigest } from './fingerprint.ts';
 import { sha256 } from './run-seal.ts';
 
@@ -13,6 +13,23 @@ const maxOutputBytes = 256 * 1024 ** 2;
 
 /** @param names the scripts, templates and SQL files that the application file names, relative to it */
 export function testedSource(appFile: string, names: readonly string[]): TestedSource {
+  const folder = dirname(resolve(appFile));
+  return { ...testedFiles(appFile, names), commit: headOf(folder), tree: treeDigest(folder) };
+}
+
+/** Undefined outside a repository. */
+export function commitText(folder: string): string | undefined {
+  const changed = (git(folder, 'diff', '--name-only', '-z', 'HEAD') ?? '').split('\0');
+  const isDirty = changed.some((name) => name !== '' && !notCode.test(name));
+  return headOf(folder)?.concat(isDirty ? ', with uncommitted changes' : '');
+}
+
+function headOf(folder: string): string | undefined {
+  return git(folder, 'rev-parse', '--short', 'HEAD')?.trim();
+}
+
+/** Only these files, and not the rest of their repository. */
+export function testedFiles(appFile: string, names: readonly string[]): TestedSource {
   const path = resolve(appFile);
   const folder = dirname(path);
   const files = [relative(folder, path), ...names].flatMap((name) => {
@@ -29,8 +46,6 @@ export function testedSource(appFile: string, names: readonly string[]): TestedS
       ]),
     ],
     files: Object.fromEntries(files),
-    commit: git(folder, 'rev-parse', '--short', 'HEAD')?.trim(),
-    tree: treeDigest(folder),
   };
 }
 

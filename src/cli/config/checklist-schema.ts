@@ -7,6 +7,7 @@ import {
   type Checklist,
   type PointId,
   type PointSources,
+  type LockService,
 } from '../../domain/audit/checklist.ts';
 import { dayStartMs } from '../../domain/day.ts';
 import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
@@ -17,6 +18,9 @@ import {
   type Path,
   type FileProblem,
 } from '../../platform/files/yaml-source.ts';
+import { errorMessage } from '../../domain/errors.ts';
+import { targetUrl } from '../../domain/target.ts';
+import { parseTarget, targetKinds } from '../../systems/registry.ts';
 
 const checklistFile: FileKind = {
   code: 'bad-checklist',
@@ -47,6 +51,7 @@ const pointShape = z.strictObject({
 const fileShape = z.strictObject({
   version: z.literal(1),
   service: z.string().min(1).max(200),
+  lock: z.strictObject({ system: z.string(), target: z.string().optional() }).optional(),
   maxAge: durationShape.optional(),
   points: z.record(z.string(), z.unknown()),
 });
@@ -87,8 +92,31 @@ export function parseChecklist(
     checkDays(point.answer, path, nowMs, problems);
     points.set(id, toSources(point, maxAgeMs));
   }
+  const lock = lockServiceOf(parsed, problems);
   throwProblems(problems, source, checklistFile);
-  return { file, service: parsed?.service ?? '', points };
+  return { file, lock, service: parsed?.service ?? '', points };
+}
+
+function lockServiceOf(
+  parsed: z.output<typeof fileShape> | undefined,
+  problems: FileProblem[],
+): LockService | undefined {
+  if (parsed?.lock === undefined) return undefined;
+  const { system, target } = parsed.lock;
+  if (!targetKinds().includes(system))
+    problems.push({
+      path: ['lock', 'system'],
+      ...unknownWord(system, targetKinds(), 'unknown lock system'),
+    });
+  try {
+    return {
+      system,
+      target: target === undefined ? undefined : targetUrl(parseTarget(target), ''),
+    };
+  } catch (error) {
+    problems.push({ path: ['lock', 'target'], message: errorMessage(error) });
+    return undefined;
+  }
 }
 
 function toSources(

@@ -5,6 +5,7 @@ import { severities } from '../../domain/audit/audit-report.ts';
 import type { SavedAudit } from '../../domain/audit/checklist.ts';
 import { systemReason, UsageError } from '../../domain/errors.ts';
 import { readText, writtenByPrograms } from '../../platform/files/bounded-text.ts';
+import { provenanceShape } from '../../chaos/store/run-report-schema.ts';
 
 const checkShape = z.object({
   id: z.string(),
@@ -18,6 +19,7 @@ const checkShape = z.object({
 
 const auditShape = z.object({
   target: z.string(),
+  deployment: provenanceShape.optional(),
   at: z.iso.datetime(),
   failOn: z.enum(severities),
   checks: z.array(checkShape),

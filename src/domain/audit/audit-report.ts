@@ -1,6 +1,7 @@
 /** Audit results: the outcome, evidence and fix of each check. */
 import type { Purpose, Threshold } from './profile.ts';
 import type { Excuse } from './waiver.ts';
+import type { Provenance } from '../run/provenance.ts';
 
 /** In increasing order of severity. */
 export const severities = ['low', 'med', 'high', 'crit'] as const;
@@ -65,6 +66,7 @@ export interface AuditReport {
   /** The `host:port` that replied, and when (ISO, by the local clock). */
   readonly server: string;
   readonly at: string;
+  readonly deployment?: Provenance;
   readonly failOn: Severity;
   /** In the order of the registry. */
   readonly results: readonly AuditResult[];

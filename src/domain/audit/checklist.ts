@@ -1,5 +1,7 @@
 /** The pre-deployment checklist: the evidence for its twelve points, and the results. */
 import type { ResultState, Severity } from './audit-report.ts';
+import type { Provenance } from '../run/provenance.ts';
+import type { CoverageRow } from '../result/coverage.ts';
 
 export const pointIds = [
   'scope',
@@ -38,7 +40,17 @@ export interface PointSources {
   readonly answer: Answer | undefined;
 }
 
+/** The servers whose locks the checklist is about. */
+export interface LockService {
+  /** A kind of target. */
+  readonly system: string;
+  /** Without its account. */
+  readonly target?: string | undefined;
+}
+
 export interface Checklist {
+  /** Undefined in older files, for which the audits decide. */
+  readonly lock?: LockService | undefined;
   readonly file: string;
   readonly service: string;
   readonly points: ReadonlyMap<PointId, PointSources>;
@@ -47,6 +59,7 @@ export interface Checklist {
 /** The parts of a saved JSON audit that the checklist uses. */
 export interface SavedAudit {
   readonly target: string;
+  readonly deployment?: Provenance | undefined;
   readonly at: string;
   readonly failOn: Severity;
   readonly checks: readonly {
@@ -62,7 +75,8 @@ export interface SavedAudit {
  * - `ok`: supports the point and is recent enough
  * - `contradicted`: contradicts the point
  * - `below-threshold`: a check failed below its audit's `--fail-on`; it does not block the point
- * - `tolerated`: a test found a risk that the application file accepts
+ * - `tolerated`: a violation that its file expects or tolerates
+ * - `risk`: the evidence is not about the deployment, or leaves something unchecked
  * - `unknown`: could not be evaluated; a manual sign-off can replace it
  * - `missing`, `stale`: absent, or too old
  * - `idle`: does not apply
@@ -72,6 +86,7 @@ export type SourceState =
   | 'contradicted'
   | 'below-threshold'
   | 'tolerated'
+  | 'risk'
   | 'unknown'
   | 'missing'
   | 'stale'
@@ -111,13 +126,37 @@ export interface DecisionSeed {
   readonly lock: string;
 }
 
+export interface Signature extends Pick<Answer, 'who' | 'when' | 'expires'> {
+  readonly points: readonly number[];
+}
+
+const riskStates: readonly SourceState[] = ['below-threshold', 'tolerated', 'risk'];
+
+/** An unknown result is a risk once a signature has taken its place. */
+export function risksOfPoint({ state, sources }: PointResult): readonly SourceResult[] {
+  return sources.filter(
+    (one) => riskStates.includes(one.state) || (one.state === 'unknown' && state === 'answered'),
+  );
+}
+
 export interface ChecklistReport {
   readonly service: string;
   readonly file: string;
   /** ISO time by this machine's clock. */
   readonly at: string;
   readonly verdict: 'passed' | 'failed' | 'unanswered';
+  /** Of the folder of the file. */
+  readonly commit?: string | undefined;
+  readonly lockServices: readonly LockService[];
+  /** Those of the evidence that counts, with their versions. */
+  readonly servers: readonly string[];
+  readonly coverage: readonly CoverageRow[];
   readonly points: readonly PointResult[];
+  /** What does not block the release, but must be known to whoever signs it. */
+  readonly risks: readonly string[];
+  /** Saved evidence about other servers. */
+  readonly notCounted: readonly string[];
+  readonly signatures: readonly Signature[];
   /** A shell command that collects the missing evidence, and the command to run after it. */
   readonly next?: { readonly collect: string; readonly evaluate: string };
   /** For the point about alternatives. */

@@ -5,6 +5,7 @@ import type { Sharded, ShardProblem } from './shard.ts';
 import { shortRequest } from './short-request.ts';
 import type { CodeFrame, Violation } from './violation.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
+import type { Provenance, TestedSource } from './provenance.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -236,23 +237,6 @@ export interface TestOrigin {
   readonly source?: TestedSource;
 }
 
-/** The code that a test ran. */
-export interface TestedSource {
-  /** The application file: as it was given, from the root of its repository, and absolute. */
-  readonly paths: readonly string[];
-  /** Digests of that file and of those that it names, by their path from its folder. */
-  readonly files: Readonly<Record<string, string>>;
-  readonly commit?: string | undefined;
-  /** A digest of the tracked files of the repository. */
-  readonly tree?: string | undefined;
-}
-
-export interface SourceChange {
-  /** False if the code could not be compared. */
-  readonly known: boolean;
-  readonly text: string;
-}
-
 /** What the application file asked for. */
 export interface TestScope {
   /** The operations by name, or the requests of the triggers. */
@@ -323,7 +307,11 @@ export interface AppReport extends Sharded<string> {
   readonly scope?: TestScope | undefined;
   /** Absent in older reports. */
   readonly servers?: readonly TestedServer[] | undefined;
+  /** Absent in older reports. */
+  readonly deployment?: Provenance | undefined;
   readonly notCovered: readonly string[];
+  /** What this machine was unable to observe, if anything. */
+  readonly notChecked?: readonly string[] | undefined;
   /** Present if faults acted on the user's servers. */
   readonly cluster?: ClusterReport | undefined;
   /** Why the test could not reuse processes or run trials side by side, and how to change that. */

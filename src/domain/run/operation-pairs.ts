@@ -7,7 +7,7 @@ export interface OperationPair {
 }
 
 /** From the best to the worst. `not-run`: the test ended first, only listed, or had no fault for it. */
-const pairOutcomes = ['no-conflict', 'not-run', 'passed', 'inconclusive', 'violated'] as const;
+const pairOutcomes = ['not-run', 'no-conflict', 'passed', 'inconclusive', 'violated'] as const;
 
 export interface PairReport extends OperationPair {
   readonly outcome: (typeof pairOutcomes)[number];

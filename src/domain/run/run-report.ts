@@ -5,7 +5,7 @@
 import type { Verdict } from './verdict.ts';
 import type { Sharded } from './shard.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
-import type { TestedSource } from './app-report.ts';
+import type { Provenance, TestedSource } from './provenance.ts';
 import type { Situation, StatementReport } from './sql-work.ts';
 import type { ComposeReport } from './compose-report.ts';
 
@@ -155,6 +155,8 @@ export interface CellReport {
   /** Column: `redis`, `etcd`, … or a protocol id. */
   readonly column: string;
   readonly protocol: string;
+  /** Of its target. Absent in older reports. */
+  readonly kind?: string | undefined;
   /** Without password. */
   readonly target: string;
   /** From 1; above 1 with `--repeat`. */
@@ -169,12 +171,14 @@ export interface CellReport {
   readonly controls: readonly ControlReport[];
 }
 
-/** A scenario that does not apply to a column. It is neither a pass nor a failure. */
+/** A scenario that does not apply to a column. */
 export interface NotApplicable {
   readonly scenario: string;
   readonly title: string;
   readonly column: string;
   readonly reason: string;
+  /** The user named it, and it lacked only an opt-in or a command. The run cannot pass. */
+  readonly requested?: true | undefined;
 }
 
 /** A file of a run as it was when the run ended. */
@@ -209,11 +213,13 @@ export interface RunReport extends Sharded<PlannedCell> {
   readonly undoFailed: boolean;
   /** Present if faults acted on the user's servers. */
   readonly cluster?: ClusterReport | undefined;
+  /** Absent in older reports. */
+  readonly deployment?: Provenance | undefined;
   /** Present with `--compose`. */
   readonly compose?: ComposeReport | undefined;
   readonly cells: readonly CellReport[];
   readonly notApplicable: readonly NotApplicable[];
-  /** The files of each scenario that has the user's own statements, by its name. */
+  /** The files of each scenario that has the user's own statements or worker, by its name. */
   readonly sources?: Readonly<Record<string, TestedSource>> | undefined;
   /** Set once the run is saved. */
   readonly seal?: RunSeal | undefined;

@@ -42,12 +42,3 @@ export function shardSummary({ shard, merged }: Sharded): readonly string[] {
   if (shard !== undefined) return [`shard ${shardName(shard)} only`];
   return merged === undefined ? [] : [`shards merged: ${merged.shards.length}`];
 }
-
-type Dated = Sharded & { readonly startedAt: string; readonly outcome: string };
-
-/** Sorts reports. A run between two shards must not hide a problem in the later one. */
-export function newestFirst(a: Dated, b: Dated): number {
-  const timeOf = ({ outcome, merged, startedAt }: Dated): string =>
-    outcome === 'passed' ? startedAt : (merged?.lastStartedAt ?? startedAt);
-  return timeOf(b).localeCompare(timeOf(a));
-}

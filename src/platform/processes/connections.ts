@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { SocketAddress } from 'node:net';
 import type { Endpoint } from '../../domain/target.ts';
+import type { Ability } from '../../domain/lock/server-info.ts';
 
 const states = { established: '01', listening: '0A' };
 
@@ -16,6 +17,13 @@ interface Socket {
 
 /** A new socket is looked up this often, because it may not be connected yet. */
 const lookupsPerSocket = 3;
+
+/** Without it, the other functions here find nothing, and that proves nothing. */
+export function processInspection(): Ability {
+  return orNone(() => readdirSync('/proc/self/fd')).length > 0
+    ? { can: true }
+    : { can: false, reason: 'this system has no /proc' };
+}
 
 function socketLinks(pids: readonly (number | string)[]): readonly string[] {
   return pids

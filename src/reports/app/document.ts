@@ -54,6 +54,8 @@ import {
   violationTitle,
   type FaultTable,
 } from './text.ts';
+import { resultOfTest } from '../../domain/result/of-test.ts';
+import { resultOpening } from '../opening.ts';
 
 const legend = [
   'events in order, not to scale',
@@ -81,7 +83,7 @@ export function appDocument(report: AppReport): ReportDocument {
     blocks: blocksOf([
       paragraph(finding && summary(report)),
       paragraph({ text: about, tone: 'faint' }),
-      paragraph(servers && { text: `Servers: ${servers}`, tone: 'faint' }),
+      ...resultOpening(resultOfTest(report)),
       ...clusterLines(report).map((line) => paragraph(line)),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
@@ -95,6 +97,7 @@ export function appDocument(report: AppReport): ReportDocument {
         section(matrix.title, [matrix.table, paragraph({ text: matrixLegend, tone: 'faint' })]),
       ),
       section('Invariants', [verdictTable(report)]),
+      paragraph(servers && { text: `Servers: ${servers}`, tone: 'faint' }),
       section('Covered', [list(coveredLines(report))]),
       ...faultTables(report).map(faultSection),
       section('Not covered', [list(coverageLines(report).map((line) => prose(line, planned)))]),

@@ -21,6 +21,8 @@ import { shardSummary } from '../../domain/run/shard.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { Tone, TonedText } from '../model.ts';
 import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts';
+import { resultOfTest } from '../../domain/result/of-test.ts';
+import { omissionSummary } from '../opening.ts';
 
 export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'], Tone>> = {
   passed: 'good',
@@ -87,6 +89,7 @@ export function summary(report: AppReport): string {
     ...(expiries.has('natural')
       ? [expiries.has('shortened') ? 'natural expiry in some trials' : 'natural expiry']
       : []),
+    ...(outcome === 'passed' ? omissionSummary(resultOfTest(report)) : []),
     formatDuration(tookMs),
   ].join(' · ');
 }

@@ -1,29 +1,19 @@
-/** The checklist and its evidence for a terminal, as JSON, as a document and as test cases. */
-import type {
-  ChecklistReport,
-  DecisionSeed,
-  PointResult,
-  SourceResult,
-  SourceState,
+/** The checklist and its evidence for a terminal, as JSON and as test cases. */
+import {
+  type ChecklistReport,
+  type DecisionSeed,
+  type PointResult,
+  type SourceResult,
+  type SourceState,
+  risksOfPoint,
 } from '../../domain/audit/checklist.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../platform/terminal/json.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang } from '../../platform/terminal/width.ts';
-import {
-  blocksOf,
-  codeBlock,
-  list,
-  paragraph,
-  resultSection,
-  table,
-  type Block,
-  type ReportDocument,
-  type TestCase,
-  type TestResults,
-  type Tone,
-} from '../model.ts';
+import type { TestCase, TestResults, Tone, TonedText } from '../model.ts';
 import { oneLine } from '../writers/terminal.ts';
+import { amount } from '../../domain/amount.ts';
 
 const pointWords: Readonly<Record<PointResult['state'], string>> = {
   answered: 'yes ',
@@ -36,15 +26,14 @@ const sourceWords: Readonly<Record<SourceState, string>> = {
   contradicted: 'failed',
   'below-threshold': 'failed, but below the --fail-on severity',
   tolerated: 'accepted risk',
+  risk: 'risk',
   unknown: 'unknown',
   missing: 'missing',
   stale: 'stale',
   idle: 'does not apply',
 };
 
-const decisionHeads = ['Use case', 'Cost of a duplicate', 'Safer mechanism', 'Role of the lock'];
-
-const nextTitle = 'To collect the missing evidence, run:';
+export const nextTitle = 'To collect the missing evidence, use --collect, or run:';
 
 /** The width when the output is not a terminal. */
 const defaultColumns = 100;
@@ -63,6 +52,11 @@ export function renderChecklist(
     ...sources.map(sourceText),
     ...(id === 'alternatives' ? report.decisions.flatMap(decisionLines) : []),
   ];
+  const listed = (title: string, items: readonly string[]): readonly string[] =>
+    items.length === 0
+      ? []
+      : ['', title, ...items.flatMap((text) => hang(`  - ${oneLine(text)}`, 4, columns))];
+  const decision = decisionSpan(report);
   return [
     paint.heading(`Checklist of ${oneLine(report.service)} at ${report.at}`),
     ...report.points.flatMap((point) => [
@@ -71,16 +65,18 @@ export function renderChecklist(
         hang(' '.repeat(10) + text, 12, columns),
       ),
     ]),
+    ...listed('Risks:', report.risks),
+    ...listed('Not counted:', report.notCounted),
     ...nextLines(report),
+    paint[decision.tone](oneLine(decision.text)),
     countsText(report) + (verbose ? '' : ' · use --verbose for details'),
   ];
 }
 
 /** One line for all missing evidence, and one for each other problem. */
-function briefLines({ state, sources }: PointResult): readonly string[] {
-  const shown = sources.filter((one) =>
-    state === 'answered' ? isRisk(one) : !['ok', 'idle'].includes(one.state),
-  );
+export function briefLines({ state, sources }: PointResult): readonly string[] {
+  const blocking: readonly SourceState[] = ['contradicted', 'missing', 'stale', 'unknown'];
+  const shown = sources.filter((one) => state !== 'answered' && blocking.includes(one.state));
   const absent = shown.filter((one) => one.absent === true);
   return [
     ...shown.filter((one) => !absent.includes(one)).map(resultText),
@@ -90,7 +86,7 @@ function briefLines({ state, sources }: PointResult): readonly string[] {
   ];
 }
 
-function nextCommand({ next }: ChecklistReport): string | undefined {
+export function nextCommand({ next }: ChecklistReport): string | undefined {
   return next && `${next.collect}; \\\n${next.evaluate}`;
 }
 
@@ -112,16 +108,25 @@ function questionLines(
   return [paint[toneOf(point)](word) + first.slice(word.length), ...more];
 }
 
-function isRisk({ state }: SourceResult): boolean {
-  return state === 'below-threshold' || state === 'tolerated';
+/** A point that is answered in spite of a risk is not a plain "yes". */
+export function wordOf(point: PointResult): string {
+  return point.state === 'answered' && risksOfPoint(point).length > 0
+    ? 'RISK'
+    : pointWords[point.state];
 }
 
-/** A point that is answered in spite of a failure is not a plain "yes". */
-function wordOf({ state, sources }: PointResult): string {
-  return state === 'answered' && sources.some(isRisk) ? 'RISK' : pointWords[state];
+/** Whether to ship. */
+export function decisionSpan({ service, verdict, points, risks }: ChecklistReport): TonedText {
+  const count = amount(points.filter(({ state }) => state === verdict).length, 'point');
+  if (verdict === 'failed') return { text: `Do not ship ${service}: ${count} failed`, tone: 'bad' };
+  if (verdict === 'unanswered')
+    return { text: `Do not ship ${service} yet: ${count} open`, tone: 'bad' };
+  return risks.length === 0
+    ? { text: `Ship ${service}: every point is answered`, tone: 'good' }
+    : { text: `Ship ${service} if you accept ${amount(risks.length, 'risk')}`, tone: 'warn' };
 }
 
-function toneOf(point: PointResult): Tone {
+export function toneOf(point: PointResult): Tone {
   if (wordOf(point) === pointWords.answered) return 'good';
   return point.state === 'failed' ? 'bad' : 'warn';
 }
@@ -137,13 +142,13 @@ function resultText({ source, state, text }: SourceResult): string {
   return oneLine(`${sourceWords[state]}: ${source}: ${text}`);
 }
 
-function sourceText(result: SourceResult): string {
+export function sourceText(result: SourceResult): string {
   const { state, next } = result;
   const hasNext = state !== 'ok' && state !== 'idle' && next !== undefined;
   return resultText(result) + (hasNext ? oneLine(`; next: ${next}`) : '');
 }
 
-function countsText({ points }: ChecklistReport): string {
+export function countsText({ points }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
   return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open`;
@@ -151,26 +156,6 @@ function countsText({ points }: ChecklistReport): string {
 
 export function checklistJson(report: ChecklistReport): string {
   return toJsonText({ schemaVersion, ...report });
-}
-
-export function checklistDocument(report: ChecklistReport): ReportDocument {
-  const title = `Checklist of ${report.service}: ${report.verdict}`;
-  const blocks = blocksOf([
-    paragraph(`${countsText(report)}. Evaluated at ${report.at}.`),
-    paragraph(report.next && nextTitle),
-    codeBlock(nextCommand(report)),
-    ...report.points.map((point) => pointSection(point, report.decisions)),
-  ]);
-  return { title, verdict: title, blocks };
-}
-
-function pointSection(point: PointResult, decisions: readonly DecisionSeed[]): Block {
-  const rows = decisions.map((one) => [one.problem, one.cost, one.mechanism, one.lock]);
-  return resultSection(`${point.number}. ${point.question}`, [
-    paragraph({ text: point.state, tone: toneOf(point), style: 'strong' }),
-    list(point.sources.map(sourceText)),
-    point.id === 'alternatives' ? table(decisionHeads, rows) : undefined,
-  ]);
 }
 
 /** One test case per point. An unanswered point is an error, so that CI does not pass it. */

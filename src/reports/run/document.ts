@@ -44,6 +44,7 @@ import {
   verdictText,
   warningLines,
   deploymentLines,
+  findingSpan,
 } from './words.ts';
 import {
   situationSections,
@@ -51,6 +52,8 @@ import {
   statementList,
   withoutSituations,
 } from './situations.ts';
+import { resultOfRun } from '../../domain/result/of-run.ts';
+import { resultOpening } from '../opening.ts';
 
 /** Returns the picture of an execution, or undefined if its history is missing. */
 export type PictureOf = (execution: ExecutionReport) => RunPicture | undefined;
@@ -61,11 +64,15 @@ export function runDocument(report: RunReport, pictureOf: PictureOf): ReportDocu
   const written = withoutSituations(report);
   const first = firstViolation(written);
   const names = new Set(cells.map(({ scenario, situation }) => situation?.scenario ?? scenario));
+  const result = resultOfRun(report);
+  const finding = report.outcome === 'failed' ? findingSpan(result) : undefined;
   return {
     title: `${[...names].join(', ')}: ${report.outcome}`,
-    verdict: summarySpan(report),
+    verdict: finding ?? summarySpan(report),
     blocks: blocksOf([
+      paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
+      ...resultOpening(result),
       ...warnings(warningLines(report)),
       ...deploymentLines(report).map((line) => paragraph(line)),
       ...situationSections(report),

@@ -20,9 +20,9 @@ export function runTestResults(report: RunReport): TestResults {
     cases: casesOf(cell),
     tookMs: cell.main?.tookMs ?? 0,
   }));
-  const cases = report.notApplicable.map(({ scenario, column, reason }): TestCase => ({
+  const cases = report.notApplicable.map(({ scenario, column, reason, requested }): TestCase => ({
     name: `${scenario} on ${column}`,
-    result: { kind: 'skipped', message: reason },
+    result: { kind: requested ? 'error' : 'skipped', message: reason },
   }));
   if (cases.length > 0) suites.push({ name: 'not applicable', cases, tookMs: 0 });
   const shards = shardCases(report);

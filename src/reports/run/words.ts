@@ -11,6 +11,10 @@ import type { TonedText } from '../model.ts';
 import { problemText } from '../problem-text.ts';
 import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts';
 import { composeLines } from '../../domain/run/compose-report.ts';
+import { resultOfRun } from '../../domain/result/of-run.ts';
+import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
+import type { Result } from '../../domain/result/result.ts';
+import { omissionSummary } from '../opening.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
   held: 'satisfied',
@@ -68,14 +72,43 @@ export function notApplicableLines({ notApplicable }: RunReport): readonly strin
 /** The verdict of every report. */
 export function summarySpan(report: RunReport): TonedText {
   const runs = `${report.cells.length} ${report.cells.length === 1 ? 'run' : 'runs'}`;
-  const left = report.notApplicable.length;
-  const without = left === 0 ? '' : ` · ${left} not applicable`;
+  const result = resultOfRun(report);
+  const risk = report.outcome === 'passed' ? riskText(result) : undefined;
+  const isGood = report.outcome === 'passed' || report.outcome === 'empty';
   const undo = report.undoFailed ? ' · a fault was not undone: run fencepost heal' : '';
   const took = `${(report.tookMs / 1000).toFixed(1)} s${undo}`;
   return {
-    text: [outcomeText(report), ...shardSummary(report), runs + without, took].join(' · '),
-    tone: report.outcome === 'passed' || report.outcome === 'empty' ? 'good' : 'bad',
+    text: [
+      risk ?? outcomeText(report),
+      ...shardSummary(report),
+      runs,
+      ...omissionSummary(result),
+      took,
+    ].join(' · '),
+    tone: risk === undefined ? (isGood ? 'good' : 'bad') : 'warn',
   };
+}
+
+/** In the lab, an expected violation is a demonstration. On the team's servers, it can happen in production. */
+function riskText({ cases }: Result): string | undefined {
+  const names = cases
+    .filter(({ servers: { place } }) => place === 'live' || place === 'compose')
+    .flatMap(({ verdicts }) =>
+      verdicts.filter(isAcceptedViolation).map(({ invariant }) => invariant),
+    );
+  return names.length === 0
+    ? undefined
+    : `RISK: your servers violate ${[...new Set(names)].join(', ')}, as the scenario expects`;
+}
+
+/** Undefined unless an invariant was violated unexpectedly. */
+export function findingSpan({ cases }: Result): TonedText | undefined {
+  const texts = cases.flatMap(({ verdicts, title, subject }) =>
+    verdicts
+      .filter((one) => isContrary(one) && one.verdict === 'violated')
+      .map(({ invariant }) => `VIOLATED ${invariant} in ${subject}: ${title}`),
+  );
+  return texts[0] === undefined ? undefined : { text: texts[0], tone: 'bad' };
 }
 
 function outcomeText(report: RunReport): string {
@@ -89,7 +122,9 @@ function outcomeText(report: RunReport): string {
     case 'failed':
       return 'AN INVARIANT WAS VIOLATED';
     case 'inconclusive':
-      return 'INCONCLUSIVE: evidence is missing';
+      return report.notApplicable.some(({ requested }) => requested)
+        ? 'INCONCLUSIVE: something that you named did not run'
+        : 'INCONCLUSIVE: evidence is missing';
     case 'unreachable':
       return 'the target could not be reached';
     case 'interrupted':

@@ -22,7 +22,7 @@ import { axisTicks } from '../time-axis.ts';
 export function writeHtml({ title, verdict, blocks }: ReportDocument): string {
   const content = sectionHtml({ kind: 'section', title: verdict, blocks }, 1);
   // The script zooms timelines and unfolds sections for printing. Other pages allow no script.
-  const isScripted = /<svg|<details/.test(content);
+  const isScripted = /<svg|<details>/.test(content);
   const policy = `default-src 'none'; style-src 'unsafe-inline'${isScripted ? "; script-src 'unsafe-inline'" : ''}`;
   const script = [placeLabels.toString(), axisTicks.toString(), asset('page.js')].join('\n');
   return `<!doctype html>
@@ -67,6 +67,8 @@ function blockHtml(block: Block, level: number): string {
 function sectionHtml({ title, blocks, style }: ReportSection, level: number): string {
   const body = (inner: number): string => blocks.map((one) => blockHtml(one, inner)).join('\n');
   if (style === 'folded') return `<details>${element('summary', title)}${body(level)}</details>`;
+  if (style === 'unprinted')
+    return `<details class="unprinted">${element('summary', title)}${body(level + 1)}</details>`;
   const html = `${element(`h${level}`, title)}\n${body(level + 1)}`;
   return style === 'callout' ? `<div class="callout">${html}</div>` : html;
 }

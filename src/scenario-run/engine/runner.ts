@@ -15,7 +15,7 @@ import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
 import { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { isLeftBroken } from '../../domain/run/cluster-report.ts';
-import { joinOutcomes, runExitCode } from '../../domain/run/run-outcome.ts';
+import { withRunOutcome } from '../../domain/result/of-run.ts';
 
 /** Describes the run without contacting a server. @throws {UsageError} if no cell can run */
 export async function planScenarios(
@@ -44,8 +44,8 @@ export async function runScenarios(
   const { cells, notApplicable } = await chooseCells(request);
   const { reports, cluster, isUndone } = await runAndUndo(cells, request, context);
   const undoFailed = !isUndone || isLeftBroken(cluster);
-  const outcome = joinOutcomes(reports);
-  return {
+  const kinds = new Map(request.columns.map(({ name, kind }) => [name, kind]));
+  return withRunOutcome({
     schemaVersion: 1,
     runId: context.runId,
     tool: request.tool,
@@ -53,13 +53,11 @@ export async function runScenarios(
     tookMs: Date.now() - startedAt.getTime(),
     seed: request.seed,
     planHash: plan.hash,
-    outcome,
-    exitCode: runExitCode(outcome, undoFailed, cluster),
     undoFailed,
     cluster,
-    cells: reports,
+    cells: reports.map((cell) => ({ ...cell, kind: kinds.get(cell.column) })),
     notApplicable,
-  };
+  });
 }
 
 interface CellResults {

@@ -12,6 +12,8 @@ import { formatSpan } from '../../domain/run/span.ts';
 import { joinVerdicts, type CheckResult } from '../../domain/run/verdict.ts';
 import type { ReportedEnd } from '../../chaos/early-end.ts';
 import { invariantId } from '../file/invariants.ts';
+import { caseOutcome } from '../../domain/result/outcome.ts';
+import { caseVerdicts } from '../../domain/result/of-run.ts';
 
 /** One report per invariant of the scenario, in its order. */
 export function invariantReports(
@@ -154,24 +156,6 @@ function invariantReasons({
   return [verdict === 'not-exercised' ? 'not-exercised' : 'evidence-missing'];
 }
 
-/**
- * Returns a cell's outcome. A proven violation takes precedence over missing evidence. An invariant
- * that unexpectedly held fails the cell only if the evidence is complete. A clock step invalidates
- * violations, because it changes when leases expire.
- */
 export function cellOutcome(main: ExecutionReport, problems: readonly string[]): RunOutcome {
-  const named = main.invariants.filter(({ reportOnly }) => !reportOnly);
-  const complete = main.problems.length === 0;
-  const counts = ({ verdict }: InvariantReport): boolean =>
-    complete || (verdict === 'violated' && main.clockStepMs === undefined);
-  if (named.some((one) => isFailedOutcome(one) && counts(one))) return 'failed';
-  const off = named.some(({ verdict, expected }) => verdict !== expected);
-  return off || problems.length > 0 ? 'inconclusive' : 'passed';
-}
-
-/** Violated although it should hold, or held although it is known to break. */
-export function isFailedOutcome({ verdict, expected }: InvariantReport): boolean {
-  return verdict !== expected && (verdict === 'violated' || expected === 'violated')
-    ? verdict === 'violated' || verdict === 'held'
-    : false;
+  return caseOutcome({ verdicts: caseVerdicts(main), problems });
 }

@@ -29,6 +29,8 @@ export interface CellRequest {
   readonly repeat: number;
   /** The faults for which no script was generated. */
   readonly leftOut?: readonly NotApplicable[];
+  /** The scenarios that the user named, and that did not come from a folder. */
+  readonly named?: readonly string[];
   readonly shard?: Shard | undefined;
   /** The faults allowed on live servers. Undefined in the lab. */
   readonly live?: LivePermissions | undefined;
@@ -59,7 +61,8 @@ export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
       if (chosen instanceof UsageError) {
         const { name, title } = scenario;
         const left = { scenario: name, title, column: column.name, reason: chosen.message };
-        refused.push({ left, error: chosen });
+        const requested = await isRequested(scenario, column, request);
+        refused.push({ left: requested ? { ...left, requested } : left, error: chosen });
         continue;
       }
       for (let round = 1; round <= repeat; round += 1) {
@@ -75,6 +78,21 @@ export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
     cells: cellsOfShard(cells, request.shard),
     notApplicable: [...refused.map(({ left }) => left), ...(request.leftOut ?? [])],
   };
+}
+
+/** Whether the user named a scenario that would run here with every opt-in and command. */
+async function isRequested(
+  scenario: Scenario,
+  column: MatrixColumn,
+  request: CellRequest,
+): Promise<boolean> {
+  const { named = [], live } = request;
+  if (live === undefined || !named.includes(scenario.name)) return false;
+  const allowed = await onColumn(scenario, column, {
+    ...request,
+    live: { ...live, allowed: 'all' },
+  });
+  return !(allowed instanceof UsageError);
 }
 
 /** Round-robin by name, so the order of the arguments does not matter. Repetitions stay together. */

@@ -19,6 +19,10 @@ import { shardShape } from '../../chaos/store/run-report-schema.ts';
 export interface ScenarioSource {
   readonly scenario: Scenario;
   readonly text: string;
+  /** Absent in a replay. */
+  readonly file?: string;
+  /** The user named it, and not its folder. */
+  readonly isNamed?: boolean | undefined;
 }
 
 /** Descriptions that come from fencepost, not from the scenario. They can differ between versions. */
@@ -46,6 +50,7 @@ const fileShape = z.object({
       text: z.string(),
       folder: z.string().optional(),
       file: z.string().optional(),
+      named: z.boolean().optional(),
     }),
   ),
 });
@@ -68,8 +73,9 @@ export function planFileText(
   columns: readonly MatrixColumn[],
   sources: readonly ScenarioSource[],
 ): string {
-  const stored = sources.map(({ scenario, text }) => ({
+  const stored = sources.map(({ scenario, text, isNamed }) => ({
     name: scenario.name,
+    named: isNamed,
     text,
     ...(scenario.worker === undefined ? {} : { folder: scenario.worker.folder }),
     // Its setup files are read again.
@@ -100,8 +106,9 @@ export function readPlanFile(
     shard,
     wording: cells,
     columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
-    scenarios: sources.map(({ name, text, folder = '.', file: original }) => ({
+    scenarios: sources.map(({ name, text, folder = '.', file: original, named }) => ({
       text,
+      isNamed: named,
       scenario: parse(text, original ?? join(folder, `${name}.yaml`)),
     })),
   };

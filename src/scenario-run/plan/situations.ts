@@ -73,6 +73,7 @@ async function situationsOn(
         title: scenario.title,
         column: column.name,
         reason,
+        ...requestedMark(fault, work, place, catalog),
       });
   }
   if (scripts.length === 1) {
@@ -96,6 +97,19 @@ function scriptsOn(
   const builtIn = situationFaults.find((one) => one === fault);
   if (builtIn === undefined) return customScripts(fault, work);
   return scriptsFor(builtIn, work, support.members !== undefined);
+}
+
+/** The file or `--allow` names the fault, and it would run here with every opt-in and command. */
+function requestedMark(
+  fault: string,
+  { faults = [] }: CompiledWork,
+  place: FaultPlace,
+  catalog: ChaosCatalog,
+): Pick<NotApplicable, 'requested'> {
+  const { live } = place;
+  if (live === undefined || ![faults, live.allowed].flat().includes(fault)) return {};
+  const reason = whyNot(fault, { ...place, live: { ...live, allowed: 'all' } }, catalog);
+  return reason === undefined ? { requested: true } : {};
 }
 
 /** Whether this topology has the fault. The lab has all of them, except for a partition. */

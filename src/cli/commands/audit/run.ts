@@ -25,6 +25,7 @@ import { paintFor, progressOn, readWords, ticking } from '../../output.ts';
 import { version } from '../../version.ts';
 import { openEach, type TargetOptions } from '../../target-options.ts';
 import { auditSuite, auditSuites } from '../../../systems/registry.ts';
+import { backendVersion, provenanceOf } from '../../provenance.ts';
 
 export interface AuditOptions extends TargetOptions {
   readonly check?: readonly string[];
@@ -133,7 +134,18 @@ function auditOne(backend: Backend, plan: AuditPlan, io: Io): Promise<AuditRepor
   return ticking(
     progressOn(io),
     (elapsedMs) => progressWords(progress, elapsedMs),
-    async () => auditTarget(await auditSuite(backend.kind), backend, plan, io.signal, progress),
+    async () => {
+      const report = await auditTarget(
+        await auditSuite(backend.kind),
+        backend,
+        plan,
+        io.signal,
+        progress,
+      );
+      const version = await backendVersion(backend, io.signal);
+      const versions = version === undefined ? {} : { [backend.kind]: version };
+      return { ...report, deployment: { ...provenanceOf(report.target, io.env), versions } };
+    },
   );
 }
 

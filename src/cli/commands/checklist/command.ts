@@ -1,23 +1,26 @@
 /** `fencepost checklist`: options and wiring. */
-import { Option } from 'commander';
-import { listValue } from '../../option-values.ts';
+import { Option, type Command } from 'commander';
+import { listValue, wordsValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { ChecklistInitOptions } from './init.ts';
-import type { ChecklistOptions } from './run.ts';
+import type { ChecklistOptions } from './options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { systems } from '../../../systems/registry.ts';
+import { addComposeOptions } from '../../shared-options.ts';
+import { UsageError } from '../../../domain/errors.ts';
 
 const defaultFile = 'fencepost.checklist.yaml';
 
 const details = `
 Examples:
+  fencepost checklist --collect --context staging --allow lose-primary
   fencepost checklist --audit audit.json --runs fencepost-runs
   fencepost checklist --audit redis.json --audit etcd.json -o md
   fencepost checklist init --service orders --target redis://redis.example.com
 
 The evidence is saved audits, scenario runs, application tests and the signed
-answers in the file. No server is contacted.
+answers in the file. Without --collect, no server is contacted.
 Exit codes: 0 all points answered, 1 a point failed, 3 a point is open.`;
 
 const initExamples = `
@@ -40,11 +43,20 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
       new Option(
         '--print-command',
         "print only the command to run to collect the checklist's missing evidence",
-      ).conflicts(['output', 'verbose']),
+      ).conflicts(['output', 'verbose', 'collect']),
     );
+  const collecting = addCollectOptions(command);
   addOutputOption(command, ['table', 'md', 'html', 'junit', 'json'])
     .addHelpText('after', details)
     .action(async (file: string, options: ChecklistOptions) => {
+      const idle = collecting.find(
+        (one) => command.getOptionValueSource(one.attributeName()) === 'cli',
+      );
+      if (idle !== undefined && options.collect !== true)
+        throw new UsageError(`--${idle.name()} requires --collect`, {
+          code: 'bad-option',
+          hint: 'Add --collect to audit and test those servers, or remove the option.',
+        });
       const { checklist } = await import('./run.ts');
       setExit(await checklist(file, options, io));
     });
@@ -71,3 +83,26 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
       setExit(await checklistInit(file, options, io));
     });
 };
+
+/** @returns the options that have no effect without `--collect` */
+function addCollectOptions(command: Command): readonly Option[] {
+  command.option(
+    '--collect',
+    "first audit the servers, and run this folder's scenarios and tests that are missing or stale",
+  );
+  const before = command.options.length;
+  command
+    .option('--lab', 'collect on temporary servers, which answer only for the code')
+    .option('--profile <file>', 'profile for the audit (also: FENCEPOST_PROFILE)')
+    .option('--waivers <file>', 'waivers for the audit (also: FENCEPOST_WAIVERS)')
+    .option('--allow <fault>', 'allow this fault on the servers of --context', wordsValue)
+    .option('--allow-writes <name>', 'allow tests to write to this server of yours', wordsValue)
+    .option(
+      '--override <guard=reason>',
+      'override a failed safety check, with a reason',
+      listValue,
+    );
+  addComposeOptions(command, ['lab']);
+  addConventionsOption(command);
+  return addTargetOptions(command).options.slice(before);
+}

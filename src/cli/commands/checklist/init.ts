@@ -20,7 +20,7 @@ import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { auditSuite } from '../../../systems/registry.ts';
-import { defaultAppFile } from '../test/options.ts';
+import { provenanceOf } from '../../provenance.ts';
 
 export interface ChecklistInitOptions extends TargetOptions {
   readonly service?: string;
@@ -36,6 +36,7 @@ const minAnswerLength = 3;
 
 interface TargetSummary {
   readonly kind: string | undefined;
+  readonly target?: string | undefined;
   readonly seen: readonly string[];
 }
 
@@ -53,7 +54,7 @@ export async function checklistInit(
   // Check before prompting, so that the user's answers are not wasted.
   if (options.force !== true && existsSync(file)) throw unwritable(file, undefined);
   const service = await given(options.service, serviceQuestion, io);
-  const { kind, seen } = await summarizeTarget(options, io);
+  const { kind, seen, target } = await summarizeTarget(options, io);
   if (io.inIsTerminal) await promptForAnswers(texts, io);
   const answers = texts.size === 0 ? new Map<PointId, Answer>() : await sign(texts, options, io);
   const system = kind === undefined ? undefined : { kind, suite: await auditSuite(kind) };
@@ -62,7 +63,7 @@ export async function checklistInit(
     system,
     answers,
     seen,
-    hasAppFile: existsSync(defaultAppFile),
+    target,
   });
   await write(file, text, options.force === true);
   io.err(`wrote ${printable(file)}: ${answers.size} of ${points.length} points have an answer\n`);
@@ -193,7 +194,12 @@ async function summarizeTarget(options: ChecklistInitOptions, io: Io): Promise<T
     const locks = valueOf(await sampleLocks(backend, io.signal))?.locks ?? [];
     const suite = await auditSuite(backend.kind);
     const facts = await suite.read(backend, { locks, signal: io.signal });
-    return { kind: options.for ?? facts.kind, seen: seenOf(backend.display, locks) };
+    const { place, target } = provenanceOf(backend.display, io.env);
+    return {
+      kind: options.for ?? facts.kind,
+      target: place === 'live' ? target : undefined,
+      seen: seenOf(backend.display, locks),
+    };
   });
 }
 

@@ -4,20 +4,26 @@ import { nextCommand } from '../../../audit/checklist/next-command.ts';
 import type { AuditSuite } from '../../../audit/suite.ts';
 import type { Checklist, ChecklistReport } from '../../../domain/audit/checklist.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
+import type { ChecklistOptions } from './options.ts';
+import type { SavedEvidence } from '../../../audit/checklist/evidence.ts';
 
 export function nextSteps(
   report: ChecklistReport,
   checklist: Checklist,
   suites: readonly AuditSuite[],
-  { audit = [], runs }: { readonly audit?: readonly string[]; readonly runs: string },
+  {
+    audit = [],
+    runs,
+    files,
+  }: Pick<ChecklistOptions, 'audit' | 'runs'> & Pick<SavedEvidence, 'files'>,
 ): ChecklistReport['next'] {
   const auditFile = unusedAuditFile();
   const runsFolder = runs === 'fencepost-runs' ? undefined : runs;
   const collect = nextCommand(report, {
     auditFile,
     runsFolder,
-    column: columnOf(checklist, suites),
-    scenarioArgument,
+    column: report.lockServices[0]?.system ?? columnOf(checklist, suites),
+    scenarioArgument: (name) => scenarioArgument(name, files),
   });
   if (collect === '') return undefined;
   const audits = collect.startsWith('fencepost audit') ? [...audit, auditFile] : audit;
@@ -36,7 +42,7 @@ function unusedAuditFile(): string {
   return file;
 }
 
-/** The file does not name its lock service, but its checks belong to one. */
+/** An older file does not name its lock service, but its checks belong to one. */
 function columnOf({ points }: Checklist, suites: readonly AuditSuite[]): string | undefined {
   return suites.find((suite) =>
     [...points].some(([id, { checks }]) =>
@@ -46,7 +52,9 @@ function columnOf({ points }: Checklist, suites: readonly AuditSuite[]): string 
 }
 
 /** The team's own file takes precedence over a built-in scenario. */
-function scenarioArgument(name: string): string {
+export function scenarioArgument(name: string, known: SavedEvidence['files']): string {
+  const own = known.find((one) => one.name === name && !one.isApplication);
+  if (own !== undefined) return own.file;
   const files = [`scenarios/${name}`, `./${name}`].flatMap((path) => [
     `${path}.yaml`,
     `${path}.yml`,

@@ -1,13 +1,10 @@
 /** Implements `checklist`: reads the saved evidence, evaluates the points and prints them. */
-import { existsSync } from 'node:fs';
 import { judgeChecklist } from '../../../audit/checklist/judge.ts';
 import { combineChecks } from '../../../audit/registry.ts';
 import { parseChecklist } from '../../config/checklist-schema.ts';
-import { readSavedAudits } from '../../config/saved-audit.ts';
 import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import {
-  checklistDocument,
   checklistJson,
   checklistTestResults,
   renderChecklist,
@@ -18,18 +15,16 @@ import { writeMarkdown } from '../../../reports/writers/markdown.ts';
 import type { Io } from '../../io.ts';
 import { paintFor } from '../../output.ts';
 import { readText, writtenByHand } from '../../../platform/files/bounded-text.ts';
-import { readSavedRuns } from './saved-runs.ts';
+import { readEvidence, saveInRuns } from './saved-runs.ts';
 import { auditSuites } from '../../../systems/registry.ts';
 import { nextSteps } from './next-steps.ts';
-import { defaultAppFile } from '../test/options.ts';
-
-export interface ChecklistOptions {
-  readonly audit?: readonly string[];
-  readonly runs: string;
-  readonly output: string;
-  readonly verbose?: true;
-  readonly printCommand?: true;
-}
+import { dirname, join } from 'node:path';
+import { folderFiles } from './folder.ts';
+import type { ChecklistOptions } from './options.ts';
+import type { SavedEvidence } from '../../../audit/checklist/evidence.ts';
+import { commitText } from '../../../chaos/store/tested-source.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { checklistDocument } from '../../../reports/audit/checklist-page.ts';
 
 /**
  * Evaluates the checklist in `file`.
@@ -43,25 +38,29 @@ export async function checklist(
   const nowMs = Date.now();
   const suites = await auditSuites();
   const given = parseChecklist(await readChecklist(file), file, combineChecks(suites), nowMs);
-  const audits = (await Promise.all((options.audit ?? []).map(readSavedAudits))).flat();
-  const saved = readSavedRuns(options.runs);
-  const result = judgeChecklist(given, {
-    ...saved,
-    audits,
-    nowMs,
-    hasAppFile: existsSync(defaultAppFile),
-  });
-  const next = nextSteps(result, given, suites, options);
+  const files = folderFiles();
+  const read = (): Promise<SavedEvidence> => readEvidence(options.runs, options.audit ?? [], files);
+  const failure =
+    options.collect && (await (await import('./collect.ts')).collect(given, read, options, io));
+  if (failure === exitCodes.interrupted) return failure;
+  const result = judgeChecklist(given, { ...(await read()), collectFailure: failure });
+  const next = nextSteps(result, given, suites, { ...options, files });
   if (options.printCommand === true) {
     if (next !== undefined) await io.out(`${next.collect}\n`);
     return exitCodes.ok;
   }
-  const report = { ...result, ...(next && { next }) };
+  const report = { ...result, commit: commitText(dirname(file)), ...(next && { next }) };
   await io.out(`${(await rendered(report, options, io)).trimEnd()}\n`);
+  if (options.collect === true) {
+    const page = join(options.runs, 'checklist.html');
+    saveInRuns(page, writeHtml(checklistDocument(report)), io);
+    io.err(`fencepost: checklist in ${printable(page)}\n`);
+  }
+  if (failure === exitCodes.undo) return failure;
   return {
     passed: exitCodes.ok,
     failed: exitCodes.violated,
-    unanswered: exitCodes.inconclusive,
+    unanswered: failure ?? exitCodes.inconclusive,
   }[report.verdict];
 }
 

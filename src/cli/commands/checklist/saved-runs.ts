@@ -1,37 +1,90 @@
-/** Reads saved runs for the checklist, and determines which scenarios ran the team's own program. */
-import { existsSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import type { SavedEvidence } from '../../../audit/checklist/sources.ts';
+/** The checklist's folder of evidence: its audits, runs and tests. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join, dirname } from 'node:path';
+import type { SavedEvidence } from '../../../audit/checklist/evidence.ts';
 import { readPlanSources, type PlanSource } from '../../../scenario-run/plan/plan-file.ts';
 import { readMergedRuns } from '../../../chaos/shards/saved.ts';
 import { changeSince } from '../../../chaos/store/tested-source.ts';
-import type { SourceChange, TestedSource } from '../../../domain/run/app-report.ts';
+import type { SourceChange, TestedSource } from '../../../domain/run/provenance.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
+import type { StoredRun } from '../../../chaos/store/run-folder.ts';
+import { resultOfRun } from '../../../domain/result/of-run.ts';
+import { resultOfTest } from '../../../domain/result/of-test.ts';
+import type { Result } from '../../../domain/result/result.ts';
+import { findScheme } from '../../../domain/target.ts';
+import { systemOf, targetKinds, urlSchemes } from '../../../systems/registry.ts';
+import { readSavedAudits } from '../../config/saved-audit.ts';
+import { makeFolder } from '../../../platform/files/make-folder.ts';
+import { systemReason } from '../../../domain/errors.ts';
+import { usage } from '../run/lab-options.ts';
+import type { Io } from '../../io.ts';
 
-export function readSavedRuns(out: string): Pick<SavedEvidence, 'runs' | 'tests' | 'changeSince'> {
-  const saved = readMergedRuns(out);
-  const runs = saved
-    .filter((run) => 'folder' in run)
-    .map(({ folder, report }) => ({
-      ...report,
-      customWorkerScenarios: readPlanSources(join(folder, 'plan.json'))
-        .filter(usesCustomWorker)
-        .map(({ name }) => name),
-    }));
+/** Where `--collect` saves its audit. */
+export function collectedAuditFile(runs: string): string {
+  return join(runs, 'audit.json');
+}
+
+export async function readEvidence(
+  runs: string,
+  auditFiles: readonly string[],
+  files: SavedEvidence['files'],
+): Promise<SavedEvidence> {
+  const collected = [collectedAuditFile(runs)].filter((file) => existsSync(file));
+  const audits = (await Promise.all([...auditFiles, ...collected].map(readSavedAudits))).flat();
+  const results = readMergedRuns(runs).flatMap(resultsOf);
   const changes = new Map<TestedSource, SourceChange | undefined>();
   const changeOf = (source: TestedSource): SourceChange | undefined => {
     if (!changes.has(source)) changes.set(source, changeSince(source));
     return changes.get(source);
   };
-  return { runs, tests: saved.filter((run) => 'kind' in run), changeSince: changeOf };
+  return {
+    audits,
+    results,
+    files,
+    identify: identifySystem,
+    changeSince: changeOf,
+    nowMs: Date.now(),
+  };
 }
 
+/** The example programs that ship with fencepost say nothing about the team's code. */
+function resultsOf(run: StoredRun): readonly Result[] {
+  if ('kind' in run)
+    return run.origin?.example === false && run.outcome !== 'listed' ? [resultOfTest(run)] : [];
+  const workers = readPlanSources(join(run.folder, 'plan.json')).filter(usesCustomWorker);
+  return [
+    resultOfRun(
+      run.report,
+      workers.map(({ name }) => name),
+    ),
+  ];
+}
+
+export const identifySystem: SavedEvidence['identify'] = (word) => {
+  const kind = targetKinds().includes(word) ? word : findScheme(word, urlSchemes())?.scheme.kind;
+  return kind === undefined ? undefined : { kind, system: systemOf(kind).title };
+};
+
 /** The example workers that ship with fencepost are not the team's program. */
-function usesCustomWorker({ name, text, folder }: PlanSource): boolean {
+export function usesCustomWorker({ name, text, folder }: PlanSource): boolean {
   if (folder === undefined) return false;
   const installations = [shippedScenarios, 'node_modules/fencepost/scenarios'];
   if (installations.some((path) => folder.includes(path) || text.includes(`${path}/workers/`)))
     return false;
   const example = join(shippedScenarios, `${basename(name)}.yaml`);
   return !existsSync(example) || readFileSync(example, 'utf8') !== text;
+}
+
+/** @throws {UsageError} `bad-out` */
+export function saveInRuns(file: string, text: string, io: Io): void {
+  try {
+    makeFolder(dirname(file));
+    writeFileSync(file, io.redact?.(text) ?? text);
+  } catch (cause) {
+    throw usage(
+      'bad-out',
+      `cannot write "${file}": ${systemReason(cause)}`,
+      'Choose another folder with --runs.',
+    );
+  }
 }

@@ -13,12 +13,12 @@ import type {
   RunContext,
   RunRequest,
 } from '../../../scenario-run/engine/run-request.ts';
-import { planScenarios, runScenarios } from '../../../scenario-run/engine/runner.ts';
+import { planScenarios } from '../../../scenario-run/engine/runner.ts';
 import type { RunPlan } from '../../../scenario-run/plan/plan.ts';
 import { shrinkFailing, type Shrinking } from '../../../scenario-run/engine/shrink-run.ts';
 import { exitCodes, type ExitCode, UsageError } from '../../../domain/errors.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
-import { Secret, type Target } from '../../../domain/target.ts';
+import { Secret, type Target, displayTarget } from '../../../domain/target.ts';
 import { checkResourceUrl } from '../../../chaos/recovery/resource-url.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { renderPlan } from './plan-text.ts';
@@ -37,13 +37,11 @@ import {
 } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
 import { chaosCatalog } from '../../../systems/registry.ts';
-import { recordShard } from '../../../scenario-run/record-shard.ts';
 import { preflightRun } from './preflight.ts';
 import { renderCommands, type CommandPlan } from './outage-text.ts';
 import type { Scenario } from '../../../domain/run/scenario.ts';
 import { withSituations } from '../../../scenario-run/plan/situations.ts';
-import { announceSetup, compileWorks, sourcesOf, withPreparedWork } from './sql-work.ts';
-import { sharingServers } from '../../../scenario-run/engine/shared-lab.ts';
+import { announceSetup, workHost } from './sql-work.ts';
 import { type ChaosCatalog, withCustomFaults } from '../../../scenario-run/faults/catalog.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
@@ -51,6 +49,9 @@ import { createRequire } from 'node:module';
 import { liveDriver } from '../../../chaos/drivers/live.ts';
 import { stepWords } from '../../../scenario-run/file/steps.ts';
 import { situationFaults } from '../../../domain/run/sql-work.ts';
+import { compileWorks, withPreparedWork } from '../../../scenario-run/work/databases.ts';
+import { runPlan } from '../../../scenario-run/run-plan.ts';
+import { provenanceOf, targetVersion } from '../../provenance.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
 export async function run(
@@ -91,6 +92,7 @@ async function runOn(
     ...chosen,
     catalog,
     scenarios,
+    named: sources.flatMap(({ isNamed, scenario }) => (isNamed === true ? scenario.name : [])),
     controls: options.controls,
     failFast: options.failFast === true,
     resourceUrl,
@@ -98,7 +100,7 @@ async function runOn(
     copy,
     tool: version(),
   };
-  const compiled = await compileWorks(scenarios, resourceUrl);
+  const compiled = await compileWorks(scenarios, resourceUrl, workHost(io));
   const request = { ...written, ...(await withSituations(written, compiled)) };
   const plan = requireSamePlan(options.plan ?? '', chosen.played, await planScenarios(request));
   await announceSetup(compiled, resourceUrl, options, io);
@@ -107,8 +109,8 @@ async function runOn(
   if (options.dryRun === true)
     return dryRun({ ...plan, serverCommands: commands, compose }, request, target, options, io);
   if (resourceUrl === undefined || compiled.size > 0) requireEmbeddedDatabase();
-  return withPreparedWork(compiled, { ...written, databases }, io, (works) =>
-    runPlan({ deployment, sources, request, plan, permitted, servers, works }, options, io),
+  return withPreparedWork(compiled, { ...written, databases }, workHost(io), (works) =>
+    runAndPublish({ deployment, sources, request, plan, permitted, servers, works }, options, io),
   );
 }
 
@@ -120,7 +122,7 @@ interface ApprovedRun extends Required<Pick<RunContext, 'works' | 'servers'>> {
   readonly permitted: Permitted | undefined;
 }
 
-async function runPlan(
+async function runAndPublish(
   { deployment, sources, request, plan, permitted, servers, works }: ApprovedRun,
   options: RunOptions,
   io: Io,
@@ -129,7 +131,6 @@ async function runPlan(
   const target = servers?.target ?? deployment.target;
   const driver = servers === undefined ? deployment.driver : liveDriver(servers.target);
   const { catalog, resourceUrl } = request;
-  const tested = sourcesOf(sources.map(({ scenario }) => scenario));
   const runId = newRunId(new Date());
   const folder = makeRunFolder(options.out, runId);
   writeRunFile(folder, 'plan.json', planFileText(plan, request.columns, sources));
@@ -137,10 +138,8 @@ async function runPlan(
   printStart(runId, plan, io);
   const progress = progressOn(io);
   const letExit = io.holdExit();
-  const isGenerated = request.scenarios.every(({ generated }) => generated !== undefined);
-  const shared = target === undefined && isGenerated ? sharingServers(driver) : undefined;
   const context = {
-    driver: shared ?? driver,
+    driver,
     target,
     servers,
     works,
@@ -156,15 +155,15 @@ async function runPlan(
     ...progressHandlers(progress, io, request.scenarios.length > 1),
   };
   try {
-    const ran = await runScenarios(request, plan, context);
+    const provenance = provenanceOf(target && displayTarget(target), io.env, compose);
+    const versionOf = (one: Target): Promise<string | undefined> => targetVersion(one, options, io);
+    const planned = { request, plan, sources, compose, givenSeed: options.seed };
+    const report = await runPlan({ ...planned, provenance, versionOf }, context);
     progress.clear();
-    const inputs = { sources, givenSeed: options.seed, env: io.env };
-    const report = await recordShard({ ...ran, sources: tested, compose }, request, inputs);
     const code = await publishReport(report, folder, options, io);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);
     return code;
   } finally {
-    await shared?.close();
     letExit();
   }
 }

@@ -28,7 +28,11 @@ export function readScenarios(
   filter: string | undefined,
 ): readonly ScenarioSource[] {
   const files = paths.flatMap(filesOf);
-  const scenarios = files.map((file) => readScenario(catalog, file));
+  const scenarios = files.map((file) => ({
+    ...readScenario(catalog, file),
+    file,
+    isNamed: paths.some((path) => file === path || file === shippedFile(path)),
+  }));
   requireUniqueNames(scenarios, files);
   if (filter === undefined) return scenarios;
   const wanted = globMatcher([stringToText(filter)]);

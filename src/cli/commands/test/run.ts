@@ -36,6 +36,7 @@ import {
 } from '../../../app-test/testbed/temporary-servers.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
 import { temporaryFlags } from '../../shared-options.ts';
+import { provenanceOf } from '../../provenance.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
   const systems = await appSystems();
@@ -82,6 +83,7 @@ async function runRequest(
     use: options.jobs > 1 ? 'jobs' : 'test',
     refresh: options.refreshData,
   });
+  const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);
   const letExit = io.holdExit();
   try {
     const report = await runAppTest({
@@ -106,7 +108,7 @@ async function runRequest(
       deadlineMs: options.deadline,
     });
     progress.clear();
-    return await publishReport(report, folder, options, io);
+    return await publishReport({ ...report, deployment }, folder, options, io);
   } finally {
     progress.clear();
     savedData.close();

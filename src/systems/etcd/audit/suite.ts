@@ -42,5 +42,4 @@ export const suite: AuditSuite<EtcdBackend, EtcdFacts> = {
     failover: ['E01', 'E02'],
     'fence-source': ['E16'],
   },
-  failoverScenarios: { etcd: 'leader-changed' },
 };

@@ -54,8 +54,6 @@ const serverChecks = [
   ...commonChecks({ account: 'ACL WHOAMI', rights: 'ACL DRYRUN user SET fencepost:audit' }),
 ];
 
-const failover = 'fence-survives-primary';
-
 export const suite: AuditSuite<RedisBackend, TopologyFacts> = {
   kinds: ['redis', 'redis-sentinel', 'redis-cluster', 'redlock'],
   read: async (...args) => (await import('./read-groups.ts')).readTopologyFacts(...args),
@@ -95,5 +93,4 @@ export const suite: AuditSuite<RedisBackend, TopologyFacts> = {
     failover: ['R10', 'S02', 'S03', 'C03', 'K01', 'K04'],
     'fence-source': ['R17', 'R18'],
   },
-  failoverScenarios: { redis: failover, 'redis-sentinel': failover, 'redis-cluster': failover },
 };

@@ -43,5 +43,4 @@ export const suite: AuditSuite<ZooKeeperBackend, ZooKeeperFacts> = {
     failover: ['Z01', 'Z02'],
     'fence-source': ['Z14'],
   },
-  failoverScenarios: { zookeeper: 'leader-changed' },
 };

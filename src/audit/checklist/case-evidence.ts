@@ -1,0 +1,208 @@
+/** Evaluates the saved runs and tests for a point. */
+import type { PointId, PointSources, SourceResult } from '../../domain/audit/checklist.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import { failoverFaults, type Circumstance } from '../../domain/result/result.ts';
+import type { ServiceEvidence } from './evidence.ts';
+import { ruleOf, type PointRule } from './rules.ts';
+import { needFor, trackResult } from './track-result.ts';
+import { decidingTracks, isOnOwnServers, trackName, type Track } from './tracks.ts';
+import { needsPermission } from '../../chaos/drivers/live-permissions.ts';
+
+export interface CaseEvidence {
+  readonly sources: readonly SourceResult[];
+  /** Some result is about the team's code, whatever it says. */
+  readonly isTested: boolean;
+}
+
+interface Weighed {
+  readonly track: Track;
+  readonly result: SourceResult;
+}
+
+export function caseEvidence(
+  id: PointId,
+  given: PointSources,
+  evidence: ServiceEvidence,
+): CaseEvidence {
+  const rule = ruleOf(id);
+  const tracks = relevantTracks(evidence, given);
+  const weighed = tracks
+    .filter(({ code }) => code !== 'statements' || rule.isAboutLockClient === undefined)
+    .map((track) => ({ track, result: trackResult(track, rule) }));
+  const own = weighed.filter(({ track }) => track.code !== 'example');
+  const listed = given.scenarios.flatMap((name) => listedResults(name, given, evidence));
+  const isListed = ({ subject, fault }: Track): boolean =>
+    fault === undefined && given.scenarios.some((name) => name.split('@')[0] === subject);
+  const sources = [
+    ...listed,
+    ...weighed
+      .filter((one) => !isListed(one.track) && concerns(one, rule))
+      .map(({ result }) => result),
+    ...uncovered(own, rule, id),
+    ...(id === 'fault-tests' ? neverRun(tracks, evidence) : []),
+    ...(rule.isAboutDeployment ? deploymentRisk(own) : []),
+  ];
+  return { sources, isTested: own.length > 0 };
+}
+
+function relevantTracks(evidence: ServiceEvidence, { maxAgeMs }: PointSources): readonly Track[] {
+  return decidingTracks(evidence, maxAgeMs).filter(({ standing }) => standing !== 'other-system');
+}
+
+function shows({ cases }: Track, circumstance: Circumstance | undefined): boolean {
+  return cases.some(({ circumstances }) => circumstances.some((one) => one === circumstance));
+}
+
+function canAnswer(track: Track, { faults, shownBy }: PointRule): boolean {
+  if (faults === undefined) return true;
+  return track.fault === undefined ? shows(track, shownBy) : faults.includes(track.fault);
+}
+
+function concerns({ track, result: { state } }: Weighed, rule: PointRule): boolean {
+  const { shownBy, failsUnder = [] } = rule;
+  const isFinding = state === 'contradicted' || state === 'tolerated';
+  // The built-in workers say something only about the team's servers.
+  if (track.code === 'example')
+    return (
+      isFinding &&
+      isOnOwnServers(track) &&
+      rule.isAboutDeployment === true &&
+      canAnswer(track, rule)
+    );
+  if (!canAnswer(track, rule))
+    return isFinding && (failsUnder === 'all' || failsUnder.includes(track.fault ?? ''));
+  return state !== 'ok' || shownBy === undefined || shows(track, shownBy);
+}
+
+/** Generated scripts count for the points that they prove, wherever their scenario is listed. */
+function listedResults(
+  named: string,
+  given: PointSources,
+  evidence: ServiceEvidence,
+): readonly SourceResult[] {
+  const [name = '', column] = named.split('@');
+  const results = evidence.results.map((result) => ({
+    ...result,
+    cases: result.cases.filter(
+      (one) =>
+        one.subject === name && one.column !== undefined && one.column === (column ?? one.column),
+    ),
+  }));
+  const tracks = relevantTracks({ ...evidence, results }, given);
+  const source = `scenario ${named}`;
+  const need = { kind: 'scenario', name, column } as const;
+  if (tracks.length === 0) {
+    const next = `fencepost run ${name} --lab${column === undefined ? '' : ` --matrix ${column}`}`;
+    return [
+      {
+        source,
+        state: 'missing',
+        text: 'no saved run on your lock system',
+        next,
+        absent: true,
+        need,
+      },
+    ];
+  }
+  return tracks
+    .filter(({ fault }) => fault === undefined)
+    .map((track) => trackResult(track))
+    .map((result) => ({ ...result, source, ...(result.need && { need }) }));
+}
+
+/** Written scenarios count together, and for every subject. */
+function uncovered(own: readonly Weighed[], rule: PointRule, id: PointId): readonly SourceResult[] {
+  const written = own.filter(({ track }) => track.fault === undefined);
+  const generated = own.filter(({ track }) => track.fault !== undefined);
+  const subjects = [
+    ...groupBy(generated, ({ track }) => `${track.code} ${track.subject}`).values(),
+  ];
+  return (subjects.length > 0 ? subjects : [written]).flatMap((group): SourceResult[] => {
+    const answers = [...group, ...written].filter(
+      ({ track, result }) => canAnswer(track, rule) && result.state !== 'idle',
+    );
+    const lacking = (rule.requires ?? []).filter(
+      (one) => !answers.some(({ track }) => shows(track, one)),
+    );
+    const track = group[0]?.track;
+    const isOpen = answers.some(({ result }) => result.state === 'missing');
+    if (track === undefined || lacking.length === 0 || isOpen) return [];
+    return [gapOf(track, lacking, id)];
+  });
+}
+
+function gapOf(track: Track, lacking: readonly Circumstance[], id: PointId): SourceResult {
+  const names = lacking.join(', ');
+  const next = `test that, or sign an answer under points.${id}.answer`;
+  if (track.fault === undefined)
+    return {
+      source: 'coverage of the runs',
+      state: 'unknown',
+      text: `no run of your own code covers ${names}`,
+      next,
+    };
+  const faults = lacking.includes('failover') ? failoverFaults : ['pause'];
+  const { omissions, cases } = track.result;
+  const skipped = omissions.filter(({ name }) =>
+    faults.includes(name.replace(`${track.subject}.`, '')),
+  );
+  const omission = skipped.find(({ reason }) => reason.includes(needsPermission)) ?? skipped[0];
+  const wasTried = omission !== undefined || cases.some(({ fault = '' }) => faults.includes(fault));
+  return {
+    source: trackName({ ...track, fault: names }),
+    state: 'unknown',
+    text: omission
+      ? `not tested: ${omission.name} was skipped: ${omission.reason}`
+      : 'not tested: it did not occur while an invariant was checked',
+    next,
+    ...(!wasTried && {
+      text: 'no saved result',
+      absent: true,
+      need: needFor(track, faults === failoverFaults ? 'all' : 'pause'),
+    }),
+  };
+}
+
+/** The files of the folder that have no result, and what a run was asked for in vain. */
+function neverRun(
+  tracks: readonly Track[],
+  { files, collectFailure }: ServiceEvidence,
+): readonly SourceResult[] {
+  const absent = files
+    .filter(({ name }) => !tracks.some(({ subject }) => subject === name))
+    .map(({ name, file, isApplication }): SourceResult => ({
+      source: `a run of ${file}`,
+      state: 'unknown',
+      text: 'no saved result on your lock system',
+      absent: true,
+      need: isApplication
+        ? { kind: 'test', file, fault: 'all' }
+        : { kind: 'scenario', name, column: undefined },
+    }));
+  const ran = new Set(
+    tracks.flatMap(({ subject, fault = '' }) => [subject, `${subject}.${fault}`]),
+  );
+  const refused = [
+    ...new Set(tracks.flatMap(({ result, outdated }) => (outdated ? [] : result.omissions))),
+  ]
+    .filter(({ name, isRequested }) => isRequested && !ran.has(name))
+    .map(({ name, reason }): SourceResult => ({
+      source: `scenario ${name}`,
+      state: 'unknown',
+      text: `not run: ${reason}`,
+    }));
+  if (collectFailure === undefined) return [...absent, ...refused];
+  const text = `a run or test ended with exit code ${collectFailure}`;
+  return [...absent, ...refused, { source: '--collect', state: 'missing', text }];
+}
+
+function deploymentRisk(own: readonly Weighed[]): readonly SourceResult[] {
+  const isShown = own.some(
+    ({ track, result }) =>
+      track.standing === 'deployment' && result.state !== 'idle' && shows(track, 'failover'),
+  );
+  const text = 'your code was not tested in a failover of your own servers or Compose file';
+  const next =
+    'fencepost checklist --collect, with --compose FILE, or with --context NAME and --allow';
+  return isShown ? [] : [{ source: 'the deployment', state: 'risk', text, next }];
+}

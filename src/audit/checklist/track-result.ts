@@ -1,0 +1,88 @@
+/** What one saved result says about a point. */
+import type { NeededEvidence, SourceResult } from '../../domain/audit/checklist.ts';
+import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
+import { caseServersText } from '../../domain/result/result.ts';
+import type { PointRule } from './rules.ts';
+import { isOnOwnServers, trackName, type Track } from './tracks.ts';
+
+type Statement = Pick<SourceResult, 'state' | 'text'>;
+
+export function trackResult(track: Track, rule: PointRule = {}): SourceResult {
+  const head = { source: trackName(track), next: `fencepost report ${track.result.runId}` };
+  const failure = failureOf(track, rule);
+  if (failure !== undefined) return { ...head, ...failure };
+  const open = track.outdated ?? whyOpen(track);
+  if (open !== undefined) return { ...head, ...open, need: needFor(track, track.fault ?? '') };
+  return { ...head, ...conclusionOf(track, rule) };
+}
+
+export function needFor({ code, subject, source }: Track, fault: string): NeededEvidence {
+  if (code !== 'program') return { kind: 'scenario', name: subject, column: undefined };
+  return { kind: 'test', file: source?.paths[0], fault };
+}
+
+function failureOf(track: Track, { failsOn = () => true }: PointRule): Statement | undefined {
+  for (const { verdicts, title, code } of track.cases) {
+    const findings = verdicts
+      .filter((one) => isContrary(one) && failsOn(one))
+      .map(
+        ({ invariant, verdict }) =>
+          `${invariant} ${verdict === 'held' ? 'held unexpectedly' : 'is violated'}`,
+      );
+    if (findings.length === 0) continue;
+    const when = code === 'program' ? '' : `: ${title}`;
+    const since = track.hasChanged ? '; the code has changed since, so repeat it' : '';
+    return {
+      state: 'contradicted',
+      text: `${[...new Set(findings)].join(', ')} ${whereText(track)}${when}${since}`,
+    };
+  }
+  return undefined;
+}
+
+/** A signed answer can replace a partial test, but not an inconclusive one. */
+function whyOpen(track: Track): Statement | undefined {
+  const { result, cases, outcome, isPartial } = track;
+  if (outcome !== 'passed' && outcome !== 'failed') {
+    const [
+      problem = result.cleanup === 'done' ? 'an invariant is undecided' : 'a fault was not undone',
+    ] = [result, ...cases].flatMap(({ problems }) => problems);
+    return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problem}` };
+  }
+  const text = 'some trials were not run (--only, --max-points or --fail-fast)';
+  return isPartial ? { state: 'unknown', text } : undefined;
+}
+
+function conclusionOf(
+  track: Track,
+  { failsOn = () => true, isAboutLockClient }: PointRule,
+): Statement {
+  const { cases, code, outcome } = track;
+  const where = whereText(track);
+  const verdicts = cases.flatMap((one) => one.verdicts);
+  const accepted = verdicts
+    .filter((one) => isAcceptedViolation(one) && failsOn(one))
+    .map(
+      ({ invariant, because = 'as expected' }) => `${invariant} is violated ${where}: ${because}`,
+    );
+  if (accepted.length > 0 && (code !== 'example' || isOnOwnServers(track)))
+    return { state: 'tolerated', text: [...new Set(accepted)].join('; ') };
+  if (outcome === 'failed')
+    return {
+      state: 'unknown',
+      text: 'it failed on an invariant that this checklist point does not cover',
+    };
+  if (code === 'example')
+    return { state: 'idle', text: `passed ${where}, with built-in workers instead of your code` };
+  if (!verdicts.some(({ isDeclared }) => isDeclared || isAboutLockClient === true))
+    return { state: 'idle', text: `none of your invariants was checked ${where}` };
+  return {
+    state: 'ok',
+    text: `${code === 'program' ? cases.map(({ title }) => title).join() : 'passed'} ${where}`,
+  };
+}
+
+function whereText({ servers, result, standing }: Track): string {
+  const isOwn = standing === 'deployment' && servers.place !== 'compose';
+  return `on ${isOwn ? 'your servers' : caseServersText({ ...servers, versions: [] })} in run ${result.runId}`;
+}

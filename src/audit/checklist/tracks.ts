@@ -1,0 +1,117 @@
+/** Chooses the saved result that decides for each scenario, and for each fault of a test. */
+import type { SourceResult } from '../../domain/audit/checklist.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import { judgeResult } from '../../domain/result/outcome.ts';
+import type { Case, Result } from '../../domain/result/result.ts';
+import type { RunOutcome } from '../../domain/run/run-report.ts';
+import { standingOf, standings, type ServiceEvidence, type Standing } from './evidence.ts';
+import { changedResult, staleText } from './staleness.ts';
+
+/** The cases of one result that have the same subject, fault and lock system. */
+export interface Track extends Pick<
+  Case,
+  'subject' | 'fault' | 'code' | 'servers' | 'source' | 'isPartial'
+> {
+  readonly result: Result;
+  readonly cases: readonly Case[];
+  readonly standing: Standing;
+  readonly outcome: RunOutcome;
+  /** Its code or Compose file is known to differ now. */
+  readonly hasChanged: boolean;
+  /** Why it no longer counts as a pass. */
+  readonly outdated: Pick<SourceResult, 'state' | 'text'> | undefined;
+}
+
+/** Newest first. A run between two shards must not hide a problem in the later one. */
+export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly Track[] {
+  const timeOf = ({ outcome, result }: Track): string =>
+    outcome === 'passed' ? result.startedAt : result.lastStartedAt;
+  return evidence.results
+    .flatMap((result) =>
+      [...groupBy(result.cases, (one) => keyOf(one, evidence)).values()].flatMap((cases) =>
+        trackOf(result, cases, evidence, maxAgeMs),
+      ),
+    )
+    .sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
+}
+
+export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly Track[] {
+  const all = allTracks(evidence, maxAgeMs);
+  // A fault that a scenario no longer has must not keep its point open.
+  const isRetired = (track: Track): boolean =>
+    track.outdated !== undefined &&
+    track.outcome !== 'failed' &&
+    all.some(
+      (one) =>
+        one.subject === track.subject &&
+        one.code === track.code &&
+        one.fault !== track.fault &&
+        one.standing !== 'other-system' &&
+        !one.isPartial &&
+        one.outdated === undefined,
+    );
+  return [...groupBy(all, (one) => keyOf(one, evidence)).values()]
+    .flatMap((tracks) => decide(tracks) ?? [])
+    .filter((track) => !isRetired(track));
+}
+
+/**
+ * The newest decides, with two exceptions. A partial test that found nothing replaces no result.
+ * And a pass on less relevant servers does not replace the result of the same code on the team's own.
+ */
+function decide(tracks: readonly Track[]): Track | undefined {
+  const conclusive = tracks.filter(({ isPartial, outcome }) => !isPartial || outcome !== 'passed');
+  const [newest = tracks[0]] = conclusive;
+  if (newest?.outcome !== 'passed') return newest;
+  const closer = standings
+    .slice(standings.indexOf(newest.standing) + 1)
+    .flatMap((standing) => conclusive.find((one) => one.standing === standing) ?? []);
+  const stands = ({ outcome, hasChanged, outdated }: Track): boolean =>
+    outcome === 'failed' ? !hasChanged : outcome === 'passed' && outdated === undefined;
+  return closer.findLast(stands) ?? newest;
+}
+
+function keyOf(
+  { subject, code, fault, servers }: Case | Track,
+  { identify }: ServiceEvidence,
+): string {
+  return JSON.stringify([subject, code, fault, identify(servers.kind ?? '')?.system]);
+}
+
+function trackOf(
+  result: Result,
+  cases: readonly Case[],
+  evidence: ServiceEvidence,
+  maxAgeMs: number,
+): readonly Track[] {
+  const [first] = cases;
+  if (first === undefined) return [];
+  const { outcome, exitCode } = judgeResult({ ...result, cases, omissions: [] });
+  const change =
+    changedResult(first.source, evidence) ?? changedResult(first.servers.source, evidence);
+  const tooOld = staleText(result.startedAt, maxAgeMs, evidence.nowMs);
+  return [
+    {
+      ...first,
+      result,
+      cases,
+      standing: standingOf(first.servers, evidence),
+      outcome: outcome === 'passed' && exitCode !== 0 ? 'inconclusive' : outcome,
+      hasChanged: change?.state === 'stale',
+      outdated: tooOld === undefined ? change : { state: 'stale', text: tooOld },
+    },
+  ];
+}
+
+export function trackName({
+  subject,
+  code,
+  fault,
+}: Pick<Track, 'subject' | 'code' | 'fault'>): string {
+  if (fault === undefined) return `scenario ${subject}`;
+  return `${code === 'statements' ? 'statements of' : 'test'} ${subject} (${fault})`;
+}
+
+export function isOnOwnServers({ standing }: Track): boolean {
+  return standing === 'deployment' || standing === 'other-servers';
+}

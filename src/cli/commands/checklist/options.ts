@@ -1,0 +1,19 @@
+/** The parsed options of `checklist`. */
+import type { ComposeOptions } from '../../shared-options.ts';
+import type { TargetOptions } from '../../target-options.ts';
+import type { TestOptions } from '../test/options.ts';
+
+export interface ChecklistOptions
+  extends
+    TargetOptions,
+    ComposeOptions,
+    Pick<TestOptions, 'lab' | 'allow' | 'allowWrites' | 'override'> {
+  readonly audit?: readonly string[];
+  readonly runs: string;
+  readonly output: string;
+  readonly verbose?: true;
+  readonly printCommand?: true;
+  readonly collect?: true;
+  readonly profile?: string;
+  readonly waivers?: string;
+}

@@ -1,0 +1,54 @@
+/** Records which servers a run, a test or an audit used, so that the checklist can tell whose they were. */
+import { dirname, relative } from 'node:path';
+import { testedFiles } from '../chaos/store/tested-source.ts';
+import type { Environment } from '../domain/env.ts';
+import { FencepostError } from '../domain/errors.ts';
+import { valueOf } from '../domain/known.ts';
+import type { ComposeReport } from '../domain/run/compose-report.ts';
+import { sharesServer, withoutAccount, type Provenance } from '../domain/run/provenance.ts';
+import type { Target } from '../domain/target.ts';
+import { listRecords } from '../lab/records.ts';
+import type { Backend } from '../locks/backend.ts';
+import { openBackend } from '../systems/registry.ts';
+import type { Io } from './io.ts';
+import type { TargetOptions } from './target-options.ts';
+
+/** @param url undefined for temporary servers. It can also lead to those of `lab up`. */
+export function provenanceOf(
+  url: string | undefined,
+  env: Environment,
+  compose?: ComposeReport,
+): Provenance {
+  const [file, ...others] = compose?.files ?? [];
+  if (file !== undefined) {
+    const names = others.map((other) => relative(dirname(file), other));
+    return { place: 'compose', source: testedFiles(file, names) };
+  }
+  if (url === undefined) return { place: 'lab' };
+  const lab = listRecords(env).find(({ target }) => sharesServer(target, url));
+  const place = lab === undefined ? 'live' : lab.compose === undefined ? 'lab' : 'compose';
+  return { place, target: withoutAccount(url) };
+}
+
+export function backendVersion(backend: Backend, signal: AbortSignal): Promise<string | undefined> {
+  return backend.probe(signal).then(({ version }) => valueOf(version), noVersion);
+}
+
+export async function targetVersion(
+  target: Target,
+  options: TargetOptions,
+  io: Io,
+): Promise<string | undefined> {
+  const backend = await openBackend(target, {
+    connectTimeoutMs: options.connectTimeout,
+    requestTimeoutMs: options.timeout,
+    clientName: `fencepost-${process.pid}`,
+  }).catch(noVersion);
+  return backend && backendVersion(backend, io.signal).finally(() => backend.close());
+}
+
+/** The command itself reports a server that it cannot use. */
+function noVersion(error: unknown): undefined {
+  if (!(error instanceof FencepostError)) throw error;
+  return undefined;
+}

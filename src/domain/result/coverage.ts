@@ -1,0 +1,53 @@
+/** Each declared invariant against each circumstance that a lock must survive. */
+import { groupBy } from '../group-by.ts';
+import { caseOutcome, isAcceptedViolation } from './outcome.ts';
+import type { Case, CaseVerdict, Circumstance } from './result.ts';
+
+export const coverageColumns = [
+  'pause',
+  'expiry',
+  'takeover',
+  'resumption',
+  'replica loss',
+  'failover',
+] as const satisfies readonly Circumstance[];
+
+/** The worst comes first. */
+const marks = ['violated', 'accepted', 'inconclusive', 'held', 'not-tested'] as const;
+export type CoverageMark = (typeof marks)[number];
+
+export interface CoverageRow {
+  readonly subject: string;
+  readonly invariant: string;
+  /** By circumstance. */
+  readonly results: Readonly<Record<string, CoverageMark>>;
+}
+
+export function coverageRows(cases: readonly Case[]): readonly CoverageRow[] {
+  return [...groupBy(cases, ({ subject }) => subject)].flatMap(([subject, own]) => {
+    const declared = own.flatMap(({ verdicts }) => verdicts.filter((one) => one.isDeclared));
+    return [...new Set(declared.map((one) => one.invariant))].map((invariant) => {
+      const entries = coverageColumns.map((one) => [one, worstMark(own, invariant, one)] as const);
+      return { subject, invariant, results: Object.fromEntries(entries) };
+    });
+  });
+}
+
+function worstMark(cases: readonly Case[], invariant: string, under: Circumstance): CoverageMark {
+  const found = cases
+    .filter(({ circumstances }) => circumstances.includes(under))
+    .flatMap((one) =>
+      one.verdicts
+        .filter((verdict) => verdict.invariant === invariant)
+        .map((verdict) => markOf(verdict, one)),
+    );
+  return marks.find((mark) => found.includes(mark)) ?? 'not-tested';
+}
+
+function markOf(one: CaseVerdict, of: Case): CoverageMark {
+  if (isAcceptedViolation(one)) return 'accepted';
+  if (one.verdict === 'violated') return 'violated';
+  if (one.verdict === 'not-exercised') return 'not-tested';
+  const isProven = !of.isPartial && caseOutcome({ ...of, verdicts: [] }) === 'passed';
+  return one.verdict === 'held' && isProven ? 'held' : 'inconclusive';
+}

@@ -1,0 +1,129 @@
+/** The cases of `run`, from a report of any version. */
+import { isLeftBroken } from '../run/cluster-report.ts';
+import type { CellReport, ExecutionReport, RunReport } from '../run/run-report.ts';
+import { caseOutcome, isContrary, judgeResult } from './outcome.ts';
+import {
+  circumstancesWhere,
+  failoverFaults,
+  type Case,
+  type CaseServers,
+  type CaseVerdict,
+  type Circumstance,
+  type Result,
+  type TestedCode,
+} from './result.ts';
+import { schemeOf } from '../run/provenance.ts';
+
+type RunFacts = Omit<RunReport, 'outcome' | 'exitCode'>;
+
+export function withRunOutcome(facts: RunFacts): RunReport {
+  return { ...facts, ...judgeResult(resultOfRun(facts)) };
+}
+
+/** @param ownWorkers the scenarios that ran the team's worker, which only the plan shows */
+export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []): Result {
+  const { runId, startedAt, merged, cells, cluster, undoFailed } = report;
+  return {
+    runId,
+    startedAt,
+    lastStartedAt: merged?.lastStartedAt ?? startedAt,
+    cases: cells.map((cell) => caseOf(cell, report, ownWorkers)),
+    problems: (merged?.problems ?? []).map(({ message }) => message),
+    omissions: report.notApplicable.map(({ scenario, reason, requested }) => ({
+      name: scenario,
+      reason,
+      isRequested: requested === true,
+    })),
+    notChecked: [],
+    cleanup: isLeftBroken(cluster) ? 'urgent' : undoFailed ? 'failed' : 'done',
+  };
+}
+
+function caseOf(cell: CellReport, report: RunFacts, ownWorkers: readonly string[]): Case {
+  const { main, situation, outcome, title, column } = cell;
+  const subject = situation?.scenario ?? cell.scenario;
+  const verdicts = main === undefined ? [] : caseVerdicts(main);
+  const problems = [...cell.problems, ...missingEvidence(cell)];
+  if (outcome !== 'passed' && caseOutcome({ verdicts, problems }) === 'passed')
+    problems.push(`it was recorded as ${outcome}`);
+  return {
+    subject,
+    title,
+    code: ownWorkers.includes(subject) ? 'worker' : builtInWorkerCode(cell),
+    source: report.sources?.[subject],
+    servers: serversOf(cell, report),
+    column,
+    fault: situation && (situation.fault ?? noFault),
+    circumstances: circumstancesOf(cell),
+    verdicts,
+    problems,
+    isPartial: false,
+    endedAs: outcome === 'interrupted' || outcome === 'unreachable' ? outcome : undefined,
+  };
+}
+
+/** The `fault` of the generated script in which the workers take turns. */
+export const noFault = 'no fault';
+
+function builtInWorkerCode({ situation, main }: CellReport): TestedCode {
+  return (situation ?? main?.statements) === undefined ? 'example' : 'statements';
+}
+
+/**
+ * An invariant that unexpectedly held counts only if the evidence is complete. A clock step invalidates
+ * violations, because it changes when leases expire.
+ */
+export function caseVerdicts(main: ExecutionReport): readonly CaseVerdict[] {
+  return main.invariants
+    .filter(({ reportOnly }) => !reportOnly)
+    .map(({ invariant, verdict, expected, because }) => {
+      const counts =
+        main.problems.length === 0 ||
+        !isContrary({ verdict, expected }) ||
+        (verdict === 'violated' && main.clockStepMs === undefined);
+      const counted = counts ? verdict : 'inconclusive';
+      return { invariant, isDeclared: true, verdict: counted, expected, because };
+    });
+}
+
+function missingEvidence({ main, situation }: CellReport): readonly string[] {
+  if (main === undefined) return ['its steps did not run'];
+  if (main.protection !== undefined) return [];
+  const needsFault = ![undefined, 'expiry'].includes(situation?.fault);
+  return [
+    ...main.faults.flatMap(({ fault, proven }) => (proven ? [] : `${fault} is not proven`)),
+    ...(needsFault && main.faults.length === 0 ? ['its fault was not injected'] : []),
+    ...(main.invariants.length === 0 ? ['no invariant was checked'] : []),
+  ];
+}
+
+function circumstancesOf({ main, situation }: CellReport): readonly Circumstance[] {
+  // If the servers refused the lock, no work was done.
+  if (main === undefined || main.protection !== undefined) return [];
+  const proven = (name: string): boolean =>
+    main.faults.some((one) => one.fault === name && one.proven);
+  const decided = (name: string, verdicts = ['held', 'violated']): boolean =>
+    main.invariants.some((one) => one.invariant === name && verdicts.includes(one.verdict));
+  // These generated scripts wait for the lease, let B acquire, and let A go on.
+  const outlived =
+    ['pause', 'expiry'].includes(situation?.fault ?? '') &&
+    main.steps.length > 0 &&
+    main.steps.every(({ status }) => status === 'done');
+  const takeover = outlived || decided('takeover', ['held']);
+  return circumstancesWhere({
+    pause: proven('pause'),
+    expiry: takeover,
+    takeover,
+    resumption: proven('pause') && (outlived || decided('no-stale-write-accepted')),
+    'replica loss': proven('lose-replica'),
+    failover: failoverFaults.some(proven),
+    'late release': decided('no-foreign-release'),
+  });
+}
+
+function serversOf(cell: CellReport, { deployment, compose, cluster }: RunFacts): CaseServers {
+  const kind = cell.kind ?? schemeOf(cell.target);
+  const evident = compose ? 'compose' : cluster && 'live';
+  const { place = evident, target = cell.target, versions, source } = deployment ?? {};
+  return { kind, place, target, source, versions: [versions?.[kind ?? ''] ?? []].flat() };
+}

@@ -1,0 +1,110 @@
+/**
+ * What a run or a test showed, whichever engine produced it. The outcome, the exit code, the opening
+ * of each report and the checklist are all computed from this.
+ */
+import type { Provenance, ServerPlace, TestedSource } from '../run/provenance.ts';
+import type { Verdict } from '../run/verdict.ts';
+import type { CauseCode } from '../run/violation.ts';
+
+export interface CaseServers extends Pick<Provenance, 'target' | 'source'> {
+  /** A kind of target or a URL scheme. Undefined for a program without a lock service. */
+  readonly kind: string | undefined;
+  /** Undefined in older reports. */
+  readonly place: ServerPlace | undefined;
+  readonly versions: readonly string[];
+}
+
+/** `example` is whatever ships with fencepost, including its built-in workers. */
+export type TestedCode = 'program' | 'worker' | 'statements' | 'example';
+
+/**
+ * - `resumption`: the old holder went on with its work after a takeover
+ * - `failover`: one that can lose a lock, and not a planned one
+ * - `late release`: the old holder released, and renewed if it ever does, under its successor
+ * - `second input`: the two instances did different work
+ */
+export type Circumstance =
+  | 'pause'
+  | 'expiry'
+  | 'takeover'
+  | 'resumption'
+  | 'replica loss'
+  | 'failover'
+  | 'late release'
+  | 'second input';
+
+/** The other server faults can pass although a failover would lose the lock. */
+export const failoverFaults: readonly string[] = ['lose-primary', 'change-leader', 'partition'];
+
+export interface CaseVerdict {
+  readonly invariant: string;
+  /** False for the checks of the lock that `test` adds by itself. */
+  readonly isDeclared: boolean;
+  readonly verdict: Verdict;
+  readonly expected: Verdict;
+  /** Why the file expects or tolerates a violation. */
+  readonly because?: string | undefined;
+  readonly cause?: CauseCode | undefined;
+}
+
+/** One script of a scenario on one lock, or all trials of one fault of a test. */
+export interface Case {
+  /** The scenario or the application. */
+  readonly subject: string;
+  readonly title: string;
+  readonly code: TestedCode;
+  readonly source: TestedSource | undefined;
+  readonly servers: CaseServers;
+  /** Of the matrix of a run. */
+  readonly column?: string | undefined;
+  /** Set if the engine made this case for one fault. Otherwise, its steps were written. */
+  readonly fault: string | undefined;
+  /** What is proven to have happened. */
+  readonly circumstances: readonly Circumstance[];
+  readonly verdicts: readonly CaseVerdict[];
+  /** The evidence that it lacks. */
+  readonly problems: readonly string[];
+  /** The user limited it. It can fail, but does not stand for all its trials. */
+  readonly isPartial: boolean;
+  readonly endedAs?: 'interrupted' | 'unreachable' | undefined;
+}
+
+/** A scenario or a fault that did not run. */
+export interface Omission {
+  readonly name: string;
+  readonly reason: string;
+  /** The user named it, and an opt-in or a command would have let it run. */
+  readonly isRequested: boolean;
+}
+
+export interface Result {
+  readonly runId: string;
+  readonly startedAt: string;
+  /** When its last shard started. */
+  readonly lastStartedAt: string;
+  readonly cases: readonly Case[];
+  /** These affect every case. */
+  readonly problems: readonly string[];
+  readonly omissions: readonly Omission[];
+  /** What this machine was unable to observe. */
+  readonly notChecked: readonly string[];
+  /** `urgent` outranks a violation: servers or processes need attention now. */
+  readonly cleanup: 'done' | 'failed' | 'urgent';
+}
+
+export function circumstancesWhere(
+  seen: Readonly<Partial<Record<Circumstance, boolean>>>,
+): readonly Circumstance[] {
+  return (Object.keys(seen) as Circumstance[]).filter((one) => seen[one] === true);
+}
+
+/** Such as `redis://10.0.0.1:6379 (Redis 7.0.15)`. */
+export function caseServersText({ kind, place, target, source, versions }: CaseServers): string {
+  const names: Record<ServerPlace, string | undefined> = {
+    lab: `the lab's ${kind ?? 'servers'}`,
+    compose: `a copy of ${source?.paths[0] ?? 'the Compose file'}`,
+    live: target,
+  };
+  const name = names[place ?? 'live'] ?? kind ?? 'no lock service';
+  return versions.length === 0 ? name : `${name} (${versions.join(', ')})`;
+}

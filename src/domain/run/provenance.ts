@@ -1,0 +1,57 @@
+/** The code and the servers that a saved result is about. */
+
+/** The code that a test ran. */
+export interface TestedSource {
+  /** The application file: as it was given, from the root of its repository, and absolute. */
+  readonly paths: readonly string[];
+  /** Digests of that file and of those that it names, by their path from its folder. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly commit?: string | undefined;
+  /** A digest of the tracked files of the repository. */
+  readonly tree?: string | undefined;
+}
+
+export interface SourceChange {
+  /** False if the code could not be compared. */
+  readonly known: boolean;
+  readonly text: string;
+}
+
+export const serverPlaces = ['lab', 'compose', 'live'] as const;
+export type ServerPlace = (typeof serverPlaces)[number];
+
+/** Where the lock servers of a run, a test or an audit came from. It is stored as `deployment`. */
+export interface Provenance {
+  readonly place: ServerPlace;
+  /** Without its account. Absent for servers that ended with the run. */
+  readonly target?: string | undefined;
+  /** The product and version of each kind of target, if the server told them. */
+  readonly versions?: Readonly<Record<string, string>> | undefined;
+  /** The Compose files. */
+  readonly source?: TestedSource | undefined;
+}
+
+export function withoutAccount(url: string): string {
+  return url.replace(/:\/\/.*@/, '://').replace(/\?.*/, '');
+}
+
+export function schemeOf(url: string): string | undefined {
+  return /^[^:]+(?=:\/\/)/.exec(url)?.[0];
+}
+
+/** A URL may list any members of its cluster. */
+export function sharesServer(a: string, b: string): boolean {
+  const serversOf = (url: string): readonly string[] =>
+    (withoutAccount(url).split('/')[2] ?? '')
+      .toLowerCase()
+      .replaceAll('localhost:', '127.0.0.1:')
+      .split(',');
+  return serversOf(a).some((server) => server !== '' && serversOf(b).includes(server));
+}
+
+/** The same sentinels can watch several primaries. The number of a Redis database makes no difference. */
+export function isSameService(a: string, b: string): boolean {
+  const nameOf = (url: string): string =>
+    withoutAccount(url).split('/')[3]?.replace(/^\d+$/, '') ?? '';
+  return sharesServer(a, b) && nameOf(a) === nameOf(b);
+}

@@ -1,0 +1,124 @@
+/** Chooses, starts and prepares the databases of the scenarios that have the user's own statements. */
+import pLimit from 'p-limit';
+import { databaseOfUrl } from '../../chaos/recovery/resource-url.ts';
+import { GuardRefused } from '../../domain/errors.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import type { WorkDatabaseKind } from '../../domain/run/sql-work.ts';
+import { installServers } from '../../lab/install/install.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { startLab } from '../../lab/start-lab.ts';
+import { compileWork, type CompiledWork } from './compile.ts';
+import type { WorkSession, WorkSystem } from './database.ts';
+import { prepareWork, type PreparedWork } from './prepare.ts';
+import type { Environment } from '../../domain/env.ts';
+import type { LabRecipe } from '../../lab/recipe.ts';
+
+export type Works = ReadonlyMap<string, CompiledWork>;
+
+interface WorkRequest {
+  readonly scenarios: readonly Scenario[];
+  readonly resourceUrl: string | undefined;
+  readonly controls: boolean;
+  /** The URLs of the databases of a Compose copy, by kind. */
+  readonly databases: ReadonlyMap<string, string> | undefined;
+}
+
+/** What the command line provides for the databases. */
+export interface WorkHost {
+  readonly workSystem: (kind: WorkDatabaseKind) => Promise<WorkSystem>;
+  readonly labRecipe: (kind: WorkDatabaseKind) => Promise<LabRecipe>;
+  /** Shows a URL without its account. */
+  readonly addressOf: (url: string) => string;
+  readonly env: Environment;
+  readonly signal: AbortSignal;
+  readonly onNote: (note: string) => void;
+}
+
+/** @returns the statements by scenario name @throws {InputFileError} */
+export async function compileWorks(
+  scenarios: readonly Scenario[],
+  resourceUrl: string | undefined,
+  host: WorkHost,
+): Promise<Works> {
+  const works = new Map<string, CompiledWork>();
+  for (const work of scenarios.flatMap(({ resource }) => resource.work ?? [])) {
+    const database = databaseOfUrl(resourceUrl ?? '') ?? work.database;
+    works.set(work.scenario, compileWork({ ...work, database }, await host.workSystem(database)));
+  }
+  return works;
+}
+
+/** The databases are open during `use`. @throws {InputFileError | TargetError | GuardRefused} */
+export async function withPreparedWork<T>(
+  works: Works,
+  { scenarios, resourceUrl, controls, databases }: WorkRequest,
+  host: WorkHost,
+  use: (prepared: ReadonlyMap<string, PreparedWork>) => Promise<T>,
+): Promise<T> {
+  const prepared = new Map<string, PreparedWork>();
+  const inTurn = pLimit(1);
+  const labs = new Map<string, Lab>();
+  const connections: { close(): unknown }[] = [];
+  try {
+    for (const scenario of scenarios) {
+      const work = works.get(scenario.name);
+      if (work === undefined) continue;
+      const system = await host.workSystem(work.database);
+      const temporary = resourceUrl === undefined;
+      const url =
+        resourceUrl ??
+        (await system.urlForScripts(
+          databases?.get(work.database) ?? (await labUrl(work, labs, host)),
+          work.setup.map(({ text }) => text),
+        ));
+      const database = await system.open(url, temporary ? 'temporary' : 'user');
+      connections.push(database);
+      if (!temporary && prepared.size === 0) {
+        const session = await database.openSession();
+        connections.push(session);
+        await reserve(session, system, host.addressOf(url));
+      }
+      const open = { work, database, url, temporary };
+      prepared.set(scenario.name, {
+        ...(await prepareWork(scenario, open, { controls, signal: host.signal })),
+        inTurn,
+      });
+    }
+    return await use(prepared);
+  } finally {
+    for (const connection of connections) await connection.close();
+    for (const lab of labs.values()) await lab.stop();
+  }
+}
+
+/** Two runs would reset each other's data, and report violations that are not real. */
+async function reserve(
+  session: WorkSession,
+  { reserveQuery }: WorkSystem,
+  address: string,
+): Promise<void> {
+  if ((await session.run([reserveQuery])).rowCount === 1) return;
+  throw new GuardRefused(`another run is using ${address}; nothing was changed`, {
+    code: 'resource-busy',
+    hint: 'wait for it to end, or give each run its own database',
+  });
+}
+
+/** Scenarios with the same setup files share a server. */
+async function labUrl(
+  { database, setup }: CompiledWork,
+  labs: Map<string, Lab>,
+  host: WorkHost,
+): Promise<string> {
+  const key = [database, ...setup.map(({ file }) => file)].join('\n');
+  const lab = labs.get(key) ?? (await startDatabase(database, host));
+  labs.set(key, lab);
+  return lab.target;
+}
+
+async function startDatabase(system: WorkDatabaseKind, host: WorkHost): Promise<Lab> {
+  const { env, signal, onNote: report } = host;
+  const recipe = await host.labRecipe(system);
+  await installServers([recipe], { env, signal, report, platform: process.platform });
+  return startLab(recipe, { system, members: 1, tls: false, options: {} }, { env, signal });
+}
