@@ -5,7 +5,7 @@ import type { FenceRecord } from '../../domain/lock/fence.ts';
 import { timesOf, type JoinedGrant } from '../../domain/lock/lock-history.ts';
 import type { Text } from '../../domain/text.ts';
 
-export type ReleasedGrant = FenceRecord & Pick<JoinedGrant, 'release'>;
+export type ForcedGrant = FenceRecord & Pick<JoinedGrant, 'release'>;
 
 const source = 'release log';
 const removing: ReadonlySet<string> = new Set(['released', 'taken-over-by', 'came-back']);
@@ -20,15 +20,15 @@ export function hasRemoved({ outcome }: AuditRecord): boolean {
 export function withReleases(
   records: readonly FenceRecord[],
   releases: readonly AuditRecord[],
-): readonly ReleasedGrant[] {
-  const joined: ReleasedGrant[] = [...records];
+): readonly ForcedGrant[] {
+  const joined: ForcedGrant[] = [...records];
   for (const release of releases.filter(hasRemoved)) {
     for (const owner of release.owners) addRelease(joined, release, owner);
   }
   return joined;
 }
 
-function addRelease(joined: ReleasedGrant[], release: AuditRecord, owner: Text): void {
+function addRelease(joined: ForcedGrant[], release: AuditRecord, owner: Text): void {
   const atMs = Date.parse(release.at);
   const [best, second] = joined
     .filter((record) => valueOf(record.owner) === owner && mayHaveBeenForced(record))
@@ -52,7 +52,7 @@ function addRelease(joined: ReleasedGrant[], release: AuditRecord, owner: Text):
   };
 }
 
-function mayHaveBeenForced({ ended, release }: ReleasedGrant): boolean {
+function mayHaveBeenForced({ ended, release }: ForcedGrant): boolean {
   return (
     release === undefined && !['holding', 'waiting', 'released', 'expired'].includes(ended.how)
   );
@@ -70,7 +70,7 @@ function isLater(record: FenceRecord, atMs: number): boolean {
   return ['holding', 'waiting'].includes(record.ended.how) || (fromMs ?? toMs ?? 0) > atMs;
 }
 
-function recordOf(release: AuditRecord, owner: Text): ReleasedGrant {
+function recordOf(release: AuditRecord, owner: Text): ForcedGrant {
   return {
     fence: { kind: 'unknown', reason: 'the release log does not store the token' },
     owner: known(owner),

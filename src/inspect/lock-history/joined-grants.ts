@@ -9,7 +9,7 @@ import {
 } from '../../domain/lock/lock-history.ts';
 import type { RecordedAnomaly } from '../recordings/recorded-holds.ts';
 import { missedSentence } from '../watch/change-words.ts';
-import type { ReleasedGrant } from './forced-releases.ts';
+import type { ForcedGrant } from './forced-releases.ts';
 
 interface JoinFacts {
   /** Whether the tokens come from a counter, which rises by one with each grant. */
@@ -20,7 +20,7 @@ interface JoinFacts {
 }
 
 export function joinedGrants(
-  records: readonly ReleasedGrant[],
+  records: readonly ForcedGrant[],
   facts: JoinFacts,
 ): readonly JoinedGrant[] {
   const recordedFalls = new Map(

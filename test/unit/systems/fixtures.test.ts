@@ -7,7 +7,8 @@ import { zookeeperConventions } from '../../../src/systems/zookeeper/conventions
 import { readFixtures } from '../../contract/locks/conventions/fixture.ts';
 
 test.each([
-  ['redis', redisConventions],
+  // Only `--convention` selects this one, so no record is recognized as it.
+  ['redis', redisConventions.filter(({ id }) => id !== 'member')],
   ['etcd', etcdConventions],
   ['zookeeper', zookeeperConventions],
 ] as const)(

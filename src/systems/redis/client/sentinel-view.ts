@@ -29,16 +29,16 @@ export interface SentinelView {
 
 const replacing = 'failover_in_progress';
 
-export type Vote = Pick<SentinelReport, 'primary' | 'configEpoch' | 'flags'>;
+export type SentinelVote = Pick<SentinelReport, 'primary' | 'configEpoch' | 'flags'>;
 
 /** The sentinel that leads a failover reports the new epoch with the old address until it is done. */
-function epochOf({ configEpoch, flags }: Vote): number {
+function epochOf({ configEpoch, flags }: SentinelVote): number {
   return flags.includes(replacing) ? -1 : configEpoch;
 }
 
 /** The primary of the highest epoch, as among the sentinels themselves. Votes break a tie. */
-export function electedPrimary(votes: readonly [Vote, ...Vote[]]): Endpoint {
-  const count = ({ primary }: Vote): number =>
+export function electedPrimary(votes: readonly [SentinelVote, ...SentinelVote[]]): Endpoint {
+  const count = ({ primary }: SentinelVote): number =>
     votes.filter((vote) => displayEndpoint(vote.primary) === displayEndpoint(primary)).length;
   return votes.reduce((best, vote) =>
     (epochOf(vote) - epochOf(best) || count(vote) - count(best)) > 0 ? vote : best,

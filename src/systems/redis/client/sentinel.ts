@@ -34,7 +34,7 @@ import {
   electedPrimary,
   type SentinelReport,
   type SentinelView,
-  type Vote,
+  type SentinelVote,
 } from './sentinel-view.ts';
 import { sendWithEquivalents } from './equivalents.ts';
 import { pollServers } from './poll-servers.ts';
@@ -262,7 +262,7 @@ function primaryName(target: Target): string {
 }
 
 /** @param replies to SENTINEL MASTER, if it was sent, and then to GET-MASTER-ADDR-BY-NAME */
-function toVote(replies: readonly unknown[]): Vote[] {
+function toVote(replies: readonly unknown[]): SentinelVote[] {
   const [address, master] = replies.toReversed();
   const [host, port] = address instanceof Error ? [] : items(toValue(address));
   if (typeof host !== 'string' || typeof port !== 'string') return [];

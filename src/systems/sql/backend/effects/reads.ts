@@ -2,7 +2,7 @@
 import { mapKnown, valueOf, type Known } from '../../../../domain/known.ts';
 import { orUnknown, type SqlConnection } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';
-import type { IncomingKey, TableBehavior, TableName } from './table-behavior.ts';
+import type { IncomingKey, TableBehavior, QualifiedTable } from './table-behavior.ts';
 
 export const maxCountedRows = 10_000;
 const countTimeoutMs = 1000;
@@ -19,7 +19,7 @@ const caches = new WeakMap<SqlConnection, Map<string, CachedBehavior>>();
 
 export async function behaviorOf(
   context: SqlContext,
-  { sql }: TableName,
+  { sql }: QualifiedTable,
 ): Promise<Known<TableBehavior>> {
   const cache = caches.get(context.connection) ?? new Map<string, CachedBehavior>();
   caches.set(context.connection, cache);
@@ -31,13 +31,13 @@ export async function behaviorOf(
   return behavior;
 }
 
-export function countQuery({ sql }: TableName, condition: string, limit: number): string {
+export function countQuery({ sql }: QualifiedTable, condition: string, limit: number): string {
   return `SELECT COUNT(*) FROM (SELECT 1 FROM ${sql} t WHERE ${condition} LIMIT ${limit}) counted`;
 }
 
 export async function countRows(
   { connection, dialect, database, signal }: SqlContext,
-  table: TableName,
+  table: QualifiedTable,
   condition: string,
   limit = maxCountedRows,
 ): Promise<Known<number>> {
@@ -57,9 +57,9 @@ export function refersTo(key: IncomingKey, condition: string): string {
 /** For each foreign key, in a fixed order: how many rows refer to the selected row. */
 export async function countReferences(
   context: SqlContext,
-  table: TableName,
+  table: QualifiedTable,
   condition: string,
-): Promise<readonly { readonly child: TableName; readonly rows: number | undefined }[]> {
+): Promise<readonly { readonly child: QualifiedTable; readonly rows: number | undefined }[]> {
   const keys = valueOf(await behaviorOf(context, table))?.keys ?? [];
   const counts = [];
   for (const key of keys.slice(0, maxObservedKeys)) {

@@ -3,7 +3,7 @@ import type { Text } from '../../../../domain/text.ts';
 
 export type WriteEvent = 'INSERT' | 'UPDATE' | 'DELETE';
 
-export interface TableName {
+export interface QualifiedTable {
   readonly name: Text;
   /** Quoted, with its schema. */
   readonly sql: string;
@@ -26,7 +26,7 @@ export type ReferentialAction = 'CASCADE' | 'SET NULL' | 'SET DEFAULT' | 'RESTRI
 
 /** A foreign key that refers to the table, or to one of its partitions or child tables. */
 export interface IncomingKey {
-  readonly child: TableName;
+  readonly child: QualifiedTable;
   readonly columns: readonly string[];
   readonly parentSql: string;
   readonly parentColumns: readonly string[];

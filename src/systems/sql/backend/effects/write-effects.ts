@@ -11,12 +11,12 @@ import type {
   ReferentialAction,
   TableBehavior,
   TableHook,
-  TableName,
+  QualifiedTable,
   WriteEvent,
 } from './table-behavior.ts';
 
 export interface RowWrite {
-  readonly table: TableName;
+  readonly table: QualifiedTable;
   readonly event: WriteEvent;
   /** Selects the rows, from the table with the alias `t`. */
   readonly condition: string;
@@ -142,7 +142,11 @@ class EffectSearch {
   }
 }
 
-function lasting(kind: ReleaseEffect['kind'], { name }: TableName, text: string): ReleaseEffect {
+function lasting(
+  kind: ReleaseEffect['kind'],
+  { name }: QualifiedTable,
+  text: string,
+): ReleaseEffect {
   return { kind, object: name, text, isReversible: false };
 }
 
@@ -155,7 +159,7 @@ function overlaps(some: readonly string[], others: readonly string[]): boolean {
   return some.some((one) => others.some((other) => one.toLowerCase() === other.toLowerCase()));
 }
 
-function rowWords(count: Known<number>, { name }: TableName): string {
+function rowWords(count: Known<number>, { name }: QualifiedTable): string {
   if (count.kind === 'unknown') return `an unknown number of rows of ${name} (${count.reason})`;
   return `${count.value >= maxCountedRows ? 'at least ' : ''}${amount(count.value, 'row')} of ${name}`;
 }

@@ -3,7 +3,7 @@ import { parse } from 'libpg-query';
 import { runSchemaAlias } from '../../../../scenario-run/resource/database.ts';
 import type { PostgresConnection } from '../client/connection.ts';
 
-interface TableName {
+interface QualifiedTable {
   readonly relname: string;
   readonly schemaname?: string;
   /** The offset in bytes. */
@@ -11,7 +11,7 @@ interface TableName {
 }
 
 interface ParseNode {
-  readonly RangeVar?: TableName;
+  readonly RangeVar?: QualifiedTable;
   readonly withClause?: {
     readonly recursive?: boolean;
     readonly ctes: readonly { readonly CommonTableExpr: { readonly ctename: string } }[];
@@ -65,7 +65,7 @@ async function exists(client: PostgresConnection, table: string): Promise<boolea
 }
 
 /** @param hidden the names that an enclosing WITH defines */
-function tablesIn(node: unknown, hidden: readonly string[]): TableName[] {
+function tablesIn(node: unknown, hidden: readonly string[]): QualifiedTable[] {
   if (typeof node !== 'object' || node === null) return [];
   const { RangeVar: table, withClause, ...children }: ParseNode = node;
   if (table !== undefined)
