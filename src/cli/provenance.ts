@@ -9,9 +9,7 @@ import { sharesServer, withoutAccount, type Provenance } from '../domain/run/pro
 import type { Target } from '../domain/target.ts';
 import { listRecords } from '../lab/records.ts';
 import type { Backend } from '../locks/backend.ts';
-import { openBackend } from '../systems/registry.ts';
-import type { Io } from './io.ts';
-import type { TargetOptions } from './target-options.ts';
+import { systemOf, targetKinds } from '../systems/registry.ts';
 
 /** @param url undefined for temporary servers. It can also lead to those of `lab up`. */
 export function provenanceOf(
@@ -34,17 +32,17 @@ export function backendVersion(backend: Backend, signal: AbortSignal): Promise<s
   return backend.probe(signal).then(({ version }) => valueOf(version), noVersion);
 }
 
-export async function targetVersion(
-  target: Target,
-  options: TargetOptions,
-  io: Io,
-): Promise<string | undefined> {
-  const backend = await openBackend(target, {
-    connectTimeoutMs: options.connectTimeout,
-    requestTimeoutMs: options.timeout,
-    clientName: `fencepost-${process.pid}`,
-  }).catch(noVersion);
-  return backend && backendVersion(backend, io.signal).finally(() => backend.close());
+/** It asks less of the servers than a probe does. */
+export async function targetVersion(target: Target): Promise<string | undefined> {
+  const app = targetKinds().includes(target.kind) ? systemOf(target.kind).app : undefined;
+  if (app === undefined || !('load' in app)) return undefined;
+  const connection = await (await app.load()).openLock(target).catch(noVersion);
+  try {
+    const server = await connection?.describe?.().catch(noVersion);
+    return server?.version && `${server.product} ${server.version}`;
+  } finally {
+    await connection?.close();
+  }
 }
 
 /** The command itself reports a server that it cannot use. */

@@ -5,11 +5,11 @@ import {
   type CoverageMark,
   type CoverageRow,
 } from '../domain/result/coverage.ts';
-import { caseServersText, type Result } from '../domain/result/result.ts';
+import { caseServersText, type ChaosResult } from '../domain/result/result.ts';
 import { paragraph, table, warnings, type Block, type Content, type TextSpan } from './model.ts';
 
 const markSpans: Readonly<Record<CoverageMark, TextSpan>> = {
-  held: { text: 'held', tone: 'good' },
+  held: { text: 'satisfied', tone: 'good' },
   violated: { text: 'VIOLATED', tone: 'bad' },
   accepted: { text: 'violated, as expected', tone: 'warn' },
   inconclusive: { text: 'inconclusive', tone: 'warn' },
@@ -39,7 +39,7 @@ export function coverageTable(rows: readonly CoverageRow[]): Block | undefined {
   );
 }
 
-export function resultOpening({ cases, notChecked }: Result): Content {
+export function resultOpening({ cases, notChecked }: ChaosResult): Content {
   const rows = coverageRows(cases);
   const isTested = rows.some(({ results }) =>
     Object.values(results).some((mark) => mark !== 'not-tested'),
@@ -55,7 +55,7 @@ export function resultOpening({ cases, notChecked }: Result): Content {
 }
 
 /** The fields of a last line that name what a result does not stand for. */
-export function omissionSummary({ omissions, notChecked }: Result): readonly string[] {
+export function omissionSummary({ omissions, notChecked }: ChaosResult): readonly string[] {
   const sorted = omissions.toSorted((a, b) => Number(b.isRequested) - Number(a.isRequested));
   const names = [...new Set(sorted.map(({ name }) => name))];
   const more =

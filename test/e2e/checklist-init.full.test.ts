@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-const asked = points.filter(({ person }) => person !== undefined);
+const asked = points.filter(({ person, signIf }) => (person ?? signIf) !== undefined);
 
 describe('fencepost checklist init', () => {
   test('prompts for manual answers and fills in the rest from the target', async () => {
@@ -53,7 +53,8 @@ describe('fencepost checklist init', () => {
     expect(text).toContain('1 without a fence, 0 without an expiry');
     expect(text).toContain('text: "all three services, see OPS-88"');
     expect(text).toContain('checks: [R07]');
-    expect(text).toContain('scenarios: [paused-holder-resumes, fence-survives-primary]');
+    expect(text).toContain('system: redis');
+    expect(text).not.toContain('scenarios:');
     expect(text).not.toMatch(/^ +checks: .*[EZ]\d\d/m);
     const judged = await fencepost(['checklist', file, '-o', 'json', '--runs', folder]);
     expect(judged.code).toBe(3);
@@ -103,18 +104,18 @@ describe('fencepost checklist init', () => {
 });
 
 test.each(['redis', 'etcd'])(
-  'a new %s checklist prints one command that runs all its scenarios',
+  'a new %s checklist prints one command that runs the scenario of its folder',
   async (kind) => {
     const file = join(folder, `${kind}.yaml`);
     await fencepost(['checklist', 'init', file, '--service', 'orders', '--for', kind]);
-    const { stdout } = await inShell(`cd '${folder}' && fencepost checklist ${kind}.yaml`);
+    const { stdout } = await inShell(
+      `cd '${folder}' && fencepost run init --force >&2 && fencepost checklist ${kind}.yaml`,
+    );
     expect(stdout.split('\n').filter((line) => line.length > 100)).toEqual([]);
     const commands = stdout.match(/fencepost run [^;]*/g) ?? [];
     expect(commands).toHaveLength(1);
-    const plan = await inShell(`${commands.join('')} --dry-run -o json`);
-    expect(JSON.parse(plan.stdout)).toMatchObject({
-      cells: Array(6).fill({ column: kind }),
-      notApplicable: [],
-    });
+    const plan = await inShell(`cd '${folder}' && ${commands.join('')} --dry-run -o json`);
+    const { cells } = JSON.parse(plan.stdout) as { cells: { column: string }[] };
+    expect([...new Set(cells.map(({ column }) => column))]).toEqual([kind]);
   },
 );

@@ -119,6 +119,8 @@ const declared: Readonly<Record<string, () => readonly string[]>> = {
   'run --dry-run .': () => fields('RunPlan').concat('serverCommands', 'compose'),
   'check .histories[]': () => fields('JudgedHistory'),
   'check .histories[].results[]': () => fields('JudgedResult', 'CheckResult'),
+  'checklist .': () => fields('ChecklistReport'),
+  'heal .': () => ['clusters'],
   'heal .runs[]': () => fields('HealResult').concat('forgotten'),
   'audit .checks[]': () => except(fields('AuditResult', 'Judgement'), 'judgement'),
 };

@@ -2,8 +2,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { statementResults } from '../../src/audit/checklist/statement-evidence.ts';
-import { readSavedRuns } from '../../src/cli/commands/checklist/saved-runs.ts';
+import { readEvidence } from '../../src/cli/commands/checklist/saved-runs.ts';
 import type { PointId } from '../../src/domain/audit/checklist.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import {
@@ -13,6 +12,7 @@ import {
   useStatementFiles,
   works,
 } from '../helpers/own-statements.ts';
+import { codeSources } from '../helpers/checklist.ts';
 
 const fileOf = useStatementFiles();
 
@@ -37,18 +37,15 @@ test('a crash between two transactions is in every report, and in the checklist'
     for (const part of ['A crashes after statement 1', 'units = 0', 'token 2', 'one transaction'])
       expect(text).toContain(part);
 
-  const states = (point: PointId): string => {
-    const { runs, changeSince } = readSavedRuns(beside('runs'));
-    const age = { nowMs: Date.now(), maxAgeMs: Infinity, changeSince };
-    return statementResults(point, runs, age)
+  const states = async (point: PointId) =>
+    codeSources(point, await readEvidence(beside('runs'), [], []))
       .map(({ state }) => state)
       .join();
-  };
-  expect(states('fault-tests')).toBe('unknown,ok,contradicted,unknown');
-  expect(states('fence-checked')).toBe('');
-  expect(states('ttl')).toBe('ok');
+  expect(await states('fault-tests')).toBe('ok,ok,contradicted,unknown');
+  expect(await states('fence-checked')).toBe('unknown');
+  expect(await states('ttl')).toBe('ok');
   appendFileSync(beside('setup.sql'), 'DELETE FROM credit;');
-  expect(states('ttl')).toBe('stale');
+  expect(await states('ttl')).toBe('stale');
 });
 
 test('a script from --dry-run runs as hand-written steps', async () => {

@@ -5,7 +5,7 @@ import { failoverFaults, type Circumstance } from '../../domain/result/result.ts
 import type { ServiceEvidence } from './evidence.ts';
 import { ruleOf, type PointRule } from './rules.ts';
 import { needFor, trackResult } from './track-result.ts';
-import { decidingTracks, isOnOwnServers, trackName, type Track } from './tracks.ts';
+import { decidingTracks, isOnOwnServers, trackName, type CaseTrack } from './tracks.ts';
 import { needsPermission } from '../../chaos/drivers/live-permissions.ts';
 
 export interface CaseEvidence {
@@ -15,7 +15,7 @@ export interface CaseEvidence {
 }
 
 interface Weighed {
-  readonly track: Track;
+  readonly track: CaseTrack;
   readonly result: SourceResult;
 }
 
@@ -31,7 +31,7 @@ export function caseEvidence(
     .map((track) => ({ track, result: trackResult(track, rule) }));
   const own = weighed.filter(({ track }) => track.code !== 'example');
   const listed = given.scenarios.flatMap((name) => listedResults(name, given, evidence));
-  const isListed = ({ subject, fault }: Track): boolean =>
+  const isListed = ({ subject, fault }: CaseTrack): boolean =>
     fault === undefined && given.scenarios.some((name) => name.split('@')[0] === subject);
   const sources = [
     ...listed,
@@ -40,20 +40,23 @@ export function caseEvidence(
       .map(({ result }) => result),
     ...uncovered(own, rule, id),
     ...(id === 'fault-tests' ? neverRun(tracks, evidence) : []),
-    ...(rule.isAboutDeployment ? deploymentRisk(own) : []),
+    ...(rule.isAboutDeployment ? bySubject(own).flatMap(deploymentRisk) : []),
   ];
   return { sources, isTested: own.length > 0 };
 }
 
-function relevantTracks(evidence: ServiceEvidence, { maxAgeMs }: PointSources): readonly Track[] {
+function relevantTracks(
+  evidence: ServiceEvidence,
+  { maxAgeMs }: PointSources,
+): readonly CaseTrack[] {
   return decidingTracks(evidence, maxAgeMs).filter(({ standing }) => standing !== 'other-system');
 }
 
-function shows({ cases }: Track, circumstance: Circumstance | undefined): boolean {
+function shows({ cases }: CaseTrack, circumstance: Circumstance | undefined): boolean {
   return cases.some(({ circumstances }) => circumstances.some((one) => one === circumstance));
 }
 
-function canAnswer(track: Track, { faults, shownBy }: PointRule): boolean {
+function canAnswer(track: CaseTrack, { faults, shownBy }: PointRule): boolean {
   if (faults === undefined) return true;
   return track.fault === undefined ? shows(track, shownBy) : faults.includes(track.fault);
 }
@@ -110,15 +113,19 @@ function listedResults(
     .map((result) => ({ ...result, source, ...(result.need && { need }) }));
 }
 
-/** Written scenarios count together, and for every subject. */
-function uncovered(own: readonly Weighed[], rule: PointRule, id: PointId): readonly SourceResult[] {
+/** The results that speak for each subject. Written scenarios count together, and for every subject. */
+function bySubject(own: readonly Weighed[]): readonly (readonly Weighed[])[] {
   const written = own.filter(({ track }) => track.fault === undefined);
   const generated = own.filter(({ track }) => track.fault !== undefined);
   const subjects = [
     ...groupBy(generated, ({ track }) => `${track.code} ${track.subject}`).values(),
   ];
-  return (subjects.length > 0 ? subjects : [written]).flatMap((group): SourceResult[] => {
-    const answers = [...group, ...written].filter(
+  return subjects.length === 0 ? [written] : subjects.map((group) => [...group, ...written]);
+}
+
+function uncovered(own: readonly Weighed[], rule: PointRule, id: PointId): readonly SourceResult[] {
+  return bySubject(own).flatMap((group): SourceResult[] => {
+    const answers = group.filter(
       ({ track, result }) => canAnswer(track, rule) && result.state !== 'idle',
     );
     const lacking = (rule.requires ?? []).filter(
@@ -131,7 +138,7 @@ function uncovered(own: readonly Weighed[], rule: PointRule, id: PointId): reado
   });
 }
 
-function gapOf(track: Track, lacking: readonly Circumstance[], id: PointId): SourceResult {
+function gapOf(track: CaseTrack, lacking: readonly Circumstance[], id: PointId): SourceResult {
   const names = lacking.join(', ');
   const next = `test that, or sign an answer under points.${id}.answer`;
   if (track.fault === undefined)
@@ -165,7 +172,7 @@ function gapOf(track: Track, lacking: readonly Circumstance[], id: PointId): Sou
 
 /** The files of the folder that have no result, and what a run was asked for in vain. */
 function neverRun(
-  tracks: readonly Track[],
+  tracks: readonly CaseTrack[],
   { files, collectFailure }: ServiceEvidence,
 ): readonly SourceResult[] {
   const absent = files
@@ -201,7 +208,7 @@ function deploymentRisk(own: readonly Weighed[]): readonly SourceResult[] {
     ({ track, result }) =>
       track.standing === 'deployment' && result.state !== 'idle' && shows(track, 'failover'),
   );
-  const text = 'your code was not tested in a failover of your own servers or Compose file';
+  const text = `${own[0]?.track.subject ?? 'your code'} was not tested in a failover of your own servers or Compose file`;
   const next =
     'fencepost checklist --collect, with --compose FILE, or with --context NAME and --allow';
   return isShown ? [] : [{ source: 'the deployment', state: 'risk', text, next }];

@@ -39,7 +39,7 @@ export function draftChecklist(draft: ChecklistDraft): string {
 }
 
 function pointLines(point: Point, number: number, draft: ChecklistDraft): readonly string[] {
-  const { id, question, person } = point;
+  const { id, question, person, signIf } = point;
   const checks = [...(point.checks ?? []), ...systemChecks(id, draft)];
   const answer = draft.answers.get(id);
   const fields = [
@@ -49,12 +49,13 @@ function pointLines(point: Point, number: number, draft: ChecklistDraft): readon
   return [
     `  # ${number}. ${question}`,
     ...(person === undefined ? [] : [`  #    Manual sign-off required: ${person}.`]),
+    ...(signIf === undefined ? [] : [`  #    Sign it if ${signIf}.`]),
     ...(ruleOf(id).requires === undefined
       ? []
       : ['  #    Requires `fencepost test`, a scenario with your own code, or a signed answer.']),
     fields.length === 0 ? `  ${id}: {} # To add an answer, remove {}.` : `  ${id}:`,
     ...fields,
-    ...(answer === undefined && person !== undefined ? exampleLines : []),
+    ...(answer === undefined && (person ?? signIf) !== undefined ? exampleLines : []),
   ];
 }
 

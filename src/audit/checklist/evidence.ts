@@ -1,6 +1,6 @@
 /** The saved evidence, and how each piece relates to the checklist's lock service. */
-import type { Checklist, LockService, SavedAudit } from '../../domain/audit/checklist.ts';
-import type { CaseServers, Result } from '../../domain/result/result.ts';
+import type { Checklist, GatedService, SavedAudit } from '../../domain/audit/checklist.ts';
+import type { CaseServers, ChaosResult } from '../../domain/result/result.ts';
 import { isSameService, schemeOf, withoutAccount } from '../../domain/run/provenance.ts';
 import type { Age } from './staleness.ts';
 
@@ -13,7 +13,7 @@ export interface SubjectFile {
 
 export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
   readonly audits: readonly SavedAudit[];
-  readonly results: readonly Result[];
+  readonly results: readonly ChaosResult[];
   readonly files: readonly SubjectFile[];
   /** The exit code of a step of `--collect` that gave no verdict. */
   readonly collectFailure?: number | undefined;
@@ -25,7 +25,7 @@ export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
 
 export interface ServiceEvidence extends SavedEvidence {
   /** Empty if neither the file nor an audit names one. */
-  readonly services: readonly LockService[];
+  readonly services: readonly GatedService[];
 }
 
 /**
@@ -59,7 +59,7 @@ export function standingOf(
   if (place === 'lab') return 'lab';
   if (alike.some((one) => isSameService(one.target ?? '', target))) return 'deployment';
   if (place === undefined) return 'lab';
-  const couldBe = (one: LockService): boolean =>
+  const couldBe = (one: GatedService): boolean =>
     one.target === undefined || (place === 'compose' && one.system === identify(kind)?.kind);
   return services.length === 0 || alike.some(couldBe) ? 'deployment' : 'other-servers';
 }

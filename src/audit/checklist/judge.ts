@@ -65,8 +65,14 @@ function sourcesOf(
 ): readonly SourceResult[] {
   const { answer } = given;
   const { sources, isTested } = caseEvidence(point.id, given, evidence);
+  const isShown = sources.some(({ state }) => state === 'ok');
+  const checks = given.checks.flatMap((check) =>
+    checkResults(check, given, evidence).filter(
+      ({ state }) => !(isShown && check === point.declaration && state === 'unknown'),
+    ),
+  );
   return [
-    ...given.checks.flatMap((check) => checkResults(check, given, evidence)),
+    ...checks,
     ...auditRisk(given, evidence),
     ...sources,
     ...(answer === undefined
@@ -93,7 +99,14 @@ function answerMissing(
   const app = files.find(({ isApplication }) => isApplication);
   const need = app && ({ kind: 'test', file: app.file, fault } as const);
   return [
-    { source: 'a fault test of your own code', state: 'missing', text, next, absent: true, need },
+    {
+      source: 'a fault test of your own code, or a manual sign-off',
+      state: 'missing',
+      text,
+      next,
+      absent: true,
+      need,
+    },
   ];
 }
 

@@ -14,7 +14,7 @@ import { caseServersText } from '../../domain/result/result.ts';
 import { auditCounts, auditedServers, newestAudits, type ServiceEvidence } from './evidence.ts';
 import { answerResult, auditsWith } from './sources.ts';
 import { trackResult } from './track-result.ts';
-import { decidingTracks, isOnOwnServers, type Track } from './tracks.ts';
+import { decidingTracks, isOnOwnServers, type CaseTrack } from './tracks.ts';
 import { severities } from '../../domain/audit/audit-report.ts';
 
 type Overview = Pick<
@@ -90,7 +90,7 @@ function auditFindings({ points }: Checklist, evidence: ServiceEvidence): readon
     );
 }
 
-function runRisks(tracks: readonly Track[], points: readonly PointResult[]): readonly string[] {
+function runRisks(tracks: readonly CaseTrack[], points: readonly PointResult[]): readonly string[] {
   const shown = new Set(points.flatMap(({ sources }) => sources.map(({ text }) => text)));
   const unlisted = tracks
     .filter(
@@ -105,7 +105,7 @@ function runRisks(tracks: readonly Track[], points: readonly PointResult[]): rea
   return [...unlisted.map(sentenceOf), ...new Set(notChecked)];
 }
 
-function otherSystems(tracks: readonly Track[]): readonly string[] {
+function otherSystems(tracks: readonly CaseTrack[]): readonly string[] {
   const others = tracks.filter(({ standing }) => standing === 'other-system');
   const groups = groupBy(
     others,

@@ -6,8 +6,12 @@ export interface Point {
   readonly question: string;
   /** Set if a manual sign-off is required: what to review, or why. */
   readonly person?: string;
+  /** When it needs a signed answer, if evidence can also answer it. */
+  readonly signIf?: string;
   /** A check that failed below `--fail-on` cannot answer it, because it asks whether something exists. */
   readonly requiresPass?: true;
+  /** A check of what a profile declares. It may be unknown if a run has shown the same. */
+  readonly declaration?: string;
   /** The common checks for this point. Each audit suite adds its own. */
   readonly checks?: readonly string[];
 }
@@ -38,10 +42,12 @@ export const points: readonly Point[] = [
   {
     id: 'owner',
     question: 'Do release and renewal atomically check a unique owner token?',
+    signIf: 'you test only statements, which do not use your lock client',
   },
   {
     id: 'isolation',
     question: 'Is the lock service safe from eviction, and is persistence configured?',
+    signIf: 'the audit has no profile, or cannot read the configuration',
   },
   {
     id: 'failover',
@@ -52,10 +58,12 @@ export const points: readonly Point[] = [
     id: 'fence-checked',
     question: 'Is the resource safe from a stale holder, such as by a fencing token?',
     checks: ['X01'],
+    declaration: 'X01',
   },
   {
     id: 'fence-source',
     question: 'Are the scope, source and durability of fencing tokens defined?',
+    signIf: 'no lock with a token is held during the audit',
     requiresPass: true,
   },
   {

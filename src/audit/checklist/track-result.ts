@@ -3,11 +3,11 @@ import type { NeededEvidence, SourceResult } from '../../domain/audit/checklist.
 import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
 import { caseServersText } from '../../domain/result/result.ts';
 import type { PointRule } from './rules.ts';
-import { isOnOwnServers, trackName, type Track } from './tracks.ts';
+import { isOnOwnServers, trackName, type CaseTrack } from './tracks.ts';
 
 type Statement = Pick<SourceResult, 'state' | 'text'>;
 
-export function trackResult(track: Track, rule: PointRule = {}): SourceResult {
+export function trackResult(track: CaseTrack, rule: PointRule = {}): SourceResult {
   const head = { source: trackName(track), next: `fencepost report ${track.result.runId}` };
   const failure = failureOf(track, rule);
   if (failure !== undefined) return { ...head, ...failure };
@@ -16,18 +16,18 @@ export function trackResult(track: Track, rule: PointRule = {}): SourceResult {
   return { ...head, ...conclusionOf(track, rule) };
 }
 
-export function needFor({ code, subject, source }: Track, fault: string): NeededEvidence {
+export function needFor({ code, subject, source }: CaseTrack, fault: string): NeededEvidence {
   if (code !== 'program') return { kind: 'scenario', name: subject, column: undefined };
   return { kind: 'test', file: source?.paths[0], fault };
 }
 
-function failureOf(track: Track, { failsOn = () => true }: PointRule): Statement | undefined {
+function failureOf(track: CaseTrack, { failsOn = () => true }: PointRule): Statement | undefined {
   for (const { verdicts, title, code } of track.cases) {
     const findings = verdicts
       .filter((one) => isContrary(one) && failsOn(one))
       .map(
         ({ invariant, verdict }) =>
-          `${invariant} ${verdict === 'held' ? 'held unexpectedly' : 'is violated'}`,
+          `${invariant} ${verdict === 'held' ? 'is satisfied unexpectedly' : 'is violated'}`,
       );
     if (findings.length === 0) continue;
     const when = code === 'program' ? '' : `: ${title}`;
@@ -41,7 +41,7 @@ function failureOf(track: Track, { failsOn = () => true }: PointRule): Statement
 }
 
 /** A signed answer can replace a partial test, but not an inconclusive one. */
-function whyOpen(track: Track): Statement | undefined {
+function whyOpen(track: CaseTrack): Statement | undefined {
   const { result, cases, outcome, isPartial } = track;
   if (outcome !== 'passed' && outcome !== 'failed') {
     const [
@@ -54,7 +54,7 @@ function whyOpen(track: Track): Statement | undefined {
 }
 
 function conclusionOf(
-  track: Track,
+  track: CaseTrack,
   { failsOn = () => true, isAboutLockClient }: PointRule,
 ): Statement {
   const { cases, code, outcome } = track;
@@ -82,7 +82,7 @@ function conclusionOf(
   };
 }
 
-function whereText({ servers, result, standing }: Track): string {
+function whereText({ servers, result, standing }: CaseTrack): string {
   const isOwn = standing === 'deployment' && servers.place !== 'compose';
   return `on ${isOwn ? 'your servers' : caseServersText({ ...servers, versions: [] })} in run ${result.runId}`;
 }

@@ -2,17 +2,17 @@
 import type { SourceResult } from '../../domain/audit/checklist.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { judgeResult } from '../../domain/result/outcome.ts';
-import type { Case, Result } from '../../domain/result/result.ts';
+import type { Case, ChaosResult } from '../../domain/result/result.ts';
 import type { RunOutcome } from '../../domain/run/run-report.ts';
 import { standingOf, standings, type ServiceEvidence, type Standing } from './evidence.ts';
 import { changedResult, staleText } from './staleness.ts';
 
 /** The cases of one result that have the same subject, fault and lock system. */
-export interface Track extends Pick<
+export interface CaseTrack extends Pick<
   Case,
   'subject' | 'fault' | 'code' | 'servers' | 'source' | 'isPartial'
 > {
-  readonly result: Result;
+  readonly result: ChaosResult;
   readonly cases: readonly Case[];
   readonly standing: Standing;
   readonly outcome: RunOutcome;
@@ -23,8 +23,8 @@ export interface Track extends Pick<
 }
 
 /** Newest first. A run between two shards must not hide a problem in the later one. */
-export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly Track[] {
-  const timeOf = ({ outcome, result }: Track): string =>
+export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
+  const timeOf = ({ outcome, result }: CaseTrack): string =>
     outcome === 'passed' ? result.startedAt : result.lastStartedAt;
   return evidence.results
     .flatMap((result) =>
@@ -35,10 +35,10 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
     .sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
 }
 
-export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly Track[] {
+export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
   const all = allTracks(evidence, maxAgeMs);
   // A fault that a scenario no longer has must not keep its point open.
-  const isRetired = (track: Track): boolean =>
+  const isRetired = (track: CaseTrack): boolean =>
     track.outdated !== undefined &&
     track.outcome !== 'failed' &&
     all.some(
@@ -59,31 +59,31 @@ export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): rea
  * The newest decides, with two exceptions. A partial test that found nothing replaces no result.
  * And a pass on less relevant servers does not replace the result of the same code on the team's own.
  */
-function decide(tracks: readonly Track[]): Track | undefined {
+function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
   const conclusive = tracks.filter(({ isPartial, outcome }) => !isPartial || outcome !== 'passed');
   const [newest = tracks[0]] = conclusive;
   if (newest?.outcome !== 'passed') return newest;
   const closer = standings
     .slice(standings.indexOf(newest.standing) + 1)
     .flatMap((standing) => conclusive.find((one) => one.standing === standing) ?? []);
-  const stands = ({ outcome, hasChanged, outdated }: Track): boolean =>
+  const stands = ({ outcome, hasChanged, outdated }: CaseTrack): boolean =>
     outcome === 'failed' ? !hasChanged : outcome === 'passed' && outdated === undefined;
   return closer.findLast(stands) ?? newest;
 }
 
 function keyOf(
-  { subject, code, fault, servers }: Case | Track,
+  { subject, code, fault, servers }: Case | CaseTrack,
   { identify }: ServiceEvidence,
 ): string {
   return JSON.stringify([subject, code, fault, identify(servers.kind ?? '')?.system]);
 }
 
 function trackOf(
-  result: Result,
+  result: ChaosResult,
   cases: readonly Case[],
   evidence: ServiceEvidence,
   maxAgeMs: number,
-): readonly Track[] {
+): readonly CaseTrack[] {
   const [first] = cases;
   if (first === undefined) return [];
   const { outcome, exitCode } = judgeResult({ ...result, cases, omissions: [] });
@@ -107,11 +107,11 @@ export function trackName({
   subject,
   code,
   fault,
-}: Pick<Track, 'subject' | 'code' | 'fault'>): string {
+}: Pick<CaseTrack, 'subject' | 'code' | 'fault'>): string {
   if (fault === undefined) return `scenario ${subject}`;
   return `${code === 'statements' ? 'statements of' : 'test'} ${subject} (${fault})`;
 }
 
-export function isOnOwnServers({ standing }: Track): boolean {
+export function isOnOwnServers({ standing }: CaseTrack): boolean {
   return standing === 'deployment' || standing === 'other-servers';
 }

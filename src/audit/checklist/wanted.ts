@@ -2,10 +2,10 @@
 import { judgeResult } from '../../domain/result/outcome.ts';
 import { appFaultNames } from '../../domain/run/app-faults.ts';
 import { standings, type Standing } from './evidence.ts';
-import type { Track } from './tracks.ts';
+import type { CaseTrack } from './tracks.ts';
 import { needsPermission } from '../../chaos/drivers/live-permissions.ts';
 
-export interface Wanted {
+export interface WantedRun {
   readonly name: string;
   /** Those of a test. Undefined for a scenario, which chooses its own. */
   readonly faults: readonly string[] | undefined;
@@ -18,8 +18,8 @@ export interface Wanted {
  * @param allowed the faults of `--allow`
  */
 export function isCollected(
-  { name, faults }: Wanted,
-  tracks: readonly Track[],
+  { name, faults }: WantedRun,
+  tracks: readonly CaseTrack[],
   standing: Standing,
   allowed: readonly string[],
 ): boolean {

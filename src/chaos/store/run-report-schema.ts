@@ -100,7 +100,11 @@ const maybeArm = execution.optional();
 
 export const shardShape = z.object({ index: z.int().positive(), count: z.int().positive() });
 
-const source = z.object({ paths: z.array(z.string()), files: z.record(z.string(), z.string()) });
+const source = z.object({
+  paths: z.array(z.string()),
+  files: z.record(z.string(), z.string()),
+  commit: z.string().optional(),
+});
 
 export const provenanceShape = z.object({
   place: z.enum(serverPlaces),

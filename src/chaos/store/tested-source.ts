@@ -14,7 +14,7 @@ const maxOutputBytes = 256 * 1024 ** 2;
 /** @param names the scripts, templates and SQL files that the application file names, relative to it */
 export function testedSource(appFile: string, names: readonly string[]): TestedSource {
   const folder = dirname(resolve(appFile));
-  return { ...testedFiles(appFile, names), commit: headOf(folder), tree: treeDigest(folder) };
+  return { ...testedFiles(appFile, names), tree: treeDigest(folder) };
 }
 
 /** Undefined outside a repository. */
@@ -46,6 +46,7 @@ export function testedFiles(appFile: string, names: readonly string[]): TestedSo
       ]),
     ],
     files: Object.fromEntries(files),
+    commit: headOf(folder),
   };
 }
 

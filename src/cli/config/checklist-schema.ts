@@ -7,7 +7,7 @@ import {
   type Checklist,
   type PointId,
   type PointSources,
-  type LockService,
+  type GatedService,
 } from '../../domain/audit/checklist.ts';
 import { dayStartMs } from '../../domain/day.ts';
 import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
@@ -100,7 +100,7 @@ export function parseChecklist(
 function lockServiceOf(
   parsed: z.output<typeof fileShape> | undefined,
   problems: FileProblem[],
-): LockService | undefined {
+): GatedService | undefined {
   if (parsed?.lock === undefined) return undefined;
   const { system, target } = parsed.lock;
   if (!targetKinds().includes(system))

@@ -41,7 +41,7 @@ export interface PointSources {
 }
 
 /** The servers whose locks the checklist is about. */
-export interface LockService {
+export interface GatedService {
   /** A kind of target. */
   readonly system: string;
   /** Without its account. */
@@ -50,7 +50,7 @@ export interface LockService {
 
 export interface Checklist {
   /** Undefined in older files, for which the audits decide. */
-  readonly lock?: LockService | undefined;
+  readonly lock?: GatedService | undefined;
   readonly file: string;
   readonly service: string;
   readonly points: ReadonlyMap<PointId, PointSources>;
@@ -147,7 +147,7 @@ export interface ChecklistReport {
   readonly verdict: 'passed' | 'failed' | 'unanswered';
   /** Of the folder of the file. */
   readonly commit?: string | undefined;
-  readonly lockServices: readonly LockService[];
+  readonly lockServices: readonly GatedService[];
   /** Those of the evidence that counts, with their versions. */
   readonly servers: readonly string[];
   readonly coverage: readonly CoverageRow[];

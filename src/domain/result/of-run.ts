@@ -9,7 +9,7 @@ import {
   type CaseServers,
   type CaseVerdict,
   type Circumstance,
-  type Result,
+  type ChaosResult,
   type TestedCode,
 } from './result.ts';
 import { schemeOf } from '../run/provenance.ts';
@@ -21,7 +21,7 @@ export function withRunOutcome(facts: RunFacts): RunReport {
 }
 
 /** @param ownWorkers the scenarios that ran the team's worker, which only the plan shows */
-export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []): Result {
+export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []): ChaosResult {
   const { runId, startedAt, merged, cells, cluster, undoFailed } = report;
   return {
     runId,

@@ -17,7 +17,7 @@ import {
   type CaseServers,
   type CaseVerdict,
   type Circumstance,
-  type Result,
+  type ChaosResult,
 } from './result.ts';
 
 export type TestFacts = Omit<AppReport, 'outcome' | 'exitCode'>;
@@ -34,14 +34,14 @@ export function withTestOutcome(facts: TestFacts, ending: TestEnding): AppReport
   return { ...facts, outcome: word, exitCode };
 }
 
-export function resultOfTest(report: AppReport): Result {
+export function resultOfTest(report: AppReport): ChaosResult {
   return resultOf(report, {
     isInterrupted: report.outcome === 'interrupted',
     undoFailed: report.exitCode === exitCodes.undo,
   });
 }
 
-function resultOf(test: TestFacts, { isInterrupted, undoFailed }: TestEnding): Result {
+function resultOf(test: TestFacts, { isInterrupted, undoFailed }: TestEnding): ChaosResult {
   const { runId, startedAt, merged, cluster, notChecked = [] } = test;
   const faults = new Set([...test.faults, ...test.findings.map(({ fault }) => fault)]);
   const endedAs = isInterrupted ? 'interrupted' : undefined;

@@ -1,7 +1,7 @@
 /** The one definition of "passed". */
 import { exitCodes, type ExitCode } from '../errors.ts';
 import type { RunOutcome } from '../run/run-report.ts';
-import type { Case, CaseVerdict, Result } from './result.ts';
+import type { Case, CaseVerdict, ChaosResult } from './result.ts';
 
 const severity: readonly RunOutcome[] = [
   'interrupted',
@@ -46,7 +46,9 @@ export function judgeResult({
   problems,
   omissions,
   cleanup,
-}: Pick<Result, 'problems' | 'omissions' | 'cleanup'> & { readonly cases: readonly Judged[] }): {
+}: Pick<ChaosResult, 'problems' | 'omissions' | 'cleanup'> & {
+  readonly cases: readonly Judged[];
+}): {
   readonly outcome: RunOutcome;
   readonly exitCode: ExitCode;
 } {

@@ -77,7 +77,7 @@ export interface Omission {
   readonly isRequested: boolean;
 }
 
-export interface Result {
+export interface ChaosResult {
   readonly runId: string;
   readonly startedAt: string;
   /** When its last shard started. */

@@ -10,6 +10,7 @@ import {
   table,
   type Block,
   type ReportDocument,
+  type TextSpan,
 } from '../model.ts';
 import { coverageTable, factLines } from '../opening.ts';
 import {
@@ -35,6 +36,7 @@ export function checklistDocument(report: ChecklistReport): ReportDocument {
     tone: 'warn',
   });
   const blocks = blocksOf([
+    paragraph(violationSentence(report)),
     list(reasonsOf(report)),
     ...factLines({
       Commit: [commit ?? 'unknown (not in a Git repository)'],
@@ -63,6 +65,16 @@ export function checklistDocument(report: ChecklistReport): ReportDocument {
     ),
   ]);
   return { title, verdict: decisionSpan(report), blocks };
+}
+
+function violationSentence({ coverage }: ChecklistReport): TextSpan | undefined {
+  const [text] = coverage.flatMap(({ invariant, results }) => {
+    const under = Object.keys(results).find((one) => results[one] === 'violated');
+    return under === undefined
+      ? []
+      : `The business rule "${invariant}" was broken in the ${under} test.`;
+  });
+  return text === undefined ? undefined : { text, style: 'strong' };
 }
 
 function reasonsOf({ verdict, points, risks }: ChecklistReport): readonly string[] {

@@ -65,6 +65,7 @@ export function renderChecklist(
         hang(' '.repeat(10) + text, 12, columns),
       ),
     ]),
+    ...signableLines(report).flatMap((text) => hang(text, 0, columns)),
     ...listed('Risks:', report.risks),
     ...listed('Not counted:', report.notCounted),
     ...nextLines(report),
@@ -84,6 +85,17 @@ export function briefLines({ state, sources }: PointResult): readonly string[] {
       ? []
       : [oneLine(`missing: ${absent.map(({ source }) => source).join(', ')}`)]),
   ];
+}
+
+function signableLines({ points, file }: ChecklistReport): readonly string[] {
+  const ids = points
+    .filter(
+      ({ state, sources }) =>
+        state === 'unanswered' && sources.some((one) => one.state === 'unknown'),
+    )
+    .map(({ id }) => id);
+  const text = `To accept an unknown result as a risk, sign an answer in ${file} under: ${ids.join(', ')}`;
+  return ids.length === 0 ? [] : [oneLine(text)];
 }
 
 export function nextCommand({ next }: ChecklistReport): string | undefined {

@@ -13,7 +13,7 @@ import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts'
 import { composeLines } from '../../domain/run/compose-report.ts';
 import { resultOfRun } from '../../domain/result/of-run.ts';
 import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
-import type { Result } from '../../domain/result/result.ts';
+import type { ChaosResult } from '../../domain/result/result.ts';
 import { omissionSummary } from '../opening.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
@@ -90,7 +90,7 @@ export function summarySpan(report: RunReport): TonedText {
 }
 
 /** In the lab, an expected violation is a demonstration. On the team's servers, it can happen in production. */
-function riskText({ cases }: Result): string | undefined {
+function riskText({ cases }: ChaosResult): string | undefined {
   const names = cases
     .filter(({ servers: { place } }) => place === 'live' || place === 'compose')
     .flatMap(({ verdicts }) =>
@@ -102,7 +102,7 @@ function riskText({ cases }: Result): string | undefined {
 }
 
 /** Undefined unless an invariant was violated unexpectedly. */
-export function findingSpan({ cases }: Result): TonedText | undefined {
+export function findingSpan({ cases }: ChaosResult): TonedText | undefined {
   const texts = cases.flatMap(({ verdicts, title, subject }) =>
     verdicts
       .filter((one) => isContrary(one) && one.verdict === 'violated')

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { appResults } from '../../../src/audit/checklist/app-evidence.ts';
 import { readMergedRuns } from '../../../src/chaos/shards/saved.ts';
 import type { TrialShard } from '../../../src/chaos/shards/trials.ts';
 import type { PointId } from '../../../src/domain/audit/checklist.ts';
@@ -12,6 +11,8 @@ import type { AppReport, Finding } from '../../../src/domain/run/app-report.ts';
 import { mergeShards } from '../../../src/chaos/shards/merge.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { mailer } from './harness.ts';
+import { codeSources } from '../../helpers/checklist.ts';
+import { resultOfTest } from '../../../src/domain/result/of-test.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-shards-'));
 const mergeTrialShards = (all: readonly TrialShard[]): AppReport => mergeShards(all) as AppReport;
@@ -45,7 +46,7 @@ afterAll(() => {
 });
 
 const states = (id: PointId, ...tests: AppReport[]) =>
-  appResults(id, tests, { maxAgeMs: 3_600_000, nowMs: Date.now() }).map(({ state }) => state);
+  codeSources(id, { results: tests.map(resultOfTest) }).map(({ state }) => state);
 
 test('the two points and four pairs run once each, although a shard is empty', async () => {
   expect(shards.map(({ outcome }) => outcome)).toContain('empty');
@@ -106,7 +107,7 @@ test('the checklist credits only what the trials tested', () => {
       ...merged,
       verdicts: merged.verdicts?.filter(({ builtIn }) => builtIn),
     }),
-  ).toEqual(['unknown']);
+  ).toEqual(['idle', 'unknown']);
   expect(states('fence-checked', { ...merged, trials: merged.trials.slice(1) })).toEqual([
     'unknown',
   ]);
@@ -155,9 +156,7 @@ test('the checklist shows an accepted risk with its reason', () => {
     ...merged,
     findings: [{ ...finding, tolerated: 'a second mail is harmless' }],
   };
-  expect(
-    appResults('fence-checked', [accepted], { maxAgeMs: 3_600_000, nowMs: Date.now() }),
-  ).toMatchObject([
+  expect(codeSources('fence-checked', { results: [resultOfTest(accepted)] })).toMatchObject([
     { state: 'tolerated', text: expect.stringContaining('a second mail is harmless') as string },
   ]);
 });

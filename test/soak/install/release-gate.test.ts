@@ -107,7 +107,7 @@ test('the job runs the scenario that the checklist needs, and the test answers t
   writeChecklist(folder, { owner: { scenarios: ['unlock-after-expiry'] } });
   await expectJob('github', folder, 0);
   expect(read(folder, '../summary.md')).toContain('# PASSED');
-  expect(read(folder, '../summary.md')).toContain('# Checklist of orders: passed');
+  expect(read(folder, '../summary.md')).toContain('# Ship orders');
 });
 
 test('the checklist receives the audit and the violations', async () => {

@@ -6,7 +6,7 @@ import {
   type ServiceEvidence,
 } from '../../../audit/checklist/evidence.ts';
 import { allTracks } from '../../../audit/checklist/tracks.ts';
-import { isCollected, type Wanted } from '../../../audit/checklist/wanted.ts';
+import { isCollected, type WantedRun } from '../../../audit/checklist/wanted.ts';
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import { appFaultNames } from '../../../domain/run/app-faults.ts';
@@ -20,7 +20,7 @@ import { folderFiles } from './folder.ts';
 import { scenarioArgument } from './next-steps.ts';
 import type { ChecklistOptions } from './options.ts';
 
-interface Job extends Wanted {
+interface Job extends WantedRun {
   readonly file: string;
   readonly column?: string | undefined;
 }

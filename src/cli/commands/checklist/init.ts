@@ -93,11 +93,12 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
   );
 }
 
-/** Prompts for each manual sign-off. An empty line leaves the point open. */
+/** Prompts for each point that can need a sign-off. An empty line leaves the point open. */
 async function promptForAnswers(texts: Map<PointId, string>, io: Io): Promise<void> {
-  for (const { id, question, person } of points) {
-    if (person === undefined || texts.has(id)) continue;
-    const text = (await askLine(`${question}\n  (empty: leave it open) > `, io)).trim();
+  for (const { id, question, person, signIf } of points) {
+    if ((person ?? signIf) === undefined || texts.has(id)) continue;
+    const when = signIf === undefined ? '' : `\n  Needed only if ${signIf}.`;
+    const text = (await askLine(`${question}${when}\n  (empty: leave it open) > `, io)).trim();
     if (text.length >= minAnswerLength) texts.set(id, text);
     else if (text !== '') io.err('  The answer is too short. The point stays open.\n');
   }

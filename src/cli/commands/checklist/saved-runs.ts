@@ -10,7 +10,7 @@ import { shippedScenarios } from '../run/scenario-files.ts';
 import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { resultOfRun } from '../../../domain/result/of-run.ts';
 import { resultOfTest } from '../../../domain/result/of-test.ts';
-import type { Result } from '../../../domain/result/result.ts';
+import type { ChaosResult } from '../../../domain/result/result.ts';
 import { findScheme } from '../../../domain/target.ts';
 import { systemOf, targetKinds, urlSchemes } from '../../../systems/registry.ts';
 import { readSavedAudits } from '../../config/saved-audit.ts';
@@ -48,7 +48,7 @@ export async function readEvidence(
 }
 
 /** The example programs that ship with fencepost say nothing about the team's code. */
-function resultsOf(run: StoredRun): readonly Result[] {
+function resultsOf(run: StoredRun): readonly ChaosResult[] {
   if ('kind' in run)
     return run.origin?.example === false && run.outcome !== 'listed' ? [resultOfTest(run)] : [];
   const workers = readPlanSources(join(run.folder, 'plan.json')).filter(usesCustomWorker);

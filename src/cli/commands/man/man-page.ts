@@ -11,6 +11,7 @@ const environment: readonly (readonly [string, string])[] = [
   ['FENCEPOST_CONVENTIONS', 'File of custom conventions, as --conventions.'],
   ['FENCEPOST_PASSWORD', 'Password of the lock service.'],
   ['FENCEPOST_AUDIT_COPY', 'Command that receives each release log line, as --audit-copy.'],
+  ['FENCEPOST_BUSYBOX_IMAGE', 'Image that partitions a Compose copy. Default: busybox:1.37.'],
   ['FENCEPOST_PROFILE', 'File of thresholds and lock groups, as --profile of audit.'],
   ['FENCEPOST_WAIVERS', 'File of waivers, as --waivers of audit.'],
   ['FENCEPOST_RESOURCE', 'Database of the business resource in scenarios, as --resource of run.'],

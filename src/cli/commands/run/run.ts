@@ -156,9 +156,8 @@ async function runAndPublish(
   };
   try {
     const provenance = provenanceOf(target && displayTarget(target), io.env, compose);
-    const versionOf = (one: Target): Promise<string | undefined> => targetVersion(one, options, io);
     const planned = { request, plan, sources, compose, givenSeed: options.seed };
-    const report = await runPlan({ ...planned, provenance, versionOf }, context);
+    const report = await runPlan({ ...planned, provenance, versionOf: targetVersion }, context);
     progress.clear();
     const code = await publishReport(report, folder, options, io);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);

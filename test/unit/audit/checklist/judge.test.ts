@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { judgeChecklist } from '../../../../src/audit/checklist/judge.ts';
-import type { SavedEvidence, SavedRun } from '../../../../src/audit/checklist/sources.ts';
 import type {
   Answer,
   SavedAudit,
@@ -8,7 +7,9 @@ import type {
   PointResult,
   PointSources,
 } from '../../../../src/domain/audit/checklist.ts';
-import type { CellReport, RunOutcome } from '../../../../src/domain/run/run-report.ts';
+import type { CellReport, RunOutcome, RunReport } from '../../../../src/domain/run/run-report.ts';
+import { evidenceOf } from '../../../helpers/checklist.ts';
+import { resultOfRun } from '../../../../src/domain/result/of-run.ts';
 
 const nowMs = Date.parse('2026-12-10T12:00:00Z');
 const dayMs = 86_400_000;
@@ -28,7 +29,40 @@ function audit(state: SavedAudit['checks'][number]['state'], daysAgo = 1, more =
   return { target: 'redis://h:1', at: at(daysAgo), failOn: 'med', checks: [check] };
 }
 
-function run(outcome: RunOutcome, daysAgo = 1, main?: CellReport['main']): SavedRun {
+type SavedRun = RunReport & { customWorkerScenarios: string[] };
+
+const invariant = (name: string) => ({
+  invariant: name,
+  verdict: 'held' as const,
+  expected: 'held' as const,
+  reportOnly: false,
+  exercised: 1,
+  note: '',
+  witness: [],
+  witnessLines: [],
+});
+const fault = (name: string, proven = true) => ({
+  id: name,
+  fault: name,
+  target: 'A',
+  beganAtMs: 0,
+  proven,
+  evidence: [],
+});
+const main = (faults: readonly string[], proven = true): NonNullable<CellReport['main']> => ({
+  arm: 'main',
+  folder: 'main',
+  tookMs: 1,
+  steps: [],
+  faults: faults.map((name) => fault(name, proven)),
+  invariants: ['takeover', 'no-foreign-release', 'no-stale-write-accepted'].map(invariant),
+  timeline: [],
+  problems: [],
+  schedulerLagMs: 0,
+});
+
+function run(outcome: RunOutcome, daysAgo = 1, execution?: CellReport['main']): SavedRun {
+  const verdict = outcome === 'failed' ? 'violated' : 'held';
   const cell: CellReport = {
     scenario: 'paused-holder-resumes',
     title: '',
@@ -39,7 +73,7 @@ function run(outcome: RunOutcome, daysAgo = 1, main?: CellReport['main']): Saved
     outcome,
     problems: [],
     controls: [],
-    ...(main === undefined ? {} : { main }),
+    main: execution ?? { ...main([]), invariants: [{ ...invariant('sum'), verdict }] },
   };
   return {
     schemaVersion: 1,
@@ -61,11 +95,12 @@ function run(outcome: RunOutcome, daysAgo = 1, main?: CellReport['main']): Saved
 function point(
   id: PointId,
   given: Partial<PointSources>,
-  evidence: Partial<SavedEvidence> = {},
+  { audits = [], runs = [] }: { audits?: SavedAudit[]; runs?: SavedRun[] } = {},
 ): PointResult {
   const sources = { checks: [], scenarios: [], maxAgeMs: 7 * dayMs, answer: undefined, ...given };
   const checklist = { file: 'c.yaml', service: 'orders', points: new Map([[id, sources]]) };
-  const report = judgeChecklist(checklist, { audits: [], runs: [], nowMs, ...evidence });
+  const results = runs.map((one) => resultOfRun(one, one.customWorkerScenarios));
+  const report = judgeChecklist(checklist, evidenceOf({ audits, results, nowMs }));
   const found = report.points.find((one) => one.id === id);
   if (found === undefined) throw new Error(`no point ${id}`);
   return found;
@@ -144,12 +179,15 @@ describe('a checklist point', () => {
     ]);
   });
 
-  test.each([{ who: 'Your Name' }, { text: 'What you checked, and the result' }])(
-    'is not answered by the example %j',
-    (example) => {
-      expect(point('writers', { answer: { ...answer, ...example } }).state).toBe('unanswered');
-    },
-  );
+  test.each([
+    { who: 'Your Name' },
+    { text: 'What you checked, and the result' },
+    { text: 'TODO' },
+    { text: '[tbd] ask ops' },
+    { text: '???' },
+  ])('is not answered by the example %j', (example) => {
+    expect(point('writers', { answer: { ...answer, ...example } }).state).toBe('unanswered');
+  });
 
   test('fails if the answer is not satisfied', () => {
     const no = { ...answer, satisfied: false };
@@ -165,7 +203,12 @@ describe('a checklist point', () => {
 
   test('requires a sign-off in addition to evidence if it is manual', () => {
     const given = { audits: [audit('pass')] };
-    expect(states(point('failover', check, given))).toEqual(['unanswered', 'ok', 'missing']);
+    expect(states(point('failover', check, given))).toEqual([
+      'unanswered',
+      'ok',
+      'risk',
+      'missing',
+    ]);
     expect(point('failover', { ...check, answer }, given).state).toBe('answered');
   });
 
@@ -178,40 +221,11 @@ describe('a checklist point', () => {
 });
 
 describe('the fault tests', () => {
-  const invariant = (name: string) => ({
-    invariant: name,
-    verdict: 'held' as const,
-    expected: 'held' as const,
-    reportOnly: false,
-    exercised: 1,
-    note: '',
-    witness: [],
-    witnessLines: [],
-  });
-  const fault = (name: string, proven = true) => ({
-    id: name,
-    fault: name,
-    target: 'A',
-    beganAtMs: 0,
-    proven,
-    evidence: [],
-  });
-  const main = (faults: readonly string[], proven = true): NonNullable<CellReport['main']> => ({
-    arm: 'main',
-    folder: 'main',
-    tookMs: 1,
-    steps: [],
-    faults: faults.map((name) => fault(name, proven)),
-    invariants: ['takeover', 'no-foreign-release', 'no-stale-write-accepted'].map(invariant),
-    timeline: [],
-    problems: [],
-    schedulerLagMs: 0,
-  });
   const covered = (execution: CellReport['main']) =>
     point('fault-tests', scenario, { runs: [run('passed', 1, execution)] });
 
   test('are answered when every kind of fault is proven', () => {
-    for (const failover of ['lose-primary', 'change-leader', 'failover']) {
+    for (const failover of ['lose-primary', 'change-leader', 'partition']) {
       expect(covered(main(['pause', failover])).state).toBe('answered');
     }
   });
@@ -219,7 +233,7 @@ describe('the fault tests', () => {
   test.each(['owner', 'fence-checked', 'fault-tests'] as const)(
     'answer %s only with a custom worker or a sign-off',
     (id) => {
-      const custom = run('passed', 1, main(['pause', 'failover']));
+      const custom = run('passed', 1, main(['pause', 'lose-primary']));
       const builtIn = { runs: [{ ...custom, customWorkerScenarios: [] }], audits: [audit('pass')] };
       expect(point(id, { ...check, ...scenario }, builtIn).state).toBe('unanswered');
       expect(point(id, check, builtIn).state).toBe('unanswered');
@@ -231,10 +245,10 @@ describe('the fault tests', () => {
   );
 
   test('are unanswered if a fault is missing or unproven, and name the missing fault', () => {
-    const found = covered(main(['pause']));
+    const found = covered(main(['pause', 'failover']));
     expect(found.state).toBe('unanswered');
-    expect(found.sources.at(-1)).toMatchObject({
-      text: 'no listed run of your own worker covers failover',
+    expect(found.sources.at(-2)).toMatchObject({
+      text: 'no run of your own code covers failover',
     });
     expect(covered(main(['pause', 'lose-primary'], false)).state).toBe('unanswered');
   });
@@ -242,14 +256,14 @@ describe('the fault tests', () => {
 
 test('failed takes precedence over unanswered, and passed requires all twelve points', () => {
   const judge = (points: ReadonlyMap<PointId, PointSources>) =>
-    judgeChecklist({ file: '', service: '', points }, { audits: [], runs: [], nowMs }).verdict;
+    judgeChecklist({ file: '', service: '', points }, evidenceOf({ nowMs })).verdict;
   const sources = { checks: [], scenarios: [], maxAgeMs: 1 };
   expect(judge(new Map())).toBe('unanswered');
   const no = { ...sources, answer: { ...answer, satisfied: false } };
   expect(judge(new Map([['writers', no]]))).toBe('failed');
   const ids = judgeChecklist(
     { file: '', service: '', points: new Map() },
-    { audits: [], runs: [], nowMs },
+    evidenceOf({ nowMs }),
   ).points.map(({ id }) => id);
   expect(ids).toHaveLength(12);
   expect(judge(new Map(ids.map((id) => [id, { ...sources, answer }])))).toBe('passed');

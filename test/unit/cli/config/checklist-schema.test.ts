@@ -28,12 +28,12 @@ describe('a checklist draft', () => {
   };
 
   test('is valid, includes all points and preserves answers', () => {
-    const { service, points } = parse(draftChecklist(draft));
+    const { service, lock, points } = parse(draftChecklist(draft));
     expect(service).toBe(draft.service);
     expect([...points.keys()]).toEqual(pointIds);
     expect(points.get('writers')?.answer).toEqual(answer);
     expect(points.get('isolation')?.checks).toEqual(['E05', 'E06']);
-    expect(points.get('fault-tests')?.scenarios).toContain('leader-changed');
+    expect(lock).toEqual({ system: 'etcd' });
   });
 
   test('is valid without answers', () => {

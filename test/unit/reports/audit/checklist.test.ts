@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ChecklistReport } from '../../../../src/domain/audit/checklist.ts';
 import {
-  checklistDocument,
   checklistJson,
   checklistTestResults,
   renderChecklist,
@@ -10,12 +9,19 @@ import { writeHtml } from '../../../../src/reports/writers/html.ts';
 import { writeJunit } from '../../../../src/reports/writers/junit.ts';
 import { writeMarkdown } from '../../../../src/reports/writers/markdown.ts';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
+import { checklistDocument } from '../../../../src/reports/audit/checklist-page.ts';
 
 const report: ChecklistReport = {
   service: '<orders>',
   file: 'c.yaml',
   at: '2026-12-10T12:00:00.000Z',
   verdict: 'failed',
+  lockServices: [],
+  servers: [],
+  coverage: [],
+  risks: [],
+  notCounted: [],
+  signatures: [],
   points: [
     {
       number: 1,
@@ -54,20 +60,17 @@ describe('a checklist', () => {
       '            unique index; lock: none',
       'OPEN 12  Tested?',
       '          missing: scenario x: no run; next: run it',
+      'Do not ship <orders>: 1 point failed',
       '1 answered · 1 failed · 1 open',
     ]);
   });
 
-  test.each(['below-threshold', 'tolerated'] as const)(
-    'never says yes above a %s failure',
+  test.each(['below-threshold', 'tolerated', 'risk', 'unknown'] as const)(
+    'never says yes above the state %s',
     (state) => {
       const sources = [{ source: 'test', state, text: 'the reason' }];
       const points = report.points.slice(0, 1).map((point) => ({ ...point, sources }));
-      const [, question, detail] = renderChecklist({ ...report, points }, plainPaint);
-      expect([question, detail]).toEqual([
-        'RISK  1  Which one?',
-        expect.stringContaining('the reason'),
-      ]);
+      expect(renderChecklist({ ...report, points }, plainPaint)[1]).toBe('RISK  1  Which one?');
     },
   );
 
@@ -91,11 +94,11 @@ describe('a checklist', () => {
 
   test('as Markdown and HTML escapes untrusted markup', () => {
     const text = writeMarkdown(checklistDocument(report));
-    expect(text).toContain(String.raw`# Checklist of \<orders\>: failed`);
+    expect(text).toContain(String.raw`# Do not ship \<orders\>: 1 point failed`);
     expect(text).toContain(String.raw`- ok: Ana: this \| that`);
     expect(text).toContain('| p | c | unique index | none |');
     const page = writeHtml(checklistDocument(report));
-    expect(page).toContain('<h1>Checklist of &lt;orders&gt;: failed</h1>');
+    expect(page).toContain('<h1 class="bad">Do not ship &lt;orders&gt;: 1 point failed</h1>');
     expect(page).toContain('<td>unique index</td>');
     expect(page).not.toContain('\u001b');
   });

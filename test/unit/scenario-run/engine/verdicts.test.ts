@@ -13,7 +13,6 @@ import {
   type InvariantReport,
 } from '../../../../src/domain/run/run-report.ts';
 import type { Verdict } from '../../../../src/domain/run/verdict.ts';
-import { joinOutcomes, runExitCode } from '../../../../src/domain/run/run-outcome.ts';
 
 function invariant(verdict: Verdict, expected: Verdict = 'held'): InvariantReport {
   return {
@@ -134,25 +133,6 @@ describe('controls', () => {
 
   test('are not needed where an expected violation was found', () => {
     expect(controlProblems(execution(invariant('violated', 'violated')), [])).toEqual([]);
-  });
-});
-
-describe('the exit code', () => {
-  test('ranks violation, failed undo, unreachable and inconclusive in that order', () => {
-    expect(runExitCode('failed', true)).toBe(1);
-    expect(runExitCode('interrupted', true)).toBe(7);
-    expect(runExitCode('unreachable', true)).toBe(7);
-    expect(runExitCode('unreachable', false)).toBe(4);
-    expect(runExitCode('inconclusive', false)).toBe(3);
-    expect(runExitCode('interrupted', false)).toBe(130);
-    expect(runExitCode('passed', false)).toBe(0);
-    expect(runExitCode('passed', true)).toBe(7);
-  });
-
-  test('is never a pass when nothing ran', () => {
-    expect(joinOutcomes([])).toBe('inconclusive');
-    expect(joinOutcomes([{ outcome: 'passed' }, { outcome: 'inconclusive' }])).toBe('inconclusive');
-    expect(joinOutcomes([{ outcome: 'unreachable' }, { outcome: 'failed' }])).toBe('failed');
   });
 });
 

@@ -1,0 +1,31 @@
+/** A test says what it could not check, and does not pass a named fault on the lock alone. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { fencepost } from '../../helpers/fencepost.ts';
+import { expectExit, fixture, mailer, scratchFolder } from './harness.ts';
+
+const few = ['--max-points', '1', '--max-pairs', '1'];
+
+test('a named fault under which no invariant checks the data is inconclusive', async () => {
+  const spec = mailer('', { invariants: [{ serial: { name: 'same', under: ['overlap'] } }] });
+  expect((await expectExit(3, spec, '--fault', 'pause', ...few)).codes).toEqual([
+    'invariant-unchecked',
+  ]);
+});
+
+test('without /proc, the last line names what was not checked', async () => {
+  const folder = scratchFolder();
+  const file = join(folder, 'app.yaml');
+  writeFileSync(file, stringify(mailer('', { faults: ['overlap'] })));
+  const { code, stdout, stderr } = await fencepost(
+    ['test', file, '--lab', '--out', folder, ...few],
+    {
+      XDG_STATE_HOME: folder,
+      NODE_OPTIONS: `--require ${fixture('../without-proc.cjs')}`,
+    },
+  );
+  expect(code, stderr + stdout).toBe(0);
+  expect(stdout.trim().split('\n').at(-1)).toMatch(/not checked: .* without a proxy/);
+});

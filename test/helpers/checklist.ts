@@ -1,0 +1,26 @@
+/** Evaluates checklists without the command line. */
+import type { SavedEvidence } from '../../src/audit/checklist/evidence.ts';
+import { judgeChecklist } from '../../src/audit/checklist/judge.ts';
+import { identifySystem } from '../../src/cli/commands/checklist/saved-runs.ts';
+import type { PointId } from '../../src/domain/audit/checklist.ts';
+
+export function evidenceOf(given: Partial<SavedEvidence>): SavedEvidence {
+  return {
+    audits: [],
+    results: [],
+    files: [],
+    identify: identifySystem,
+    nowMs: Date.now(),
+    ...given,
+  };
+}
+
+/** What the saved tests and statements say about a point that lists nothing. */
+export function codeSources(id: PointId, evidence: Partial<SavedEvidence>) {
+  const points = new Map([
+    [id, { checks: [], scenarios: [], maxAgeMs: 3_600_000, answer: undefined }],
+  ]);
+  return judgeChecklist({ file: '', service: '', points }, evidenceOf(evidence))
+    .points.flatMap(({ sources }) => sources)
+    .filter(({ source }) => /^(?:test|statements) /.test(source));
+}

@@ -1,0 +1,44 @@
+/** A folder with the starter wallet and a signed checklist, for a staging cluster. */
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { pointIds, type ChecklistReport } from '../../src/domain/audit/checklist.ts';
+import { inShell } from './fencepost.ts';
+import { stateOf } from './live-runs.ts';
+import type { Staging } from './staging.ts';
+
+export async function walletGate(staging: Staging, faults: string) {
+  const folder = mkdtempSync(join(staging.folder, 'gate-'));
+  const env = { ...stateOf(staging), FENCEPOST_CONFIG: join(staging.folder, 'config.yaml') };
+  const expectExit = async (exitCode: number, args: string) => {
+    const { code, stdout, stderr } = await inShell(`cd '${folder}' && fencepost ${args}`, env);
+    expect(code, stderr + stdout).toBe(exitCode);
+    expect(stdout + stderr).not.toContain(staging.env.FENCEPOST_PASSWORD);
+    return stdout;
+  };
+  const answers = pointIds
+    .filter((id) => id !== 'fault-tests')
+    .map((id) => `--answer ${id}=reviewed`);
+  await expectExit(0, 'run init');
+  const wallet = join(folder, 'wallet.yaml');
+  appendFileSync(wallet, `faults: [${faults}]\n`);
+  await expectExit(
+    0,
+    `checklist init --service wallet --context staging --who Payments --expires 2099-01-01 ${answers.join(' ')}`,
+  );
+  return {
+    expectExit,
+    saved: () => readdirSync(join(folder, 'fencepost-runs')),
+    checklist: async (exitCode: number, args = '') =>
+      JSON.parse(await expectExit(exitCode, `checklist ${args} -o json`)) as ChecklistReport,
+    fix: () => {
+      const text = readFileSync(wallet, 'utf8')
+        .replace(
+          /SET fence = .*/,
+          'SET fence = fence + 1 WHERE id = 1 RETURNING balance, fence AS token',
+        )
+        .replace('AND fence = ${fence}', 'AND fence = ${token}');
+      writeFileSync(wallet, text);
+    },
+  };
+}

@@ -1,0 +1,167 @@
+/** The fixtures are a saved audit, run and test of correct code on one Sentinel cluster. */
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { gunzipSync } from 'node:zlib';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { judgeChecklist } from '../../../../src/audit/checklist/judge.ts';
+import { readSavedAudits } from '../../../../src/cli/config/saved-audit.ts';
+import { pointIds, type PointId } from '../../../../src/domain/audit/checklist.ts';
+import { resultOfRun } from '../../../../src/domain/result/of-run.ts';
+import { resultOfTest } from '../../../../src/domain/result/of-test.ts';
+import type { AppReport } from '../../../../src/domain/run/app-report.ts';
+import type { CellReport, RunReport } from '../../../../src/domain/run/run-report.ts';
+import { evidenceOf } from '../../../helpers/checklist.ts';
+
+const pathOf = (name: string) =>
+  fileURLToPath(new URL(`../../../fixtures/gate/${name}`, import.meta.url));
+const read = (name: string): unknown =>
+  JSON.parse(gunzipSync(readFileSync(pathOf(name))).toString());
+const original = {
+  audits: await readSavedAudits(pathOf('audit.json')),
+  runs: [read('run.json.gz') as RunReport],
+  tests: [read('test.json.gz') as AppReport],
+  changedFile: '',
+};
+type Saved = typeof original;
+
+const dayMs = 86_400_000;
+const { at = '', target } = original.audits[0] ?? {};
+const daysLater = (days: number) => new Date(Date.parse(at) + days * dayMs).toISOString();
+const checks: Partial<Record<PointId, string[]>> = { isolation: ['R04'], failover: ['S02', 'S03'] };
+const answer = {
+  who: 'Payments',
+  when: '2026-01-01',
+  expires: '2099-01-01',
+  text: 'reviewed',
+  link: undefined,
+  satisfied: true,
+};
+
+/** Every point is signed, because a signature must not hide a gap either. */
+function judge({ audits, runs, tests, changedFile }: Saved) {
+  const points = new Map(
+    pointIds.map((id) => [
+      id,
+      { checks: checks[id] ?? [], scenarios: [], maxAgeMs: 7 * dayMs, answer },
+    ]),
+  );
+  return judgeChecklist(
+    { file: '', service: 'wallet', lock: { system: 'redis-sentinel', target }, points },
+    evidenceOf({
+      audits,
+      results: [...runs.map((one) => resultOfRun(one)), ...tests.map(resultOfTest)],
+      files: ['wallet', 'payout-job'].map((name) => ({
+        name,
+        file: name,
+        isApplication: name === 'payout-job',
+      })),
+      changeSince: ({ files }) =>
+        changedFile in files ? { known: true, text: 'changed' } : undefined,
+      nowMs: Date.parse(daysLater(1)),
+    }),
+  );
+}
+
+const pick = <T>(items: readonly T[], seed: number) => items[seed % items.length];
+const set = (part: object | undefined, changes: object) => Object.assign(part ?? {}, changes);
+const reportOf = ({ runs, tests }: Saved, seed: number) => pick([...runs, ...tests], seed);
+const mainOf = ({ runs }: Saved, seed: number) =>
+  pick(
+    runs.flatMap(({ cells }) => cells.filter(({ main }) => main?.faults.length)),
+    seed,
+  )?.main;
+const setCells = ({ runs }: Saved, changes: Partial<CellReport>) =>
+  runs.flatMap(({ cells }) => cells).map((cell) => set(cell, changes));
+const setTrials = ({ tests }: Saved, changes: object) =>
+  tests.flatMap(({ trials }) => trials).map((trial) => set(trial, changes));
+const required = ['pause', 'lose-primary'];
+const elsewhere = 'redis+sentinel://other.example.com:26379/main';
+
+const damages: Record<string, (saved: Saved, seed: number) => unknown> = {
+  'remove a kind of result': (saved, seed) =>
+    set(saved, { [pick(['audits', 'runs', 'tests'], seed) ?? '']: [] }),
+  'remove a check': ({ audits: [audit] }, seed) =>
+    set(audit, { checks: audit?.checks.toSpliced(seed % 3, 1) }),
+  'remove the scripts of a fault': ({ runs: [run] }, seed) =>
+    set(run, {
+      cells: run?.cells.filter(({ situation }) => situation?.fault !== pick(required, seed)),
+    }),
+  'remove an execution': ({ runs: [run] }, seed) =>
+    set(pick(run?.cells ?? [], seed), { main: undefined }),
+  'remove the faults of an execution': (saved, seed) => set(mainOf(saved, seed), { faults: [] }),
+  'remove its verdicts': (saved, seed) => set(mainOf(saved, seed), { invariants: [] }),
+  'remove a proof': (saved, seed) =>
+    set(pick(mainOf(saved, seed)?.faults ?? [], seed), { proven: false }),
+  'remove a planned trial': ({ tests: [app] }, seed) => {
+    const gone = pick(app?.trials.filter(({ pair }) => !pair) ?? [], seed);
+    return set(app, { trials: app?.trials.filter((one) => one !== gone) });
+  },
+  'remove the takeovers': (saved) => setTrials(saved, { takeover: false }),
+  'remove what trials exercised': (saved) => setTrials(saved, { exercised: [] }),
+  'age a result': (saved, seed) =>
+    set(reportOf(saved, seed), { startedAt: daysLater(-7 - (seed % 900)) }),
+  'age the audit': ({ audits }, seed) => set(audits[0], { at: daysLater(-7 - (seed % 900)) }),
+  'change the code': (saved, seed) =>
+    set(saved, { changedFile: pick(['setup.sql', 'wallet.yaml', 'payout.js'], seed) }),
+  'relabel as the lab': (saved, seed) =>
+    set(pick([...saved.audits, ...saved.runs, ...saved.tests], seed)?.deployment, { place: 'lab' }),
+  'relabel as other servers': (saved, seed) =>
+    set(reportOf(saved, seed)?.deployment, { target: elsewhere }),
+  'relabel the audit': ({ audits }, seed) =>
+    set(audits[0], { target: pick([elsewhere, 'etcd://other.example.com:2379'], seed) }),
+  'relabel the run as etcd': (saved) => setCells(saved, { kind: 'etcd' }),
+  'relabel the test as etcd': ({ tests }) => set(tests[0]?.lock, { system: 'etcd' }),
+  'relabel a verdict': (saved, seed) =>
+    set(mainOf(saved, seed)?.invariants[0], {
+      verdict: pick(['violated', 'inconclusive', 'not-exercised'], seed),
+    }),
+  'relabel a violation as expected': (saved, seed) =>
+    set(mainOf(saved, seed)?.invariants[0], { verdict: 'violated', expected: 'violated' }),
+  'relabel the failover as planned': ({ runs }) =>
+    runs
+      .flatMap(({ cells }) => cells.flatMap(({ main }) => main?.faults ?? []))
+      .filter(({ fault }) => fault === 'lose-primary')
+      .map((one) => set(one, { fault: 'failover' })),
+  'relabel the test as a replay': ({ tests }) => set(tests[0]?.origin, { only: 'pause:mail:1' }),
+  'leave a fault behind': (saved, seed) =>
+    set(reportOf(saved, seed), { undoFailed: true, exitCode: 7 }),
+};
+
+test('the saved results are a clean pass', () => {
+  expect(judge(original)).toMatchObject({ verdict: 'passed', risks: [], notCounted: [] });
+});
+
+test.each(Object.keys(damages))(
+  'no clean pass is left if you %s, alone or with other damage',
+  (name) => {
+    const others = fc.subarray(Object.keys(damages), { maxLength: 1 });
+    const property = fc.property(fc.nat(), others, (seed, more) => {
+      const saved = structuredClone(original);
+      for (const one of [name, ...more]) {
+        damages[one]?.(saved, seed);
+        expect(judge(saved)).not.toMatchObject({ verdict: 'passed', risks: [] });
+      }
+    });
+    fc.assert(property, { numRuns: 20 });
+  },
+);
+
+test.each([
+  ['live', 'passed'],
+  ['lab', 'failed'],
+])(
+  'after a failure on the cluster, a pass of the same code on %s servers leaves it %s',
+  (place, verdict) => {
+    const [failed, later] = [structuredClone(original), structuredClone(original)];
+    set(mainOf(failed, 0)?.invariants[0], { verdict: 'violated' });
+    set(later.runs[0], { startedAt: daysLater(0.5), deployment: { place, target } });
+    expect(judge({ ...original, runs: [...failed.runs, ...later.runs] }).verdict).toBe(verdict);
+  },
+);
+
+test('a failed check that no point lists is a risk', () => {
+  const failed = { id: 'R15', severity: 'high', state: 'fail', text: 'found' } as const;
+  const audits = original.audits.map((one) => ({ ...one, checks: [...one.checks, failed] }));
+  expect(judge({ ...original, audits }).risks).toEqual([expect.stringContaining('R15')]);
+});
