@@ -1,5 +1,5 @@
 /** The audit and checklist pass only with evidence about the user's own locks and code. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync, cpSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -65,13 +65,16 @@ test('a fence counter with a TTL fails without a profile, even if CONFIG is deni
 
 test.each([
   ['built-in', 'paused-holder-resumes', 'unanswered'],
-  ['custom', 'handover', 'answered'],
-])('after a saved run of %s workers (%s), atomic release is %s', async (_kind, scenario, state) => {
+  ['custom-worker', 'handover', 'answered'],
+])('after the saved run %s (%s), atomic release is %s', async (run, scenario, state) => {
+  cpSync(`test/compat/fixtures/generated/runs/${run}`, join(folder, run, 'saved'), {
+    recursive: true,
+  });
   const sources = `{ scenarios: [${scenario}], maxAge: 36500d }`;
   const points = await checklist(
     `owner: ${sources}, fence-checked: ${sources}`,
     '--runs',
-    'test/compat/fixtures/generated/runs',
+    join(folder, run),
   );
   expect(points.owner?.state).toBe(state);
   // The custom worker has no fence.

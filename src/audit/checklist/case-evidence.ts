@@ -63,7 +63,7 @@ function canAnswer(track: CaseTrack, { faults, shownBy }: PointRule): boolean {
 
 function concerns({ track, result: { state } }: Weighed, rule: PointRule): boolean {
   const { shownBy, failsUnder = [] } = rule;
-  const isFinding = state === 'contradicted' || state === 'tolerated';
+  const isFinding = ['contradicted', 'tolerated'].includes(state);
   // The built-in workers say something only about the team's servers.
   if (track.code === 'example')
     return (
@@ -132,7 +132,9 @@ function uncovered(own: readonly Weighed[], rule: PointRule, id: PointId): reado
       (one) => !answers.some(({ track }) => shows(track, one)),
     );
     const track = group[0]?.track;
-    const isOpen = answers.some(({ result }) => result.state === 'missing');
+    const isOpen = answers.some(
+      (one) => one.result.state === 'missing' || one.track.result.problems.length > 0,
+    );
     if (track === undefined || lacking.length === 0 || isOpen) return [];
     return [gapOf(track, lacking, id)];
   });

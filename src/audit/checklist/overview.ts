@@ -45,9 +45,10 @@ export function overviewOf(
       ),
     ),
     risks: [
-      ...auditFindings(checklist, evidence),
-      ...pointRisks(points),
+      ...pointRisks(points, false),
       ...runRisks(tracks, points),
+      ...auditFindings(checklist, evidence),
+      ...pointRisks(points, true),
     ],
     notCounted: [
       ...audits
@@ -64,10 +65,11 @@ export function overviewOf(
 
 const sentenceOf = ({ source, text }: SourceResult): string => `${source}: ${text}`;
 
-function pointRisks(points: readonly PointResult[]): readonly string[] {
-  const risks = points.flatMap((point) =>
-    risksOfPoint(point).map((one) => ({ ...one, number: point.number })),
-  );
+/** The risks of the code come before those of the audit, because the page opens with only a few. */
+function pointRisks(points: readonly PointResult[], areChecks: boolean): readonly string[] {
+  const risks = points
+    .flatMap((point) => risksOfPoint(point).map((one) => ({ ...one, number: point.number })))
+    .filter(({ source }) => source.startsWith('check ') === areChecks);
   return [...groupBy(risks, sentenceOf)].map(
     ([text, same]) =>
       `${same.length > 1 ? 'Points' : 'Point'} ${same.map(({ number }) => number).join(', ')}: ${text}`,

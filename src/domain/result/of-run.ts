@@ -89,7 +89,7 @@ export function caseVerdicts(main: ExecutionReport): readonly CaseVerdict[] {
 function missingEvidence({ main, situation }: CellReport): readonly string[] {
   if (main === undefined) return ['its steps did not run'];
   if (main.protection !== undefined) return [];
-  const needsFault = ![undefined, 'expiry'].includes(situation?.fault);
+  const needsFault = situation?.fault !== undefined;
   return [
     ...main.faults.flatMap(({ fault, proven }) => (proven ? [] : `${fault} is not proven`)),
     ...(needsFault && main.faults.length === 0 ? ['its fault was not injected'] : []),
