@@ -2,12 +2,14 @@
 import { expect, test } from 'vitest';
 import { useStaging } from '../helpers/live-runs.ts';
 import { walletGate } from '../helpers/release-gate.ts';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 const staging = useStaging('sentinel');
 const collect = '--collect --context staging';
 
 test('collects once, again after a change, and never passes without a failover', async () => {
-  const { checklist, expectExit, saved, fix } = await walletGate(staging(), 'expiry');
+  const { checklist, expectExit, saved, fix, folder } = await walletGate(staging(), 'expiry');
   await expectExit(2, 'checklist --context staging');
   await expectExit(
     2,
@@ -25,6 +27,12 @@ test('collects once, again after a change, and never passes without a failover',
   fix();
   expect((await checklist(3)).coverage).toEqual([]);
   expect((await checklist(3, collect)).coverage).toEqual(report.coverage);
+  writeFileSync(join(folder, 'typo.yaml'), 'version: 1\nname: typo\nap: {}\ninvariants: []\n');
+  await checklist(2, collect);
+  await expectExit(2, 'checklist --collect --context unknown');
+  expect(readFileSync(join(folder, 'fencepost-runs/checklist.html'), 'utf8')).toContain(
+    '<h1>No decision',
+  );
   expect(staging().actions()).toEqual([]);
 });
 

@@ -27,6 +27,7 @@ export async function walletGate(staging: Staging, faults: string) {
     `checklist init --service wallet --context staging --who Payments --expires 2099-01-01 ${answers.join(' ')}`,
   );
   return {
+    folder,
     expectExit,
     saved: () => readdirSync(join(folder, 'fencepost-runs')),
     checklist: async (exitCode: number, args = '') =>

@@ -48,7 +48,7 @@ export async function selectFaults(
 function notApplicable(fault: AppFaultName, reason: string): UsageError {
   return new UsageError(`cannot inject ${fault}: ${reason}`, {
     code: 'fault-not-applicable',
-    hint: 'To run only the faults that apply, use --fault all.',
+    hint: 'To run only the faults that apply, use `fencepost test --fault all`.',
   });
 }
 

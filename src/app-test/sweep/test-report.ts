@@ -165,6 +165,9 @@ function unobservable(): readonly string[] | undefined {
   ];
 }
 
+/** Correct programs can leave other data after these, so the checks of the lock are enough. */
+const abortingFaults: readonly string[] = ['error', 'crash', 'stop', 'lose-reply'];
+
 /** A fault that the user named cannot pass on the lock alone, if the file asks for a check of the data. */
 function uncheckedFaults({
   file,
@@ -177,6 +180,7 @@ function uncheckedFaults({
   const hasOther = file.invariants.some((one) => (one.serial ?? one['no-errors']) === undefined);
   if (rule === undefined || hasOther || listOnly || only !== undefined) return [];
   return namedFaults
+    .filter((fault) => !abortingFaults.includes(fault))
     .filter((fault) => !rules.some(({ under }) => under.includes(fault)))
     .map((fault) => ({
       code: 'invariant-unchecked',

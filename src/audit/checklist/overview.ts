@@ -104,7 +104,13 @@ function runRisks(tracks: readonly CaseTrack[], points: readonly PointResult[]):
   const notChecked = tracks.flatMap(({ subject, result }) =>
     result.notChecked.map((text) => `Not checked in ${subject}: ${text}`),
   );
-  return [...unlisted.map(sentenceOf), ...new Set(notChecked)];
+  const untracked = tracks
+    .filter(({ code, source }) => code === 'program' && source?.tree === undefined)
+    .map(
+      ({ subject }) =>
+        `${subject} was tested outside a Git repository, so a later change to a module that it imports is not noticed`,
+    );
+  return [...unlisted.map(sentenceOf), ...new Set([...untracked, ...notChecked])];
 }
 
 function otherSystems(tracks: readonly CaseTrack[]): readonly string[] {

@@ -98,7 +98,7 @@ export const exampleAnswer = { who: 'Your Name', text: 'What you checked, and th
 
 export function isPlaceholder(text: string): boolean {
   const words =
-    /^[\p{P}\p{S}\s]*(?:todo|tbd|tbc|fixme|wip|xxx+|to be (?:done|determined|confirmed))\b|^(?:to do|pending|later)\.?$/iu;
+    /^[\p{P}\p{S}\s]*(?:todo|tbd|tbc|fixme|wip|xxx+|to be (?:done|determined|confirmed))\b|^(?:to do|pending|later|fill (?:me |this )?in|not (?:yet )?(?:checked|done|reviewed)(?: yet)?|<[^>:@]*>)\.?$/iu;
   return Object.values(exampleAnswer).includes(text) || words.test(text) || !/\p{L}/u.test(text);
 }
 

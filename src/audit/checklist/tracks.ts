@@ -36,38 +36,42 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
 }
 
 export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
-  const all = allTracks(evidence, maxAgeMs);
+  const groups = groupBy(allTracks(evidence, maxAgeMs), (one) => keyOf(one, evidence));
+  const deciding = [...groups.values()].flatMap((tracks) => decide(tracks) ?? []);
   // A fault that a scenario no longer has must not keep its point open.
   const isRetired = (track: CaseTrack): boolean =>
     track.outdated !== undefined &&
     track.outcome !== 'failed' &&
-    all.some(
+    deciding.some(
       (one) =>
         one.subject === track.subject &&
         one.code === track.code &&
-        one.fault !== track.fault &&
+        one.result.startedAt > track.result.startedAt &&
         one.standing !== 'other-system' &&
         !one.isPartial &&
         one.outdated === undefined,
     );
-  return [...groupBy(all, (one) => keyOf(one, evidence)).values()]
-    .flatMap((tracks) => decide(tracks) ?? [])
-    .filter((track) => !isRetired(track));
+  return deciding.filter((track) => !isRetired(track));
 }
 
 /**
- * The newest decides, with two exceptions. A partial test that found nothing replaces no result.
+ * The newest decides, with three exceptions. A partial test that found nothing replaces no result.
+ * After a revert, the result of the restored code counts again.
  * And a pass on less relevant servers does not replace the result of the same code on the team's own.
  */
 function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
   const conclusive = tracks.filter(({ isPartial, outcome }) => !isPartial || outcome !== 'passed');
-  const [newest = tracks[0]] = conclusive;
+  const [latest = tracks[0]] = conclusive;
+  const restored = conclusive.find(({ source, hasChanged }) => source !== undefined && !hasChanged);
+  const newest = latest?.hasChanged === true ? (restored ?? latest) : latest;
   if (newest?.outcome !== 'passed') return newest;
   const closer = standings
     .slice(standings.indexOf(newest.standing) + 1)
-    .flatMap((standing) => conclusive.find((one) => one.standing === standing) ?? []);
-  const stands = ({ outcome, hasChanged, outdated }: CaseTrack): boolean =>
-    outcome === 'failed' ? !hasChanged : outcome === 'passed' && outdated === undefined;
+    .flatMap(
+      (standing) => conclusive.find((one) => one.standing === standing && !one.hasChanged) ?? [],
+    );
+  const stands = ({ outcome, outdated }: CaseTrack): boolean =>
+    outcome === 'failed' || (outcome === 'passed' && outdated === undefined);
   return closer.findLast(stands) ?? newest;
 }
 

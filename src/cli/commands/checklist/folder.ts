@@ -43,6 +43,7 @@ function describeFile(file: string, text: string): FolderFile | undefined {
   if (head === undefined) return invalidFile(file, text);
   const { name, app, lock, worker, resource, faults } = head;
   const isApplication = app?.command !== undefined;
+  if (!isApplication && resource === undefined) return invalidFile(file, text);
   const hasWorker = usesCustomWorker({ name, text, folder: worker && resolve(dirname(file)) });
   if (!isApplication && !hasWorker && resource?.work === undefined) return undefined;
   const kinds = [lock?.system, worker?.targets].flatMap((one) => one ?? []);
@@ -60,19 +61,7 @@ function readHead(text: string): z.output<typeof headShape> | undefined {
 
 /** A file of ours with an error must not drop out of the gate. */
 function invalidFile(file: string, text: string): FolderFile | undefined {
-  const kind =
-    file === defaultAppFile
-      ? 'application'
-      : /^invariants:/m.test(text)
-        ? kindOfTestFile(text)
-        : undefined;
-  return (
-    kind && {
-      name: parse(file).name,
-      file,
-      isApplication: kind === 'application',
-      kinds: [],
-      faults: undefined,
-    }
-  );
+  if (file !== defaultAppFile && !/^invariants:/m.test(text)) return undefined;
+  const isApplication = kindOfTestFile(text) !== 'scenario';
+  return { name: parse(file).name, file, isApplication, kinds: [], faults: undefined };
 }

@@ -25,6 +25,9 @@ import type { SavedEvidence } from '../../../audit/checklist/evidence.ts';
 import { commitText } from '../../../chaos/store/tested-source.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { checklistDocument } from '../../../reports/audit/checklist-page.ts';
+import { existsSync } from 'node:fs';
+
+const unfinished = 'No decision: the last collection of evidence has not finished';
 
 /**
  * Evaluates the checklist in `file`.
@@ -35,6 +38,10 @@ export async function checklist(
   options: ChecklistOptions,
   io: Io,
 ): Promise<ExitCode> {
+  const page = join(options.runs, 'checklist.html');
+  // An error must not leave an earlier decision in place.
+  if (options.collect === true && existsSync(page))
+    saveInRuns(page, writeHtml({ title: unfinished, verdict: unfinished, blocks: [] }), io);
   const nowMs = Date.now();
   const suites = await auditSuites();
   const given = parseChecklist(await readChecklist(file), file, combineChecks(suites), nowMs);
@@ -52,7 +59,6 @@ export async function checklist(
   const report = { ...result, commit: commitText(dirname(file)), ...(next && { next }) };
   await io.out(`${(await rendered(report, options, io)).trimEnd()}\n`);
   if (options.collect === true) {
-    const page = join(options.runs, 'checklist.html');
     saveInRuns(page, writeHtml(checklistDocument(report)), io);
     io.err(`fencepost: checklist in ${printable(page)}\n`);
   }

@@ -78,6 +78,9 @@ const setTrials = ({ tests }: Saved, changes: object) =>
 const required = ['pause', 'lose-primary'];
 const elsewhere = 'redis+sentinel://other.example.com:26379/main';
 
+// The test ran outside a repository, which is a risk of its own.
+set(original.tests[0]?.origin?.source, { tree: 'digest' });
+
 const damages: Record<string, (saved: Saved, seed: number) => unknown> = {
   'remove a kind of result': (saved, seed) =>
     set(saved, { [pick(['audits', 'runs', 'tests'], seed) ?? '']: [] }),
@@ -97,6 +100,8 @@ const damages: Record<string, (saved: Saved, seed: number) => unknown> = {
     const gone = pick(app?.trials.filter(({ pair }) => !pair) ?? [], seed);
     return set(app, { trials: app?.trials.filter((one) => one !== gone) });
   },
+  'remove the digest of the code': ({ tests }) =>
+    set(tests[0]?.origin?.source, { tree: undefined }),
   'remove the takeovers': (saved) => setTrials(saved, { takeover: false }),
   'remove what trials exercised': (saved) => setTrials(saved, { exercised: [] }),
   'age a result': (saved, seed) =>
@@ -164,4 +169,22 @@ test('a failed check that no point lists is a risk', () => {
   const failed = { id: 'R15', severity: 'high', state: 'fail', text: 'found' } as const;
   const audits = original.audits.map((one) => ({ ...one, checks: [...one.checks, failed] }));
   expect(judge({ ...original, audits }).risks).toEqual([expect.stringContaining('R15')]);
+});
+
+test.each([
+  ['violated', 'held', 'failed'],
+  ['held', 'violated', 'passed'],
+])('code that was %s, then changed and %s, and then restored has %s', (first, second, verdict) => {
+  const [restored, changed] = [structuredClone(original), structuredClone(original)];
+  set(mainOf(restored, 0)?.invariants[0], { verdict: first });
+  set(mainOf(changed, 0)?.invariants[0], { verdict: second });
+  set(changed.runs[0], {
+    startedAt: daysLater(0.5),
+    sources: { wallet: { paths: [], files: { 'edit.sql': '' } } },
+  });
+  const runs = [...restored.runs, ...changed.runs];
+  expect(judge({ ...original, runs, changedFile: 'edit.sql' })).toMatchObject({
+    verdict,
+    risks: [],
+  });
 });
