@@ -8,7 +8,7 @@ export interface Obstacle {
 
 export const unrecognizedFormat: Obstacle = {
   reason: 'the lock format is not recognized',
-  remedy: 'if this is a lock, specify its format with --convention',
+  remedy: 'if this is a lock, specify its format with --convention; `fencepost show` suggests one',
 };
 
 /** Whether something is possible, given what prevents it, if anything. */

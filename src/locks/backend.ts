@@ -36,6 +36,8 @@ import type { Restoration } from './restoration.ts';
 
 /** What to list. */
 export interface LockQuery {
+  /** The user says that `pattern` names locks, so an owner token that expires needs no lock word. */
+  readonly trustsPattern?: boolean;
   /** Glob over names (`*`, `?`, `[…]`), or undefined for everything that counts as a lock. */
   readonly pattern: Text | undefined;
   /** Overrides `BackendOptions.lockPatterns`. */

@@ -33,6 +33,17 @@ test('records the holds of redis-py without polling', async () => {
   expect(recording).toMatchObject({ polled: [], missed: [] });
 });
 
+test('follows a random token under a name without a lock word, if the pattern names it', async () => {
+  const uuid4 = '8743c9c00795490787fd6c719a6b4586';
+  await raw.set('invoice:1', uuid4, 'PX', 600_000);
+  const watch = await recordedWatch(lab.target, 'invoice:*', ...neverPolled);
+  await raw.set('invoice:2', uuid4, 'PX', 600_000);
+  await watch.recorded({ kind: 'taken', lock: 'invoice:2' });
+  await raw.del('invoice:1');
+  await watch.recorded({ kind: 'freed', lock: 'invoice:1' });
+  expect((await watch.history('invoice:2')).records).toMatchObject([{ owner: { value: uuid4 } }]);
+});
+
 test('records a hold that cannot be read as missed, and ignores data and other names', async () => {
   await raw.set('jobs:count:a', '{"done":1}');
   const watch = await recordedWatch(lab.target, 'jobs:*:a', ...neverPolled);

@@ -49,12 +49,14 @@ function sharedRecords({ ref, holders, recognition }: LockDetail): ReleaseEffect
 export function undoAbility(
   backend: Backend,
   { holdMs }: ReleaseRequest,
-  { undo, endsSession, effects = [] }: ReleasePreview,
+  { undo, endsSession, next, effects = [] }: ReleasePreview,
 ): Ability {
   if (holdMs !== undefined) return { can: false, reason: '--hold replaces the record' };
   if (endsSession === true) return { can: false, reason: 'a session cannot be restored' };
   if (backend.restoration === undefined || undo === undefined)
     return { can: false, reason: 'this kind of lock cannot be restored' };
+  if (undo.can && typeof valueOf(next) === 'object')
+    return { can: false, reason: 'a waiter acquires the lock at once' };
   const lasting = effects.filter(({ isReversible }) => !isReversible);
   if (!undo.can || lasting.length === 0) return undo;
   const kinds = [...new Set(lasting.map(({ kind }) => kind))].join(', ');

@@ -1,6 +1,5 @@
 /** Implements `watch`: follows the locks of each target and passes every poll to the view. */
 import { setMaxListeners } from 'node:events';
-import { setFlagsFromString } from 'node:v8';
 import type { Backend, LockQuery } from '../../../locks/backend.ts';
 import { checkConventionNames } from '../../config/catalogue.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
@@ -23,8 +22,6 @@ export async function runWatch(
   options: WatchOptions,
   io: Io,
 ): Promise<ExitCode> {
-  // By default, V8 lets the heap of a busy watch grow to four times its live data.
-  setFlagsFromString('--heap-growing-percent=30');
   const form = formOf(options, io);
   if (options.convention !== undefined)
     await checkConventionNames(options.convention, options.conventions, io.env);
@@ -136,6 +133,7 @@ function queryOf(pattern: string | undefined, options: WatchOptions): LockQuery 
   return {
     pattern: pattern === undefined ? undefined : parseText(pattern),
     ...(options.pattern === undefined ? {} : { lockPatterns: options.pattern }),
+    trustsPattern: pattern !== undefined && pattern !== '*',
     all: options.all ?? false,
     conventions: options.convention,
     ratePerSecond: options.rate,

@@ -174,7 +174,7 @@ export function keysFor(pattern: Text, conventions: RedisConventions): readonly 
 }
 
 function scanFor(query: LockQuery, conventions: RedisConventions): Scan {
-  const { pattern, ratePerSecond, all, lockPatterns } = query;
+  const { pattern, ratePerSecond, all, lockPatterns, trustsPattern = false } = query;
   const hasCustom = conventions.every.some((one) => !redisConventions.includes(one));
   return {
     filter:
@@ -182,10 +182,14 @@ function scanFor(query: LockQuery, conventions: RedisConventions): Scan {
         ? undefined
         : keyFilter(keysFor(pattern, conventions)),
     // The script knows only the built-in conventions and the default lock names.
-    discardData: !all && !hasCustom && conventions.lockNames(lockPatterns) === hasLockWord,
+    discardData:
+      !all && !trustsPattern && !hasCustom && conventions.lockNames(lockPatterns) === hasLockWord,
     ratePerSecond,
   };
 }
+
+/** A token that lasts longer is more likely a session. */
+const maxTrustedTtlMs = 3_600_000;
 
 /** Decides which records of a page are listed, and counts the others. */
 class Chooser {
@@ -245,13 +249,19 @@ class Chooser {
     if (hash !== undefined) return this.#wanted(hash);
     const recognized = recognize(record, this.#isLockName, this.#conventions);
     const isClaimed = recognized !== undefined;
-    if (isLock(record, recognized, this.#isLockName)) return this.#wanted({ record, recognized });
+    if (this.#isLock(record, recognized)) return this.#wanted({ record, recognized });
     if (this.#query.all) return this.#wanted({ record, recognized, maybeData: isClaimed });
     countOther(this.#tally, record.key, {
       isLockName: this.#isLockName(record.key),
       isClaimed: isClaimed || mayLimitWork(record),
     });
     return undefined;
+  }
+
+  #isLock(record: RedisRecord, recognized: Candidate['recognized']): boolean {
+    if (isLock(record, recognized, this.#isLockName)) return true;
+    const isLease = (record.ttlMs ?? Infinity) <= maxTrustedTtlMs;
+    return this.#query.trustsPattern === true && recognized !== undefined && isLease;
   }
 
   #hashOfLocks(record: RedisRecord): Candidate | undefined {
