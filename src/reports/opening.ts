@@ -62,7 +62,7 @@ export function omissionSummary({ omissions, notChecked }: ChaosResult): readonl
     names.length > maxNamedOmissions ? ` and ${names.length - maxNamedOmissions} more` : '';
   return [
     ...(names.length > 0
-      ? [`not run: ${names.slice(0, maxNamedOmissions).join(', ')}${more}`]
+      ? [`left out: ${names.slice(0, maxNamedOmissions).join(', ')}${more}`]
       : []),
     ...notChecked.map((text) => `not checked: ${text}`),
   ];

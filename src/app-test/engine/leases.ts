@@ -128,7 +128,7 @@ function abandonedAcquire(trial: TrialExecutor, name: InstanceName): boolean {
   return wasDelayed && !later.some(({ signature }) => section.includes(signature));
 }
 
-function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: HeldMessage): boolean {
+export function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: HeldMessage): boolean {
   const { triggers, program, gate } = trial.instance(name);
   const { exchange, fromMs, toMs = Infinity, closedMs = 0 } = hold;
   const sent = trial.exchangesOf(name);

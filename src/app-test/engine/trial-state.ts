@@ -8,6 +8,7 @@ import type { Exchange } from '../traffic/trace.ts';
 import { recordedRequests } from './recorder.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { isDataWrite } from '../traffic/transactions.ts';
+import { hasTimedOut } from './leases.ts';
 
 export function stateOf(trial: TrialExecutor): TrialState {
   const requests = recordedRequests(trial);
@@ -39,7 +40,7 @@ function instanceState(
   return {
     started: true,
     held: trial.isHeld(name),
-    lastHeld: instance.name === name ? lastHeldOf(instance) : undefined,
+    lastHeld: instance.name === name ? lastHeldOf(trial, instance) : undefined,
     finished: trial.isFinished(name),
     exited: program.closed,
     answered: triggers.get(name) !== undefined,
@@ -85,7 +86,10 @@ function asksForWork(trial: TrialExecutor): boolean {
     .some((one) => trial.contests(one) || (trial.isQueue && isPoll(one)));
 }
 
-function lastHeldOf({ gate, program }: Instance): InstanceState['lastHeld'] {
+function lastHeldOf(
+  trial: TrialExecutor,
+  { name, gate, program }: Instance,
+): InstanceState['lastHeld'] {
   if (gate.hold === undefined) return undefined;
   const { exchange, toMs = Infinity } = gate.hold;
   return {
@@ -93,6 +97,7 @@ function lastHeldOf({ gate, program }: Instance): InstanceState['lastHeld'] {
     text: exchange.request.text,
     delivered: gate.delivered,
     abandoned: (program.endedMs ?? Infinity) < toMs,
+    timedOut: hasTimedOut(trial, name, gate.hold),
   };
 }
 

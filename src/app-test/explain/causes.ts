@@ -12,6 +12,7 @@ import {
   type Section,
 } from './sections.ts';
 import type { TrialConflicts } from './anomalies.ts';
+import { primaryFaults } from '../../domain/run/app-faults.ts';
 
 interface Case {
   readonly record: TrialRecord;
@@ -83,7 +84,9 @@ function afterLease(write: Write, { record, renewals }: Case): Diagnosis | undef
     const text = `${instance} continued after its renewal of ${lost.name} was refused, and wrote without the lock.`;
     return found('ignored-failed-renewal', text, expiry?.atMs, renewal.atMs, next?.atMs);
   }
-  const text = `${instance} wrote after its lease on ${lost.name} had ended.`;
+  const text = primaryFaults.includes(record.fault)
+    ? `${instance} wrote after it had lost ${lost.name} in the failover.`
+    : `${instance} wrote after its lease on ${lost.name} had ended.`;
   return found('write-after-lease', text, expiry?.atMs, committedMs);
 }
 

@@ -6,6 +6,8 @@ import { afterTakeover, neverExpires, noTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { conclude, expireBeforeB, requireProof, runTo, takeOver, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
+import { Inconclusive } from '../../services/inconclusive.ts';
+import type { TrialState } from './state.ts';
 
 export const partition: Strategy = {
   needsLock: true,
@@ -44,7 +46,19 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   yield { type: 'server', instance: 'A', fault: 'restore-replication' };
   const end = yield* conclude(program);
   if (!taken.takeover) return noTakeover(taken, end);
+  if (!needsQuorum) requirePatience(plan, end);
   // The loss of a request to the isolated server is part of the fault.
   const outcome = afterTakeover(plan, end, point.channel === lockChannel ? ['B'] : ['A', 'B']);
   return { ...outcome, pairs: pointsAfterTakeover(taken) };
+}
+
+/** An isolated primary answers at once, so a timeout here is caused by the test. @throws {Inconclusive} */
+function requirePatience({ point }: TrialSpec, { A, violated }: TrialState): void {
+  if (A.lastHeld?.timedOut !== true || point.lockEffect === 'release' || violated.length > 0)
+    return;
+  throw new Inconclusive(
+    'not-delivered',
+    `A stopped waiting for ${A.lastHeld.text}, which fencepost delayed until the election`,
+    'For the test, raise the timeout of that client above the time of a failover.',
+  );
 }

@@ -30,6 +30,8 @@ export interface HeldRequest extends Pick<RecordedRequest, 'channel' | 'text'> {
   readonly delivered: boolean;
   /** The program exited while it was held. */
   readonly abandoned?: boolean;
+  /** The program stopped waiting for it while it was held. */
+  readonly timedOut?: boolean;
 }
 
 export interface InstanceState {

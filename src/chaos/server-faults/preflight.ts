@@ -7,7 +7,7 @@ import { untilAborted } from '../../domain/waiting.ts';
 import type { LivePermissions } from '../drivers/live-permissions.ts';
 import { pollHealth, type ServerSource } from '../drivers/server-source.ts';
 import type { LiveFinding } from '../live/permission.ts';
-import { problemTexts, type ClusterHealth } from '../protocol/cluster-access.ts';
+import { problemTexts, type ClusterHealth, type Member } from '../protocol/cluster-access.ts';
 import type { FaultOn } from './fault.ts';
 import type { OutagePlan } from './outage-plan.ts';
 import {
@@ -16,7 +16,7 @@ import {
   isRecovery,
   type RecoveryAction,
 } from '../../domain/run/server-command.ts';
-import { isAffected } from '../drivers/server-state.ts';
+import { isDenial } from '../drivers/server-command.ts';
 
 export function readHealth(
   { access, target, members }: ServerSource,
@@ -81,13 +81,7 @@ export async function tryRecoveryCommands(
     for (const action of actions) {
       const failure = await untilAborted(source.act(action, member), signal);
       if (failure !== undefined) failures.push(`"${action}" of ${member.name} failed: ${failure}`);
-      if (
-        customFaultOf(action) !== undefined &&
-        (await isAffected(source, member, action)) !== false
-      )
-        failures.push(
-          `after "${action}", the "proof" of ${member.name} must exit with a code from 1 to 125`,
-        );
+      failures.push(...(await proofFailures(source, member, action)));
     }
     // A command that restarts its server must not be tried on the next one meanwhile.
     const whole = wholeFinding(source, await readHealth(source, source.recoveryMs, signal));
@@ -158,4 +152,19 @@ function* failoverObstacles(
     if (replacesPrimary === true && detectionMs >= recoveryMs)
       yield `a failover begins only after ${formatDuration(detectionMs)}, but ${name} waits ${formatDuration(recoveryMs)}: set \`recovery: ${exactDuration(3 * detectionMs)}\``;
   }
+}
+
+/** The proof of a custom fault must fail on a server that does not have the fault. */
+async function proofFailures(
+  source: ServerSource,
+  member: Member,
+  undo: RecoveryAction,
+): Promise<readonly string[]> {
+  const fault = customFaultOf(undo);
+  if (fault === undefined) return [];
+  const failure = await source.act(`proof ${fault}`, member);
+  if (failure !== undefined && isDenial(failure)) return [];
+  return [
+    `after "${undo}", the "proof" of ${member.name} must exit with a code from 1 to 125 (found: ${failure ?? 'exit code 0'})`,
+  ];
 }

@@ -268,3 +268,9 @@ test('lose-reply reports a session that keeps the lock of a lost acquire alive',
   });
   expect(violation?.invariant).toBe('lock-expires');
 });
+
+test('a partition is inconclusive if the wait for the election made A time out', () => {
+  const lastHeld = { channel: 'lock', text: 'SET paid', delivered: true, timedOut: true };
+  const impatient = { 'check A after': { A: { lastHeld } } };
+  expect(problemOf(() => play(at('partition'), program(), impatient))).toBe('not-delivered');
+});

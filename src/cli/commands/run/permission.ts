@@ -120,7 +120,11 @@ export function overridesOf(given: readonly string[]): ReadonlyMap<string, strin
         return [guard, reason];
       }
       const hint = `guards that can be overridden: ${liveGuards.join(', ')}`;
-      throw usage('bad-override', `--override "${text}" is not in the form GUARD=REASON`, hint);
+      const why =
+        at > 0 && reason !== ''
+          ? 'names no guard that can be overridden'
+          : 'is not in the form GUARD=REASON';
+      throw usage('bad-override', `--override "${text}" ${why}`, hint);
     }),
   );
 }
