@@ -259,9 +259,9 @@ class Chooser {
   }
 
   #isLock(record: RedisRecord, recognized: Candidate['recognized']): boolean {
-    if (isLock(record, recognized, this.#isLockName)) return true;
     const isLease = (record.ttlMs ?? Infinity) <= maxTrustedTtlMs;
-    return this.#query.trustsPattern === true && recognized !== undefined && isLease;
+    const isTrusted = this.#query.trustsPattern === true && recognized !== undefined && isLease;
+    return isTrusted || isLock(record, recognized, this.#isLockName);
   }
 
   #hashOfLocks(record: RedisRecord): Candidate | undefined {
