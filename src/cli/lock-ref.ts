@@ -1,6 +1,7 @@
 /** Identifies the lock of a command from its name and options. */
 import type { LockRef } from '../domain/lock/lock.ts';
 import { parseText } from '../domain/text.ts';
+import { maskSecrets } from '../locks/owner-secrets.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import { commandArgument } from './output-redactor.ts';
 
@@ -14,7 +15,8 @@ export function lockRef(name: string, { convention, holder }: LockRefOptions): L
   return {
     name: parseText(name),
     ...(convention === undefined ? {} : { convention }),
-    ...(holder === undefined ? {} : { holder: parseText(holder) }),
+    // Backends report masked owners, so an owner that is typed in full must be masked to match.
+    ...(holder === undefined ? {} : { holder: maskSecrets(parseText(holder)) }),
   };
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseText } from '../../src/domain/text.ts';
+import { maskSecrets } from '../../src/locks/owner-secrets.ts';
 import { enter, rawEtcd } from '../contract/systems/etcd/etcd-seeder.ts';
 import { operatorOf } from '../contract/systems/sql/command-line.ts';
 import { RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
@@ -130,6 +131,32 @@ describe('Redis', () => {
   test('a secret in an owner is neither printed nor stored', async () => {
     await redisDo(lab, ['SET', 'job:lock', secretOwner, 'EX', '900']);
     await expectNoSecret(lab.target, 'job:lock');
+  });
+
+  test.each([
+    ['SADD', 'SRANDMEMBER', (member: string) => [member]],
+    ['ZADD', 'ZRANDMEMBER', (member: string) => ['1', member]],
+  ])('a member from %s is selected with or without its secret', async (add, read, entry) => {
+    const key = `running:${add}`;
+    const [typed, shown, kept] = [
+      secretOwner,
+      secretOwner.replace('22"}', '23"}'),
+      secretOwner.replace('22"}', '24"}'),
+    ];
+    await redisDo(lab, [add, key, ...[typed, shown, kept, 'plain'].flatMap(entry)]);
+    const operator = operatorOf(lab.target);
+    const outputs = [];
+    for (const holder of ['plain', typed, maskSecrets(shown)]) {
+      const selection = ['--convention', 'member', '--holder', holder, '--observe=100ms'];
+      const detail = await operator.run('show', key, ...selection, '-o', 'json');
+      const plan = await operator.run('release', key, ...selection);
+      const lock = { name: key, expect: /r1\.\w+/.exec(detail.stdout)?.[0] ?? '' };
+      const guards = ['owner-distinct', 'owner-connection', 'not-again'];
+      outputs.push(detail, plan, await operator.release(lock, guards, ...selection, '-o', 'json'));
+    }
+    expect(await redisDo(lab, [read, key, '9'])).toEqual(['*1', expect.anything(), kept]);
+    const log = readFileSync(join(operator.folder, 'fencepost/releases.jsonl'), 'utf8');
+    expect(JSON.stringify(outputs) + log).not.toContain('hunter2');
   });
 });
 

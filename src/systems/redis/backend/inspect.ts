@@ -308,7 +308,8 @@ function factsOf({ record, recognized }: Found, context: SnapshotContext): Recor
   };
   if (record.value !== undefined) facts['value'] = maskSecrets(record.value);
   if (record.tooBig !== undefined) facts['tooBig'] = String(record.tooBig);
-  for (const [name, value] of record.fields ?? []) facts[`field ${name}`] = maskSecrets(value);
+  for (const [name, value] of record.fields ?? [])
+    facts[`field ${maskSecrets(name)}`] = maskSecrets(value);
   for (const one of record.siblings.values()) facts[`beside ${one.key}`] = siblingFact(one);
   return facts;
 }

@@ -16,7 +16,7 @@ import { toIdentity, type GrantSource } from './release/identity.ts';
 import type { Recognized } from './recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
-import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
+import { maskSecrets, withMaskedOwners } from '../../../locks/owner-secrets.ts';
 
 export interface SnapshotContext extends GrantSource {
   readonly server: ServerView;
@@ -33,8 +33,7 @@ export function toSnapshot(
 ): LockSnapshot {
   const read =
     recognized === undefined ? undecoded(record.type) : decodeRead(record, recognized.convention);
-  // The owner of one entry among several is needed to select that entry.
-  const decoded = recognized?.convention.grantOf === undefined ? withMaskedOwners(read) : read;
+  const decoded = withMaskedOwners(read);
   const holder = named ?? onlyExpired(decoded);
   return {
     ref: refOf(record, recognized, holder),
@@ -52,7 +51,7 @@ export function toSnapshot(
     identity:
       recognized === undefined || !hasGrant(decoded, named)
         ? undefined
-        : identityOf(context, record, recognized.convention, holder ?? onlyHolder(decoded)),
+        : identityOf(context, record, recognized.convention, storedOwner(read, holder)),
     server:
       context.slotOf === undefined
         ? context.server
@@ -106,8 +105,13 @@ function onlyExpired({ holders }: Decoded): Text | undefined {
   return expired.length === 1 ? expired[0]?.owner : undefined;
 }
 
-function onlyHolder({ holders }: Decoded): Text | undefined {
-  const owners = new Set((valueOf(holders) ?? []).map(({ owner }) => owner));
+/** The selected owner, or else the only one, without its masks. Undefined if there are several. */
+function storedOwner({ holders }: Decoded, selected: Text | undefined): Text | undefined {
+  const owners = new Set(
+    (valueOf(holders) ?? [])
+      .map(({ owner }) => owner)
+      .filter((owner) => selected === undefined || maskSecrets(owner) === selected),
+  );
   return owners.size === 1 ? [...owners][0] : undefined;
 }
 

@@ -13,6 +13,7 @@ import { type Obstacle, unrecognizedFormat } from '../../../../locks/ability.ts'
 import { releasePreview } from '../../../../locks/release-preview.ts';
 import { hasRunOut, parseToken } from '../../conventions/parts.ts';
 import { mayReappear } from '../../conventions/string-lock.ts';
+import { maskSecrets } from '../../../../locks/owner-secrets.ts';
 import { grantOf } from './grant.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
@@ -188,7 +189,7 @@ function deletesOf({ grant, stored, release }: RecordRelease): ReleasePreview['d
   const whose = stored.holder ?? part?.remove.join(' ');
   return [
     {
-      record: part === undefined ? key : parseText(`${whose ?? ''} in ${key}`),
+      record: part === undefined ? key : parseText(`${maskSecrets(whose ?? '')} in ${key}`),
       condition: conditionOf(grant),
     },
     ...release.alsoDelete.map((record) => ({ record, condition: 'together with the lock' })),
