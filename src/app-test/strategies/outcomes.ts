@@ -22,10 +22,10 @@ export function notReached(note: string): StrategyResult {
   return { outcome: 'not-reached', note };
 }
 
-/** @throws {Inconclusive} every baseline sent the request */
+/** @throws {Inconclusive} every baseline sent the request, or a leader may still send it */
 export function pointNotReached(
   { point }: TrialSpec,
-  { stable }: ProgramFacts,
+  { stable, kind }: ProgramFacts,
   { A }: TrialState,
 ): StrategyResult {
   const isStable = stable.some((one) => isSamePoint(one, point));
@@ -34,6 +34,15 @@ export function pointNotReached(
       'point-not-reached',
       `the fault was not injected, because the program finished without sending ${pointText(point)} (${A.summary})`,
       'The program must do the same work after every "setup".',
+    );
+  }
+  // Work may end before its first renewal, but then it releases the lock.
+  const hasEnded = A.exited || A.requests.some((one) => one.point?.lockEffect === 'release');
+  if (point.lockEffect === 'renew' && kind === 'looping' && !hasEnded) {
+    throw new Inconclusive(
+      'point-not-reached',
+      `the fault was not injected, because the program neither released its lock nor sent ${pointText(point)} (${A.summary})`,
+      'Run the test again on a less busy machine, or raise app.timeout.',
     );
   }
   return notReached('instance A did not send the request that triggers the fault');

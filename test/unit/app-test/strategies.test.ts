@@ -300,3 +300,12 @@ describe('waiter', () => {
     );
   });
 });
+
+test('a renewal that a leader has not sent yet prevents a pass', () => {
+  const plan = at('pause', { point: point('PEXPIRE', { lockEffect: 'renew' }) });
+  const playWith = (A: object) =>
+    play(plan, program({ kind: 'looping' }), { 'wait A point': { A: { finished: true, ...A } } });
+  expect(problemOf(() => playWith({}))).toBe('point-not-reached');
+  const release = request('DEL', { point: point('DEL', { lockEffect: 'release' }) });
+  expect(playWith({ requests: [release] }).outcome).toBe('not-reached');
+});
