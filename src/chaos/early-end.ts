@@ -1,6 +1,7 @@
 /** Aborts a run on Ctrl-C, at its deadline, or when the permission for server faults ends. */
 import { formatDuration } from '../domain/duration.ts';
 import type { RunOutcome } from '../domain/run/run-report.ts';
+import { neverAborted, timeoutSignal } from '../domain/waiting.ts';
 
 /** How to report unfinished work. */
 export interface ReportedEnd {
@@ -10,32 +11,37 @@ export interface ReportedEnd {
 
 export const interrupted: ReportedEnd = { outcome: 'interrupted', problem: 'interrupted' };
 
+export interface RunDeadline {
+  readonly limitMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** @param limitMs relative to now; undefined for no deadline */
+export function startDeadline(limitMs: number | undefined): RunDeadline {
+  if (limitMs === undefined) return { limitMs: Infinity, signal: neverAborted() };
+  return { limitMs, signal: timeoutSignal(limitMs) };
+}
+
 export class EarlyEnd {
   readonly #abort = new AbortController();
   readonly #user: AbortSignal;
-  readonly #deadlineMs: number | undefined;
-  readonly #timer: NodeJS.Timeout | undefined;
+  readonly #deadline: RunDeadline;
   #permission: NodeJS.Timeout | undefined;
   #stopped: string | undefined;
   readonly #onUser = (): void => {
     this.#abort.abort(this.#user.reason);
   };
+  readonly #onDeadline = (): void => {
+    this.#abort.abort('deadline');
+  };
 
-  /**
-   * @param deadlineMs relative to now; undefined for no deadline
-   * @param running aborts earlier, if part of that time has been used
-   */
-  constructor(user: AbortSignal, deadlineMs: number | undefined, running?: AbortSignal) {
+  constructor(user: AbortSignal, deadline = startDeadline(undefined)) {
     this.#user = user;
-    this.#deadlineMs = deadlineMs;
+    this.#deadline = deadline;
     user.addEventListener('abort', this.#onUser, { once: true });
     if (user.aborted) this.#onUser();
-    const onDeadline = (): void => {
-      this.#abort.abort('deadline');
-    };
-    if (deadlineMs !== undefined) this.#timer = setTimeout(onDeadline, deadlineMs);
-    running?.addEventListener('abort', onDeadline, { once: true });
-    if (running?.aborted === true) onDeadline();
+    deadline.signal.addEventListener('abort', this.#onDeadline, { once: true });
+    if (deadline.signal.aborted) this.#onDeadline();
   }
 
   /** Updates the remaining permission time, which is 0 after a revocation. */
@@ -72,7 +78,7 @@ export class EarlyEnd {
       return { outcome: 'inconclusive', problem };
     }
     if (this.signal.reason !== 'deadline') return interrupted;
-    const after = formatDuration(this.#deadlineMs ?? 0);
+    const after = formatDuration(this.#deadline.limitMs);
     return {
       outcome: 'inconclusive',
       problem: `not finished: the run's deadline of ${after} passed`,
@@ -80,7 +86,7 @@ export class EarlyEnd {
   }
 
   close(): void {
-    clearTimeout(this.#timer);
+    this.#deadline.signal.removeEventListener('abort', this.#onDeadline);
     clearTimeout(this.#permission);
     this.#user.removeEventListener('abort', this.#onUser);
   }

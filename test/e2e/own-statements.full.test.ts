@@ -119,6 +119,16 @@ test('a script from --dry-run runs as hand-written steps', async () => {
   expect(report.cells[0]?.main?.advice).toContain('Both holders had token 1');
 });
 
+test('written steps run work that has too many orders', async () => {
+  const padding = Array.from({ length: 8 }, () => Array.from({ length: 20 }, () => 'SELECT 1'));
+  const work = ['UPDATE stock SET units = -1', ...padding];
+  const invariants = [
+    { sql: { name: 'stock', query: 'SELECT units FROM stock WHERE units < 0', rows: 0 } },
+  ];
+  const steps = [{ A: 'acquire' }, { A: 'work' }];
+  expect((await runStatements(fileOf({ work, invariants, steps }))).exitCode).toBe(1);
+});
+
 test.each([
   [{ work: ['SELECT ${fense}'] }, /shop.yaml:8:7: .*fense/],
   [{ work: Array.from({ length: 80 }, () => 'SELECT 1') }, /25,601 orders .* limit is 20,000/],

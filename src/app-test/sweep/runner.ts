@@ -1,5 +1,5 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
-import { EarlyEnd } from '../../chaos/early-end.ts';
+import { EarlyEnd, startDeadline } from '../../chaos/early-end.ts';
 import { PermissionError, TargetError } from '../../domain/errors.ts';
 import type { AppProblem, AppReport } from '../../domain/run/app-report.ts';
 import { pairName } from '../../domain/run/operation-pairs.ts';
@@ -27,7 +27,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   const state: TestState = { startedAt: new Date(), problems: [], runs: [], speedHints: [] };
   // A timer can fire a moment early.
   const endsAtMs = performance.now() + (request.deadlineMs ?? Infinity) - 5;
-  const end = new EarlyEnd(request.signal, request.deadlineMs);
+  const end = new EarlyEnd(request.signal, startDeadline(request.deadlineMs));
   const limited = { ...request, signal: end.signal };
   const secrets = new Secrets();
   const cleanup = await openCleanup(limited).catch((error: unknown) => {

@@ -296,7 +296,7 @@ export class CellRunner {
     // `runCells` finishes these before it begins any server fault.
     const onlyWaits =
       isBareInjection(scenario) && serverFaultsOf(scenario, this.#request.catalog).length === 0;
-    return (onlyWaits ? pLimit(1) : this.#executions)(async () => {
+    const turn = async (): Promise<T> => {
       const { signal } = this.#end;
       const leftMs = this.#restUntilMs - performance.now();
       if (leftMs > 0 && this.#servers?.failure === undefined)
@@ -309,7 +309,8 @@ export class CellRunner {
         if (this.#shared && serverFaultsOf(scenario, this.#request.catalog).length > 0)
           this.#restUntilMs = performance.now() + restMs;
       });
-    });
+    };
+    return onlyWaits ? turn() : this.#executions(turn);
   }
 
   async #requirePermission(): Promise<void> {

@@ -1,4 +1,5 @@
 /** The parameters and context of a run. */
+import type { RunDeadline } from '../../chaos/early-end.ts';
 import type { StepReport } from '../../domain/run/run-report.ts';
 import type { Target } from '../../domain/target.ts';
 import type { CellRequest } from '../plan/cells.ts';
@@ -38,11 +39,9 @@ export interface RunContext {
   /** Ctrl-C. */
   readonly signal: AbortSignal;
   /** The time limit, after which the run undoes its changes and skips the remaining work. */
-  readonly deadlineMs?: number | undefined;
+  readonly deadline?: RunDeadline;
   /** Set if the preparation of the statements counts as part of the run. */
   readonly startedAt?: Date;
-  /** Aborts at that limit, if the time began before the run. */
-  readonly deadline?: AbortSignal | undefined;
   /**
    * Returns the remaining permission time for live server faults, or 0. Called before each
    * execution.

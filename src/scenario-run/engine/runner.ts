@@ -78,7 +78,7 @@ async function runAndUndo(
     request.live?.origin,
   );
   const watchdog = startWatchdog(journal.file, context.secrets);
-  const end = new EarlyEnd(context.signal, context.deadlineMs, context.deadline);
+  const end = new EarlyEnd(context.signal, context.deadline);
   const servers =
     context.servers &&
     new ServerDriver(context.servers, { journal, signal: end.signal, onNote: context.onNote });

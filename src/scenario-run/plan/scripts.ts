@@ -9,7 +9,7 @@ import type { ChaosCatalog } from '../faults/catalog.ts';
 import { parseSteps } from '../file/steps.ts';
 import { endToEndInvariants } from '../work/checks.ts';
 import type { CompiledWork } from '../work/compile.ts';
-import { growingTokens, holderPairs } from '../work/orders.ts';
+import { operationPairs } from '../work/orders.ts';
 import type { FaultFrame, FrameParts, WrittenSteps } from './frames.ts';
 import { namedOrders, type NamedOrder } from './named-orders.ts';
 
@@ -30,9 +30,7 @@ export function scriptsOf(
   const name = `${scenario.name}.${frame.id}`;
   const script = (order: NamedOrder, marks: Partial<Generated>): Scenario =>
     toScript(scenario, frame, { A: 'A', B: 'B', ...order }, marks, catalog);
-  const orders = holderPairs(work, growingTokens)
-    .filter(([{ worker }]) => worker === 'A')
-    .flatMap((holders) => namedOrders(frame, holders));
+  const orders = operationPairs(work).flatMap((holders) => namedOrders(frame, holders));
   const isEndToEnd = endToEndInvariants(scenario).length > 0;
   const isSummary =
     frame.named !== undefined && (isEndToEnd || work.operations[0]?.name === undefined);

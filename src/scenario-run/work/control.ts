@@ -16,6 +16,7 @@ import {
 } from './compile.ts';
 import {
   growingTokens,
+  hasTooManyOrders,
   holderPairs,
   inTurnOrder,
   ordersOf,
@@ -28,6 +29,8 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import type { OpenWork } from './reset.ts';
 
 const constantTokens: Tokens = ['1', '1'];
+const writtenOnlyNote =
+  'Without the lock, nothing is violated in the order of the steps. The work has too many other orders to run them.';
 
 export async function runControl(
   open: OpenWork,
@@ -38,7 +41,8 @@ export async function runControl(
   const { work } = open;
   const mutate = noLockControl;
   let doubt: string | undefined;
-  const orders = ordersOf(holderPairs(work, constantTokens), 'overlap', time);
+  const isWrittenOnly = hasTooManyOrders(work);
+  const orders = isWrittenOnly ? [] : ordersOf(holderPairs(work, constantTokens), 'overlap', time);
   for (const order of steps.length === 0 ? orders : [writtenOrder(work, steps), ...orders]) {
     const { violated, doubt: own } = await play(order, time.isReal);
     if (violated.length > 0)
@@ -53,7 +57,8 @@ export async function runControl(
   const names = invariants.map(({ name }) => name);
   const neverFailed = await findNeverFailed(open, names, play);
   const tested = names.filter((name) => !neverFailed.includes(name));
-  const notes = tested.length > 0 ? [time.problem ?? (await lockNote(work, tested, play))] : [];
+  const limitNote = isWrittenOnly ? writtenOnlyNote : time.problem;
+  const notes = tested.length > 0 ? [limitNote ?? (await lockNote(work, tested, play))] : [];
   if (neverFailed.length > 0)
     notes.push(
       `The invariant ${neverFailed.join(', ')} never failed, not even with a statement dropped or repeated. Unless a constraint enforces it, check that it can fail: a comparison with NULL finds no row.`,

@@ -44,10 +44,12 @@ export async function compileWorks(
   host: WorkHost,
 ): Promise<Works> {
   const works = new Map<string, CompiledWork>();
-  for (const work of scenarios.flatMap(({ resource }) => resource.work ?? [])) {
+  for (const { resource, steps } of scenarios) {
+    const { work } = resource;
+    if (work === undefined) continue;
     const database = databaseOfUrl(resourceUrl ?? '') ?? work.database;
     const compiled = compileWork({ ...work, database }, await host.workSystem(database));
-    requireFewOrders(compiled);
+    if (steps.length === 0) requireFewOrders(compiled);
     works.set(work.scenario, compiled);
   }
   return works;

@@ -54,6 +54,11 @@ export function holderPairs(work: CompiledWork, tokens: Tokens): readonly Holder
   );
 }
 
+/** Every pair of operations once, with A as the first holder. */
+export function operationPairs(work: CompiledWork): readonly HolderPair[] {
+  return holderPairs(work, growingTokens).filter(([{ worker }]) => worker === 'A');
+}
+
 function stepCounts([first, second]: HolderPair): readonly [number, number] {
   return [first.operation.stops.length, second.operation.stops.length];
 }
@@ -144,18 +149,25 @@ export function hasAllInterleavings(holders: HolderPair): boolean {
   return interleavingCount(holders) <= maxInterleavings;
 }
 
-/** @throws {InputFileError} */
-export function requireFewOrders(work: CompiledWork): void {
-  const count = holderPairs(work, growingTokens).reduce((sum, holders) => {
+function overlapCount(work: CompiledWork): number {
+  return holderPairs(work, growingTokens).reduce((sum, holders) => {
     const [m, n] = stepCounts(holders);
     return sum + (hasAllInterleavings(holders) ? interleavingCount(holders) : m * n + 1);
   }, 0);
+}
+
+export function hasTooManyOrders(work: CompiledWork): boolean {
+  return overlapCount(work) > maxOrders;
+}
+
+/** @throws {InputFileError} */
+export function requireFewOrders(work: CompiledWork): void {
   const [first] = allStatements(work);
-  if (count <= maxOrders || first === undefined) return;
+  if (!hasTooManyOrders(work) || first === undefined) return;
   throw badWork(
-    `the work has ${countWord(count)} orders for each fault, and the limit is ${countWord(maxOrders)}`,
+    `the work has ${countWord(overlapCount(work))} orders for each fault, and the limit is ${countWord(maxOrders)}`,
     first.position,
-    'remove the statements that use no shared data, or put independent operations into separate files',
+    'remove the statements that use no shared data, put independent operations into separate files, or write the steps yourself',
   );
 }
 

@@ -8,7 +8,7 @@ import { printable } from '../../platform/terminal/escape.ts';
 import type { CustomChecks } from '../resource/scenario-checks.ts';
 import { badWork, type CompiledWork, type CompiledOperation } from './compile.ts';
 import { runControl } from './control.ts';
-import { growingTokens, holderPairs, inTurnOrder, type TakeoverTime } from './orders.ts';
+import { inTurnOrder, operationPairs, type TakeoverTime } from './orders.ts';
 import { Replayer, type PlayOrder } from './replayer.ts';
 import { runSetup, type OpenWork } from './reset.ts';
 import { findTakeoverTime } from './takeover-time.ts';
@@ -76,7 +76,7 @@ async function requireInvariants(checks: CustomChecks, work: CompiledWork): Prom
 async function requireAccepted(work: CompiledWork, play: PlayOrder): Promise<readonly string[]> {
   const rejected = new Map<CompiledOperation, StatementReport>();
   const followers = new Set<CompiledOperation>();
-  for (const holders of holderPairs(work, growingTokens).filter(([{ worker }]) => worker === 'A')) {
+  for (const holders of operationPairs(work)) {
     const { statements } = await play(inTurnOrder(holders));
     const [first, second] = holders;
     const [ofFirst, ofSecond] = holders.map(({ worker }) =>

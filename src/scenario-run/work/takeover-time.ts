@@ -41,7 +41,7 @@ export async function findTakeoverTime(
   const clock = await database.clockOf(allStatements(work).map(({ text }) => text));
   if (clock === 'unused') return timeless;
   const isReal = clock === 'fixed';
-  const pairs = holderPairs(work, growingTokens).filter(([{ worker }]) => worker === 'A');
+  const pairs = holderPairs(work, growingTokens);
   const sample = (elapsedMs: number): Promise<Sample> => sampleOf(pairs, elapsedMs, play, isReal);
   const [atOnce, afterLease] = [await sample(0), await sample(leaseMs)];
   const usual = { elapsedMs: afterLease.signature === atOnce.signature ? 0 : leaseMs, isReal };
@@ -71,6 +71,7 @@ async function sampleOf(
 ): Promise<Sample> {
   const interrupted: OrderResult[] = [];
   let isHeldBack = false;
+  let progress = 0;
   for (const holders of pairs) {
     const orders = holders[0].operation.stops
       .slice(0, -1)
@@ -81,7 +82,11 @@ async function sampleOf(
       );
     const fresh = await play({ holders, turns: interruptedTurns(holders, 0), elapsedMs: 0 });
     const results = await playAll(play, orders, waits);
-    isHeldBack ||= results.some((result) => progressOf(result) < progressOf(fresh));
+    for (const result of results) {
+      const own = progressOf(holders, result);
+      isHeldBack ||= own < progressOf(holders, fresh);
+      progress += own;
+    }
     interrupted.push(...results);
   }
   const inTurn = await playAll(
@@ -95,7 +100,7 @@ async function sampleOf(
   ]);
   return {
     elapsedMs,
-    progress: interrupted.reduce((sum, result) => sum + progressOf(result), 0),
+    progress,
     isHeldBack,
     failsInTurn: inTurn.some(({ violated }) => violated.length > 0),
     doubt: interrupted.find(({ doubt }) => doubt !== undefined)?.doubt,
@@ -103,9 +108,10 @@ async function sampleOf(
   };
 }
 
-function progressOf({ statements }: OrderResult): number {
+function progressOf([, second]: HolderPair, { statements }: OrderResult): number {
   return statements.filter(
-    ({ worker, outcome, rowCount }) => worker === 'B' && outcome === 'committed' && rowCount !== 0,
+    ({ worker, outcome, rowCount }) =>
+      worker === second.worker && outcome === 'committed' && rowCount !== 0,
   ).length;
 }
 

@@ -11,6 +11,7 @@ const rows = readFileSync(new URL('expected.tsv', source), 'utf8').trim().split(
 /** The advice for a violation, or the note of a pass. */
 const texts: Record<string, RegExp> = {
   'job-lease-bad.yaml': /token with each claim/,
+  'lease-of-b-bad.yaml': /token with each claim/,
   'call-in-transaction-bad.yaml': /^$/,
   'payout-external-bad.yaml': /idempotency key/,
   'cleanup-first-bad.yaml': /row lock/,

@@ -54,7 +54,7 @@ import { runPlan } from '../../../scenario-run/run-plan.ts';
 import { provenanceOf, targetVersion } from '../../provenance.ts';
 import { estimateRun, type RunEstimate } from '../../../scenario-run/plan/fault-groups.ts';
 import { chooseCells } from '../../../scenario-run/plan/cells.ts';
-import { neverAborted, timeoutSignal } from '../../../domain/waiting.ts';
+import { startDeadline } from '../../../chaos/early-end.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
 export async function run(
@@ -119,11 +119,11 @@ async function runOn(
       io,
     );
   for (const line of estimateLines(estimate)) io.err(`fencepost: ${line}\n`);
-  const deadline =
-    options.deadline === undefined ? neverAborted() : timeoutSignal(options.deadline);
+  const deadline = startDeadline(options.deadline);
   if (resourceUrl === undefined || compiled.size > 0) requireEmbeddedDatabase();
   const began = { deadline, startedAt: new Date() };
-  return withPreparedWork(compiled, { ...written, databases, deadline }, workHost(io), (works) =>
+  const preparation = { ...written, databases, deadline: deadline.signal };
+  return withPreparedWork(compiled, preparation, workHost(io), (works) =>
     runAndPublish(
       { deployment, sources, request, plan, permitted, servers, works, began },
       options,
@@ -167,7 +167,6 @@ async function runAndPublish(
     env: io.env,
     secrets: { password, resourceUrl: secretOf(resourceUrl) },
     signal: io.signal,
-    deadlineMs: options.deadline,
     ...(permitted === undefined || target === undefined
       ? {}
       : { permittedMs: () => permittedMs(catalog, target) }),
