@@ -16,12 +16,20 @@ import { withLab } from './lab.ts';
 
 const holdMs = 50;
 const tickMs = 5;
-/** The last one is more than `watch` tracks. */
-const grantRates = [20, 2000, 10_000];
+/** A watch runs for hours, so the time in which its code is still being compiled is left out. */
+const warmUpMs = 8000;
+const cases = [
+  { grantsPerSecond: 2000, pipeline: 1 },
+  // With a pipeline, the server limits the rate, and the clients leave processor time to the watch.
+  { grantsPerSecond: 2000, pipeline: 32 },
+  // This is more than `watch` tracks.
+  { grantsPerSecond: 10_000, pipeline: 1 },
+];
 
 interface Load {
   readonly port: number;
   readonly grantsPerSecond: number;
+  readonly pipeline: number;
   readonly requests: number;
 }
 
@@ -32,10 +40,11 @@ export const redisWatch: Bench = {
   run: ({ sizes, ...options }) =>
     withLab('redis', async (_lab, port) => {
       const rows: Row[] = [];
-      for (const grantsPerSecond of grantRates) {
-        const load = { port, grantsPerSecond, requests: Math.ceil(sizes.redisKeys * 0.1) };
+      for (const { grantsPerSecond, pipeline } of cases) {
+        const requests = Math.ceil(sizes.redisKeys * (pipeline === 1 ? 0.3 : 3));
+        const load = { port, grantsPerSecond, pipeline, requests };
         const peer: Contestant = { name: 'no watch', measure: () => runLoad(load) };
-        const name = `redis-watch, ${grantsPerSecond} grants/s`;
+        const name = `redis-watch, ${grantsPerSecond} grants/s, pipeline ${pipeline}`;
         rows.push(
           ...(await compare(name, peer, [watched(load, options.tell), subscribed(load)], options)),
         );
@@ -88,7 +97,7 @@ function watched(load: Load, tell: BenchOptions['tell']): Contestant {
       const closed = once(child, 'close');
       try {
         await until('the watch has started', () => count(/"kind":"seen"/g) > 0);
-        const { ms, grants } = await runLoad(load);
+        const { ms, grants } = await runLoad(load, warmUpMs);
         await sleep(holdMs * 4);
         const usage = inspect(child.pid ?? 0);
         child.kill();
@@ -107,11 +116,10 @@ function watched(load: Load, tell: BenchOptions['tell']): Contestant {
 }
 
 /** Times redis-benchmark, while another client takes a new lock for each grant. */
-async function runLoad({
-  port,
-  grantsPerSecond,
-  requests,
-}: Load): Promise<{ ms: number; grants: number }> {
+async function runLoad(
+  { port, grantsPerSecond, pipeline, requests }: Load,
+  delayMs = 0,
+): Promise<{ ms: number; grants: number }> {
   const server = findRedis(process.env);
   if (server === undefined) throw new Error('no redis-benchmark: run `fencepost lab install`');
   const file = join(dirname(server.file), 'redis-benchmark');
@@ -132,8 +140,13 @@ async function runLoad({
     if (keys.length > 0) holds.push(hold(keys));
   }, tickMs);
   try {
+    await sleep(delayMs);
     const args = ['-h', '127.0.0.1', '-p', port, '-t', 'set', '-r', 10_000, '-n', requests, '-q'];
-    const { ms } = await measure({ file, env: server.env, args: args.map(String) });
+    const { ms } = await measure({
+      file,
+      env: server.env,
+      args: [...args, '-P', pipeline].map(String),
+    });
     return { ms, grants };
   } finally {
     clearInterval(timer);
