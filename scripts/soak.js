@@ -7,9 +7,14 @@ import pLimit from 'p-limit';
 
 const flag = { type: 'boolean' };
 const { values: flags, positionals: filters } = parseArgs({
-  options: { fresh: flag, failed: flag, status: flag },
+  options: { fresh: flag, failed: flag, status: flag, jobs: { type: 'string', default: '2' } },
   allowPositionals: true,
 });
+
+if (!/^[1-9]\d*$/.test(flags.jobs)) {
+  process.stderr.write(`--jobs must be a number of files, such as 4, not "${flags.jobs}".\n`);
+  process.exit(2);
+}
 
 const folder = 'build/soak';
 const resultsFile = `${folder}/results.json`;
@@ -75,7 +80,7 @@ if (!flags.status) {
   save();
   const waiting = inState(undefined);
   say(`Running ${waiting.length} of ${files.length} files. The logs are in ${folder}.`);
-  await pLimit(2).map(
+  await pLimit(Number(flags.jobs)).map(
     waiting.filter((file) => !isPublic(file)),
     run,
   );

@@ -7,6 +7,7 @@ import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { applicationFile, pathOf, races } from '../../anomalies/cases.ts';
 import { expectExit } from '../../e2e/app/harness.ts';
 import { lightJvmOptions, mavenClasspath, mavenTimeoutMs } from '../../helpers/maven.ts';
+import { isFullSoak } from '../size.ts';
 
 async function run(file: string, args: readonly string[], cwd?: string) {
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS };
@@ -32,13 +33,19 @@ const stacks: Readonly<Record<string, () => Promise<string[]>>> = {
   },
 };
 
-describe.each(Object.entries(stacks))('%s', (_stack, install) => {
+/** Unless the soak is full, the stacks share the anomalies among them. */
+function racesOf(stack: string) {
+  const names = Object.keys(stacks);
+  return Object.entries(races).filter((_, at) => isFullSoak || names[at % names.length] === stack);
+}
+
+describe.each(Object.entries(stacks))('%s', (stack, install) => {
   let command: string[] = [];
   beforeAll(async () => {
     command = await install();
   }, mavenTimeoutMs);
 
-  describe.each(Object.entries(races))('%s', (code, race) => {
+  describe.each(racesOf(stack))('%s', (code, race) => {
     it('is named in the faulty route', async () => {
       const { stdout } = await expectExit(
         1,

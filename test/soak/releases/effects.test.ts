@@ -4,8 +4,9 @@ import { useDatabase } from '../../contract/systems/sql/database.ts';
 import { testEffectsProperty } from '../../contract/systems/sql/effects-property.contract.ts';
 import { testEffects } from '../../contract/systems/sql/effects.contract.ts';
 import { useCondaForgeServer } from '../../helpers/conda-forge.ts';
+import { isFullSoak } from '../size.ts';
 
-const schemas = 400;
+const schemas = isFullSoak ? 400 : 80;
 
 describe('PostgreSQL', () => {
   testEffectsProperty(useDatabase('postgres'), 'postgres', schemas);

@@ -5,8 +5,9 @@ import { expect, it } from 'vitest';
 import { knownAnomaly } from '../../generated/anomalies.ts';
 import { useComparer } from '../../generated/compare.ts';
 import { generate } from '../../generated/generate.ts';
+import { isFullSoak } from '../size.ts';
 
-const each = Number(process.env.GENERATED_EACH ?? 6);
+const each = Number(process.env.GENERATED_EACH ?? (isFullSoak ? 6 : 1));
 const all = Array.from({ length: 3000 }, (_, index) => index + 1).flatMap((seed) => {
   const anomaly = knownAnomaly(generate(seed, 'plain'));
   return anomaly === undefined ? [] : { seed, anomaly };

@@ -8,13 +8,13 @@ import pLimit from 'p-limit';
 import { expect, it } from 'vitest';
 import { useComparer, type Score } from '../../generated/compare.ts';
 import type { Naming } from '../../generated/names.ts';
+import { isFullSoak } from '../size.ts';
 
-const seeds = (process.env.GENERATED_SEEDS ?? '1-20,10001-10020,10053,10092')
-  .split(',')
-  .flatMap((range) => {
-    const [first = 0, last = first] = range.split('-').map(Number);
-    return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-  });
+const usualSeeds = `${isFullSoak ? '1-20,10001-10020' : '1-5,10001-10005'},10053,10092`;
+const seeds = (process.env.GENERATED_SEEDS ?? usualSeeds).split(',').flatMap((range) => {
+  const [first = 0, last = first] = range.split('-').map(Number);
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+});
 const namings = process.env.GENERATED_NAMES?.split(',') as Naming[] | undefined;
 const cases = seeds.flatMap((seed) =>
   (namings ?? ([seed % 2 === 0 ? 'suggestive' : 'plain'] as const)).map((naming) => ({

@@ -12,6 +12,7 @@ import {
   smallProgram,
   smallSetup,
 } from '../../statements/naive-enumerator.ts';
+import { isFullSoak } from '../size.ts';
 
 const postgres = useLab({ system: 'postgres' });
 const fileOf = useStatementFiles();
@@ -42,7 +43,7 @@ function runAll(files: readonly { seed: number; name: string }[], ...args: strin
 const cellOf = ({ cells }: RunReport, name: string) =>
   cells.find(({ scenario }) => scenario === name);
 
-test.each(Array.from({ length: 10 }, (_, at) => 20 * at + 1))(
+test.each(Array.from({ length: isFullSoak ? 10 : 2 }, (_, at) => 20 * at + 1))(
   'twenty programs from seed %i have the verdicts of the naive enumerator',
   async (first) => {
     const report = await runAll(
@@ -86,7 +87,7 @@ function stepsOf(order: string, fault: string) {
   ];
 }
 
-test.each(seedsFrom(1))(
+test.each(isFullSoak ? seedsFrom(1) : [1, 2])(
   'program %i violates as many orders with a real fault for each',
   async (seed) => {
     const written = faults.flatMap((fault) =>

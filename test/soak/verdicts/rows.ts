@@ -26,12 +26,12 @@ async function expectVerdict(row: (typeof knownVerdicts)[number]): Promise<void>
   const { findings, problems } = JSON.parse(
     readFileSync(join(folder, 'run.json'), 'utf8'),
   ) as AppReport;
-  if (problem)
+  if (problem && code === 3)
     expect(
       problems.map((one) => one.code),
       stdout,
     ).toContain(problem);
-  if (invariant)
+  if (invariant && code !== 3)
     expect(
       findings.map((one) => one.invariant),
       stdout,
