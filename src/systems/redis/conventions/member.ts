@@ -4,7 +4,7 @@ import { maskOf } from '../../../domain/secret-values.ts';
 import type { Text } from '../../../domain/text.ts';
 import { placeInValue } from '../../../locks/conventions/owner-shape.ts';
 import { memberGrant, shownMember } from './members.ts';
-import { bareRelease, entryOf, pollingWaiters } from './parts.ts';
+import { bareRelease, entryOf } from './parts.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
 import type { RedisConvention, RedisRecord } from './types.ts';
 
@@ -45,7 +45,10 @@ export const anyMember: RedisConvention = {
       holders: isComplete
         ? known(holders)
         : partial(holders, 'the key is too large to read in full'),
-      waiters: pollingWaiters,
+      waiters: {
+        kind: 'unknown',
+        reason: 'the library is unknown, so its waiters cannot be found',
+      },
       fence: { kind: 'none' },
       heldForMs: heldForUnknown,
       helpers: [],
@@ -70,6 +73,7 @@ export const anyMember: RedisConvention = {
     ...bareRelease,
     warnings: [
       'only this member is removed: if it stands for a job, the job is not queued again, and its other keys stay as they are',
+      'no waiter is notified: if the library waits on a channel, describe the lock in a conventions file, with `wake`',
     ],
     hold: { as: 'nothing', reason: '--hold cannot atomically take over a member' },
   }),
