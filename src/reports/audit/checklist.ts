@@ -33,7 +33,7 @@ const sourceWords: Readonly<Record<SourceState, string>> = {
   idle: 'does not apply',
 };
 
-export const nextTitle = 'To collect the missing evidence, use --collect, or run:';
+export const nextTitle = 'To collect the missing evidence, run:';
 
 /** The width when the output is not a terminal. */
 const defaultColumns = 100;

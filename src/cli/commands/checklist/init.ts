@@ -95,8 +95,11 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
 
 /** Prompts for each point that can need a sign-off. An empty line leaves the point open. */
 async function promptForAnswers(texts: Map<PointId, string>, io: Io): Promise<void> {
-  for (const { id, question, person, signIf } of points) {
-    if ((person ?? signIf) === undefined || texts.has(id)) continue;
+  const open = points.filter(
+    ({ id, person, signIf }) => (person ?? signIf) !== undefined && !texts.has(id),
+  );
+  for (const [index, { id, question, signIf }] of open.entries()) {
+    io.err(`Question ${index + 1} of ${open.length}. You can also answer later, in the file.\n`);
     const when = signIf === undefined ? '' : `\n  Needed only if ${signIf}.`;
     const text = (await askLine(`${question}${when}\n  (empty: leave it open) > `, io)).trim();
     if (text.length >= minAnswerLength) texts.set(id, text);

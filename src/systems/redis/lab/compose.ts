@@ -223,7 +223,8 @@ async function askNode(connection: ServerConnection, data: Facts): Promise<Facts
   if (!isUp && lines.length < 2)
     return {
       ...node,
-      problem: 'has joined no Cluster; a service must run `redis-cli --cluster create`',
+      problem:
+        'has joined no Cluster; a service of this file, or of a second --compose file, must run `redis-cli --cluster create`',
     };
   const hasIdleNode = lines.some((line) => /master .* connected\s*$/.test(line));
   return isUp && !hasIdleNode ? node : { ...node, problem: 'is in a Cluster that has not formed' };
