@@ -148,6 +148,10 @@ test('history joins the recording with the counter and the release log, and draw
       { fellFrom: '9', ended: { how: 'force-released' }, release: { reason: 'stuck' } },
     ],
   });
+  const unrecorded = await fencepost(['history', name, ...target, '-o', 'json'], watch.env);
+  expect(JSON.parse(unrecorded.stdout)).toMatchObject({
+    records: [{ source: 'release log', fence: { token: '2' } }],
+  });
   const page = await fencepost(
     ['history', name, '--recording', watch.file, '-o', 'html'],
     watch.env,

@@ -1,5 +1,6 @@
 /** One release in the release log. */
 import type { Text } from '../text.ts';
+import type { Fence } from './fence.ts';
 
 export interface AuditRecord {
   /** The log position of the outcome, or else of the intent, such as `2026-12-02#4`. */
@@ -11,6 +12,8 @@ export interface AuditRecord {
   readonly outcome: Text | undefined;
   /** The known owners of the grant. */
   readonly owners: readonly Text[];
+  /** The token of the grant. Older logs lack it. */
+  readonly fence?: Fence | undefined;
   readonly user: Text | undefined;
   readonly host: Text | undefined;
   readonly target: Text | undefined;

@@ -65,7 +65,7 @@ const lease: z.ZodType<Lease> = z.discriminatedUnion('kind', [
   unknownShape.extend({ minTtlMs: z.number().exactOptional() }),
 ]);
 
-const fence: z.ZodType<Fence> = z.discriminatedUnion('kind', [
+export const fenceShape: z.ZodType<Fence> = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('token'),
     token: decimal,
@@ -177,7 +177,7 @@ export const lockShape: z.ZodType<LockSnapshot> = z
     waiters,
     chain: z.array(chainLink).optional(),
     blockedBy: text.optional(),
-    fence,
+    fence: fenceShape,
     heldForMs: knownShape(z.number()),
     helpers: z.array(text),
     notes: z.array(z.object({ code: text, severity: z.enum(['info', 'warn']), text })),

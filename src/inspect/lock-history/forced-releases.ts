@@ -72,7 +72,7 @@ function isLater(record: FenceRecord, atMs: number): boolean {
 
 function recordOf(release: AuditRecord, owner: Text): ForcedGrant {
   return {
-    fence: { kind: 'unknown', reason: 'the release log does not store the token' },
+    fence: release.fence ?? { kind: 'unknown', reason: 'the release log lacks the token' },
     owner: known(owner),
     grantedAt: unknown('the release log does not store the acquisition time'),
     ended: { how: 'force-released', at: release.at },

@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import type { AuditRecord } from '../../domain/lock/audit-record.ts';
 import { parseText } from '../../domain/text.ts';
+import { fenceShape } from '../captures/lock-shape.ts';
 import type { AuditLine } from './audit-log.ts';
 
 const word = z.string().transform(parseText).optional().catch(undefined);
@@ -17,6 +18,7 @@ const intentShape = z.object({
   reason: word,
   holder: word,
   holders: holders.optional().catch(undefined),
+  fence: fenceShape.optional().catch(undefined),
   overrides: z.record(z.string(), z.string().transform(parseText)).catch({}),
 });
 
@@ -48,7 +50,7 @@ function lastOpen(records: readonly AuditRecord[], line: AuditLine): number {
 }
 
 function toRecord(line: AuditLine): AuditRecord {
-  const { holder, holders: seen, overrides, ...words } = intentShape.parse(line);
+  const { holder, holders: seen, fence, overrides, ...words } = intentShape.parse(line);
   return {
     place: line.place,
     at: parseText(line.at),
@@ -56,6 +58,7 @@ function toRecord(line: AuditLine): AuditRecord {
     outcome: undefined,
     owners:
       holder === undefined ? (seen?.value ?? []).map(({ owner }) => parseText(owner)) : [holder],
+    fence,
     user: words.user,
     host: words.host,
     target: words.target,

@@ -6,6 +6,7 @@
 import type { Text } from '../../domain/text.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { exitCodes, FencepostError, type ExitCode, errorMessage } from '../../domain/errors.ts';
+import { valueOf } from '../../domain/known.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { ReleaseOutcome, ReleaseResult } from '../../domain/lock/release.ts';
 import {
@@ -282,6 +283,8 @@ function auditFacts(plan: ReleasePlan, operator: Operator) {
     expect: detail.identity?.expect,
     holder: releasedHolder(detail, plan.preview),
     holders: detail.holders,
+    // Of several holders, the token may be that of another one.
+    fence: valueOf(detail.holders)?.length === 1 ? detail.fence : undefined,
     unverified: plan.unverified.map(({ name }) => name),
     effects: plan.preview.effects,
     hold: request.holdMs,

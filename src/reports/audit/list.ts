@@ -27,9 +27,10 @@ export function auditColumns(paint: Paint): readonly Column<AuditRecord>[] {
 
 /** Fields that the log does not contain are null. A null outcome is unknown. */
 export function auditRecordJson(record: AuditRecord): object {
-  const { outcome, user, host, target, expect, reason, ...rest } = record;
+  const { fence, outcome, user, host, target, expect, reason, ...rest } = record;
   return {
     ...rest,
+    fence: fence ?? null,
     outcome: outcome ?? null,
     user: user ?? null,
     host: host ?? null,

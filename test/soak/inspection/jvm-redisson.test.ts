@@ -162,7 +162,10 @@ function testSeveralHolders(stage: Stage): void {
     expect(await commands.peek('token')).toMatchObject({ fence: { token: '1' } });
     expect(await commands.forceRelease('token')).toMatchObject({ code: 0 });
     await stage.waiter.acquire('fenced', 'token', longLeaseMs);
-    expect(await commands.history('token')).toMatchObject([{ fence: { token: '3' } }]);
+    expect(await commands.history('token')).toMatchObject([
+      { fence: { token: '1' }, ended: { how: 'force-released' } },
+      { fence: { token: '3' } },
+    ]);
   });
 
   test('a writer that reenters and reads is one live holder', async () => {
