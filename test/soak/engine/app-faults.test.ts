@@ -30,5 +30,8 @@ describe.each(
 it('finds a ZooKeeper client that queues behind its own lost node', async () => {
   const spec = job('zookeeper', 'zookeeper-queue.js', 'retry');
   const { findings } = await expectExit(1, spec, '--fault', 'lose-reply', '--fail-fast');
-  expect(findings).toMatchObject([{ invariant: 'lock-expires', confirmed: true }]);
+  expect(findings).toMatchObject([
+    { invariant: 'no-deadlock', cause: { code: 'waits-for-itself' } },
+    { invariant: 'lock-expires', confirmed: true },
+  ]);
 });

@@ -196,7 +196,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         ];
         await root.query('BEGIN; SELECT * FROM orders');
         await migration.query(isMysql ? `DO GET_LOCK('${name}', 0)` : server.lock(Number(name)));
-        await block(migration, 'ALTER TABLE orders ADD COLUMN b int');
+        const { done } = await block(migration, 'ALTER TABLE orders ADD COLUMN b int');
         const command = `fencepost release blocker:${root.id} --end-session --expect `;
         await until(
           'it has waited for long',
@@ -221,6 +221,8 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         ]);
         expect(plan).toMatchObject({ code: 5, stdout: containing(`show blocker:${root.id}`) });
         expect(shown.stdout).toContain(command);
+        await root.query('ROLLBACK');
+        expect(await done).toBe(true);
       });
 
     if (!isMysql)
