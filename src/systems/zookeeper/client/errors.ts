@@ -71,11 +71,18 @@ export function toFencepostError(
     `${displayTarget(target)}: ${stringToText(what)} (${stringToText(path)})`,
     {
       code: 'target-lost',
-      hint: 'try again; check the ensemble’s health with `srvr` on each member',
+      hint: lostHint(target),
       cause,
       definite: how === 'not-sent',
     },
   );
+}
+
+/** A server that requires SASL closes the connection, and its reason does not always arrive. */
+function lostHint(target: Target): string {
+  const hint = 'try again; check the ensemble’s health with `srvr` on each member';
+  const hasDigestLogin = target.username !== undefined && !usesSasl(target);
+  return hasDigestLogin ? `${hint}; if it requires SASL, add sasl=digest-md5 to the target` : hint;
 }
 
 /** Whether the node's ACL refused this identity. */
