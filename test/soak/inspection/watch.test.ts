@@ -74,7 +74,9 @@ describe.each(Object.keys(systems))('500 changing locks on %s', (system) => {
     let busy = true;
     const changing = keepChanging(handOver, () => busy);
     const args = ['watch', '*soak*', '--target', lab.target];
-    const session = onTerminal(args, { TERM: 'xterm' }, { columns: 160, rows: 50 });
+    // Node 24 enlarges its young generation for minutes, which would look like a leak.
+    const env = { TERM: 'xterm', NODE_OPTIONS: '--max-semi-space-size=16' };
+    const session = onTerminal(args, env, { columns: 160, rows: 50 });
     await session.shows('500 locks');
     const pid = nodeOf(lab.target);
     const [cpuBefore, startedMs] = [await cpuMs(pid), performance.now()];
