@@ -6,14 +6,24 @@ import { notifyingSpring } from './spring-integration.ts';
 import { mayReappear, stringLock } from './string-lock.ts';
 import type { RedisConvention } from './types.ts';
 
+const anyString = stringLock({
+  id: 'plain',
+  title: 'plain string',
+  recognises: 'a string key with a lock-like name or a random value',
+  matches: () => 'low',
+  warnings: [mayReappear],
+});
+
+const mayCount =
+  'the value may count holders: all of them are then forgotten, and other keys that list them or their jobs stay as they are';
+
 export const plainRedis: RedisConvention = notifyingSpring({
-  ...stringLock({
-    id: 'plain',
-    title: 'plain string',
-    recognises: 'a string key with a lock-like name or a random value',
-    matches: () => 'low',
-    warnings: [mayReappear],
-  }),
+  ...anyString,
+  release(record, decoded) {
+    const release = anyString.release(record, decoded);
+    const mayBeCounter = record.ttlMs === undefined && /^-?\d{1,3}$/.test(record.value ?? '');
+    return mayBeCounter ? { ...release, warnings: [...release.warnings, mayCount] } : release;
+  },
   // Also matches a value that is too large to fetch.
   matches: ({ type }) => (type === 'string' ? 'low' : undefined),
 });

@@ -9,6 +9,7 @@ import {
   namesRegistration,
 } from '../../../locks/conventions/lock-names.ts';
 import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
+import { isWeakOwner } from './queue.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 export const plainEphemeral: ZooKeeperConvention = {
@@ -42,7 +43,7 @@ export const plainEphemeral: ZooKeeperConvention = {
     ),
     helpers: [],
     notes: [],
-    weakOwner: node.data === '',
+    weakOwner: node.data === '' || isWeakOwner(node),
   }),
 };
 
