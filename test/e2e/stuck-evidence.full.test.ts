@@ -21,6 +21,18 @@ async function stuck(target: string, ...args: string[]) {
   return locks.filter(({ diagnosis }) => diagnosis?.verdict === 'stuck').map(({ name }) => name);
 }
 
+/** Of two permanent records, a client keeps taking one again. */
+async function expectRetakenSpared(target: string, write: (name: string) => Promise<unknown>) {
+  const end = new AbortController();
+  const retaking = (async () => {
+    while (!end.signal.aborted) await write('/switch/busy/lock');
+  })();
+  const names = await stuck(target, '/switch/*', '--pattern=/switch/*/lock', '--max-hold=1s');
+  end.abort();
+  await retaking;
+  expect(names).toEqual(['/switch/dead/lock']);
+}
+
 const secretOwner = `{"host":"web-3","token":"${randomUUID()}","password":"hunter22"}`;
 
 async function expectNoSecret(target: string, name: string) {
@@ -170,6 +182,15 @@ describe('etcd', () => {
     return raw;
   }
 
+  test('--max-hold spares a key that is unlocked or rewritten', async () => {
+    const raw = open();
+    const lock = (name: string) => raw.put(name).value('locked').exec();
+    await Promise.all(['/switch/dead/lock', '/switch/busy/lock'].map(lock));
+    await raw.put('/switch/free/lock').value('unlocked');
+    await expectRetakenSpared(lab.target, lock);
+    await raw.delete().prefix('/switch/');
+  });
+
   test('a holder that detached its key is stuck once the lease in its name has ended', async () => {
     const raw = open();
     for (const name of ['/dead/core/lock', '/healthy/core/lock'].map(parseText)) {
@@ -197,6 +218,17 @@ describe('ZooKeeper', () => {
     await session.makePath(path);
     await session.create(`${path}/_c_${randomUUID()}-lock-`, owner, 'ephemeral-sequential');
   }
+
+  test('--max-hold spares a persistent node that is rewritten', async () => {
+    const raw = await RawZooKeeper.open(lab.target);
+    onTestFinished(() => raw.close());
+    for (const parent of ['/switch/dead', '/switch/busy']) {
+      await raw.makePath(parent);
+      await raw.create(`${parent}/lock`, 'worker-1');
+    }
+    await expectRetakenSpared(lab.target, (name) => raw.setData(name, 'worker-1'));
+    await raw.removeTree('/switch');
+  });
 
   test('--max-hold finds a node that a live session forgot, and spares a leader', async () => {
     for (const path of ['/locks/a', '/leader']) await contend(path, '');
@@ -228,6 +260,37 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
     const { stdout } = await run('show', 'sites:1', '--observe=1ms');
     expect(stdout).toContain('status: NULL (1 sampled row)');
     expect(stdout).not.toMatch(/--set \S*_id/);
+  });
+
+  test('only the finished rows of the same job show that a row is overdue', async () => {
+    const ago = (seconds: number) => `now() - interval '${seconds}' second`;
+    const finished = (job: string, seconds: number) =>
+      `('${job}', 'success', ${ago(9000)}, ${ago(9000 - seconds)})`;
+    const rows = [
+      ...['quick', 'new', 'uneven'].map((job) => `('${job}', 'running', ${ago(300)}, NULL)`),
+      ...Array.from({ length: 60 }, (_, at) => finished(at < 30 ? 'quick' : 'uneven', 2)),
+      finished('uneven', 1200),
+    ];
+    await database.query(`
+      CREATE TABLE cron_schedule (id serial PRIMARY KEY, job_code varchar(20), status varchar(9), executed_at timestamp NULL, finished_at timestamp NULL);
+      INSERT INTO cron_schedule (job_code, status, executed_at, finished_at) VALUES ${rows.join()}`);
+    expect(await stuck(database.url(), '--table=cron_schedule')).toEqual(['cron_schedule:1']);
+  });
+
+  test.each([
+    ['queue_manager_id', true],
+    ['owner_id', false],
+  ])('without a waiting row to compare with, a release clears %s: %s', async (column, clears) => {
+    await database.query(`
+      CREATE TABLE ${column}_jobs (id int PRIMARY KEY, status varchar(9), ${column} varchar(36), heartbeat timestamp NULL);
+      INSERT INTO ${column}_jobs VALUES (1, 'picked', '${randomUUID()}', ${days})`);
+    const { stdout } = await operatorOf(database.url()).run(
+      'show',
+      `${column}_jobs:1`,
+      '--observe=1ms',
+    );
+    expect(stdout).toContain('--set');
+    expect(stdout.includes(`${column}=NULL`)).toBe(clears);
   });
 
   test('a heartbeat that never advanced shows nothing in the first hour', async () => {

@@ -10,11 +10,15 @@ import type { LockDetail, LockRef, LockSnapshot } from '../../domain/lock/lock.t
 import type { Text } from '../../domain/text.ts';
 import { sleep } from '../../domain/waiting.ts';
 import { everyLock, type Backend, type TrackingStatus } from '../../locks/backend.ts';
+import { valueOf } from '../../domain/known.ts';
+import { holderDocument } from '../../locks/conventions/holder-document.ts';
 import { grantOf, type Subject } from './observe.ts';
 
 const inspectionsInFlight = 4;
 
 export function hasHoldLimit(lock: LockSnapshot): boolean {
+  const [holder] = valueOf(lock.holders) ?? [];
+  if (holder !== undefined && holderDocument(holder.owner)?.holders === 0) return false;
   return (lock.state === 'held' || lock.state === 'no-ttl') && !isElection(lock);
 }
 
@@ -48,12 +52,18 @@ export async function observeHolds(
     const unwritten = await finish();
     for (const [subject, lock] of after) {
       if (grantToken(lock) === undefined && !unwritten.has(lock.ref.name)) continue;
+      if (mayBeRetaken(before.get(subject), lock)) continue;
       const text = `one grant was observed for over ${formatDuration(maxHoldMs)} (--max-hold)`;
       subject.lock = withExcess(subject.lock, text);
     }
   } finally {
     end.abort();
   }
+}
+
+/** A permanent record keeps its token if clients take and free it by rewriting its value. */
+function mayBeRetaken(before: LockSnapshot | undefined, after: LockSnapshot): boolean {
+  return after.lease.kind === 'never' && before?.identity?.expect !== after.identity?.expect;
 }
 
 /** Only a token that the server issues is certain to change with each grant. */

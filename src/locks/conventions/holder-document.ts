@@ -12,8 +12,9 @@ const listField = /^(?:(?:lock|current|active)_?)?(?:holders|owners|leases|reade
 const holderField =
   /^(?:(?:lock|current)_?)?(?:(?:holder|owner|writer)(?:_?id|_?identity)?|(?:locked|held)(?:_?by)?)$/i;
 
-/** Undefined unless the value is a JSON object with a field for its holders. */
+/** Undefined unless the value is a JSON object with a field for its holders, or says that there are none. */
 export function holderDocument(value: Text): HolderDocument | undefined {
+  if (/^(?:unlocked|released|free)$/i.test(value)) return { holders: 0, outlivesHolder: true };
   if (!value.startsWith('{')) return undefined;
   const document = parseJson(Buffer.from(textToBytes(value)).toString());
   if (typeof document !== 'object' || document === null) return undefined;

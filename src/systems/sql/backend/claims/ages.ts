@@ -132,8 +132,14 @@ export function ageOfClaim(roles: ClaimRoles, cells: Cells, clock: RowClock): Cl
   };
 }
 
-/** The time within which 95% of the finished rows ended. */
-export function usualDurationMs(roles: ClaimRoles, rows: readonly Cells[]): number | undefined {
+export interface RowDurations {
+  /** The time within which 95% of the rows ended. */
+  readonly usualMs: number;
+  readonly longestMs: number;
+}
+
+/** Undefined without finished rows. */
+export function durationsOf(roles: ClaimRoles, rows: readonly Cells[]): RowDurations | undefined {
   const { ended, touched, next } = roles.times;
   // The row of recurring work was created long before its last run.
   const created = next ? undefined : roles.times.created;
@@ -146,7 +152,8 @@ export function usualDurationMs(roles: ClaimRoles, rows: readonly Cells[]): numb
     )
     .filter((ms) => ms > 0)
     .sort((a, b) => a - b);
-  return durations[Math.ceil(durations.length * 0.95) - 1];
+  const usualMs = durations[Math.ceil(durations.length * 0.95) - 1];
+  return usualMs === undefined ? undefined : { usualMs, longestMs: Math.max(...durations) };
 }
 
 /** A claim of unknown age may be old. One whose row is still written, or whose lease is short, is not. */
@@ -158,9 +165,12 @@ export function isOldClaim(age: ClaimAge, usualMs: number | undefined): boolean 
   return heldMs > limitMs && Math.abs(touchedMs) > recentClaimMs;
 }
 
-/** Whether the table shows that a healthy worker would have written by now. Some never update their heartbeat. */
-export function isOverdue(age: ClaimAge, usualMs = Infinity): boolean {
+/**
+ * Whether the table shows that a healthy worker would have written by now. Some never update their heartbeat.
+ * @param longestMs of the finished rows of the same job
+ */
+export function isOverdue(age: ClaimAge, longestMs = Infinity): boolean {
   const { heldMs = 0, heartbeatMs = heldMs, ttlMs = 0 } = age;
   const hasBeaten = heldMs - heartbeatMs > timePrecisionMs;
-  return hasBeaten || ttlMs < 0 || hasFarExpiry(age) || heldMs > 5 * usualMs;
+  return hasBeaten || ttlMs < 0 || hasFarExpiry(age) || heldMs > 5 * longestMs;
 }

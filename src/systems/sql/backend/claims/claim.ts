@@ -1,6 +1,7 @@
 /** Presents a claimed row as a lock. */
 import { createHash } from 'node:crypto';
 import { formatDuration } from '../../../../domain/duration.ts';
+import { groupBy } from '../../../../domain/group-by.ts';
 import { known, partial, unknown } from '../../../../domain/known.ts';
 import { warning, oldHoldMs } from '../../../../domain/lock/diagnosis.ts';
 import type { LockDetail, OwnerEvidence } from '../../../../domain/lock/lock.ts';
@@ -15,7 +16,8 @@ import {
   isOldClaim,
   readRowClock,
   recentClaimMs,
-  usualDurationMs,
+  durationsOf,
+  type RowDurations,
   type ClaimAge,
   type RowClock,
   isOverdue,
@@ -40,6 +42,8 @@ export interface ClaimTable {
   readonly roles: ClaimRoles;
   readonly peers: readonly Cells[];
   readonly usualMs: number | undefined;
+  /** One table can hold jobs of seconds and jobs of hours. */
+  readonly durationsByJob: ReadonlyMap<string, RowDurations | undefined>;
   readonly isLookup: boolean;
   readonly clock: RowClock;
 }
@@ -55,13 +59,19 @@ export interface RowClaim {
 
 export async function readClaimTable(context: SqlContext, roles: ClaimRoles): Promise<ClaimTable> {
   const peers = await readPeers(context, roles);
+  const jobs = [...groupBy(peers, (cells) => jobOf(roles, cells))];
   return {
     roles,
     peers,
-    usualMs: usualDurationMs(roles, peers),
+    usualMs: durationsOf(roles, peers)?.usualMs,
+    durationsByJob: new Map(jobs.map(([job, rows]) => [job, durationsOf(roles, rows)])),
     isLookup: isLookupTable(roles, peers),
     clock: await readRowClock(context),
   };
+}
+
+function jobOf({ label }: ClaimRoles, cells: Cells): string {
+  return cellOf(cells, label) ?? '';
 }
 
 export function claimName({ shape, keys }: ClaimRoles, cells: Cells): Text {
@@ -70,26 +80,36 @@ export function claimName({ shape, keys }: ClaimRoles, cells: Cells): Text {
 
 /** @param isForced the operator says that the row is claimed */
 export function claimOf(
-  { roles, clock, usualMs, isLookup }: ClaimTable,
+  { roles, clock, usualMs, durationsByJob, isLookup }: ClaimTable,
   cells: Cells,
   isForced = false,
 ): RowClaim | undefined {
   const [mark] = claimMarks(roles, cells);
   const age = ageOfClaim(roles, cells, clock);
-  // An expired row of a lock table still blocks an INSERT.
-  const hasExpired =
-    (age.ttlMs ?? 0) < 0 && !roles.rowIsLock && progressMarks(roles, cells).length === 0;
-  const isData = isLookup || (roles.isBusiness && isHandledByPerson(roles, cells));
-  if (!isForced && (mark === undefined || hasExpired || isData)) return undefined;
-  const usual =
-    usualMs === undefined ? '' : `, while finished rows took up to ${formatDuration(usualMs)}`;
+  if (!isForced && (mark === undefined || isLookup || isNoClaim(roles, cells, age)))
+    return undefined;
+  const { usualMs: ownUsualMs, longestMs } = durationsByJob.get(jobOf(roles, cells)) ?? {};
   return {
     name: claimName(roles, cells),
     age,
-    isOld: isOldClaim(age, usualMs),
-    isOverdue: isOverdue(age, usualMs),
-    text: `${labelWords(roles, cells)}has ${markWords(roles, mark, cells)} ${ageWords(age)}${expiryWords(age)}${usual}`,
+    isOld: isOldClaim(age, ownUsualMs ?? usualMs),
+    isOverdue: isOverdue(age, longestMs),
+    text: `${labelWords(roles, cells)}has ${markWords(roles, mark, cells)} ${ageWords(age)}${expiryWords(age)}${durationWords(longestMs, usualMs)}`,
   };
+}
+
+function isNoClaim(roles: ClaimRoles, cells: Cells, { ttlMs = 0 }: ClaimAge): boolean {
+  // An expired row of a lock table still blocks an INSERT.
+  const hasExpired = ttlMs < 0 && !roles.rowIsLock && progressMarks(roles, cells).length === 0;
+  return hasExpired || (roles.isBusiness && isHandledByPerson(roles, cells));
+}
+
+function durationWords(longestMs: number | undefined, othersMs: number | undefined): string {
+  if (longestMs !== undefined)
+    return `, while finished rows took up to ${formatDuration(longestMs)}`;
+  return othersMs === undefined
+    ? ''
+    : `, while most other jobs took up to ${formatDuration(othersMs)}`;
 }
 
 function labelWords(roles: ClaimRoles, cells: Cells): string {

@@ -128,13 +128,18 @@ function waitingValues(view: RowView): Map<TableField, string> {
   for (const field of [...locks, owner, times.started, times.heartbeat].flatMap(
     (one) => one ?? [],
   )) {
-    // `owner_id` can also be the user to whom the job belongs.
-    const isCertain =
-      waiting.length > 0 || locks.includes(field) || claimWords.process.test(field.words);
+    const isCertain = waiting.length > 0 || locks.includes(field) || namesWorker(roles, field);
     const value = emptyValue(field, waiting, cells);
     if (isCertain && isCellSet(cells, field) && value !== undefined) offered.set(field, value);
   }
   return withEndedRun(view, offered);
+}
+
+/** `owner_id` can also be the user to whom the job belongs, and a numeric `server_id` its subject. */
+function namesWorker({ owner, times }: ClaimRoles, field: TableField): boolean {
+  if (claimWords.process.test(field.words)) return true;
+  const sendsHeartbeat = field === owner && times.heartbeat !== undefined;
+  return sendsHeartbeat && field.kind !== 'number' && !field.words.includes('owner');
 }
 
 /** Recurring work keeps its start, and gets an end. A copy of the start has the right unit and zone. */

@@ -198,6 +198,10 @@ async function judge(
     isUndecided,
     count: old.length,
     names: old.slice(0, maxNames).map(({ name }) => name),
-    text: `${count} of ${table}${old.length > 1 ? '; the oldest' : ''} ${oldest.text}`,
+    text: `${count} of ${table}${old.length > 1 ? exampleWords(oldest) : ''} ${oldest.text}`,
   };
+}
+
+function exampleWords({ age }: RowClaim): string {
+  return age.heldMs === undefined ? '; one' : '; the oldest';
 }
