@@ -269,7 +269,7 @@ export class CellRunner {
     const { folder } = this.#context;
     const request = executionRequest(this.#request, this.#context, cell, deployment, mutation);
     prepareExecutionFolder(request.folder);
-    const result = await this.#afterSetUp((onReady) =>
+    const result = await this.#gate.run((onReady) =>
       runExecution(request, {
         journal: this.#journal,
         signal: this.#end.signal,
@@ -318,24 +318,6 @@ export class CellRunner {
     if (leftMs === undefined) return;
     this.#end.permitFor(leftMs);
     this.#end.signal.throwIfAborted();
-  }
-
-  /** Holds the setup gate until `work` calls `onReady` or fails. */
-  async #afterSetUp<T>(work: (onReady: () => Promise<void>) => Promise<T>): Promise<T> {
-    let inside = true;
-    const leave = (): void => {
-      if (inside) this.#gate.leave();
-      inside = false;
-    };
-    this.#gate.enter();
-    try {
-      return await work(() => {
-        leave();
-        return this.#gate.quiet();
-      });
-    } finally {
-      leave();
-    }
   }
 
   #progressOf(cell: Cell, execution: string): (step: StepReport) => void {
