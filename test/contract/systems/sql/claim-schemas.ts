@@ -22,7 +22,7 @@ export const claimedRows: readonly (readonly [name: string, set: string[], schem
   ],
   [
     'work:1',
-    ['status=queued'],
+    ['status=queued', 'manager_id=NULL'],
     `CREATE TABLE work (id int PRIMARY KEY, status varchar(9) NOT NULL DEFAULT 'queued', manager_id text, heartbeat timestamptz);
       INSERT INTO work VALUES (1, 'picked', 'a', ${days}), (2, 'picked', 'b', ${ago(1)})`,
   ],
