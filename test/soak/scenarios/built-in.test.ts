@@ -74,7 +74,7 @@ const evidenceOf: Readonly<Record<string, readonly RegExp[]>> = {
   'session-expired on zookeeper': [/A EXPIRE-SESSION +session 0x[0-9a-f]+ is expired/],
   'writes-paused on redis': [/A PAUSE-WRITES .*answered after 3\d{3} ms/],
   'primary-lost-unreplicated on redis': [
-    /A HOLD-REPLICATION .* 0 of 2 replicas connected/,
+    /A HOLD-REPLICATION .* sends its writes to 0 of 2 replicas/,
     /A LOSE-PRIMARY .*replica-1 was promoted .* does not have the lock/,
     /^ {2}mutual-exclusion service +violated, as expected/m,
     /mutual-exclusion:service is expected to be violated: the promoted replica never received the grant/,
