@@ -69,7 +69,7 @@ test('a hard refusal suggests no override for the other guards', () => {
 test('a hard refusal without a remedy prints no hint', () => {
   const { name, level, state, text } = hard;
   expect(verdict({ name, level, state, text })).toMatch(
-    /REFUSED by format-recognised\. Cannot be overridden\.$/,
+    /Cannot be overridden: format-recognised\.$/,
   );
 });
 
