@@ -157,8 +157,9 @@ export function briefVerdict(plan: ShownVerdict, paint: Paint): readonly string[
     ];
   });
   if (refusedBy.length === 0 || plan.asks === true) return [...lines, ...verdict(plan, paint)];
-  const refused = paint.bad(`REFUSED by ${namesOf(final.length > 0 ? final : refusedBy)}.`);
-  if (final.length > 0) return [...lines, ...hang(`${refused} Cannot be overridden.`, 2, columns)];
+  const refused = paint.bad(`REFUSED by ${namesOf(refusedBy)}.`);
+  if (final.length > 0)
+    return [...lines, ...hang(`${refused} Cannot be overridden: ${namesOf(final)}.`, 2, columns)];
   return [
     ...lines,
     ...hang(`${refused} To proceed anyway, fill in each "…":`, 2, columns),
