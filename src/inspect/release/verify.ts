@@ -156,7 +156,7 @@ function judgeHolders(
   if (holder.owner === holdOwner)
     return { outcome: 'held-by-us', note: `held by you, ${holdOwner}` };
   if (isBack(before, now, holder)) {
-    const weak = before.notes.some(({ code }) => code === 'weak-owner' || code === 'shared-owner');
+    const weak = before.notes.some((note) => note.code === 'weak-owner');
     const doubt = weak ? '; the owner value is not unique, so this may be another holder' : '';
     return { outcome: 'came-back', note: `${holder.owner} holds it again${doubt}` };
   }
