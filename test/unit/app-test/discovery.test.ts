@@ -82,3 +82,23 @@ it.each([
 ])('lists the candidates of %j and chooses none', (grants, others) => {
   expect(identify(grants)).toMatchObject({ names: [], others });
 });
+
+it.each([
+  ['job:42', 'server', true],
+  ['job:42', 'never', true],
+  ['job:*', 'server', true],
+  ['job:*', 'never', false],
+] as const)(
+  'before the program starts, %s with expiry %s is in use: %s',
+  async (pattern, expiry, isUsed) => {
+    const store = {
+      ...emptyStore,
+      find: () => Promise.resolve(['job:42']),
+      read: () => Promise.resolve([{ id: 'theirs', waiting: false, expiry }]),
+    };
+    const result = await new LockDiscovery(store, pattern)
+      .initialScope()
+      .catch((error: unknown) => error);
+    expect(result).toMatchObject(isUsed ? { code: 'lock-in-use' } : { provisional: true });
+  },
+);

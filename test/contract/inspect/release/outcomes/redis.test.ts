@@ -84,6 +84,22 @@ describe('options', () => {
     expect(stdout).not.toContain('private-result');
   });
 
+  test.each([
+    ['SET jobs:lock 3', [], ['may count holders']],
+    ['SET jobs:lock 3 EX 600', [], []],
+    ['SET jobs:lock worker-3', [], []],
+    ['SADD jobs:lock a b', ['--convention=member', '--holder=a'], ['no waiter is notified']],
+  ])('the plan after %s warns only of what it cannot know', async (seed, selection, expected) => {
+    const [command = '', ...values] = seed.split(' ');
+    await raw.call(command, ...values);
+    const args = ['jobs:lock', ...selection, '--observe=1ms', '--target', lab.target];
+    const { stdout } = await fencepost(['release', ...args, '-o', 'json']);
+    const { preview } = JSON.parse(stdout) as { preview: { warnings: string[] } };
+    expect(preview.warnings.join().match(/may count holders|no waiter is notified/g) ?? []).toEqual(
+      expected,
+    );
+  });
+
   test('show includes --pattern in the suggested release command', async () => {
     await raw.set('cron:billing', 'worker-3');
     const args = ['cron:billing', '--pattern', 'cron:*', '--target', lab.target];
