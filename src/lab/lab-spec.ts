@@ -60,6 +60,12 @@ export function parseLabSpec(
   };
 }
 
+/** The servers of `run` and `test`, with the options that their verdicts rely on. */
+export function testLabSpec(recipe: LabRecipe, system: string, members: number): LabSpec {
+  const options = (recipe.testOptions ?? []).map((option) => parseOption(recipe, option));
+  return { system, members, tls: false, options: Object.fromEntries(options) };
+}
+
 function parseMembers(recipe: LabRecipe, system: string, text: string | undefined): number {
   const possible = topologyOf(recipe, system).members;
   const members = text === undefined ? possible[0] : possible.find((each) => String(each) === text);

@@ -18,8 +18,8 @@ export interface LabRecipe {
   readonly reservedOptions: RegExp;
   /** Options that accept only certain values. */
   readonly optionValues?: Readonly<Record<string, readonly string[]>>;
-  /** `name=value` options for servers that a user's program connects to. */
-  readonly applicationOptions?: readonly string[];
+  /** `name=value` options for the servers that `run` and `test` start. */
+  readonly testOptions?: readonly string[];
   /** Whether `--tls` works, or what to do instead. */
   readonly tls: true | { readonly unsupported: string };
   /** Finds its servers in a Compose file. */

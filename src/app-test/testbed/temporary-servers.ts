@@ -5,7 +5,7 @@ import { UsageError } from '../../domain/errors.ts';
 import type { Target } from '../../domain/target.ts';
 import { installServers } from '../../lab/install/install.ts';
 import type { Lab, LabSpec } from '../../lab/lab.ts';
-import { parseLabSpec, topologyOf } from '../../lab/lab-spec.ts';
+import { testLabSpec, topologyOf } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppFile } from '../file/read.ts';
@@ -44,8 +44,7 @@ export async function labSpecOf(
     channel === lockChannel
       ? (file.lock.members ?? Math.max(possible[0], minServers))
       : possible[0];
-  if (possible.includes(members))
-    return parseLabSpec(recipe, system, String(members), recipe.applicationOptions ?? []);
+  if (possible.includes(members)) return testLabSpec(recipe, system, members);
   throw new UsageError(`the lab cannot start ${system} with ${members} members`, {
     code: 'bad-members',
     hint: `Set lock.members to ${possible.join(' or ')}.`,

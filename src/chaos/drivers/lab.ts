@@ -6,7 +6,7 @@ import { startLab } from '../../lab/start-lab.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import type { DeploymentDriver } from './driver.ts';
 import { moveAddress } from './moved-address.ts';
-import { topologyOf } from '../../lab/lab-spec.ts';
+import { testLabSpec, topologyOf } from '../../lab/lab-spec.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';
 import { ServerDriver } from './server-driver.ts';
@@ -32,11 +32,7 @@ export function labDriver(
       await installServers([recipe], install);
       if (options?.movableClocks === true) recipe = await withMovableClocks(recipe, install);
       const members = Math.max(topologyOf(recipe, kind).members[0], min);
-      const lab = await startLab(
-        recipe,
-        { system: kind, members, tls: false, options: {} },
-        { env, signal },
-      );
+      const lab = await startLab(recipe, testLabSpec(recipe, kind, members), { env, signal });
       const moved: Listener[] = [];
       return {
         target: systems.parseTarget(lab.target),

@@ -6,6 +6,7 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import type { WorkDatabaseKind } from '../../domain/run/sql-work.ts';
 import { installServers } from '../../lab/install/install.ts';
 import type { Lab } from '../../lab/lab.ts';
+import { testLabSpec } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import { compileWork, type CompiledWork } from './compile.ts';
 import type { WorkSession, WorkSystem, WorkDatabase } from './database.ts';
@@ -140,5 +141,5 @@ async function startDatabase(system: WorkDatabaseKind, host: WorkHost): Promise<
   const { env, signal, onNote: report } = host;
   const recipe = await host.labRecipe(system);
   await installServers([recipe], { env, signal, report, platform: process.platform });
-  return startLab(recipe, { system, members: 1, tls: false, options: {} }, { env, signal });
+  return startLab(recipe, testLabSpec(recipe, system, 1), { env, signal });
 }

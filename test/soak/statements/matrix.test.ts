@@ -1,7 +1,10 @@
 /** Statements with a known verdict, on each lock service and database. */
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
   conditional,
+  noRows,
   notPassed,
   runStatements,
   tokenAtRead,
@@ -67,4 +70,23 @@ describe.each(matrix)('%s with %s', (lock, database) => {
   test('an order and its stock in two transactions', async () => {
     expect(notPassed(await run({ work: works.twoTransactions }))).toEqual(['crash-1', 'crash']);
   });
+});
+
+test('the lock service and the database have the settings for a test', async () => {
+  // MariaDB 10 has snapshot isolation off anyway, so its other option shows that they are applied.
+  const settings = noRows(
+    'settings',
+    'SELECT 1 FROM wallet WHERE @@innodb_buffer_pool_size < 256 * 1024 * 1024',
+  );
+  const file = fileOf({
+    ...conditional,
+    invariants: [settings],
+    database: 'mysql',
+    faults: ['change-leader'],
+  });
+  const report = await runStatements(file, '--matrix', 'zookeeper');
+  const main = report.cells.find(({ scenario }) => scenario === 'shop.change-leader')?.main;
+  expect(main?.invariants).toMatchObject([{ verdict: 'held' }]);
+  const history = join(dirname(file), 'runs/latest', main?.folder ?? '', 'history.jsonl');
+  expect(readFileSync(history, 'utf8')).toContain('"grantedTtlMs":60000');
 });

@@ -11,7 +11,7 @@ export const recipe: LabRecipe = {
   reservedOptions:
     /^(dataDir|clientPort|clientPortAddress|admin\.server(Address|Port)|server\.\d+)$/,
   optionValues: { '4lw': ['on', 'off'] },
-  // By default the lab grants at most 10 s, which would shorten the program's real lease.
-  applicationOptions: ['maxSessionTimeout=120000'],
+  // By default the lab grants at most 10 s, which would shorten the lease under test.
+  testOptions: ['maxSessionTimeout=120000'],
   tls: true,
 };

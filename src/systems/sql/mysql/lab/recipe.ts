@@ -16,7 +16,7 @@ export const recipe: LabRecipe = {
   topologies: { mysql: { members: [1], plan } },
   compose: async () => (await import('./compose.ts')).composeSupport,
   reservedOptions: /^(port|bind.address|socket|datadir|basedir|tmpdir|pid.file|init.file|user)$/i,
-  applicationOptions: [
+  testOptions: [
     // A test compares a table with its copy, several times as fast if both are in memory.
     'innodb-buffer-pool-size=256M',
     // From 11.6.2, MariaDB would refuse the lost updates that MySQL allows.

@@ -11,7 +11,7 @@ export const recipe: LabRecipe = {
   reservedOptions:
     /^(port|listen.addresses|unix.socket.directories|data.directory|config.file|cluster.name)$/i,
   // A test reads the log to find the rows that a trial has changed.
-  applicationOptions: ['wal_keep_size=64MB'],
+  testOptions: ['wal_keep_size=64MB'],
   tls: { unsupported: 'remove --tls' },
   copiesPrograms: mirrorsPostgres,
 };
