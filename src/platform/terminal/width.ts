@@ -5,7 +5,7 @@
 import { stripVTControlCharacters } from 'node:util';
 
 /** One cell per character: ASCII, Latin letters, and the punctuation used in messages. */
-const plain = /^[\x20-\x7e\u00a1-\u00ac\u00ae-\u02ff\u2010-\u2027\u2265]*$/;
+const plain = /^[\x20-\x7e\u00a1-\u00ac\u00ae-\u02ff\u2010-\u2027\u2190-\u2193\u2264\u2265]*$/;
 const wide =
   /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\u1100-\u115f\u3000-\u303f\u3130-\u33ff\uac00-\ud7a3\uff01-\uff60\uffe0-\uffe6]/u;
 /** An emoji takes two cells, regardless of its number of code points. */
