@@ -1,6 +1,6 @@
 /** What the user's own statements require of a database. `systems/sql/` implements it. */
 import type { RestoreData } from '../../services/server-data.ts';
-import type { SqlRow } from '../../services/services.ts';
+import type { ServerDescription, SqlRow } from '../../services/services.ts';
 
 /** A column of a result, in a form that can be bound again without loss. */
 export interface WorkValue {
@@ -49,6 +49,8 @@ export interface WorkDatabase {
   snapshot(): Promise<RestoreData | undefined>;
   /** Deletes all data. Called only on a temporary server. */
   erase(): Promise<void>;
+  /** Absent if no setting of the server can hide a race. */
+  readonly describe?: () => Promise<ServerDescription>;
   openSession(): Promise<WorkSession>;
   /** Whether the error is a violated constraint, a conflict, a busy lock, or one that the user's code raised. */
   isRejection(error: unknown): boolean;

@@ -1,5 +1,6 @@
 /** Before any fault: validates the user's statements on their database, and runs the control. */
 import type { LimitFunction } from 'p-limit';
+import { ignoreExpected } from '../../domain/errors.ts';
 import type { ControlReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { allStatements, type StatementReport } from '../../domain/run/sql-work.ts';
@@ -43,6 +44,8 @@ export async function prepareWork(
     await untilAborted(requireInvariants(replayer.checks(signal), work), signal);
   };
   await requireSetup();
+  const server = await open.database.describe?.().catch(ignoreExpected);
+  if (server?.caveat !== undefined) onNote?.(`${scenario.name}: ${server.caveat}`);
   const dependent = await replayer.series(signal, (play) => requireAccepted(work, play));
   if (!open.temporary) {
     // Only `setup` resets the user's database, so it must undo the work.

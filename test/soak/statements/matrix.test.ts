@@ -2,11 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { fencepost } from '../../helpers/fencepost.ts';
 import {
   conditional,
   noRows,
   notPassed,
   runStatements,
+  shopSetup,
   tokenAtRead,
   useStatementFiles,
   works,
@@ -89,4 +91,17 @@ test('the lock service and the database have the settings for a test', async () 
   expect(main?.invariants).toMatchObject([{ verdict: 'held' }]);
   const history = join(dirname(file), 'runs/latest', main?.folder ?? '', 'history.jsonl');
   expect(readFileSync(history, 'utf8')).toContain('"grantedTtlMs":60000');
+});
+
+test.each([
+  ['ON', true],
+  ['OFF', false],
+])('with snapshot isolation %s, the note about MySQL is shown: %s', async (value, isShown) => {
+  const setup = `SET GLOBAL innodb_snapshot_isolation = ${value};\n${shopSetup}`;
+  const file = fileOf({ ...conditional, database: 'mysql', setup, faults: ['expiry'] });
+  const { code, stderr } = await fencepost(['run', file, '--lab', '--out', `${file}.runs`], {
+    FENCEPOST_LAB_MYSQL: '',
+  });
+  expect(code, stderr).toBe(0);
+  expect(stderr.includes('innodb_snapshot_isolation is on')).toBe(isShown);
 });
