@@ -9,6 +9,7 @@ import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { workOf, type RunRequest, type RunContext } from './run-request.ts';
 import type { Cell } from '../plan/cells.ts';
+import { withLabLimits } from '../plan/lab-limits.ts';
 import { seedOfRound } from '../plan/plan.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { withRecoveryTime } from '../plan/server-scripts.ts';
@@ -59,10 +60,12 @@ export function executionRequest(
   mutation: string | undefined,
 ): ExecutionRequest {
   const { folder, runId } = context;
-  const { tool, resourceUrl, controls } = request;
+  const { tool, resourceUrl, controls, catalog } = request;
   const { protocol } = cell;
   const { lab, recoveryMs = 0 } = { ...deployment.servers?.source };
-  const scenario = withRecoveryTime(cell.scenario, request.catalog, lab ? 0 : recoveryMs);
+  const scenario = lab
+    ? withLabLimits(cell.scenario, catalog.supportOf(deployment.target.kind).plainLabLeaseMs)
+    : withRecoveryTime(cell.scenario, catalog, recoveryMs);
   const seed = seedOfRound(request, cell.round);
   const { target, throwaway, servers } = deployment;
   const folderName =

@@ -25,11 +25,13 @@ import type { CustomFault } from '../../domain/run/server-command.ts';
 export interface ScenarioSupport extends ChaosSupport {
   /** The faults that only this system has. */
   faults?(): Promise<readonly Fault[]>;
+  /** The longest lease of a plain lab, if `run --lab` raises it. */
+  readonly plainLabLeaseMs?: number;
 }
 
 export type FindFault = (name: string) => Fault | undefined;
 
-export interface ChaosCatalog extends ChaosSystems {
+export interface ChaosCatalog extends ChaosSystems<ScenarioSupport> {
   readonly faultNames: readonly string[];
   /** Those of them that the context defines. */
   readonly customFaultNames?: readonly string[];
