@@ -55,7 +55,10 @@ export const zooKeeperQueue: Bench = {
       try {
         for (const waiters of [short, long]) await fillQueue(session, waiters);
         const rows: Row[] = [];
-        for (const [command, ...flags] of [['ls'], ['show', '--observe', 'off']] as const) {
+        for (const [command, ...flags] of [
+          ['ls'],
+          ['show', '--verbose', '--observe', 'off'],
+        ] as const) {
           const on = (waiters: number): Contestant => ({
             name: `${command}, ${waiters} waiters`,
             goal: { ratio: 12, peakMib: 150 },
