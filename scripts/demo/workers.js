@@ -5,17 +5,17 @@ import { Etcd3 } from 'etcd3';
 export async function startWorkers(target) {
   const etcd = new Etcd3({ hosts: target.replace('etcd:', 'http:') });
   const leases = [];
-  const enter = async (lock, owner, ttlS) => {
-    const lease = etcd.lease(ttlS);
+  const enter = async (lock, owner, ttlS, options) => {
+    const lease = etcd.lease(ttlS, options);
     leases.push(lease);
     await lease.put(`${lock}/${BigInt(await lease.grant()).toString(16)}`).value(owner);
     return lease;
   };
 
-  await (await enter('/locks/report', 'batch-6', 60)).revoke();
-  const dead = await enter('/locks/report', 'batch-7', 3600);
-  // This stops the renewals, and leaves the key.
-  dead.release();
+  // If a renewal is answered after its lease was released, etcd3 keeps the process alive for a whole TTL.
+  const neverRenewed = { autoKeepAlive: false };
+  await (await enter('/locks/report', 'batch-6', 60, neverRenewed)).revoke();
+  await enter('/locks/report', 'batch-7', 3600, neverRenewed);
   await enter('/locks/report', 'batch-8', 60);
   await enter('/locks/payout', 'payout-1', 5);
 
