@@ -3,6 +3,7 @@ import type { Fence } from './fence.ts';
 import type { ChainLink, Holder, Waiters } from './holder.ts';
 import type { Known } from '../known.ts';
 import type { Lease } from './lease.ts';
+import type { RecordedLock } from './recorded.ts';
 import type { ReleasedRecord } from './release.ts';
 import type { Text } from '../text.ts';
 
@@ -139,6 +140,7 @@ export interface LockSnapshot {
   readonly fence: Fence;
   /** Unknown unless the record or a recording carries it; never derived from a TTL. */
   readonly heldForMs: Known<number>;
+  readonly recorded?: RecordedLock | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */
   readonly helpers: readonly Text[];
   readonly notes: readonly LockNote[];

@@ -1,0 +1,36 @@
+/** What a recording knows about a lock that has just been read. Ages are counted back from that read. */
+import type { Known } from '../known.ts';
+
+export interface RecordedLock {
+  /** Missing unless the recording is shown to describe the grant that was read. */
+  readonly grant?: RecordedGrant | undefined;
+  /** The earlier holds whose start and end were both recorded. */
+  readonly earlier?: EarlierHolds | undefined;
+}
+
+export interface RecordedGrant {
+  /** A lower bound if the start was not recorded. */
+  readonly heldForMs: Known<number>;
+  readonly renewals?: RecordedRenewals | undefined;
+  /** A lower bound of the time for which one of the present waiters has waited. */
+  readonly longestWaitMs?: number | undefined;
+}
+
+export interface RecordedRenewals {
+  readonly count: number;
+  readonly lastAgoMs: number;
+  /** The usual and the longest time between two renewals. Missing until one has been recorded whole. */
+  readonly intervals?: { readonly usualMs: number; readonly longestMs: number } | undefined;
+  /**
+   * For how long the lease is shown not to have been renewed, up to the read. A gap or a stopped
+   * recorder shows nothing, so this can be 0 although the last renewal is old.
+   */
+  readonly silentMs: number;
+}
+
+export interface EarlierHolds {
+  readonly count: number;
+  readonly longestMs: number;
+  /** Set if the holds are those of locks with similar names, such as `lock:order:*`. */
+  readonly pattern?: string | undefined;
+}
