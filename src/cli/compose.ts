@@ -1,7 +1,9 @@
 /** `--compose`, which `run`, `test` and `lab up` share: the plan, the start and the description of a copy. */
 import { relative } from 'node:path';
 import { composeLines, type ComposeReport } from '../domain/run/compose-report.ts';
-import { whyNoFailover } from '../lab/compose/failover.ts';
+import { copyHealth } from '../chaos/drivers/compose.ts';
+import type { ClusterHealth } from '../chaos/protocol/cluster-access.ts';
+import { hazardsWithout, replicaSetsOf } from '../chaos/protocol/survival.ts';
 import { servicesOf, type ServerNeed } from '../lab/compose/groups.ts';
 import { readProject } from '../lab/compose/model.ts';
 import { planCopy, type ComposePlan } from '../lab/compose/plan.ts';
@@ -9,12 +11,17 @@ import { hostPathOf, isWithin, mountedFiles } from '../lab/compose/settings.ts';
 import { startCopy, type ComposeCopy, type CopyOptions } from '../lab/compose/start-copy.ts';
 import { tidyLabs } from '../lab/leftovers.ts';
 import { printable } from '../platform/terminal/escape.ts';
-import { labRecipes } from '../systems/registry.ts';
+import { chaosSystems, labRecipes } from '../systems/registry.ts';
 import type { Io } from './io.ts';
 import { timedProgress } from './progress.ts';
 import type { ComposeOptions } from './shared-options.ts';
 
 const defaultReadyMs = 120_000;
+
+export interface StartedCopy extends ComposeCopy {
+  /** Of each deployment that is a whole cluster, by the name of its need. */
+  readonly health: ReadonlyMap<string, ClusterHealth>;
+}
 
 /** @throws {UsageError | TargetError} */
 export async function planCompose(
@@ -39,7 +46,7 @@ export async function withCopy<T>(
     owner = 'this-process',
   }: ComposeOptions & Pick<CopyOptions, 'owner'>,
   io: Io,
-  use: (copy: ComposeCopy) => Promise<T>,
+  use: (copy: StartedCopy) => Promise<T>,
 ): Promise<T> {
   const say = (line: string): void => {
     io.err(`fencepost: ${printable(line)}\n`);
@@ -60,9 +67,10 @@ export async function withCopy<T>(
       readyWithinMs: composeTimeout,
       onProgress,
     });
+    const started = await withHealth(copy, io.signal);
     progress.clear();
-    composeLines(describeCopy(plan, copy)).forEach(say);
-    return await use(copy);
+    composeLines(describeCopy(plan, started)).forEach(say);
+    return await use(started);
   } finally {
     progress.clear();
     if (owner !== 'nobody') await copy?.stop();
@@ -70,8 +78,25 @@ export async function withCopy<T>(
   }
 }
 
+async function withHealth(copy: ComposeCopy, signal: AbortSignal): Promise<StartedCopy> {
+  const systems = await chaosSystems();
+  const health = new Map<string, ClusterHealth>();
+  for (const [name, deployment] of copy.deployments) {
+    const reading = await copyHealth(systems, deployment, signal);
+    if (reading !== undefined) health.set(name, reading);
+  }
+  return { ...copy, health };
+}
+
+function failoverNotes(health: ClusterHealth): readonly string[] {
+  const [hazard] = replicaSetsOf(health).flatMap(({ primary }) =>
+    hazardsWithout(health, [{ name: primary, isKilled: true }]),
+  );
+  return hazard === undefined ? [] : [`A failover cannot be tested: ${hazard.reason}`];
+}
+
 /** Without a running copy, it describes what the file suggests. */
-export function describeCopy(plan: ComposePlan, copy?: ComposeCopy): ComposeReport {
+export function describeCopy(plan: ComposePlan, copy?: StartedCopy): ComposeReport {
   const { project, services, needs, expected } = plan;
   const found = [...(copy?.deployments ?? [])];
   const deployments = copy
@@ -87,7 +112,7 @@ export function describeCopy(plan: ComposePlan, copy?: ComposeCopy): ComposeRepo
       }));
   const fromLab = needs.filter(({ name }) => !deployments.some((one) => one.name === name));
   const notes = [
-    ...found.flatMap(([, { servers }]) => whyNoFailover(servers) ?? []),
+    ...[...(copy?.health.values() ?? [])].flatMap(failoverNotes),
     ...new Set(found.flatMap(([, { servers }]) => servers.flatMap(({ note }) => note ?? []))),
     ...plan.notes,
     ...fromLab.map(

@@ -18,6 +18,16 @@ async function expectRefusal(staging: Staging, pattern: RegExp) {
   expect([code, actions, stderr]).toEqual([5, [], expect.stringMatching(pattern)]);
 }
 
+function serversWithout(staging: Staging, omitted: string) {
+  const servers = staging.servers
+    .filter(({ name }) => name !== omitted)
+    .map(({ name, address }) => {
+      const [kill, start] = [staging.command('kill', name), staging.command('start', name)];
+      return [name, { address, kill, start }] as const;
+    });
+  return Object.fromEntries(servers);
+}
+
 const heal = (staging: Staging, ...args: string[]) =>
   fencepost(
     ['heal', '--config', join(staging.folder, 'config.yaml'), '-o', 'json', ...args],
@@ -37,16 +47,10 @@ for (const kind of ['etcd', 'zookeeper'] as const) {
     test('loses no member while one is down that the context does not list', async () => {
       const [leader] = await staging().primaries();
       const lost = staging().servers.findLast(({ name }) => name !== leader)?.name ?? '';
-      const servers = staging()
-        .servers.filter(({ name }) => name !== lost)
-        .map(({ name, address }) => {
-          const [kill, start] = [staging().command('kill', name), staging().command('start', name)];
-          return [name, { address, kill, start }] as const;
-        });
       staging().writeConfig({
         target: firstOnly(staging()),
         recovery: '1s',
-        servers: Object.fromEntries(servers),
+        servers: serversWithout(staging(), lost),
       });
       await staging().act('kill', lost);
       await expectRefusal(staging(), /REFUSED +cluster-whole/);
@@ -81,6 +85,45 @@ describeConcurrently('Sentinel with one sentinel in the URL', () => {
     for (const name of ['s2', 's3']) await staging().act('kill', name);
     await expectRefusal(staging(), /REFUSED +cluster-whole +sentinel/);
   });
+});
+
+for (const [kind, setting, value, replicas] of [
+  ['sentinel', 'replica-priority', '0', ['r2', 'r3']],
+  ['cluster', 'cluster-replica-no-failover', 'yes', ['r6']],
+] as const) {
+  describeConcurrently(`a fragile ${kind}`, () => {
+    const staging = useStaging(kind);
+
+    test('keeps a replica that writes require', async () => {
+      await staging().admin(['CONFIG', 'SET', 'min-replicas-to-write', `${replicas.length}`], 'r1');
+      await expectRefusal(staging(), /REFUSED +quorum/);
+      await staging().admin(['CONFIG', 'SET', 'min-replicas-to-write', '0'], 'r1');
+    });
+
+    test(`keeps a primary whose replicas have ${setting} ${value}`, async () => {
+      for (const name of replicas) await staging().admin(['CONFIG', 'SET', setting, value], name);
+      const args = ['run', 'primary-lost-unreplicated', '--allow', 'lose-primary'];
+      const { code, actions, stderr } = await startOn(staging(), ...args).result;
+      expect([code, actions, stderr]).toEqual([2, [], expect.stringContaining(setting)]);
+    });
+
+    test('loses no replica while one is down that the context does not list', async () => {
+      const [lost] = replicas;
+      const servers = serversWithout(staging(), lost);
+      staging().writeConfig({ target: firstOnly(staging()), servers });
+      await staging().act('kill', lost);
+      const isFailed = async () =>
+        /slave,fail\b(?!\?)/.test(await staging().admin(['CLUSTER', 'NODES'], 'r1'));
+      if (kind === 'cluster') await until('the node has failed', isFailed, 60_000);
+      await expectRefusal(staging(), /UNKNOWN +membership/);
+    });
+  });
+}
+
+describeConcurrently('ZooKeeper with weights', () => {
+  const staging = useStaging('zookeeper', { config: ['group.1=1:2:3', 'weight.3=0'] });
+
+  test('loses no member', () => expectRefusal(staging(), /UNKNOWN +membership.*weight\.3=0/));
 });
 
 describeConcurrently("a context's own fault", () => {

@@ -1,20 +1,20 @@
 /** Follows the health of a cluster through a run, and remembers what it had when it was whole. */
 import { amount } from '../../domain/amount.ts';
-import { valueOf } from '../../domain/known.ts';
 import type { ClusterReport } from '../../domain/run/cluster-report.ts';
 import {
   problemTexts,
   type ClusterHealth,
   type HealthProblem,
 } from '../protocol/cluster-access.ts';
+import { notApplied } from '../../domain/errors.ts';
+import { hazardsWithout, type AbsentServer } from '../protocol/survival.ts';
 import type { ServerSource } from './server-source.ts';
 
 export class ClusterWatch {
-  /** As of the last time that the cluster was whole. */
-  voters: readonly string[] = [];
   readonly #source: ServerSource;
   #hiddenReplicas = 0;
   #last: ClusterHealth | undefined;
+  #lastWhole: ClusterHealth | undefined;
 
   constructor(source: ServerSource) {
     this.#source = source;
@@ -30,9 +30,19 @@ export class ClusterWatch {
       problems.push({ subject: 'the primary', text: `has lost ${amount(missing, 'replica')}` });
     if (problems.length === 0) {
       this.#hiddenReplicas = health.hiddenReplicas ?? 0;
-      this.voters = valueOf(health.voters) ?? this.voters;
+      this.#lastWhole = health;
     }
     return (this.#last = { ...health, problems });
+  }
+
+  /**
+   * An unknown hazard passes here, because the plan was refused unless the user overrode it.
+   * @throws {FaultNotApplied}
+   */
+  requireSurvival(absent: readonly AbsentServer[]): void {
+    const hazards = this.#lastWhole === undefined ? [] : hazardsWithout(this.#lastWhole, absent);
+    const hazard = hazards.find(({ kind }) => kind !== 'unknown');
+    if (hazard !== undefined) throw notApplied(hazard.reason, hazard.remedy);
   }
 
   /** Undefined if the servers were never checked. */

@@ -3,15 +3,17 @@ import { errorMessage } from '../../domain/errors.ts';
 import { defaultRecoveryMs, type ServerAction } from '../../domain/run/server-command.ts';
 import type { Target } from '../../domain/target.ts';
 import type { CopiedDeployment } from '../../lab/compose/deployment.ts';
-import { whyNoFailover } from '../../lab/compose/failover.ts';
 import type { ServerGroup } from '../../lab/compose/groups.ts';
 import type { ComposeCopy } from '../../lab/compose/start-copy.ts';
-import type { Member } from '../protocol/cluster-access.ts';
+import type { ClusterHealth, Member } from '../protocol/cluster-access.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 import type { Deployment, DeploymentDriver } from './driver.ts';
 import { moveAddress } from './moved-address.ts';
 import { ServerDriver } from './server-driver.ts';
+import { pollHealth } from './server-source.ts';
 
+/** The servers of a copy are ready, but may not yet agree on each other's state. */
+const wholeWithinMs = 5000;
 const containerActions = ['kill', 'start', 'freeze', 'thaw', 'isolate', 'rejoin'] as const;
 
 /** What decides whether a fault can run on a copy. */
@@ -21,8 +23,8 @@ export interface CopyShape {
   readonly hasReplicas: boolean;
   /** A fault on one server would also hit another. */
   readonly sharesContainers: boolean;
-  /** Why no server would replace a lost primary. It is known only after the start. */
-  readonly whyNoFailover?: string | undefined;
+  /** Known only after the start. */
+  readonly health?: ClusterHealth | undefined;
 }
 
 export interface ComposeServers {
@@ -35,7 +37,7 @@ export interface ComposeServers {
 }
 
 /** Before the start, each node is assumed to have a replica. */
-export function shapeOf(group: ServerGroup | CopiedDeployment): CopyShape {
+export function shapeOf(group: ServerGroup | CopiedDeployment, health?: ClusterHealth): CopyShape {
   const { servers } = group;
   const data = servers.filter(({ role }) => role !== 'sentinel');
   const containers = servers.flatMap((one) => ('copy' in one ? [one.copy] : []));
@@ -47,8 +49,29 @@ export function shapeOf(group: ServerGroup | CopiedDeployment): CopyShape {
         'copy' in one ? 'follows' in one && one.follows === true : one.role !== 'primary',
       ),
     sharesContainers: new Set(containers).size < containers.length,
-    whyNoFailover: 'target' in group ? whyNoFailover(group.servers) : undefined,
+    health,
   };
+}
+
+function membersOf({ servers }: CopiedDeployment): readonly Member[] {
+  return servers
+    .filter(({ role }) => role !== 'sentinel')
+    .map(({ copy, target }) => ({ name: copy.name, endpoint: target.endpoints[0] }));
+}
+
+/** Undefined unless it is a whole cluster. The server driver checks again before each fault. */
+export async function copyHealth(
+  systems: ChaosSystems,
+  deployment: CopiedDeployment,
+  signal: AbortSignal,
+): Promise<ClusterHealth | undefined> {
+  const { kind, target, natMap } = deployment;
+  const members = membersOf(deployment);
+  const access = await systems.supportOf(kind).cluster?.();
+  if (access === undefined || members.length < 2) return undefined;
+  const read = (): Promise<ClusterHealth> => access.health({ ...target, natMap }, members);
+  const health = await pollHealth(read, wholeWithinMs, signal);
+  return health.problems.length === 0 ? health : undefined;
 }
 
 export async function composeServers(
@@ -57,9 +80,7 @@ export async function composeServers(
 ): Promise<ComposeServers> {
   const { kind, servers, natMap } = deployment;
   const access = await systems.supportOf(kind).cluster?.();
-  const members = servers
-    .filter(({ role }) => role !== 'sentinel')
-    .map(({ copy, target }) => ({ name: copy.name, endpoint: target.endpoints[0] }));
+  const members = membersOf(deployment);
   // Without an election, clients reach a promoted replica through an address that moves.
   const roles = new Set(servers.map(({ role }) => role));
   let [primary] = deployment.target.endpoints;

@@ -10,7 +10,6 @@ import type { UndoJournal } from '../recovery/undo-journal.ts';
 import { commandLimitMs } from './server-command.ts';
 import { pollHealth, type CommandFailure, type ServerSource } from './server-source.ts';
 import { commandFailed, watchEffect } from './command-effect.ts';
-import { quorumLoss } from '../protocol/quorum.ts';
 import {
   recoveryOf,
   stateBefore,
@@ -109,7 +108,7 @@ export class ServerDriver {
    * @returns whether the effect was seen @throws {FaultNotApplied} if the command failed
    */
   async disturb(action: Injection, name: string, onExit?: () => void): Promise<boolean> {
-    this.#requireQuorumWithout([name]);
+    this.#requireSurvival(action, [name]);
     const hasEffect = async (): Promise<boolean> => (await this.shows(action, name)) === true;
     return this.#takeDown(action, this.#member(name), hasEffect, this.source.recoveryMs, onExit);
   }
@@ -128,14 +127,13 @@ export class ServerDriver {
    * @throws {FaultNotApplied} if it has not ended
    */
   async kill(name: string, { losesQuorum } = { losesQuorum: false }): Promise<void> {
-    if (!losesQuorum) this.#requireQuorumWithout([name]);
+    if (!losesQuorum) this.#requireSurvival('kill', [name]);
     const { recoveryMs } = this.source;
     const member = this.#member(name);
+    const limit = formatDuration(recoveryMs);
     const hasEnded = await watchProcess(this.source, member);
     if (!(await this.#takeDown('kill', member, hasEnded, recoveryMs)))
-      throw notApplied(
-        `${name} still answers ${formatDuration(recoveryMs)} after its "kill" command`,
-      );
+      throw notApplied(`${name} still answers ${limit} after its "kill" command`);
     this.#countKills(1);
   }
 
@@ -145,7 +143,7 @@ export class ServerDriver {
    * @returns whether the effect was seen on all of them
    */
   async freeze(names: readonly string[], areCutOff?: () => Promise<boolean>): Promise<boolean> {
-    this.#requireQuorumWithout(names);
+    this.#requireSurvival('freeze', names);
     const withinMs = Math.min(frozenWithinMs, this.source.recoveryMs);
     const freezing = names.map((name) => {
       const isSilent = async (): Promise<boolean> =>
@@ -283,9 +281,11 @@ export class ServerDriver {
       throw notApplied(`no further fault is injected: ${this.#failure}`);
   }
 
-  #requireQuorumWithout(names: readonly string[]): void {
-    const loss = quorumLoss(this.#watch.voters, [...this.#outages.keys(), ...names]);
-    if (loss !== undefined) throw notApplied(loss, 'add a voting member, or use lose-quorum');
+  #requireSurvival(action: Injection, names: readonly string[]): void {
+    this.#watch.requireSurvival([
+      ...[...this.#outages].map(([name, { undo }]) => ({ name, isKilled: undo === 'start' })),
+      ...names.map((name) => ({ name, isKilled: action === 'kill' })),
+    ]);
   }
 
   async #takeDown(

@@ -13,6 +13,10 @@ export interface Member {
 export interface ReplicaSet {
   readonly primary: string;
   readonly replicas: readonly string[];
+  /** Why no replica would be elected, although every server is up. */
+  readonly whyNoFailover?: string | undefined;
+  /** How many replicas the primary can lose and still accept writes. Absent if it needs none. */
+  readonly spareReplicas?: Known<number> | undefined;
 }
 
 export interface HealthProblem {
@@ -27,15 +31,17 @@ export interface ClusterHealth {
   readonly problems: readonly HealthProblem[];
   /** The servers that hold the given lock. Without a lock, the largest such set. */
   readonly replicaSet: ReplicaSet | undefined;
+  /** Every replica set, if there can be several. A lock may be on any of them. */
+  readonly shards?: readonly ReplicaSet[];
   /** The replicas that a primary reports, but that have no known address. */
   readonly hiddenReplicas?: number;
   /**
    * Who votes in an election, as the cluster reports it: members by name, or sentinels. Empty without
-   * elections. If the cluster does not report its members, this is partial, and lists those seen.
+   * elections. It is partial if the cluster hides its members, or lists one that was not found.
    */
   readonly voters: Known<readonly string[]>;
-  /** Why no primary can be elected although every server is up. */
-  readonly whyNoFailover?: string | undefined;
+  /** The settings that replace the simple majority of the voters, such as weights. */
+  readonly otherQuorumRule?: string | undefined;
 }
 
 /** What a run or a test is going to do with its account. */

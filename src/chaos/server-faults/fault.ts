@@ -5,7 +5,7 @@
  */
 import type { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { ServerAbility } from '../../domain/run/server-command.ts';
+import { isInjection, type ServerAbility } from '../../domain/run/server-command.ts';
 import type { Target, TargetKind, Endpoint } from '../../domain/target.ts';
 import {
   missingPermission,
@@ -13,6 +13,8 @@ import {
   type LiveNeed,
 } from '../drivers/live-permissions.ts';
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
+import type { ClusterHealth, ReplicaSet } from '../protocol/cluster-access.ts';
+import { hazardsWithout, replicaSetsOf, type Hazard } from '../protocol/survival.ts';
 import type { SystemTraits } from '../protocol/system-traits.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
@@ -185,17 +187,38 @@ function whyNotOnCopy(
     return 'this fault requires a container for each server';
   if (place.support.members !== undefined && copy.servers < needsServers)
     return `this fault requires ${needsServers} servers, but the Compose file has ${copy.servers}`;
-  return needsReplica && !copy.hasReplicas
-    ? 'this fault requires a replica in a container of its own, but the Compose file has none'
-    : whyNoElection(fault, place, options);
+  if (needsReplica && !copy.hasReplicas)
+    return 'this fault requires a replica in a container of its own, but the Compose file has none';
+  const actions = fault.actions?.(place.kind, options) ?? [];
+  return copy.health && faultHazards(fault, actions, copy.health)[0]?.reason;
 }
 
-/** A planned failover takes no primary down, and needs no election. */
-function whyNoElection(
-  { actions }: FaultOn<never>,
-  { kind, copy }: FaultPlace,
-  options: FaultOptions,
-): string | undefined {
-  const needsElection = actions?.(kind, options).some(([, role]) => role === 'primary');
-  return needsElection === true ? copy?.whyNoFailover : undefined;
+/** Why a whole cluster would not survive these actions of a fault, on whichever shard the lock is. */
+export function faultHazards(
+  { losesQuorum }: FaultOn<never>,
+  actions: readonly FaultAction[],
+  health: ClusterHealth,
+): readonly Hazard[] {
+  if (losesQuorum === true) return [];
+  return replicaSetsOf(health).flatMap((set) => {
+    const absent = actions.flatMap(([action, role]) =>
+      isInjection(action) && role !== undefined
+        ? serversInRole(role, set).map((name) => ({ name, isKilled: action === 'kill' }))
+        : [],
+    );
+    return hazardsWithout(health, absent);
+  });
+}
+
+export function serversInRole(
+  role: ServerRole,
+  { primary, replicas }: ReplicaSet,
+  members: readonly string[] = [primary, ...replicas],
+): readonly string[] {
+  return {
+    primary: [primary],
+    replica: replicas.slice(0, 1),
+    replicas,
+    'all-but-first': members.slice(1),
+  }[role];
 }

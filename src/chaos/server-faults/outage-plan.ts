@@ -8,9 +8,14 @@ import {
 } from '../../domain/run/server-command.ts';
 import type { ServerSource } from '../drivers/server-source.ts';
 import type { ClusterHealth } from '../protocol/cluster-access.ts';
-import type { FaultOn, FaultOptions, ServerRole } from './fault.ts';
-import { valueOf } from '../../domain/known.ts';
-import { quorumLoss } from '../protocol/quorum.ts';
+import type { Hazard } from '../protocol/survival.ts';
+import {
+  faultHazards,
+  serversInRole,
+  type FaultOn,
+  type FaultOptions,
+  type ServerRole,
+} from './fault.ts';
 
 export interface FaultBegin {
   readonly id: string;
@@ -37,8 +42,8 @@ export interface ScriptOutage {
   /** Those of one execution. */
   readonly actions: readonly PlannedAction[];
   readonly mostDown: number;
-  /** Set if a fault would cost the cluster its quorum, although that is not its purpose. */
-  readonly quorumLoss: string | undefined;
+  /** Empty if the cluster survives each fault. */
+  readonly hazards: readonly Hazard[];
 }
 
 export interface OutagePlan {
@@ -66,14 +71,8 @@ export function planOutages(
       else simulation.begin(step, script.name);
     }
     simulation.end(undefined);
-    const { actions, mostDown } = simulation;
-    return {
-      name: script.name,
-      executions: script.executions,
-      actions,
-      mostDown,
-      quorumLoss: simulation.quorumLoss,
-    };
+    const { actions, mostDown, hazards } = simulation;
+    return { name: script.name, executions: script.executions, actions, mostDown, hazards };
   });
   return {
     scripts: planned.filter(({ actions }) => actions.length > 0),
@@ -95,22 +94,14 @@ function killsOf({ actions }: ScriptOutage): number {
 class Simulation {
   readonly actions: PlannedAction[] = [];
   mostDown = 0;
-  quorumLoss: string | undefined;
-  readonly #voters: readonly string[];
+  readonly hazards: Hazard[] = [];
   readonly #source: Source;
-  readonly #names: Readonly<Record<ServerRole, readonly string[]>>;
+  readonly #health: ClusterHealth;
   readonly #down = new Map<string, { readonly undo: ServerAbility; readonly stepId: string }>();
 
-  constructor(source: Source, { replicaSet, voters }: ClusterHealth) {
-    const { primary = '', replicas = [] } = replicaSet ?? {};
-    this.#voters = valueOf(voters) ?? [];
+  constructor(source: Source, health: ClusterHealth) {
     this.#source = source;
-    this.#names = {
-      primary: [primary],
-      replica: replicas.slice(0, 1),
-      replicas,
-      'all-but-first': source.members.slice(1).map(({ name }) => name),
-    };
+    this.#health = health;
   }
 
   begin({ id, fault, options }: FaultBegin, script: string): void {
@@ -129,11 +120,12 @@ class Simulation {
       );
     }
     for (const [action, role] of actions) {
-      if (role !== undefined) for (const server of this.#names[role]) this.#act(action, server, id);
+      if (role !== undefined)
+        for (const server of this.#inRole(role)) this.#act(action, server, id);
       else if (this.#source.can(action)) this.actions.push({ action });
-      if (fault.losesQuorum !== true)
-        this.quorumLoss ??= quorumLoss(this.#voters, [...this.#down.keys()]);
     }
+    const possible = actions.filter(([action]) => this.#source.can(action));
+    this.hazards.push(...faultHazards(fault, possible, this.#health));
   }
 
   /** @param id undefined at the end of the script */
@@ -141,6 +133,11 @@ class Simulation {
     for (const [server, { undo, stepId }] of this.#down) {
       if (id === undefined || id === stepId) this.#act(undo, server, stepId);
     }
+  }
+
+  #inRole(role: ServerRole): readonly string[] {
+    const members = this.#source.members.map(({ name }) => name);
+    return serversInRole(role, this.#health.replicaSet ?? { primary: '', replicas: [] }, members);
   }
 
   #act(action: ServerAbility, server: string, stepId: string): void {

@@ -8,6 +8,7 @@ import type { LivePermissions } from '../drivers/live-permissions.ts';
 import { pollHealth, type ServerSource } from '../drivers/server-source.ts';
 import type { LiveFinding } from '../live/permission.ts';
 import { problemTexts, type ClusterHealth, type Member } from '../protocol/cluster-access.ts';
+import type { Hazard } from '../protocol/survival.ts';
 import type { FaultOn } from './fault.ts';
 import type { OutagePlan } from './outage-plan.ts';
 import {
@@ -38,13 +39,26 @@ export function wholeFinding({ members }: ServerSource, health: ClusterHealth): 
   return { guard, state: 'refused', text: problemTexts(health).join('; '), remedy };
 }
 
-export function membershipFinding({ voters }: ClusterHealth): LiveFinding {
+/** The first hazard of this kind, with the name of its scenario or trial. */
+function hazardIn({ scripts }: OutagePlan, kind: Hazard['kind']): Hazard | undefined {
+  return scripts
+    .flatMap(({ name, hazards }) =>
+      hazards.map((one) => ({ ...one, reason: `${name}: ${one.reason}` })),
+    )
+    .find((hazard) => hazard.kind === kind);
+}
+
+/** Unknown if a member or a quorum rule is not understood. */
+export function membershipFinding({ voters }: ClusterHealth, plan: OutagePlan): LiveFinding {
   const guard = 'membership';
+  const rule = hazardIn(plan, 'unknown');
   if (voters.kind !== 'known') {
-    const text = `cannot check for members that are down and not listed: ${voters.reason}`;
+    const text = [`a member may be down: ${voters.reason}`, rule?.reason ?? []].flat().join('; ');
     const { remedy } = voters;
     return { guard, state: 'unknown', text, ...(remedy !== undefined && { remedy }) };
   }
+  if (rule !== undefined)
+    return { guard, state: 'unknown', text: rule.reason, remedy: rule.remedy };
   const { length } = voters.value;
   const text =
     length === 0
@@ -53,14 +67,11 @@ export function membershipFinding({ voters }: ClusterHealth): LiveFinding {
   return { guard, state: 'ok', text };
 }
 
-/** Empty if every fault leaves the voters a majority. */
-export function quorumFindings({ scripts }: OutagePlan): readonly LiveFinding[] {
-  const script = scripts.find(({ quorumLoss }) => quorumLoss !== undefined);
-  if (script?.quorumLoss === undefined) return [];
-  const remedy = 'add a voting member; learners, observers and replicas do not vote';
-  return [
-    { guard: 'quorum', state: 'refused', text: `${script.name}: ${script.quorumLoss}`, remedy },
-  ];
+/** Empty if every fault leaves the cluster a quorum. */
+export function quorumFindings(plan: OutagePlan): readonly LiveFinding[] {
+  const hazard = hazardIn(plan, 'no-quorum');
+  if (hazard === undefined) return [];
+  return [{ guard: 'quorum', state: 'refused', text: hazard.reason, remedy: hazard.remedy }];
 }
 
 /** The commands that undo the plan. Each is tried on every server, because the roles change. */
@@ -110,6 +121,13 @@ export function requireSuitable(
   permissions: LivePermissions,
   planned: PlannedFaults,
 ): void {
+  const hazard = hazardIn(planned.plan, 'no-failover');
+  if (hazard !== undefined) {
+    throw new UsageError(`no fault was injected: ${hazard.reason}`, {
+      code: 'fault-unavailable',
+      hint: hazard.remedy,
+    });
+  }
   const obstacles = [
     ...serverObstacles(source, permissions, planned),
     ...failoverObstacles(source, planned),
@@ -147,8 +165,6 @@ function* failoverObstacles(
     if (needsReplica !== true) continue;
     if (health.replicaSet?.replicas[0] === undefined)
       yield `${name} requires a replica under \`servers\``;
-    if (replacesPrimary === true && health.whyNoFailover !== undefined)
-      yield `${name} requires a failover, but ${health.whyNoFailover}`;
     if (replacesPrimary === true && detectionMs >= recoveryMs)
       yield `a failover begins only after ${formatDuration(detectionMs)}, but ${name} waits ${formatDuration(recoveryMs)}: set \`recovery: ${exactDuration(3 * detectionMs)}\``;
   }

@@ -40,10 +40,6 @@ export interface ServerAnswer {
   readonly role: ComposeRole;
   /** It is a replica or a follower. */
   readonly follows?: boolean;
-  /** It is a data server that has a vote in an election. */
-  readonly votes?: boolean;
-  /** Why this sentinel or replica never starts a failover, worded for the case that none does. */
-  readonly failoverObstacle?: string | undefined;
   /** Servers with the same value belong together. */
   readonly group?: string | undefined;
   /** The addresses of the servers that it works with. Each must lead into the copy. */

@@ -14,10 +14,10 @@ function changed(name: string, before: string, after: string) {
 }
 
 it.each([
-  ['its quorum is 4', 'sentinel', '6379 2', '6379 4'],
+  ['quorum is 4', 'sentinel', '6379 2', '6379 4'],
   ['replica-priority 0', 'sentinel', '--replicaof', '--replica-priority 0 --replicaof'],
   ['cluster-replica-no-failover', 'cluster', '--port', '--cluster-replica-no-failover yes --port'],
-  ['3 voting servers', 'zookeeper', 'zoo3:2888:3888', 'zoo3:2888:3888:observer'],
+  ['1 of 2 voters', 'zookeeper', 'zoo3:2888:3888', 'zoo3:2888:3888:observer'],
 ])('refuses a fault that needs an election: %s', async (reason, file, before, after) => {
   const scenario = file === 'zookeeper' ? 'leader-changed' : 'primary-lost-unreplicated';
   const { output } = await expectExit(2, 'run', scenario, ...changed(file, before, after));

@@ -172,7 +172,10 @@ describeConcurrently('servers that return with another address', () => {
       address: servers.find((one) => one.name === name)?.address.replace('127.0.0.1', 'localhost'),
       start: `sed -i '/127.0.0.2/d' ${folder}/${name}/conf; ${staging().command('start', name)}`,
     }));
-    for (const args of [['run', 'replica-lost', '--allow', 'lose-replica'], loss]) {
+    for (const args of [
+      ['run', 'replica-lost', '--allow', 'lose-replica'],
+      [...loss, '--override', 'membership=r2 has a new address'],
+    ]) {
       const { code, output, cluster } = await startOn(staging(), ...args).result;
       expect([code, cluster], output).toMatchObject([0, { servers: 3, healthy: 3 }]);
     }

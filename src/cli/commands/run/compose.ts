@@ -4,10 +4,15 @@ import { InternalError } from '../../../domain/errors.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { ServerNeed } from '../../../lab/compose/groups.ts';
 import type { ComposePlan } from '../../../lab/compose/plan.ts';
-import type { ComposeCopy } from '../../../lab/compose/start-copy.ts';
 import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
 import { isRunDatabase } from '../../../scenario-run/resource/run-database.ts';
-import { describeCopy, planCompose, warnOfInitScripts, withCopy } from '../../compose.ts';
+import {
+  describeCopy,
+  planCompose,
+  warnOfInitScripts,
+  withCopy,
+  type StartedCopy,
+} from '../../compose.ts';
 import type { Io } from '../../io.ts';
 import type { ChosenDeployment, ChosenRun } from './deployment.ts';
 import type { RunOptions } from './options.ts';
@@ -71,9 +76,13 @@ function needsOf(
   ];
 }
 
-function described(plan: ComposePlan, copy?: ComposeCopy): Partial<ChosenDeployment> {
+function described(plan: ComposePlan, copy?: StartedCopy): Partial<ChosenDeployment> {
   const lock = lockIn(copy?.deployments ?? plan.expected);
-  return { kind: lock.kind, copy: shapeOf(lock), compose: describeCopy(plan, copy) };
+  return {
+    kind: lock.kind,
+    copy: shapeOf(lock, copy?.health.get(lockChannel)),
+    compose: describeCopy(plan, copy),
+  };
 }
 
 export function lockIn<T>(deployments: ReadonlyMap<string, T>): T {

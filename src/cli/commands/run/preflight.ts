@@ -193,7 +193,7 @@ async function checkCluster(
   }
   pass(wholeFinding(source, health));
   const plan = planOutages(scripts, source, health);
-  pass(overridden(membershipFinding(health), overrides), ...quorumFindings(plan));
+  pass(overridden(membershipFinding(health, plan), overrides), ...quorumFindings(plan));
   const detectionMs = await source.access.detectionMs?.(source.target);
   requireSuitable(source, permissions, { faults: faultsIn(scripts), plan, health, detectionMs });
   return plan;

@@ -2,7 +2,13 @@
 import { temporaryServersFor } from '../../../app-test/testbed/temporary-servers.ts';
 import { systemsFor } from '../../../services/services.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
-import { planCompose, describeCopy, warnOfInitScripts, withCopy } from '../../compose.ts';
+import {
+  planCompose,
+  describeCopy,
+  warnOfInitScripts,
+  withCopy,
+  type StartedCopy,
+} from '../../compose.ts';
 import type { Io } from '../../io.ts';
 import { refuseLiveServerOptions, usage } from '../run/lab-options.ts';
 import { usesLockService, type ChosenServers } from './consent.ts';
@@ -31,14 +37,14 @@ export async function withTestCopy<T>(
     );
   const plan = await planCompose(options, needsOf(application), io);
   warnOfInitScripts(plan, 'prepare', io);
-  const testOn = (copy?: ComposeCopy): Promise<T> => {
+  const testOn = (copy?: StartedCopy): Promise<T> => {
     const lock = (copy?.deployments ?? plan.expected).get(lockChannel);
     return test({
       lockSystem: lock?.kind,
       target: undefined,
       permissions: undefined,
       copied: copy?.deployments,
-      copy: lock && shapeOf(lock),
+      copy: lock && shapeOf(lock, copy?.health.get(lockChannel)),
       compose: describeCopy(plan, copy),
     });
   };

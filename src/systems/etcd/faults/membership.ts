@@ -114,9 +114,17 @@ export async function health(target: Target, members: readonly Member[]): Promis
   const leader = all.find(({ status }) => status && status.leader === status.answer.memberId);
   const listing = await listMembers(target, leader ? [leader] : all);
   const listed = valueOf(listing) ?? [];
-  const voters = all
-    .filter(({ status }) => listed.find(({ id }) => id === status?.answer.memberId)?.votes ?? true)
-    .map(({ name }) => name);
+  const entryOf = ({ status }: Answer): ListedMember | undefined =>
+    listed.find(({ id }) => id === status?.answer.memberId);
+  const voters = all.filter((one) => entryOf(one)?.votes ?? true).map(({ name }) => name);
+  const stranger = all.find((one) => entryOf(one) === undefined);
+  const counted = stranger
+    ? partial(
+        voters,
+        `${stranger.name} is not in the member list`,
+        'correct its address, or remove it',
+      )
+    : known(voters);
   const problems = await memberProblems(target, all, leader);
   return {
     problems: problems.length > 0 ? problems : missingMembers(listed, all),
@@ -126,7 +134,7 @@ export async function health(target: Target, members: readonly Member[]): Promis
     },
     voters:
       listing.kind === 'known'
-        ? known(voters)
+        ? counted
         : partial(voters, listing.reason, 'use an account that may run `etcdctl member list`'),
   };
 }

@@ -78,7 +78,8 @@ async function discover(
     return configured.length === 0 ? target.endpoints : replicating(target, configured);
   const announced = (await redisServers(faultClient(target))).map(({ reachable }) => reachable);
   if (target.kind === 'redis-cluster' || configured.length === 0) return announced;
-  // Sentinel never forgets the former address of a server, so the context says which ones count.
+  // Sentinel never forgets the former address of a server, so a silent one that the context omits
+  // is not a member. The health check reports it as unknown.
   const current: Endpoint[] = [];
   for (const endpoint of announced) {
     const isListed = configured.some((one) => isDeepStrictEqual(one, endpoint));

@@ -13,13 +13,11 @@ import {
   factsOf,
   ownersOfSlot,
   replyText,
-  type DataServer,
-  type ReplicationFacts,
+  settingOf,
 } from './redis-servers.ts';
-import { addressIn, readElectorate, sentinelFields } from './sentinels.ts';
-import { known, partial } from '../../../domain/known.ts';
-
-type Server = DataServer & ReplicationFacts;
+import { addressIn, sentinelFields } from './sentinels.ts';
+import { known, unknown } from '../../../domain/known.ts';
+import { readElections, type Elections, type Server } from './elections.ts';
 
 /** On a busy primary, a replica is always a little behind. */
 const catchUpMs = 1000;
@@ -42,12 +40,14 @@ export async function readHealth(
     }
     if (problems.length === 0) problems.push(...(await entryProblems(target, all)));
     const owners = lock === undefined ? primaries : await ownersOfSlot(lock, primaries);
-    const sets = owners.map((primary) => replicaSetOf(primary, all));
+    const elections = await readElections(target, all);
+    const shards = await Promise.all(primaries.map((one) => replicaSetOf(one, all, elections)));
+    const sets = shards.filter(({ primary }) => owners.some(({ name }) => name === primary));
     const links = primaries.flatMap((primary) => primary.links ?? []).length;
-    const electorate = await electorateOf(target, primaries);
     return {
-      ...electorate,
-      problems: problems.length > 0 ? problems : electorate.problems,
+      problems: problems.length > 0 ? problems : elections.problems,
+      voters: elections.voters,
+      shards,
       replicaSet: sets.toSorted((a, b) => b.replicas.length - a.replicas.length)[0],
       hiddenReplicas: Math.max(0, links - all.filter(({ linkUp }) => linkUp).length),
     };
@@ -56,31 +56,35 @@ export async function readHealth(
   }
 }
 
-/** In a Cluster, the primaries that serve slots vote. */
-async function electorateOf(
-  target: Target,
-  primaries: readonly Server[],
-): Promise<Pick<ClusterHealth, 'problems' | 'voters'>> {
-  if (target.kind === 'redis-sentinel') return readElectorate(target);
-  if (target.kind !== 'redis-cluster') return { problems: [], voters: known([]) };
-  const lists = await Promise.all(
-    primaries.map(({ connection }) => replyText(connection, 'CLUSTER', 'NODES')),
-  );
-  if (lists.includes('')) {
-    const names = primaries.map(({ name }) => name);
-    return { problems: [], voters: partial(names, 'CLUSTER NODES failed', 'grant +cluster|nodes') };
-  }
-  const voters = primaries.filter((_, at) =>
-    /myself\S*(?: \S+){4} connected \d/.test(lists[at] ?? ''),
-  );
-  return { problems: [], voters: known(voters.map(({ name }) => name)) };
-}
-
-function replicaSetOf(primary: Server, all: readonly Server[]): ReplicaSet {
+async function replicaSetOf(
+  primary: Server,
+  all: readonly Server[],
+  { whyNoFailover }: Elections,
+): Promise<ReplicaSet> {
   const replicas = all.filter(
     (one) => one !== primary && one.replicationId === primary.replicationId,
   );
-  return { primary: primary.name, replicas: replicas.map(({ name }) => name) };
+  // A deployment without any replica recovers by a restart, and no fault waits for its failover.
+  const isReplicated = all.some(({ role }) => role === 'slave');
+  return {
+    primary: primary.name,
+    replicas: replicas.map(({ name }) => name),
+    whyNoFailover: isReplicated ? whyNoFailover?.(replicas) : undefined,
+    spareReplicas: await spareReplicasOf(primary),
+  };
+}
+
+async function spareReplicasOf(primary: Server): Promise<ReplicaSet['spareReplicas']> {
+  const { name, connection, needsReplicasToWrite, links = [] } = primary;
+  if (!needsReplicasToWrite) return undefined;
+  if (links.length <= 1) return known(0);
+  const required = await settingOf(connection, 'min-replicas-to-write');
+  return required === undefined
+    ? unknown(
+        `${name} has \`min-replicas-to-write\`, but does not report its value`,
+        'grant +config|get',
+      )
+    : known(links.length - Number(required));
 }
 
 async function problemOf(

@@ -39,6 +39,10 @@ export interface ReplicationFacts {
   /** The offset of the server's last write. */
   readonly offset: bigint | undefined;
   readonly linkUp: boolean;
+  /** A replica with `replica-priority 0`, which Sentinel never promotes. */
+  readonly hasZeroPriority: boolean;
+  /** `min-replicas-to-write` is in effect. */
+  readonly needsReplicasToWrite: boolean;
   /** A promoted replica's previous replication ID and last shared offset. */
   readonly before: { readonly replicationId: string; readonly offset: bigint } | undefined;
 }
@@ -253,6 +257,8 @@ export async function factsOf(
     isSyncing: text.includes('master_sync_in_progress:1'),
     links: role === undefined ? undefined : links,
     linkUp: field(/master_link_status:([a-z]+)/) === 'up',
+    hasZeroPriority: field(/slave_priority:(\d+)/) === '0',
+    needsReplicasToWrite: text.includes('min_slaves_good_slaves:'),
     before: historyBefore(
       field(/master_replid2:([0-9a-f]{40})/),
       field(/second_repl_offset:(\d+)/),

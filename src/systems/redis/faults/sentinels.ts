@@ -1,6 +1,7 @@
 /** What the sentinels report about the primary and about each other. They are the voters of a failover. */
 import type { ClusterHealth } from '../../../chaos/protocol/cluster-access.ts';
-import { isMajority } from '../../../chaos/protocol/quorum.ts';
+import { isMajority } from '../../../chaos/protocol/survival.ts';
+import { amount } from '../../../domain/amount.ts';
 import { known, partial } from '../../../domain/known.ts';
 import {
   displayEndpoint,
@@ -41,10 +42,12 @@ function nameOf(sentinel: Endpoint): string {
   return `sentinel ${displayEndpoint(sentinel)}`;
 }
 
+interface SentinelVoters extends Pick<ClusterHealth, 'problems' | 'voters'> {
+  readonly whyNoFailover: string | undefined;
+}
+
 /** Covers the sentinels that the URL does not name. Each counts for the majority until it is forgotten. */
-export async function readElectorate(
-  target: Target,
-): Promise<Pick<ClusterHealth, 'problems' | 'voters' | 'whyNoFailover'>> {
+export async function readSentinelVoters(target: Target): Promise<SentinelVoters> {
   const views = await Promise.all(
     target.endpoints.map(async (endpoint) => {
       const [[primary], peers] = await Promise.all([
@@ -60,7 +63,6 @@ export async function readElectorate(
   const voters = [endpoint, ...peers.map((peer) => addressIn(target, peer))].map(nameOf);
   const listed = target.endpoints.map(nameOf);
   const all = [voters, listed].find(({ length }) => length >= count);
-  const total = Math.max(count, listed.length);
   return {
     problems: distinctEndpoints(missed.map((peer) => addressIn(target, peer))).map((one) => ({
       subject: nameOf(one),
@@ -73,8 +75,9 @@ export async function readElectorate(
           `there are ${count} sentinels, and SENTINEL SENTINELS does not list them`,
           'grant +sentinel|sentinels, or name every sentinel in the URL',
         ),
-    whyNoFailover:
-      quorum > total ? `Sentinel's quorum is ${quorum}, and there are only ${total}` : undefined,
+    whyNoFailover: views.every((view) => view.quorum > view.count)
+      ? `Sentinel's quorum is ${quorum}, but it knows only ${amount(count, 'sentinel')}`
+      : undefined,
   };
 }
 

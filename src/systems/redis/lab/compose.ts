@@ -169,7 +169,7 @@ async function askSentinel(connection: ServerConnection): Promise<Facts> {
   const [path = '', host = ''] = [primary.get('name'), primary.get('ip')];
   const replicas = await list('REPLICAS', path);
   const known = [primary, ...replicas, ...(await list('SENTINELS', path))];
-  // Until a replica has reported its run ID, Sentinel shows the default priority for it.
+  // Until a replica has reported its run ID, Sentinel cannot promote it.
   const down = known.find(
     (one) => /down|disconnected/.test(one.get('flags') ?? '') || one.get('runid') === '',
   );
@@ -177,25 +177,8 @@ async function askSentinel(connection: ServerConnection): Promise<Facts> {
     ...{ role: 'sentinel', path, knowsAll: true },
     peers: known.map((one) => ({ host: one.get('ip') ?? '', port: Number(one.get('port')) })),
     problem: down && `cannot reach ${down.get('ip') ?? ''}:${down.get('port') ?? ''}`,
-    failoverObstacle: quorumObstacle(primary) ?? priorityObstacle(replicas),
     note: (await resolvesNames(connection)) || isIP(host) === 0 ? nameNote : undefined,
   };
-}
-
-function quorumObstacle(primary: ReadonlyMap<string, string>): string | undefined {
-  const [quorum, sentinels] = [
-    Number(primary.get('quorum')),
-    Number(primary.get('num-other-sentinels')) + 1,
-  ];
-  return quorum > sentinels
-    ? `Sentinel can never fail over, because its quorum is ${quorum} and the file starts only ${sentinels}`
-    : undefined;
-}
-
-function priorityObstacle(replicas: readonly ReadonlyMap<string, string>[]): string | undefined {
-  return replicas.length > 0 && replicas.every((one) => one.get('slave-priority') === '0')
-    ? 'Sentinel can never fail over, because every replica has `replica-priority 0`'
-    : undefined;
 }
 
 const nameNote =
@@ -214,10 +197,6 @@ async function askNode(connection: ServerConnection, data: Facts): Promise<Facts
     role: 'node',
     knowsAll: true,
     peers: lines.flatMap(addressesIn),
-    votes: data.role === 'primary',
-    failoverObstacle: lines.some((line) => / myself,\S*nofailover/.test(line))
-      ? 'The cluster can never fail over, because every replica has `cluster-replica-no-failover yes`'
-      : undefined,
   } as const;
   const isUp = (await replyText(connection, 'CLUSTER', 'INFO')).includes('cluster_state:ok');
   if (!isUp && lines.length < 2)

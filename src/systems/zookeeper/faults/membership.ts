@@ -17,7 +17,6 @@ import {
   type Target,
 } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { readConfig } from '../backend/fingerprint.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { fourLetterWord } from '../client/four-letter-words.ts';
 import { LeaseSession } from '../protocols/lease.ts';
@@ -113,8 +112,9 @@ export async function health(target: Target, members: readonly Member[]): Promis
   const text = 'is down, has no quorum, or does not allow `srvr`';
   const problems: HealthProblem[] = having(undefined).map((subject) => ({ subject, text }));
   const voters = having('leader', 'follower', 'standalone');
-  const lines = problems.length > 0 ? undefined : await configuredMembers(target, members, modes);
-  if (lines !== undefined && lines.length > members.length)
+  const config = problems.length > 0 ? undefined : await readQuorumConfig(target, members, modes);
+  const lines = config?.servers ?? [];
+  if (lines.length > members.length)
     problems.push({
       subject: 'the ensemble',
       text: `has ${amount(lines.length, 'member')} (${stringToText(lines.join(', '))}), but only ${members.length} answered: start the others, and add them to \`servers\``,
@@ -125,21 +125,47 @@ export async function health(target: Target, members: readonly Member[]): Promis
   return {
     problems,
     replicaSet: hasLeader ? { primary, replicas: having('follower') } : undefined,
-    voters: lines
-      ? known(voters)
-      : partial(voters, '/zookeeper/config cannot be read', 'let the account read that node'),
+    voters: checkedVoters(voters, config),
+    otherQuorumRule: config?.otherRule,
   };
 }
 
-/** The `server.N` lines, which are outside any chroot. */
-async function configuredMembers(
-  target: Target,
-  [first]: readonly Member[],
-  modes: readonly (string | undefined)[],
-): Promise<readonly string[] | undefined> {
-  if (first === undefined || modes.includes('standalone')) return [];
-  const config = await onMember({ ...target, path: '' }, first.endpoint, (one) =>
-    readConfig(one, ''),
+interface QuorumConfig {
+  /** The `server.N` lines. A standalone server has none. */
+  readonly servers: readonly string[];
+  /** Any other lines, such as `group.N` and `weight.N`. */
+  readonly otherRule?: string | undefined;
+}
+
+function checkedVoters(
+  voters: readonly string[],
+  config: QuorumConfig | undefined,
+): ClusterHealth['voters'] {
+  if (config === undefined)
+    return partial(voters, '/zookeeper/config cannot be read', 'let the account read that node');
+  const { length } = config.servers.filter((line) => !/:observer(?:;|$)/.test(line));
+  if (config.servers.length === 0 || length === voters.length) return known(voters);
+  return partial(
+    voters,
+    `/zookeeper/config has ${amount(length, 'voter')}, but ${voters.length} answered as leader or follower`,
+    'give all members the same `server.N` lines, and list each under `servers` once',
   );
-  return config?.members.length === 0 ? undefined : config?.members;
+}
+
+/** Reads the leader's configuration, which is outside any chroot. */
+async function readQuorumConfig(
+  target: Target,
+  members: readonly Member[],
+  modes: readonly (string | undefined)[],
+): Promise<QuorumConfig | undefined> {
+  const member = members[modes.indexOf('leader')] ?? members[0];
+  if (member === undefined || modes.includes('standalone')) return { servers: [] };
+  const node = await onMember({ ...target, path: '' }, member.endpoint, (connection) =>
+    connection.getData('/zookeeper/config'),
+  );
+  const lines = node?.data.toString('utf8').split('\n') ?? [];
+  const servers = lines.filter((line) => line.startsWith('server.'));
+  const others = lines.filter((line) => !/^(?:server\.|version=|$)/.test(line));
+  if (servers.length === 0) return undefined;
+  return { servers, otherRule: others.length > 0 ? stringToText(others.join(', ')) : undefined };
 }

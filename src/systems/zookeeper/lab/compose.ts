@@ -83,6 +83,5 @@ async function ask(target: Target): ReturnType<ComposeSupport['ask']> {
     role: 'node',
     group,
     follows: mode === 'follower',
-    votes: mode !== 'observer',
   };
 }

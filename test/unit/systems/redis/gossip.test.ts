@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { clusterVoters } from '../../../../src/systems/redis/faults/elections.ts';
 import { gossipProblem } from '../../../../src/systems/redis/faults/health.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 
@@ -16,4 +17,14 @@ it.each([
   expect(gossipProblem(stringToText(line('myself,master') + peers), 3, 1) === undefined).toBe(
     isWhole,
   );
+});
+
+it.each([
+  [line('slave,nofailover'), 'known'],
+  [line('slave,fail'), 'partial'],
+  [line('slave', 'disconnected'), 'partial'],
+  [line('handshake'), 'partial'],
+  [line('master,arbiter'), 'partial'],
+])('with the peer %j, the members are %s', (peer, kind) => {
+  expect(clusterVoters(['a'], [stringToText(line('myself,master') + peer)]).kind).toBe(kind);
 });
