@@ -1,4 +1,5 @@
 /** Finds the addresses of databases in environment variables. The results contain no credentials. */
+import { parseAddressList } from './address-list.ts';
 import type { Endpoint } from './target.ts';
 import type { Environment } from './env.ts';
 
@@ -23,7 +24,8 @@ const products = [
 ] as const;
 type Product = (typeof products)[number];
 
-const addressName = /(?:HOSTS?|HOSTNAME|SERVERS?|ADDR|ADDRESS|ENDPOINTS?|NODES|CONNECT|UR[LI])$/i;
+const addressName =
+  /(?:HOSTS?|HOSTNAME|SERVERS?|ADDR|ADDRESS|ENDPOINTS?|NODES|CONNECT|UR[LI]|SENTINELS|SEEDS|MEMBERS|PEERS|ENSEMBLE|(?:ZK|ZOOKEEPER)_QUORUM)(?=(?:_?\d+)?$)/i;
 const databaseName = /(?:^|_)(?:DB|DATABASE|SQL|DATASOURCE)/i;
 
 /** The type of database that usually listens on this port. */
@@ -75,9 +77,9 @@ function productOf(scheme: string, variable: string): Product | undefined {
 
 /** An unknown port is 0. */
 function endpointsIn(hosts: string, defaultPort: string): readonly Endpoint[] {
-  return hosts.split(',').flatMap((text) => {
+  return hosts.split(/[,;]/).flatMap((text) => {
     const [, host, port = defaultPort] =
-      /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i.exec(text) ?? [];
+      /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i.exec(text.trim()) ?? [];
     if (host === undefined) return [];
     return { host: host.replace(/^\[|\]$/g, '').toLowerCase(), port: Number(port) || 0 };
   });
@@ -90,15 +92,32 @@ interface AddressParts {
 }
 
 /** Accepts a DSN of the Go MySQL driver, a URL, `host=… port=…`, and a host list. */
-function splitAddress(variable: string, value: string): AddressParts {
+function splitAddress(variable: string, text: string): AddressParts {
+  const value = parseAddressList(text)?.entries.join() ?? text;
   const goHosts = /(?:^|@)tcp\(([^()]+)\)\//.exec(value)?.[1];
   if (goHosts !== undefined) return { scheme: 'mysql', hosts: goHosts };
-  const isHostList = addressName.test(variable) && !/^(?:true|false|\d+)$/i.test(value);
+  const isHostList =
+    isServerList(variable, value) ||
+    (addressName.test(variable) && !/^(?:true|false|\d+)$/i.test(value));
   return (
     splitUrl(value) ??
     splitKeywords(value) ??
     (isHostList ? { hosts: value.replace(/\/.*|,\w+=.*/s, '') } : {})
   );
+}
+
+/** Whether a value lists servers as `HOST:PORT`, unlike `12:30`, `redis:7` and `order:1001`. */
+export function isServerList(variable: string, value: string): boolean {
+  const entries = parseAddressList(value)?.entries ?? [];
+  const isOtherSetting = /(?:KEYS?|NAME|PREFIX|IDS?|IMAGE|AUTH|PASS\w*|SECRET|TOKEN)$/i.test(
+    variable,
+  );
+  const isLikely = entries.length > 1 || productNamed(variable) !== undefined;
+  return endpointsIn(entries.join().replace(/\/.*/s, ''), '').some(({ host, port }) => {
+    if (/^(?:localhost|\d+(?:\.\d+){3}|.*:.*)$/.test(host)) return true;
+    if (isOtherSetting || port < 1024 || !/[a-z]/.test(host)) return false;
+    return isLikely || host.includes('.') || productOnPort(port) !== undefined;
+  });
 }
 
 function splitUrl(value: string): AddressParts | undefined {

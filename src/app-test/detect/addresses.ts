@@ -1,15 +1,21 @@
 /** Decides which variables are addresses, and of which servers. */
-import { databaseAddresses, productName } from '../../domain/database-addresses.ts';
+import { parseAddressList } from '../../domain/address-list.ts';
+import {
+  databaseAddresses,
+  isServerList,
+  productName,
+  type DatabaseAddress,
+} from '../../domain/database-addresses.ts';
 import type { Variables } from '../file/templates.ts';
 import { readsOf } from './variable-reads.ts';
 import type { Project } from './project.ts';
 
-type Field = 'url' | 'host' | 'port' | 'user' | 'password' | 'database' | 'ssl';
+type Field = 'url' | 'host' | 'port' | 'user' | 'password' | 'database' | 'ssl' | 'path';
 
 /** A variable that says how to reach a server. */
 export interface Address {
   readonly variable: string;
-  /** A system ID, `http:NAME`, or another word for a server that fencepost cannot start. */
+  /** A system ID or a topology, `http:NAME`, or another word for a server that fencepost cannot start. */
   readonly server: string;
   readonly field: Field;
   /** The user's value. It shows the format, and is never written or passed on. */
@@ -23,7 +29,10 @@ export interface Address {
 }
 
 export const databases = ['postgres', 'mysql'];
-export const lockServers = ['etcd', 'zookeeper', 'redis'];
+export const sentinelPort = 26_379;
+export const lockServers = ['etcd', 'zookeeper', 'redis-sentinel', 'redis-cluster', 'redis'];
+/** These cannot be dependencies. */
+export const onlyLock = /^(?:etcd|zookeeper|redis-sentinel|redis-cluster)$/;
 
 const fieldSuffixes: readonly (readonly [Field, RegExp])[] = [
   ['host', /_?HOST(?:NAME)?$|_SERVER$/],
@@ -40,6 +49,9 @@ const fieldSuffixes: readonly (readonly [Field, RegExp])[] = [
 /** Tools and browsers use these. The program sends nothing to them. */
 const notAServer =
   /^(?:FENCEPOST|NPM|PIP|UV)_|PROXY|ORIGIN|CORS|ALLOWED|REDIRECT|^(?:STATIC|MEDIA|LOGIN|LOGOUT)_|(?:FROM|MAIL|SENDER)_ADDRESS/i;
+/** The name under which Sentinel knows the primary. */
+const primaryName =
+  /(?:^|REDIS.*|VALKEY.*|SENTINEL.*)(?:MASTER|PRIMARY)(?:_?(?:NAME|SET|GROUP))?$|SENTINEL_(?:SERVICE|GROUP|(?:SERVICE_|GROUP_)?NAME)$/;
 const ownPrefix =
   /^(?:|SERVER|APP|HTTP|WEB|API|BIND|LISTEN|SERVICE|DJANGO|GUNICORN|UVICORN|FLASK_RUN)$/;
 export const otherServer = /SMTP|MAIL|AMQP|RABBIT|KAFKA|MEMCACHE|NATS|STATSD|LDAP|FTP/;
@@ -164,14 +176,29 @@ function collect(
   const [values, sources] = [{} as Record<string, string>, new Map<string, string>()];
   const rank = (value = ''): number => Number(value !== '') + Number(value.includes('://'));
   for (const { name, value, source } of [...settings, ...inherited]) {
-    if (notAServer.test(name)) continue;
+    if (isForOtherPrograms(name, value)) continue;
     if (!sources.has(name)) sources.set(name, source);
     if (!(name in values) || rank(value) > rank(values[name])) values[name] = value;
   }
   return { values, sources };
 }
 
+/** REDIS_PROXY and ORIGIN_DB_URL are the program's, in spite of their names. */
+export function isForOtherPrograms(name: string, value: string): boolean {
+  if (/^(?:FENCEPOST|NPM)_|^NO_PROXY$/i.test(name)) return true;
+  const isDatabasePart = productName(name) !== undefined && splitName(name).field !== undefined;
+  return (
+    notAServer.test(name) && !isDatabasePart && databaseAddresses({ [name]: value }).length === 0
+  );
+}
+
 function splitName(variable: string): { prefix: string; field: Field | undefined } {
+  // REDIS_PORT_2 belongs to REDIS_HOST_2.
+  const [, stem, number = ''] = /^(.*(?:HOST|PORT))_?(\d+)$/.exec(variable) ?? [];
+  if (stem !== undefined) {
+    const { prefix, field } = splitName(stem);
+    return { prefix: `${prefix}_${number}`, field };
+  }
   const name = variable.toUpperCase();
   // DB_NAME and DATABASE_NAME belong to DB_HOST and DATABASE_HOST.
   if (/(?:^|_)(?:DB|DATABASE)_NAME$/.test(name) && productName(name) === undefined)
@@ -196,7 +223,8 @@ function classify(
   const anchors = all.flatMap(({ variable, example, prefix, field }) => {
     const port = all.find((one) => one.prefix === prefix && one.field === 'port');
     const isHost = field === 'host' && !/[:/]/.test(example);
-    const server = serverOf(variable, example, port?.example);
+    const plain = parseAddressList(example)?.entries.join() ?? example;
+    const server = serverOf(variable, plain, port?.example);
     if (server === undefined) return [];
     const type = server === 'sql' ? sql : server;
     const hasPort = port !== undefined || /^(?:PG|SPRING_(?:DATA_)?REDIS)$/.test(prefix);
@@ -213,13 +241,22 @@ function classify(
     if (server === undefined) return [];
     return isRedirected(server, field) ? [{ variable, example, field, server }] : [];
   });
-  return [...anchors, ...parts];
+  const found = [...anchors, ...parts];
+  const server = 'redis-sentinel';
+  if (!anchors.some((one) => one.server === server)) return found;
+  const names = all
+    .filter(
+      ({ variable }) =>
+        primaryName.test(variable) && !found.some((one) => one.variable === variable),
+    )
+    .map(({ variable, example }): Address => ({ variable, example, server, field: 'path' }));
+  return [...found, ...names];
 }
 
 /** Whether this setting must follow the host to a temporary server. */
 function isRedirected(server: string, field: Field): boolean {
   if (databases.includes(server) || field === 'port') return true;
-  return server === 'redis' ? field !== 'database' : server === 'smtp' && field === 'ssl';
+  return server.startsWith('redis') ? field !== 'database' : server === 'smtp' && field === 'ssl';
 }
 
 /** libpq and node-postgres take a missing port from PGPORT. */
@@ -238,13 +275,40 @@ function databaseNamed(prefix: string, sql: string): string | undefined {
 
 /** @param port the value of the port variable with the same prefix */
 function serverOf(variable: string, value: string, port: string | undefined): string | undefined {
-  const { prefix, field } = splitName(variable);
+  const { field } = splitName(variable);
   const isAddress = field === 'url' || field === 'host';
-  const [database] = databaseAddresses({
+  const found = databaseAddresses({
     [variable]: value || (isAddress ? 'host' : ''),
-    ...(field === 'host' && { [variable.replace(/[A-Z]*$/, 'PORT')]: port }),
+    ...(field === 'host' && { [variable.replace(/[A-Z]*(?=(?:_?\d+)?$)/, 'PORT')]: port }),
   });
-  if (database !== undefined) return database.type;
+  const [database] = found;
+  if (database === undefined) return otherServerOf(variable, value, port);
+  return database.type === 'redis' ? redisTopologyOf(variable, value, found) : database.type;
+}
+
+/** A wrong guess only makes the program fail on a temporary server. */
+function redisTopologyOf(
+  variable: string,
+  value: string,
+  found: readonly DatabaseAddress[],
+): string {
+  if (value === '') return 'redis';
+  const words = `${variable} ${/^[\w+-]+(?=:\/\/)/.exec(value)?.[0] ?? ''}`;
+  if (/sentinel/i.test(words) || found.some(({ endpoint }) => endpoint.port === sentinelPort))
+    return 'redis-sentinel';
+  return /cluster/i.test(words) && found.length > 1 ? 'redis-cluster' : 'redis';
+}
+
+function otherServerOf(
+  variable: string,
+  value: string,
+  port: string | undefined,
+): string | undefined {
+  const { prefix, field } = splitName(variable);
+  const isAddress =
+    field === 'url' ||
+    field === 'host' ||
+    (isServerList(variable, value) && !/BIND|LISTEN/.test(variable));
   const scheme = /^([a-z][\w+:.-]*):\/\//i.exec(value)?.[1]?.toLowerCase();
   if (scheme !== undefined) return serverOfScheme(scheme, prefix);
   if (!isAddress && !variable.endsWith('_API')) return undefined;
@@ -273,7 +337,8 @@ function serverOfName(
 }
 
 function isRemote(prefix: string, value: string, hasPort = false): boolean {
-  return !ownPrefix.test(prefix) && (hasPort || /^[\w.-]+:\d+(?:,|$)/.test(value));
+  const count = parseAddressList(value)?.entries.length ?? Number(/^[\w.-]+:\d+,/.test(value));
+  return count > 1 || (!ownPrefix.test(prefix) && (hasPort || count > 0));
 }
 
 function stubFor(prefix: string): string {

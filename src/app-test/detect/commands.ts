@@ -1,7 +1,15 @@
 /** Takes fixed ports and addresses out of the user's commands, and refuses what could reach their servers. */
 import { databaseAddresses, databaseOnPort } from '../../domain/database-addresses.ts';
 import { UsageError } from '../../domain/errors.ts';
-import { databases, lockServers, type Address } from './addresses.ts';
+import { portsIn } from '../../domain/address-list.ts';
+import type { Variables } from '../file/templates.ts';
+import {
+  databases,
+  isForOtherPrograms,
+  lockServers,
+  sentinelPort,
+  type Address,
+} from './addresses.ts';
 import { composeFile, type Project } from './project.ts';
 
 /** Keeps the `${NAME}` of a shell from being read as a template. */
@@ -70,6 +78,13 @@ const defaultClient = /(?:Redis|\bcreateClient)\((?:\)|(?:host=)?["'](?:localhos
 const overridesEnv =
   /(?:load_dotenv|read_env|config)\([^)]*\b(?:override|overwrite)\s*[=:]\s*true|dotenv\.overload/i;
 
+const usualVariables: Readonly<Record<string, string>> = {
+  redis: 'REDIS_URL',
+  'redis-sentinel': 'REDIS_SENTINELS',
+  etcd: 'ETCD_ENDPOINTS',
+  zookeeper: 'ZK_HOSTS',
+};
+
 /** Each pattern matches a command line whose server no variable can change. */
 const hazards: readonly (readonly [RegExp, string, string])[] = [
   [
@@ -88,7 +103,7 @@ const hazards: readonly (readonly [RegExp, string, string])[] = [
     'Use a variable instead, such as "$DATABASE_URL" or "$REDIS_URL", in single quotes.',
   ],
   [
-    /\b(?:psql|pg_restore|mysql|mariadb)\b[^\n;&|]*\s(?:-h|-P|--host|--port)[ =]?[\w/]|\b(?:localhost|127\.0\.0\.1):(?:5432|3306|6379|2379|2181)\b(?![^\s{]*\})/,
+    /\b(?:psql|pg_restore|mysql|mariadb)\b[^\n;&|]*\s(?:-h|-P|--host|--port)[ =]?[\w/]|[\w\]]:(?:5432|3306|2?6379|2379|2181)\b(?![^\s{]*\})/,
     'names a fixed server',
     'Remove the host and port, or take them from variables. To load SQL, use --setup FILE.sql.',
   ],
@@ -107,12 +122,59 @@ export function requireRedirectable(
   project: Project,
   commands: readonly string[],
   addresses: readonly Address[],
+  env: Variables = {},
 ): void {
   for (const [place, text] of commands.flatMap((command) => [...expansions(command, project)])) {
     const [, what, hint = ''] = hazards.find(([pattern]) => pattern.test(text)) ?? [];
     if (what !== undefined) throw fixedAddress(`${place} ${what}`, hint);
   }
   requireNoFixedAddress(project, addresses);
+  requireNoEmbeddedAddress(project, addresses, env);
+}
+
+/** A value such as that of JAVA_OPTS is not rewritten, because the file would get its secrets too. */
+function requireNoEmbeddedAddress(
+  { settings, envFile }: Project,
+  addresses: readonly Address[],
+  env: Variables,
+): void {
+  const isRead = (name: string): boolean =>
+    /(?:OPTS|OPTIONS|JSON|CONFIG)$/.test(name) || settings.some((one) => one.name === name);
+  const passed = [
+    ...settings.filter(({ name, source }) => source === envFile && env[name] === undefined),
+    ...Object.entries(env)
+      .filter(([name]) => isRead(name))
+      .map(([name, value = '']) => ({ name, value, source: 'the environment' })),
+  ];
+  for (const { name, value, source } of passed) {
+    if (isForOtherPrograms(name, value) || addresses.some((one) => one.variable === name)) continue;
+    const type = serversOnPorts(value)[0] ?? fixedServer(value);
+    if (type === undefined) continue;
+    throw fixedAddress(
+      `${name} in ${source} has the address of a ${type} server in a form that cannot be replaced`,
+      `Move the address to a variable of its own, or run init without --detect and set ${name} in app.env.`,
+    );
+  }
+}
+
+function serversOnPorts(text: string): readonly string[] {
+  return portsIn(text).flatMap((port) =>
+    port === sentinelPort ? 'redis-sentinel' : (databaseOnPort(port) ?? []),
+  );
+}
+
+/** A single `HOST:PORT` is often only an example, and a Kubernetes manifest is not read by the program. */
+function fixedListServer(text: string): string | undefined {
+  if (/^apiVersion:/m.test(text)) return undefined;
+  const [type] =
+    text
+      .split('\n')
+      .map(serversOnPorts)
+      .find(
+        ([first, second]) =>
+          first === 'redis-sentinel' || (first !== undefined && first === second),
+      ) ?? [];
+  return type;
 }
 
 function requireNoFixedAddress(project: Project, addresses: readonly Address[]): void {
@@ -131,22 +193,29 @@ function requireNoFixedAddress(project: Project, addresses: readonly Address[]):
     const type = fixedServer(code);
     if (
       type === undefined ||
-      addresses.some((one) => one.server === type && one.source !== undefined)
+      addresses.some((one) => isAddressOf(type, one) && one.source !== undefined)
     )
       continue;
     const line = code.split('\n').findIndex((one) => fixedServer(one) === type) + 1;
     throw fixedAddress(
       `${path}${line > 0 ? `:${line}` : ''} has the address of a ${type} server, and no variable for it was found`,
-      `Make the program read ${type === 'redis' ? 'REDIS_URL' : 'DATABASE_URL'}. If it reads another variable, add that to .env.example. If it never uses that address, run init without --detect.`,
+      `Make the program read ${usualVariables[type] ?? 'DATABASE_URL'}. If it reads another variable, add that to .env.example. If it never uses that address, run init without --detect.`,
     );
   }
+}
+
+/** A variable for a cache says nothing about how the program finds its sentinels. */
+function isAddressOf(type: string, { server, variable }: Address): boolean {
+  if (type === 'redis-sentinel') return /sentinel/i.test(`${server} ${variable}`);
+  return server.startsWith(type);
 }
 
 function fixedServer(text: string): string | undefined {
   if (/redis/i.test(text) && defaultClient.test(text)) return 'redis';
   const type =
     databaseAddresses({ value: databaseUrl.exec(text)?.[0] })[0]?.type ??
-    databaseOnPort(Number(fixedPort.exec(text)?.[1]));
+    databaseOnPort(Number(fixedPort.exec(text)?.[1])) ??
+    fixedListServer(text);
   return [...databases, ...lockServers].find((one) => one === type);
 }
 

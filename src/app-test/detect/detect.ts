@@ -13,7 +13,7 @@ import { isSqlFile } from '../file/spellings.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { isIdempotencyHeader } from '../engine/data-state.ts';
 import { lacksTable } from '../../domain/missing-table.ts';
-import { databases, lockServers } from './addresses.ts';
+import { databases, lockServers, onlyLock } from './addresses.ts';
 import { channelsOf, type AppFileDraft, serversAt } from './draft.ts';
 import { probe, type ProbeResult } from './probe.ts';
 import { withTestbed } from './session.ts';
@@ -117,9 +117,6 @@ function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[
   const stubs = [...channelsOf(draft)].filter(([server]) => server.startsWith('http:'));
   return stubs.map(([, channel]) => channel).filter((channel) => used.includes(channel));
 }
-
-/** These cannot be dependencies. */
-export const onlyLock = /^(?:etcd|zookeeper)$/;
 
 function requireWork(seen: ProbeResult): void {
   const { work, lockNames, listens, isJob, answer, fullAnswer, summary } = seen;

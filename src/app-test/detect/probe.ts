@@ -1,5 +1,6 @@
 /** Runs a program once, to see which servers it uses, whether it exits, and whether it takes a lock. */
 import { ConnectionSampler, listeningPorts } from '../../platform/processes/connections.ts';
+import { lockChannel } from '../../domain/run/app-report.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { calledOperations, withTriggers } from '../baseline/survey.ts';
 import { resultText } from '../instance/actions.ts';
@@ -131,11 +132,16 @@ class Run {
     'filled' | 'work' | 'lockNames' | 'lockName' | 'setupMs' | 'startMs' | 'failure'
   > {
     const { gate, process, program, triggered, summary } = this.instance;
-    const hasConnected = (_: string, index: number): boolean =>
-      this.#remotePorts.has(process.proxies[index]?.endpoint.port ?? 0);
+    // The lock service can have several proxies. Each dependency has one.
+    const dependencies = [...process.testbed.services.keys()].filter((one) => one !== lockChannel);
+    const others = process.proxies.filter((proxy) => !process.lockProxies.includes(proxy));
+    const hasConnected = (channel: string): boolean =>
+      (channel === lockChannel
+        ? process.lockProxies
+        : [others[dependencies.indexOf(channel)]]
+      ).some((proxy) => this.#remotePorts.has(proxy?.endpoint.port ?? 0));
     return {
       used: [...new Set(gate.trace.exchanges.map(({ channel }) => channel))],
-      // Each temporary server has one proxy.
       connected: [...process.testbed.services.keys()].filter(hasConnected),
       isJob: program.closed && !this.#hasTrigger,
       listens: this.#listenedMs !== undefined,

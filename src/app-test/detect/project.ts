@@ -88,10 +88,10 @@ function parseAll(text: string): readonly unknown[] {
   }
 }
 
-/** The scalars of nested maps, by their dotted keys. */
+/** The scalars of nested maps, by their dotted keys. A list of scalars is joined by commas. */
 function leavesOf(value: unknown, prefix = ''): (readonly [string, string])[] {
   return (entriesOf(value) ?? []).flatMap(([key, inner]) =>
-    ['string', 'number', 'boolean'].includes(typeof inner) || inner === null
+    [inner].flat().every((item) => item === null || typeof item !== 'object')
       ? [[prefix + key, [inner].join('')] as const]
       : leavesOf(inner, `${prefix}${key}.`),
   );
@@ -142,7 +142,9 @@ function springProperties(path: string, text: string): readonly Pair[] {
   const inValues = [...text.matchAll(/@Value\("\\?\$\{([a-z][\w.-]*):?([^}"]*)\}"/g)];
   const inFile = (): readonly (readonly string[])[] =>
     basename(path).endsWith('.properties')
-      ? [...text.matchAll(/^\s*([\w.-]+)\s*[=:][ \t]*(.*)/gm)].map((match) => match.slice(1))
+      ? [...text.matchAll(/^\s*([\w.-]+)(?:\[\d+\])?\s*[=:][ \t]*(.*)/gm)].map((match) =>
+          match.slice(1),
+        )
       : parseAll(text).flatMap((document) => leavesOf(document));
   return [...inValues.map((match) => match.slice(1)), ...(springFile.test(path) ? inFile() : [])]
     .filter(([, value = '']) => !/^\$\{[^}]*\}$/.test(value))

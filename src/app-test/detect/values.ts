@@ -1,7 +1,8 @@
 /** The value that points a variable at a temporary server, or at nothing, in the format that the program expects. */
+import { parseAddressList } from '../../domain/address-list.ts';
 import { productName } from '../../domain/database-addresses.ts';
 import { isSecretName } from '../testbed/redactor.ts';
-import { databases, otherServer, type Address } from './addresses.ts';
+import { databases, onlyLock, otherServer, type Address } from './addresses.ts';
 
 /** The templates of one server. */
 type Parts = (field: string) => string;
@@ -20,20 +21,34 @@ export function ownPortOf(variable: string): string {
  * @returns undefined if the variable can keep its value
  */
 export function templateFor(address: Address, channel: string | undefined): string | undefined {
-  const { field, server, variable, lacksPort } = address;
+  const { field, variable, lacksPort } = address;
   const exists = channel !== undefined;
   const of: Parts = (part) => (exists ? `\${${channel}.${part}}` : (nowhere[part] ?? 'unused'));
   if (variable.endsWith('SENTRY_DSN')) return '';
   if (lacksPort === true) return 'unused.invalid';
   if (field === 'host' || field === 'port') return of(field);
-  if (field === 'url') {
-    const plain = (databases.includes(server) ? databaseUrl : url)(address, of, exists);
-    return exists ? withOptionsOf(address, plain) : plain;
-  }
+  if (field === 'url') return addressValue(address, of, exists);
   return exists ? loginValue(address, of) : undefined;
 }
 
+/** A list keeps its brackets and quotes. Unless it is separated by commas, it gets a single entry. */
+function addressValue(address: Address, of: Parts, exists: boolean): string {
+  const { entries = [address.example], format = '<address>' } =
+    parseAddressList(address.example) ?? {};
+  const isPlain = entries.join() === address.example.replaceAll(', ', ',');
+  const areUrls = entries.every((entry) => entry.includes('://'));
+  const first = { ...address, example: isPlain && !areUrls ? entries.join() : (entries[0] ?? '') };
+  const plain = databases.includes(address.server)
+    ? databaseUrl(first, of, exists)
+    : url(first, of, exists, isPlain);
+  return format
+    .replace('<host>', () => of('host'))
+    .replace('<port>', () => of('port'))
+    .replace('<address>', () => (exists ? withOptionsOf(first, plain) : plain));
+}
+
 function loginValue({ field, server, variable, example }: Address, of: Parts): string | undefined {
+  if (field === 'path') return of(field);
   if (field === 'ssl') {
     if (variable.endsWith('MODE')) return 'disable';
     return /^(?:|0|false|no|off)$/i.test(example) ? undefined : example === '1' ? '0' : 'false';
@@ -63,22 +78,32 @@ function databaseUrl({ server, example, variable }: Address, of: Parts, exists: 
       ? of('jdbcUrl')
       : `jdbc:${own}://${hosts}/${of('database')}?user=${of('user')}`;
   if (example.includes('tcp(')) return `${of('user')}@tcp(${hosts})/${of('database')}`;
-  if (/^[\w.-]+:\d+$/.test(example)) return hosts;
+  if (/^[\w.-]+:\d+(?:,|$)/.test(example)) return hosts;
   return own === server && exists ? of('url') : `${own}://${of('user')}@${hosts}/${of('database')}`;
 }
 
-function url(address: Address, of: Parts, exists: boolean): string {
+function url(address: Address, of: Parts, exists: boolean, allowsCommas: boolean): string {
   const { server, example, variable } = address;
-  const takesList =
-    ['etcd', 'zookeeper'].includes(server) &&
-    /(?:S|STRING)$/.test(variable) &&
-    !variable.endsWith('ADDRESS');
-  const hosts = exists && takesList ? of('hosts') : `${of('host')}:${of('port')}`;
+  const hosts =
+    exists && allowsCommas && takesList(address) ? of('hosts') : `${of('host')}:${of('port')}`;
   const { scheme } = splitUrl(example);
   if (scheme === '' && (example !== '' || !/UR[LI]S?$|DSN$|API$|ENDPOINT$/.test(variable)))
     return hosts;
-  const plain = /^(?:http:|etcd)/.test(server) ? 'http' : server;
+  if (server === 'redis-sentinel') return sentinelUrl(example, of);
+  const plain = /^(?:http:|etcd)/.test(server) ? 'http' : server.replace('-cluster', '');
   return (exists ? of('url') : `${plain}://${hosts}`) + harmlessPath(address);
+}
+
+function takesList({ server, variable }: Address): boolean {
+  return onlyLock.test(server) && /(?:S|STRING)$/.test(variable) && !variable.endsWith('ADDRESS');
+}
+
+/** Clients differ in the scheme, and in whether the path or the fragment names the primary. */
+function sentinelUrl(example: string, of: Parts): string {
+  const { scheme, path } = splitUrl(example);
+  const ownPath = path.replaceAll(/[^/]+/g, (part) => (/^\d+$/.test(part) ? part : of('path')));
+  const fragment = /#[\w-]+$/.test(example) ? `#${of('path')}` : '';
+  return `${scheme.replace('rediss', 'redis')}://${of('host')}:${of('port')}${ownPath}${fragment}`;
 }
 
 /** The number of a Redis database, or the base path of an API. That of a webhook is a secret. */

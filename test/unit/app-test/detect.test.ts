@@ -28,7 +28,7 @@ function projectOf(files: Texts, env: Texts = {}) {
 function redirect(files: Texts, env: Texts = {}) {
   const { addresses } = findAddresses(projectOf(files, env), env, '');
   const channelOf = (server: string) =>
-    /^(?:http:(.*)|(postgres|mysql|redis|etcd|zookeeper))$/.exec(server)?.slice(1).join('');
+    /^(?:http:(.*)|(postgres|mysql|redis.*|etcd|zookeeper))$/.exec(server)?.slice(1).join('');
   return Object.fromEntries(
     addresses.map((one) => [one.variable, templateFor(one, channelOf(one.server))]),
   );
@@ -63,6 +63,60 @@ it.each([
   ['CORS_ORIGIN=http://localhost:3000', undefined],
 ])('replaces %s', (line, value) => {
   expect(redirect({ '.env': line })[/(\w+)=/.exec(line)?.[1] ?? '']).toBe(value);
+});
+
+const [host, port] = ['${redis-sentinel.host}', '${redis-sentinel.port}'];
+const oneRedis = '${redis.host}:${redis.port}';
+
+it.each([
+  ['REDIS_SENTINELS=10.0.0.1:26379,10.0.0.2:26379', '${redis-sentinel.hosts}'],
+  ['SENTINELS=a:5000, b:5000', '${redis-sentinel.hosts}'],
+  ['REDIS_SENTINELS=a,b', '${redis-sentinel.hosts}'],
+  ['WATCHERS=a:26379;b:26379', `${host}:${port}`],
+  ['WATCHERS="[fd00::1]:26379 [fd00::2]:26379"', `${host}:${port}`],
+  ['SENTINEL_2=b:5000', `${host}:${port}`],
+  ['SENTINEL_HOST_2=b\nSENTINEL_PORT_2=5000', host],
+  ['SENTINEL_PORT_2=5000\nSENTINEL_HOST_2=b', port],
+  ['SENTINELS=["a:26379", "b:26379"]', `["${host}:${port}"]`],
+  [
+    'SENTINELS=[{"host":"a","port":1},{"host":"b","port":1}]',
+    `[{"host":"${host}","port":${port}}]`,
+  ],
+  ['SENTINELS=[("a", 26379), ("b", 26379)]', `[("${host}", ${port})]`],
+  ['BROKER=sentinel://:pw@a:26379/1;sentinel://:pw@b:26379/1', `sentinel://${host}:${port}/1`],
+  [
+    'STORE=redis+sentinel://a:1,b:1/main',
+    `redis+sentinel://${host}:${port}/\${redis-sentinel.path}`,
+  ],
+  ['REDIS_MASTER=main\nREDIS_SENTINELS=a:26379', '${redis-sentinel.path}'],
+  ['REDIS_CLUSTER_NODES=a:7000,b:7001', '${redis-cluster.hosts}'],
+  ['REDLOCK_INSTANCES=a:7000,b:7001', oneRedis],
+  ['LOCKS=["redis://a:1/2","redis://b:1/2"]', '["${redis.url}/2"]'],
+  ['REDIS_PROXY=twemproxy:22121', oneRedis],
+  ['COORDINATION=a:2181,b:2181/app', '${zookeeper.host}:${zookeeper.port}'],
+  ['ETCD_CLUSTER=["http://a:2379","http://b:2379"]', '["${etcd.url}"]'],
+  ['READ_REPLICAS=a:5432,b:5432', '${postgres.host}:${postgres.port}'],
+  ['KAFKA_BROKERS=a:9092,b:9092', '127.0.0.1:${port.unused}'],
+  ['BACKENDS=10.0.0.1:7000,10.0.0.2:7000', '${backends.host}:${backends.port}'],
+  ['REDIS_LOCK_KEY=order:1234', undefined],
+  ['REDIS_IMAGE=redis:7', undefined],
+  ['RUN_AT=12:30,18:30', undefined],
+  ['GUNICORN_BIND=0.0.0.0:8000', undefined],
+  ['REDIS_MASTER=main', undefined],
+])('passes on no real server from %s', (line, value) => {
+  expect(redirect({ '.env.example': line })[/(\w+)=/.exec(line)?.[1] ?? '']).toBe(value);
+});
+
+it.each<[string, Texts, Texts]>([
+  ['SENTINELS', {}, { SENTINELS: 'a:26379,b:26379' }],
+  ['SENTINELS', { 'a.js': "process.env.SENTINELS ?? 'a:26379,b:26379'" }, {}],
+  [
+    'SPRING_REDIS_SENTINEL_NODES',
+    { 'application.yml': 'spring.redis.sentinel.nodes: [a:1, b:1]' },
+    {},
+  ],
+])('replaces the list %s of %j and the environment %j', (name, files, env) => {
+  expect(redirect(files, env)[name]).toBe('${redis-sentinel.hosts}');
 });
 
 const behavior =
@@ -192,6 +246,11 @@ it.each<[string, Texts]>([
   ['psql postgres://localhost/shop -f seed.sql', {}],
   ['psql -h localhost shop', {}],
   ['redis-cli FLUSHALL', {}],
+  ['node a.js --sentinels 10.0.0.1:26379,10.0.0.2:26379', {}],
+  ['python a.py', { 'a.py': 'Sentinel([("10.0.0.1", 26379)])' }],
+  ['python a.py', { 'a.py': 'KazooClient("a:2181,b:2181")' }],
+  ['java -jar a.jar', { '.env.example': 'JAVA_OPTS="-Xmx1g -Dzk=a:2181,b:2181"' }],
+  ['node a.js', { '.env': 'NODE_CONFIG={"sentinels":[{"host":"a","port":26379}],"name":"m"}' }],
   ['docker compose run web seed', {}],
   [
     'npm run seed',

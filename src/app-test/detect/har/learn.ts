@@ -2,7 +2,8 @@
 import type { Testbed } from '../../testbed/testbed.ts';
 import { inheritedEnv } from '../../file/read.ts';
 import { Inconclusive, ignoreInconclusive } from '../../../services/inconclusive.ts';
-import { withTables, type RequestFor, onlyLock, possibleLockServers } from '../detect.ts';
+import { onlyLock } from '../addresses.ts';
+import { withTables, type RequestFor, possibleLockServers } from '../detect.ts';
 import {
   namedOperations,
   stepText,

@@ -213,7 +213,7 @@ function firstDraft(
     commands.join('\n'),
     scripts.join('\n'),
   );
-  requireRedirectable(project, commands, addresses.addresses);
+  requireRedirectable(project, commands, addresses.addresses, io.env);
   const fromFile = (path: string): string => relative(dirname(resolve(file)), resolve(path));
   const needsDatabase =
     input.steps.some(isSqlFile) && !candidates.some((one) => databases.includes(one));
