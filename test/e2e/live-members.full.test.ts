@@ -110,12 +110,13 @@ for (const [kind, setting, value, replicas] of [
     test('loses no replica while one is down that the context does not list', async () => {
       const [lost] = replicas;
       const servers = serversWithout(staging(), lost);
-      staging().writeConfig({ target: firstOnly(staging()), servers });
+      staging().writeConfig({ target: firstOnly(staging()), servers, recovery: '1s' });
       await staging().act('kill', lost);
-      const isFailed = async () =>
-        /slave,fail\b(?!\?)/.test(await staging().admin(['CLUSTER', 'NODES'], 'r1'));
-      if (kind === 'cluster') await until('the node has failed', isFailed, 60_000);
-      await expectRefusal(staging(), /UNKNOWN +membership/);
+      // To Sentinel, it could also be the former address of a member.
+      await expectRefusal(
+        staging(),
+        kind === 'sentinel' ? /UNKNOWN +membership/ : /REFUSED +cluster-whole/,
+      );
     });
   });
 }

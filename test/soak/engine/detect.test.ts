@@ -120,3 +120,26 @@ it('starts a service that creates its own tables before it loads the rows', asyn
   const { code, stdout } = await service.run('fencepost test --lab');
   expect(code, stdout).toBe(0);
 });
+
+it('starts sentinels for a job that names its own, and never contacts those', async () => {
+  const { seen, address } = await ownServer();
+  const job = project({
+    '.env.example': `REDIS_SENTINELS=${address},${address}\nREDIS_MASTER=main\n`,
+    'job.mjs': `import Redis from 'ioredis';
+      const sentinels = process.env.REDIS_SENTINELS.split(',')
+        .map((one) => one.split(':'))
+        .map(([host, port]) => ({ host, port: Number(port) }));
+      const redis = new Redis({ sentinels, name: process.env.REDIS_MASTER });
+      const count = Number(await redis.get('count'));
+      while (!(await redis.set('lock:count', crypto.randomUUID(), 'PX', 2000, 'NX')))
+        await new Promise((resolve) => setTimeout(resolve, 50));
+      await redis.set('count', count + 1);
+      await redis.del('lock:count');
+      redis.disconnect();`,
+  });
+  const init = await job.run('fencepost test init --detect -- node job.mjs');
+  expect(init.code, init.stderr).toBe(0);
+  expect(job.file()).toMatchObject({ lock: { system: 'redis-sentinel' } });
+  const { code, stdout } = await job.run('fencepost test --lab --fault overlap --fail-fast');
+  expect([code, seen.connections], stdout).toEqual([1, 0]);
+});

@@ -80,7 +80,7 @@ async function clusterElections(all: readonly Server[]): Promise<Elections> {
 }
 
 /**
- * A failed node is not among the members, because CLUSTER SLOTS omits it.
+ * A node that has lost its address, or is still joining, is not among the members.
  * @param lists the replies to CLUSTER NODES, with escaped line endings
  */
 export function clusterVoters(
