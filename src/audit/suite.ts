@@ -1,11 +1,11 @@
 /** The interface that a lock system implements for `audit` and `checklist`. */
-import type { PointId } from '../domain/audit/checklist.ts';
 import type { IssuedFence } from '../domain/audit/profile.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { TargetKind } from '../domain/target.ts';
 import type { Text } from '../domain/text.ts';
 import type { Backend } from '../locks/backend.ts';
 import type { Check, TargetFacts } from './check.ts';
+import type { PointId } from '../domain/audit/point-ids.ts';
 
 export interface FactRequest {
   /** A bounded sample of the target's locks. */

@@ -1,23 +1,27 @@
 /** The server faults of `run` that a test can use. */
-import { changeLeader } from '../chaos/server-faults/change-leader.ts';
 import type { ServerFault } from '../chaos/server-faults/fault.ts';
-import { loseReplica } from '../chaos/server-faults/lose-replica.ts';
 import type { FaultScript } from '../chaos/server-faults/outage-plan.ts';
 import type { AppFaultName } from '../domain/run/app-faults.ts';
 import type { TargetKind } from '../domain/target.ts';
 import type { AppSystems } from './services.ts';
-import { partition } from '../chaos/server-faults/partition.ts';
+import { commonServerFaults } from '../chaos/server-faults/all.ts';
+import { customFault } from '../chaos/server-faults/custom.ts';
+import type { CustomFault } from '../domain/run/server-command.ts';
 
-/** By name. */
+/** By name. @param defined the faults of the context */
 export async function serverFaultsFor(
   systems: AppSystems,
   kind: TargetKind,
+  defined: readonly CustomFault[] = [],
 ): Promise<ReadonlyMap<string, ServerFault>> {
   const own = await [...systems.values()]
     .find(({ kinds }) => kinds.includes(kind))
     ?.serverFaults?.();
   return new Map(
-    [changeLeader, loseReplica, partition, ...(own ?? [])].map((fault) => [fault.name, fault]),
+    [...defined.map(customFault), ...commonServerFaults, ...(own ?? [])].map((fault) => [
+      fault.name,
+      fault,
+    ]),
   );
 }
 
@@ -26,7 +30,7 @@ export function trialScript(
   name: AppFaultName,
   known: ReadonlyMap<string, ServerFault>,
 ): FaultScript {
-  const names = name === 'lose-primary' ? ['hold-replication', name] : [name];
+  const names = [known.get(name)?.preparedBy ?? [], name].flat();
   const faults = names.flatMap((one) => known.get(one) ?? []);
   return {
     name,

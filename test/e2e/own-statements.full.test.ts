@@ -3,7 +3,6 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readEvidence } from '../../src/cli/commands/checklist/saved-runs.ts';
-import type { PointId } from '../../src/domain/audit/checklist.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import {
   notPassed,
@@ -14,6 +13,7 @@ import {
 } from '../helpers/own-statements.ts';
 import { codeSources } from '../helpers/checklist.ts';
 import { globSync } from 'tinyglobby';
+import type { PointId } from '../../src/domain/audit/point-ids.ts';
 
 const fileOf = useStatementFiles();
 

@@ -2,7 +2,7 @@
 import type { SavedEvidence } from '../../src/audit/checklist/evidence.ts';
 import { judgeChecklist } from '../../src/audit/checklist/judge.ts';
 import { identifySystem } from '../../src/cli/commands/checklist/saved-runs.ts';
-import type { PointId } from '../../src/domain/audit/checklist.ts';
+import type { PointId } from '../../src/domain/audit/point-ids.ts';
 
 export function evidenceOf(given: Partial<SavedEvidence>): SavedEvidence {
   return {

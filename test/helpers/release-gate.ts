@@ -2,10 +2,11 @@
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { pointIds, type ChecklistReport } from '../../src/domain/audit/checklist.ts';
+import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
 import { inShell } from './fencepost.ts';
 import { stateOf } from './live-runs.ts';
 import type { Staging } from './staging.ts';
+import { pointIds } from '../../src/domain/audit/point-ids.ts';
 
 export async function walletGate(staging: Staging, faults: string) {
   const folder = mkdtempSync(join(staging.folder, 'gate-'));

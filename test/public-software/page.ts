@@ -1,9 +1,9 @@
 /** Renders the section on public software of docs/lock-libraries.md from the saved results. */
 import { formatted } from '../helpers/formatted.ts';
-import type { FaultNeed } from '../../src/domain/run/app-faults.ts';
 import type { Installed } from './packages.ts';
 import { reproductions, type Reproduction } from './reproductions.ts';
 import { rows, savedRow, savedScript, type Row, type RowResult } from './results.ts';
+import type { FaultNeed } from '../../src/domain/faults/traits.ts';
 
 const section = /(?<=<!-- public-software -->)[^]*(?=<!-- \/public-software -->)/;
 

@@ -1,8 +1,8 @@
 /** The expected results, and the measured ones in build/public-software. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FaultNeed } from '../../src/domain/run/app-faults.ts';
 import { pathOf, resultsFolder, type Installed } from './packages.ts';
+import type { FaultNeed } from '../../src/domain/faults/traits.ts';
 
 export const rows = readFileSync(pathOf('expected.tsv'), 'utf8')
   .split('\n')

@@ -2,7 +2,6 @@
 import { Registry } from 'prom-client';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { appFaultNames, serverFaults } from '../../src/domain/run/app-faults.ts';
 import { reasonCodes } from '../../src/domain/run/run-report.ts';
 import { EventMetrics } from '../../src/inspect/metrics/event-metrics.ts';
 import { LockGroups } from '../../src/inspect/metrics/lock-groups.ts';
@@ -11,6 +10,7 @@ import { WatchMetrics } from '../../src/inspect/metrics/watch-metrics.ts';
 import { overridable } from '../../src/inspect/release/guards/all.ts';
 import { declarationOf, literalsOf } from '../helpers/declarations.ts';
 import { codesIn, rowsOf, sectionOf } from '../helpers/documents.ts';
+import { appFaultNames, isServerFault } from '../../src/domain/faults/table.ts';
 
 type Rows = ReturnType<typeof rowsOf>;
 
@@ -100,6 +100,6 @@ test('every fault of test is listed', () => {
   const [overview = ''] = sectionOf(page, 'Faults').split(/^### /m);
   const [, list = ''] = /evidence: (.*)/.exec(sectionOf(page, 'Server faults')) ?? [];
   const onServers = matches(list, /`([\w-]+)`/g);
-  expect(onServers).toEqual(serverFaults);
+  expect(onServers).toEqual(appFaultNames.filter(isServerFault));
   expect([...matches(overview, /^\| `([\w-]+)`/gm), ...onServers]).toEqual(appFaultNames);
 });

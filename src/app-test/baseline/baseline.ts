@@ -42,7 +42,6 @@ import type { Exchange } from '../traffic/trace.ts';
 import { joinScopes } from '../lock/grant.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
-import { strategies } from '../strategies/registry.ts';
 import { warmUpWithinLease } from './warm-up.ts';
 import { serialSettings, type FurtherRuns, chooseSecondStart } from './further-runs.ts';
 import { rulesUnder } from '../record/result.ts';
@@ -54,6 +53,7 @@ import {
   type RunnableFaults,
 } from './survey-checks.ts';
 import { waiterFacts } from './waiter-facts.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export interface Baseline
   extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
@@ -123,7 +123,7 @@ export class BaselineRuns {
     const { reference } = model.serialRuns.basis;
     if (faults.includes('pause')) await this.#checkPause(model, points);
     const hasKeys = faultFree.some(({ request }) => idempotencyKeyOf(this.#testbed, request.http));
-    const needsLock = faults.some((fault) => strategies[fault].needsLock);
+    const needsLock = faults.some((fault) => testTraitsOf(fault).needsLock);
     const noWork = missingWork(file, faultFree, instance, model, needsLock);
     return {
       ...{ faults, skippedFaults, faultFree, periodic, idle, timers },

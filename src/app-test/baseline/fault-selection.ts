@@ -2,17 +2,16 @@
 import { whyUnavailable } from '../../chaos/server-faults/fault.ts';
 import { UsageError } from '../../domain/errors.ts';
 import {
-  appFaultNames,
-  defaultAppFaults,
-  minServers,
-  serverFaults,
   type AppFaultName,
   type SkippedFault,
+  allFaults,
+  appFaultsWith,
 } from '../../domain/run/app-faults.ts';
 import type { ServersRequest } from '../testbed/servers.ts';
-import { strategies } from '../strategies/registry.ts';
 import { serverFaultsFor } from '../../services/server-faults.ts';
 import { isLooping } from '../file/schema.ts';
+import { defaultAppFaults, testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
+import { minServers } from '../../domain/faults/server-faults.ts';
 
 export interface FaultSelection {
   readonly faults: readonly AppFaultName[];
@@ -33,17 +32,22 @@ export async function selectFaults(
   wanted: readonly string[] | undefined,
   request: ServersRequest,
 ): Promise<FaultSelection> {
-  const namedFaults = appFaultNames.filter((fault) => wanted?.includes(fault));
-  const implied = wanted?.includes('all') === true ? appFaultNames : namedFaults;
+  const known = appFaultsWith(request.permissions?.faults);
+  const foreign = wanted?.find((fault) => fault !== allFaults && !known.includes(fault));
+  if (foreign !== undefined)
+    throw notApplicable(foreign, 'it requires --context with the context that defines it');
+  const namedFaults = known.filter((fault) => wanted?.includes(fault));
+  const implied = wanted?.includes(allFaults) === true ? known : namedFaults;
   const faults: AppFaultName[] = [];
   const skippedFaults: SkippedFault[] = [];
   for (const fault of wanted === undefined ? defaultAppFaults : implied) {
-    const reason = await whyNot(fault, request);
-    if (reason === undefined) faults.push(fault);
-    else if (namedFaults.includes(fault)) throw notApplicable(fault, reason);
-    else if (fault !== 'waiter' || wanted !== undefined) skippedFaults.push({ fault, reason });
+    const skipped = await skipOf(fault, request);
+    if (skipped === undefined) faults.push(fault);
+    else if (namedFaults.includes(fault)) throw notApplicable(fault, skipped.reason);
+    else if (testTraitsOf(fault).mayBeLeftOut !== 'always' || wanted !== undefined)
+      skippedFaults.push(skipped);
   }
-  const needsServers = faults.some((fault) => serverFaults.includes(fault));
+  const needsServers = faults.some(isServerFault);
   return {
     faults,
     namedFaults,
@@ -51,6 +55,17 @@ export async function selectFaults(
     isDefault: wanted === undefined,
     minServers: needsServers ? minServers : 1,
   };
+}
+
+async function skipOf(
+  fault: AppFaultName,
+  request: ServersRequest,
+): Promise<SkippedFault | undefined> {
+  const reason = await whyNot(fault, request);
+  if (reason === undefined) return undefined;
+  const permissions = request.permissions && { ...request.permissions, allowed: 'all' as const };
+  const lacksPermission = (await whyNot(fault, { ...request, permissions })) === undefined;
+  return { fault, reason, lacksPermission };
 }
 
 function notApplicable(fault: AppFaultName, reason: string): UsageError {
@@ -94,8 +109,8 @@ function whyNot(
   if (fault === 'stop' && file.app.container !== undefined)
     return 'fencepost cannot send SIGTERM to a program in a container';
   if (fault === 'pause' && leaseDatabases(request).length > 0) return undefined;
-  if (lockSystem === undefined) return strategies[fault].needsLock ? noLock : undefined;
-  return serverFaults.includes(fault) ? whyNotOnServers(fault, lockSystem, request) : undefined;
+  if (lockSystem === undefined) return testTraitsOf(fault).needsLock ? noLock : undefined;
+  return isServerFault(fault) ? whyNotOnServers(fault, lockSystem, request) : undefined;
 }
 
 async function whyNotOnServers(
@@ -104,7 +119,7 @@ async function whyNotOnServers(
   { chaos, systems, target, permissions, file, copy }: ServersRequest,
 ): Promise<string | undefined> {
   const support = chaos.supportOf(kind);
-  const fault = (await serverFaultsFor(systems, kind)).get(name);
+  const fault = (await serverFaultsFor(systems, kind, permissions?.faults)).get(name);
   if (fault === undefined) return `${kind} has no primary with asynchronous replicas`;
   if (support.cluster === undefined) return `fencepost cannot act on the servers of ${kind}`;
   const protocol = await chaos.openProtocol('unfenced', kind);

@@ -14,7 +14,7 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import type { WarmUp } from './warm-up.ts';
 import { answerOf } from '../instance/caller.ts';
 import type { Instance } from '../instance/instance.ts';
-import { strategies } from '../strategies/registry.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export interface SurveyResult {
   readonly selection: FaultSelection;
@@ -171,7 +171,7 @@ export function missingLock(
 ): RunnableFaults {
   const shared = a.lockNames.some((name) => b.lockNames.includes(name));
   if (shared || lock === undefined) return { faults, skippedFaults };
-  const impossible = faults.filter((fault) => strategies[fault].needsLock);
+  const impossible = faults.filter((fault) => testTraitsOf(fault).needsLock);
   const noLock = b.noLock && a.noLock;
   const failure = noLock ?? differentLocks(a, b);
   if (impossible.length === faults.length) throw failure;
@@ -185,7 +185,10 @@ export function missingLock(
   const reason = noLock === undefined ? failure.message : 'no lock was recognized';
   return {
     faults: faults.filter((fault) => !impossible.includes(fault)),
-    skippedFaults: [...skippedFaults, ...impossible.map((fault) => ({ fault, reason }))],
+    skippedFaults: [
+      ...skippedFaults,
+      ...impossible.map((fault) => ({ fault, reason, lacksPermission: false })),
+    ],
     problem: preventsPass ? failure.problem : undefined,
   };
 }

@@ -3,7 +3,7 @@ import type { ServerFaultContext } from '../../chaos/server-faults/fault.ts';
 import { FaultNotApplied, InternalError, UndoFailed } from '../../domain/errors.ts';
 import type { Target } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
-import type { Action, ServerFaultName } from '../record/action.ts';
+import type { Action } from '../record/action.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { serverFaultsFor } from '../../services/server-faults.ts';
 import type { TrialExecutor } from './trial-executor.ts';
@@ -29,11 +29,12 @@ export async function applyServerFault(
   if (name !== 'hold-replication') await trial.tracker.refresh();
 }
 
-async function begin(trial: TrialExecutor, name: ServerFaultName): Promise<void> {
+async function begin(trial: TrialExecutor, name: string): Promise<void> {
   const { evidence, testbed } = trial;
   const target = testbed.lock?.target;
   if (target === undefined) throw new InternalError('there is no lock service', { code: 'bug' });
-  const fault = (await serverFaultsFor(testbed.systems, target.kind)).get(name);
+  const known = await serverFaultsFor(testbed.systems, target.kind, testbed.permissions?.faults);
+  const fault = known.get(name);
   if (fault === undefined)
     throw new InternalError(`the lock service has no ${name}`, { code: 'bug' });
   const active = await trial.tracker.suspend(() => fault.begin(faultContext(trial, target)));

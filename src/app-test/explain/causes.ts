@@ -12,8 +12,8 @@ import {
   type Section,
 } from './sections.ts';
 import type { TrialConflicts } from './anomalies.ts';
-import { primaryFaults } from '../../domain/run/app-faults.ts';
 import { ignoredRenewal, ignoredRenewalText, wasLost } from '../verdict/renewals.ts';
+import { replacesPrimary } from '../../domain/faults/table.ts';
 
 interface Case {
   readonly record: TrialRecord;
@@ -85,7 +85,7 @@ function afterLease(write: Write, { record, renewals }: Case): Diagnosis | undef
     const text = ignoredRenewalText(lost, renewal);
     return found('ignored-failed-renewal', text, expiry?.atMs, renewal.atMs, next?.atMs);
   }
-  const text = primaryFaults.includes(record.fault)
+  const text = replacesPrimary(record.fault)
     ? `${instance} wrote after it had lost ${lost.name} in the failover.`
     : `${instance} wrote after its lease on ${lost.name} had ended.`;
   return found('write-after-lease', text, expiry?.atMs, committedMs);

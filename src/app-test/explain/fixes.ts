@@ -2,7 +2,7 @@
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Anomaly, AnomalyCode, CauseCode, Violation } from '../../domain/run/violation.ts';
 import { isHttpWrite } from '../verdict/differences.ts';
-import { strategies } from '../strategies/registry.ts';
+import { strategyOf } from '../strategies/registry.ts';
 
 type Fix = readonly [section: string, text: string];
 
@@ -155,7 +155,7 @@ export function fixFor(
   const isRace = anomaly !== undefined && (fault === 'overlap' || !repeatsRequest(violation));
   if (isRace && /^(?:no-lock|lock-order|lock-upgrade)$/.test(code))
     return `${anomalyFix(anomaly)} (docs/anomalies.md#${anomaly.code}).`;
-  const [section, text] = specificFix(violation, fault) ?? ['', strategies[fault].fix];
+  const [section, text] = specificFix(violation, fault) ?? ['', strategyOf(fault).fix];
   const example =
     code === 'missing-cache-entry' ? `: after: [${reads.join(', ') || 'GET /PATH'}]` : '';
   return `${text}${example} (docs/fixing-violations.md${section && `#${section}`}).`;

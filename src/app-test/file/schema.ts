@@ -5,11 +5,12 @@ import { command, identifier, name, oneOf, scalar, status, text } from './shapes
 import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { appFaultChoices, appFaultNames } from '../../domain/run/app-faults.ts';
+import { allFaults } from '../../domain/run/app-faults.ts';
 import { builtInInvariants, type InvariantVerdict } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { durationShape, waitShape } from '../../platform/files/shapes.ts';
 import type { AppSystems } from '../../services/services.ts';
+import { appFaultNames, defaultAppFaults } from '../../domain/faults/table.ts';
 
 const container = z.strictObject({
   pause: command.describe('Freezes the container, such as: docker pause ${container}'),
@@ -63,6 +64,10 @@ const sqlInvariant = z.strictObject({
   value: scalar.nullable().optional().describe('The required first column of the first row.'),
 });
 
+/** A context can define more faults, so `validate` checks the names. Editors offer the examples. */
+const fault = z.string().meta({ examples: [...appFaultNames] });
+const faultChoice = z.string().meta({ examples: [...appFaultNames, allFaults] });
+
 const invariant = z.strictObject({
   sql: oneOf(oneOf(sqlInvariant, 'file', 'query'), 'rows', 'value').optional(),
   command: z
@@ -110,7 +115,7 @@ const invariant = z.strictObject({
           'A different body of an operation that writes is a violation, and not only a warning.',
         ),
       under: z
-        .array(z.enum(appFaultNames))
+        .array(fault)
         .min(1)
         .default(['overlap'])
         .describe('The faults under which it is checked.'),
@@ -230,18 +235,18 @@ const baseShape = z.strictObject({
     .default({}),
   faults: z
     .union(
-      [z.array(z.enum(appFaultChoices)).min(1), z.enum(appFaultChoices).transform((one) => [one])],
-      `write a list of: ${appFaultChoices.join(', ')}`,
+      [z.array(faultChoice).min(1), faultChoice.transform((one) => [one])],
+      `write a list of: ${[...appFaultNames, allFaults].join(', ')}`,
     )
     .optional()
     .describe(
-      'The faults to inject, or "all". Default: overlap, pause and waiter. --fault overrides it.',
+      `The faults to inject, or "all". Default: ${defaultAppFaults.join(', ')}. --fault overrides it.`,
     ),
   tolerate: z
     .array(
       z.strictObject({
         invariant: name,
-        fault: z.enum(appFaultNames),
+        fault: fault,
         reason: z
           .string()
           .trim()

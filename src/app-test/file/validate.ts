@@ -22,13 +22,21 @@ import {
 } from './schema.ts';
 import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../../services/services.ts';
+import { allFaults } from '../../domain/run/app-faults.ts';
+import { appFaultNames } from '../../domain/faults/table.ts';
 
 export interface FileContext {
   readonly env: Variables;
   readonly systems: AppSystems;
+  /** The faults that the file may name. Default: the built-in ones. */
+  readonly faultNames?: readonly string[];
 }
 
-export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterable<FileProblem> {
+export function* validate(
+  spec: AppSpec,
+  { env, systems, faultNames = appFaultNames }: FileContext,
+): Iterable<FileProblem> {
+  yield* unknownFaults(spec, faultNames);
   const lockSystems = systemsFor(systems, 'lock');
   const databases = systemsFor(systems, 'sql');
   const { system } = spec.lock;
@@ -120,6 +128,24 @@ function* toleranceProblems(spec: AppSpec): Iterable<FileProblem> {
     if (names.includes(invariant)) continue;
     const path = ['tolerate', index, 'invariant'];
     yield { path, ...unknownWord(invariant, names, 'there is no invariant named') };
+  }
+}
+
+function* unknownFaults(
+  { faults = [], tolerate, invariants }: AppSpec,
+  known: readonly string[],
+): Iterable<FileProblem> {
+  const check = (name: string, path: FileProblem['path'], choices = known): FileProblem[] =>
+    choices.includes(name)
+      ? []
+      : [{ path, ...unknownWord(name, choices, 'there is no fault named') }];
+  for (const [index, name] of faults.entries())
+    yield* check(name, ['faults', index], [...known, allFaults]);
+  for (const [index, { fault }] of tolerate.entries())
+    yield* check(fault, ['tolerate', index, 'fault']);
+  for (const [index, { serial }] of invariants.entries()) {
+    for (const [at, name] of (serial?.under ?? []).entries())
+      yield* check(name, ['invariants', index, 'serial', 'under', at]);
   }
 }
 

@@ -1,5 +1,4 @@
 /** What a strategy can do to a trial. Actions are plain data, and are saved in its record. */
-import type { AppServerFault } from '../../domain/run/app-faults.ts';
 import type { InstanceName, PausePoint, TrialEvent } from '../../domain/run/app-report.ts';
 
 /**
@@ -53,16 +52,6 @@ export type Condition =
   | 'led'
   | 'finished'
   | 'end';
-
-/** The faults that a held instance only has to sit out. */
-export type OutageName = Exclude<AppServerFault, 'lose-primary' | 'partition'>;
-
-/** `restore-replication` ends a lasting fault. `await-election` waits for the other side of a partition. */
-export type ServerFaultName =
-  | AppServerFault
-  | 'hold-replication'
-  | 'restore-replication'
-  | 'await-election';
 
 interface InstanceActions {
   readonly start: {
@@ -118,7 +107,8 @@ interface InstanceActions {
   /** Adds a waiter of fencepost's own to the queue of its lock, until `dequeue`. */
   readonly enqueue: unknown;
   readonly dequeue: unknown;
-  readonly server: { readonly fault: ServerFaultName };
+  /** Injects a server fault. `restore-replication` ends a lasting one, and `await-election` waits for the other side of a partition. */
+  readonly server: { readonly fault: string };
   /** Adds an event to the record. */
   readonly note: Pick<TrialEvent, 'kind' | 'text'>;
   /** Checks the invariants. `after` stops the instances first. */

@@ -2,7 +2,7 @@
  * Everything that happened in a trial, without values. Reports and explanations are made from it.
  * Times are from `performance.now()` and, once saved, from the start of the trial.
  */
-import type { AppFaultName, FaultNeed } from '../../domain/run/app-faults.ts';
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { RowScope, SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
 import type { RunResult } from './result.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -16,6 +16,7 @@ import type {
 import type { Violation } from '../../domain/run/violation.ts';
 import type { WireReply } from '../../proxy/wire.ts';
 import type { Action } from './action.ts';
+import type { FaultNeed } from '../../domain/faults/traits.ts';
 
 /**
  * - `setup`: start-up and session setup

@@ -5,7 +5,6 @@ import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.
 import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 export const crash: Strategy = {
-  needsLock: false,
   // A crash after a read leaves the same state as a crash before it.
   plan: ({ acquirePoints, points, anyPoints }) => [
     ...acquirePoints.map((point) => ({ point, timing: 'after' }) as const),

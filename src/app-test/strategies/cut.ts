@@ -10,7 +10,6 @@ import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.
 import { cutOffSilenceMs, maxNaturalLeaseMs } from '../testbed/timing.ts';
 
 export const cut: Strategy = {
-  needsLock: true,
   plan: ({ points }) => points.map((point) => ({ point })),
   followUps: pairsOf,
   run,

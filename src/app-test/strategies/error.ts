@@ -21,7 +21,6 @@ import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 import { maxLeftBehindMs } from '../testbed/timing.ts';
 
 export const error: Strategy = {
-  needsLock: false,
   plan: ({ anyPoints }) => anyPoints.map((point) => ({ point })),
   followUps: pairsOf,
   run: (plan, program) => (plan.pair === undefined ? thenB : betweenWrites)(plan, program),

@@ -7,9 +7,9 @@ import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.
 import type { TrialState } from './state.ts';
 
 export const losePrimary: Strategy = {
-  needsLock: true,
   plan: ({ points }) => points.map((point) => ({ point })),
   followUps: pairsOf,
+  pairsAtEveryPoint: true,
   run,
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
 };

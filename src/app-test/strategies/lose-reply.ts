@@ -19,7 +19,6 @@ import { sessionGraceMs } from '../testbed/timing.ts';
 import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 export const loseReply: Strategy = {
-  needsLock: false,
   plan({ acquirePoints, keepalivePoints, points, anyPoints }) {
     const underLock = [...acquirePoints, ...keepalivePoints, ...points];
     return (underLock.length > 0 ? underLock : anyPoints).map((point) => ({ point }));

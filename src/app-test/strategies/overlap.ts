@@ -11,7 +11,6 @@ import type { FinishedTrial, StrategyResult, ProgramFacts, Script, Strategy } fr
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 
 export const overlap: Strategy = {
-  needsLock: false,
   plan(program) {
     const { anyPoints, canShareProcess, mustShareProcess = false, checksMemory = false } = program;
     // Holding a renewal would be a pause.

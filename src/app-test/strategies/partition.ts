@@ -10,9 +10,9 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import type { TrialState } from './state.ts';
 
 export const partition: Strategy = {
-  needsLock: true,
   plan: ({ points }) => points.map((point) => ({ point })),
   followUps: pairsOf,
+  pairsAtEveryPoint: true,
   run,
   fix: 'In a partition, each side can have a holder, and Redis can give both the same token. Take the fencing token from the database that checks it, or make the write conditional on the state that was read',
 };

@@ -8,9 +8,9 @@ import { leaderIdleMs, reactionMs } from '../testbed/timing.ts';
 import type { TrialSpec } from '../../domain/run/app-report.ts';
 
 export const pause: Strategy = {
-  needsLock: true,
   plan: (program) => [...idlePlaces(program), ...program.points.map((point) => ({ point }))],
   followUps: pairsOf,
+  pairsAtEveryPoint: true,
   run,
   fix: 'Make the write conditional on a fencing token, or on the state that was read',
 };

@@ -13,8 +13,12 @@ import type { ProgramFacts, Strategy } from './strategy.ts';
 import { serverOutage } from './server-outage.ts';
 import { partition } from './partition.ts';
 import { waiter } from './waiter.ts';
+import { isCustomFault, type FaultWith } from '../../domain/faults/table.ts';
 
-export const strategies: Readonly<Record<AppFaultName, Strategy>> = {
+type ClientFault = FaultWith<{ test: object; servers: undefined }>;
+
+/** A server fault needs an entry only if the steps of `serverOutage` do not fit it. */
+const strategies: Readonly<Record<ClientFault, Strategy> & Record<string, Strategy>> = {
   overlap,
   error,
   pause,
@@ -23,14 +27,14 @@ export const strategies: Readonly<Record<AppFaultName, Strategy>> = {
   'lose-reply': loseReply,
   cut,
   waiter,
-  'lose-replica': serverOutage('lose-replica', 'a replica was lost'),
   'lose-primary': losePrimary,
-  'crash-primary': serverOutage('crash-primary', 'the primary crashed'),
-  'freeze-primary': serverOutage('freeze-primary', 'the primary was frozen'),
-  failover: serverOutage('failover', 'the primary failed over'),
-  'change-leader': serverOutage('change-leader', 'the leader changed'),
   partition,
 };
+
+export function strategyOf(fault: AppFaultName): Strategy {
+  const own = isCustomFault(fault) ? undefined : strategies[fault];
+  return own ?? serverOutage;
+}
 
 /** The trials of these faults, without those that depend on the results of others. */
 export function planTrials(
@@ -38,7 +42,7 @@ export function planTrials(
   program: ProgramFacts,
 ): readonly TrialSpec[] {
   return faults.flatMap((fault) =>
-    strategies[fault]
+    strategyOf(fault)
       .plan(program)
       .map((place) => ({ fault, ...place, operations: program.operations })),
   );

@@ -4,31 +4,23 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import { neverExpires, passed, pointNotReached, undelivered } from './outcomes.ts';
 import { conclude, requireProof, runTo, takeOver, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
-import type { OutageName } from '../record/action.ts';
+import { traitsOf } from '../../domain/faults/table.ts';
 
-/** @param event completes "A waited while" */
-export function serverOutage(fault: OutageName, event: string): Strategy {
-  return {
-    needsLock: true,
-    plan: ({ points }) => points.map((point) => ({ point })),
-    run: (plan, program) => run(fault, event, plan, program),
-    fix: 'While a lock server is replaced, a request can fail and a lease can end. Make the write conditional on a fencing token, and safe to retry',
-  };
-}
+export const serverOutage: Strategy = {
+  plan: ({ points }) => points.map((point) => ({ point })),
+  run,
+  fix: 'While a lock server is replaced, a request can fail and a lease can end. Make the write conditional on a fencing token, and safe to retry',
+};
 
-function* run(
-  fault: OutageName,
-  event: string,
-  plan: TrialSpec,
-  program: ProgramFacts,
-): Script<StrategyResult> {
-  const { point } = plan;
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const { fault, point } = plan;
+  const { servers } = traitsOf(fault);
   // Only this request is held, so A can reconnect and keep its session alive.
   const held = yield* runTo({ point, at: 'request' });
   if (!held.A.held) return pointNotReached(plan, program, held);
   const injected = yield { type: 'server', instance: 'A', fault };
   requireProof(injected, plan);
-  yield { type: 'note', instance: 'A', kind: 'fault', text: `waited while ${event}` };
+  yield { type: 'note', instance: 'A', kind: 'fault', text: `waited while ${fault} was injected` };
   yield* takeOver(injected);
   yield { type: 'deliver', instance: 'A' };
   yield wait('A', 'stuck');
@@ -38,15 +30,16 @@ function* run(
     const { unexpired } = yield { type: 'expire', instance: 'A', situation: 'exited' };
     if (unexpired === 'no-expiry') return neverExpires;
   }
-  if (fault === 'lose-replica') {
-    yield wait('A', 'end');
+  if (servers?.kind === 'lasting') {
+    // An instance that cannot reach the servers may finish only after the fault.
+    if (!servers.endsLeases) yield wait('A', 'end');
     yield { type: 'server', instance: 'A', fault: 'restore-replication' };
   }
   const end = yield* conclude(program);
   if (end.B.requests.length === 0) {
     throw new Inconclusive(
       'no-takeover',
-      `the second program instance (B) sent no request after ${event} (${end.B.summary})`,
+      `the second program instance (B) sent no request after ${fault} (${end.B.summary})`,
       'Make sure that two instances of the program can run at the same time.',
     );
   }

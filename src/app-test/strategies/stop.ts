@@ -11,7 +11,6 @@ import type { TrialSpec } from '../../domain/run/app-report.ts';
 import type { Action } from '../record/action.ts';
 
 export const stop: Strategy = {
-  needsLock: false,
   plan: (program) => [...program.anyPoints.map((point) => ({ point })), ...afterLease(program)],
   run: (plan, program) => (plan.variant === 'expired' ? withoutLease : withLease)(plan, program),
   fix: 'On shutdown, finish or abandon the work before you release the lock, and make the work safe to repeat',

@@ -81,12 +81,12 @@ export interface FinishedTrial {
 }
 
 export interface Strategy {
-  /** B must be able to take over a recognized lock. */
-  readonly needsLock: boolean;
   /** Each item is one trial. */
   plan(program: ProgramFacts): readonly Place[];
   /** The trials that the results so far call for. It is asked until it returns no new ones. */
   followUps?(finished: readonly FinishedTrial[]): readonly TrialSpec[];
+  /** After a takeover, B is expected at every point under the lock. The report counts those that it missed. */
+  readonly pairsAtEveryPoint?: true;
   /** @throws {Inconclusive} */
   run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult>;
   /** For a violation whose cause the record does not show, without a final period. */

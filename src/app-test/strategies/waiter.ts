@@ -10,7 +10,6 @@ import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './st
 import { runBothTo } from './turns.ts';
 
 export const waiter: Strategy = {
-  needsLock: true,
   plan: places,
   run,
   fix: 'After a wait, check that the server has granted the lock before the work begins',

@@ -8,7 +8,7 @@ import {
 } from '../../domain/run/app-report.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
-import { planTrials, strategies } from '../strategies/registry.ts';
+import { planTrials, strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 
 /** @throws {Inconclusive} */
@@ -35,7 +35,7 @@ export async function findPlan(
   if (trialId(plan) === id) return plan;
   if (fault === 'overlap' && !id.includes('+') && plan.variant === undefined)
     return { ...plan, variant: 'gives-up' };
-  if (strategies[fault].followUps === undefined || plan.variant !== undefined) throw unknown;
+  if (strategyOf(fault).followUps === undefined || plan.variant !== undefined) throw unknown;
   const isPair = (pair: PausePoint): boolean => trialId({ ...plan, pair }) === id;
   // The instance that runs second may send requests that no baseline sends.
   const known = (plan.point.anywhere === true ? anyPoints : underLock).find(isPair);

@@ -17,10 +17,10 @@ import { type TestRequest, type TestState, runOf } from './test-state.ts';
 import { TimelineBudget } from '../explain/timeline.ts';
 import { roughDuration } from './progress.ts';
 import type { CarryOver } from './carry-over.ts';
-import { primaryFaults } from '../../domain/run/app-faults.ts';
 import { clusterFailure } from './server-trials.ts';
 import { RuntimeSurvey } from '../locate/observers.ts';
 import { isExplainedFailure } from './confirmations.ts';
+import { replacesPrimary } from '../../domain/faults/table.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {
@@ -88,7 +88,7 @@ function finalReport(
 /** Other servers would have other sessions than the serial runs had. */
 function loginObstacle({ jobs = 1, faults }: TestRequest): string | undefined {
   if (jobs > 1) return '--jobs runs them on several sets of servers.';
-  const fault = faults.find((one) => primaryFaults.includes(one));
+  const fault = faults.find(replacesPrimary);
   return fault && `${fault} replaces the lock servers.`;
 }
 

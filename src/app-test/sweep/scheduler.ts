@@ -26,7 +26,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
 import { afterRepeat, isBestEvidence, needsRepeat, withoutSerial } from './repeats.ts';
-import { planTrials, strategies } from '../strategies/registry.ts';
+import { planTrials, strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialQueue } from './trial-queue.ts';
@@ -192,9 +192,9 @@ export class Scheduler {
     if (fault === 'overlap') this.#overlaps = singles;
     const seen = new Set<string>();
     const { maxPairs } = limitsFor(fault, this.#options, this.#baseline);
-    if (['pause', 'lose-primary', 'partition'].includes(fault)) this.#noteUnreached(fault, singles);
+    if (strategyOf(fault).pairsAtEveryPoint) this.#noteUnreached(fault, singles);
     for (;;) {
-      const plans = (strategies[fault].followUps?.(finished) ?? []).filter(
+      const plans = (strategyOf(fault).followUps?.(finished) ?? []).filter(
         (plan) => !seen.has(trialId(plan)),
       );
       if (plans.length === 0) return;
@@ -214,7 +214,7 @@ export class Scheduler {
     const reports = this.#reports.get(fault) ?? [];
     const first = reports.length;
     const expectsPairs =
-      strategies[fault].followUps !== undefined && ['point', 'follow-up'].includes(noun);
+      strategyOf(fault).followUps !== undefined && ['point', 'follow-up'].includes(noun);
     this.#progress.plan(fault, batch.estimate, expectsPairs);
     const work = async (): Promise<void> => {
       for (let plan = batch.next(this.#rankOf); plan; plan = batch.next(this.#rankOf)) {

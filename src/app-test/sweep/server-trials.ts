@@ -2,16 +2,17 @@
 import { permittedMs } from '../../chaos/live/permission.ts';
 import { amount } from '../../domain/amount.ts';
 import { expectedError } from '../../domain/errors.ts';
-import { primaryFaults, serverFaults, type AppFaultName } from '../../domain/run/app-faults.ts';
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { serverFaultsFor } from '../../services/server-faults.ts';
-import { planTrials, strategies } from '../strategies/registry.ts';
+import { planTrials, strategyOf } from '../strategies/registry.ts';
 import { roughDuration } from './progress.ts';
 import { limitsFor, type TrialLimits } from './selection.ts';
 import type { FaultOn } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
+import { isServerFault, replacesPrimary } from '../../domain/faults/table.ts';
 
 /** A typical election and rejoin, with the trial itself. Sentinel alone takes 10 s to demote a server. */
 const typicalTrialMs = 15_000;
@@ -29,7 +30,7 @@ export function withWholeCluster<T>(
   const onNewService = (): Promise<T> =>
     withNewLockService((fresh) => trial({ ...testbed, ...fresh }));
   if (live) return guarded(testbed, onNewService);
-  return primaryFaults.includes(fault) ? onNewService() : guarded(testbed, () => trial(testbed));
+  return replacesPrimary(fault) ? onNewService() : guarded(testbed, () => trial(testbed));
 }
 
 async function guarded<T>(
@@ -65,16 +66,16 @@ export function clusterFailure(failure: string): Inconclusive {
 
 /** Says how often the user's servers will go down, and for about how long, before the first trial. */
 export async function announceServerTrials(
-  { servers, live, systems, onNote }: Testbed,
+  { servers, live, systems, permissions, onNote }: Testbed,
   baseline: Baseline,
   limits: TrialLimits,
 ): Promise<void> {
   if (!live || servers === undefined) return;
   const { source } = servers;
-  const known = await serverFaultsFor(systems, source.target.kind);
+  const known = await serverFaultsFor(systems, source.target.kind, permissions?.faults);
   const trialMs = typicalTrialMs + ((await source.access.detectionMs?.(source.target)) ?? 0);
-  for (const fault of baseline.faults.filter((one) => serverFaults.includes(one))) {
-    const noun = killsServer(known.get(fault), source) ? 'kill' : 'failover';
+  for (const fault of baseline.faults.filter(isServerFault)) {
+    const noun = killsServer(known.get(fault), source) ? 'kill' : 'injection';
     const cost = (count: number): string =>
       `${amount(count, noun)} (about ${roughDuration(count * trialMs)})`;
     const { singles, pairs } = countTrials(fault, baseline, limits);
@@ -98,6 +99,6 @@ function countTrials(
   if (named !== undefined) return { singles: named.length, pairs: 0 };
   const { maxPoints, maxPairs } = limitsFor(fault, limits, baseline);
   const singles = Math.min(maxPoints, planTrials([fault], baseline).length);
-  const hasPairs = strategies[fault].followUps !== undefined;
+  const hasPairs = strategyOf(fault).followUps !== undefined;
   return { singles, pairs: hasPairs ? Math.min(maxPairs, singles * baseline.points.length) : 0 };
 }

@@ -23,9 +23,9 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
 import { isOtherProgram, serialRules } from '../file/schema.ts';
 import { Inconclusive, ignoreInconclusive } from '../../services/inconclusive.ts';
-import { strategies } from '../strategies/registry.ts';
 import { contestedObjects, type ChannelFacts } from '../traffic/footprints.ts';
 import type { SchedulerOptions } from './scheduler.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export interface TestPart {
   readonly file: AppFile;
@@ -179,7 +179,7 @@ function planPair(
 
 /** After the failure of a request or a process, the same caller tries again. */
 function appliesTo(fault: AppFaultName, a: SurveyedOperation, b: SurveyedOperation): boolean {
-  if (strategies[fault].needsLock)
+  if (testTraitsOf(fault).needsLock)
     return a.run.lockNames.some((name) => b.run.lockNames.includes(name));
   return fault === 'overlap' || (a.label === b.label && !a.isSecondCaller);
 }

@@ -6,7 +6,6 @@ import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
 import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import { faultNeeds, serverFaults } from '../../domain/run/app-faults.ts';
 import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
@@ -23,7 +22,6 @@ import { invariantsOf } from '../file/schema.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { hasKeptState } from '../reuse/kept-state.ts';
-import { strategies } from '../strategies/registry.ts';
 import { requireProof } from '../strategies/steps.ts';
 import type { FinishedTrial, StrategyResult } from '../strategies/strategy.ts';
 import { withWholeCluster } from './server-trials.ts';
@@ -33,6 +31,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { withCommentFrames } from '../locate/comments.ts';
+import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
+import { strategyOf } from '../strategies/registry.ts';
 
 export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'> {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
@@ -55,7 +55,7 @@ export async function runTrial(
   plan: TrialSpec,
   options: TrialOptions,
 ): Promise<FinishedTrial> {
-  if (serverFaults.includes(plan.fault)) {
+  if (isServerFault(plan.fault)) {
     await pool.clear();
     return withWholeCluster(pool.testbed, plan.fault, (ready) =>
       execute(ready, baseline, plan, options),
@@ -151,7 +151,7 @@ function isOrderly(
 
 async function play(trial: TrialExecutor, plan: TrialSpec): Promise<StrategyResult> {
   try {
-    const script = strategies[plan.fault].run(plan, trial.baseline);
+    const script = strategyOf(plan.fault).run(plan, trial.baseline);
     let step = script.next();
     while (step.done !== true) step = script.next(await apply(trial, step.value));
     const { outcome, evidence = [] } = step.value;
@@ -231,7 +231,7 @@ function resultOf(
     outcome: 'violated',
     ...(isAccepted && { note: note ?? problem?.message, problem }),
     violations: reported,
-    need: need ?? faultNeeds[fault],
+    need: need ?? testTraitsOf(fault).need,
     steps,
   };
 }

@@ -1,9 +1,6 @@
 /** What the record shows about the consequences of a fault. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { isCommittedData, type RecordedRequest, type TrialFacts } from '../record/trial.ts';
-
-/** After these, A may leave a lock behind. */
-const interruptingFaults: readonly AppFaultName[] = ['error', 'crash', 'stop', 'lose-reply'];
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 /** Whether fencepost ended a session that carried all the writes of A. It could not go on, as after a crash. */
 export function endedWritingSession({ events, requests }: TrialFacts): boolean {
@@ -44,6 +41,6 @@ export function isShutOut({ fault, requests }: TrialFacts): boolean {
     isCommittedData(one) && one.apparentLock === undefined;
   const tookOver = last.some((one) => one.apparentLock === 'use' && one.effect === 'wrote');
   return (
-    interruptingFaults.includes(fault) && last.some(isRefused) && !tookOver && !last.some(isWork)
+    testTraitsOf(fault).aborts === 'A' && last.some(isRefused) && !tookOver && !last.some(isWork)
   );
 }

@@ -5,6 +5,7 @@ import {
   type RecordedRequest,
   type TrialFacts,
 } from '../record/trial.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 /** A renewal that took longer was delayed. */
 const maxPromptRenewalMs = 200;
@@ -12,7 +13,8 @@ const maxPromptRenewalMs = 200;
 /** A lock without an expiry is lost when a rival reclaims it from a holder that has stopped its heartbeats. */
 export function wasLost({ end, expires }: RecordedGrant, { fault }: TrialFacts): boolean {
   return (
-    end === 'expired' || (end === 'taken' && expires === false && ['pause', 'cut'].includes(fault))
+    end === 'expired' ||
+    (end === 'taken' && expires === false && testTraitsOf(fault).need === 'lost-lease')
   );
 }
 

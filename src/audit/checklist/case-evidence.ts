@@ -1,12 +1,12 @@
 /** Evaluates the saved runs and tests for a point. */
-import type { PointId, PointSources, SourceResult } from '../../domain/audit/checklist.ts';
+import type { PointSources, SourceResult } from '../../domain/audit/checklist.ts';
 import { groupBy } from '../../domain/group-by.ts';
-import { failoverFaults, type Circumstance } from '../../domain/result/result.ts';
 import { type ServiceEvidence, gatedFiles } from './evidence.ts';
-import { ruleOf, type PointRule } from './rules.ts';
+import { ruleOf, type PointRule, faultOption, faultsToShow } from './rules.ts';
 import { needFor, trackResult } from './track-result.ts';
 import { decidingTracks, isOnOwnServers, trackName, type CaseTrack, isResultOf } from './tracks.ts';
-import { needsPermission } from '../../chaos/drivers/live-permissions.ts';
+import type { PointId } from '../../domain/audit/point-ids.ts';
+import type { Circumstance } from '../../domain/faults/traits.ts';
 
 export interface CaseEvidence {
   readonly sources: readonly SourceResult[];
@@ -113,7 +113,10 @@ function listedResults(
     .map((result) => ({ ...result, source, ...(result.need && { need }) }));
 }
 
-/** The results that speak for each subject. Written scenarios count together, but for no other code. */
+/**
+ * Each program, and each set of statements, must cover a point by itself. If there is none, all
+ * scenarios with written steps form one group.
+ */
 function bySubject(own: readonly Weighed[]): readonly (readonly Weighed[])[] {
   const written = own.filter(({ track }) => track.fault === undefined);
   const generated = own.filter(({ track }) => track.fault !== undefined);
@@ -133,7 +136,9 @@ function uncovered(own: readonly Weighed[], rule: PointRule, id: PointId): reado
     );
     const track = group[0]?.track;
     const isOpen = answers.some(
-      (one) => one.result.state === 'missing' || one.track.result.problems.length > 0,
+      (one) =>
+        one.result.state === 'missing' ||
+        [one.track.result, ...one.track.cases].some(({ problems }) => problems.length > 0),
     );
     if (track === undefined || lacking.length === 0 || isOpen) return [];
     return [gapOf(track, lacking, id)];
@@ -150,12 +155,12 @@ function gapOf(track: CaseTrack, lacking: readonly Circumstance[], id: PointId):
       text: `no run of your own code covers ${names}`,
       next,
     };
-  const faults = lacking.includes('failover') ? failoverFaults : ['pause'];
+  const faults = faultsToShow(lacking);
   const { omissions, cases } = track.result;
   const skipped = omissions.filter(({ name }) =>
     faults.includes(name.replace(`${track.subject}.`, '')),
   );
-  const omission = skipped.find(({ reason }) => reason.includes(needsPermission)) ?? skipped[0];
+  const omission = skipped.find(({ lacksPermission }) => lacksPermission === true) ?? skipped[0];
   const wasTried = omission !== undefined || cases.some(({ fault = '' }) => faults.includes(fault));
   return {
     source: trackName({ ...track, fault: names }),
@@ -167,7 +172,7 @@ function gapOf(track: CaseTrack, lacking: readonly Circumstance[], id: PointId):
     ...(!wasTried && {
       text: 'no saved result',
       absent: true,
-      need: needFor(track, faults === failoverFaults ? 'all' : 'pause'),
+      need: needFor(track, faultOption(faults)),
     }),
   };
 }

@@ -2,13 +2,14 @@
 import { amount } from '../../domain/amount.ts';
 import { exampleAnswer } from './sources.ts';
 import { stringify } from 'yaml';
-import type { Answer, PointId } from '../../domain/audit/checklist.ts';
+import type { Answer } from '../../domain/audit/checklist.ts';
 import { isUnfenced } from '../../domain/lock/fence.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { points, type Point } from './points.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { AuditSuite } from '../suite.ts';
 import { ruleOf } from './rules.ts';
+import type { PointId } from '../../domain/audit/point-ids.ts';
 
 export interface ChecklistDraft {
   readonly service: string;

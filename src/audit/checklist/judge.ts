@@ -11,7 +11,7 @@ import { answerResult, checkResults, auditRisk } from './sources.ts';
 import { caseEvidence } from './case-evidence.ts';
 import { withServices, type SavedEvidence, type ServiceEvidence } from './evidence.ts';
 import { overviewOf } from './overview.ts';
-import { ruleOf } from './rules.ts';
+import { ruleOf, faultOption, faultsToShow } from './rules.ts';
 
 /** Pure: the same checklist, evidence and time give the same report. */
 export function judgeChecklist(checklist: Checklist, saved: SavedEvidence): ChecklistReport {
@@ -95,7 +95,7 @@ function answerMissing(
   if (requires === undefined || isTested) return [];
   const text = `no test or run of your own code covers ${requires.join(', ')}`;
   const next = `run fencepost test or a scenario with your own worker, or ${sign}`;
-  const fault = id === 'fault-tests' ? 'all' : 'pause';
+  const fault = faultOption(faultsToShow(requires));
   const app = files.find(({ isApplication }) => isApplication);
   const need = app && ({ kind: 'test', file: app.file, fault } as const);
   return [

@@ -1,6 +1,5 @@
 /** What the checklist shows besides its points. No failure in the evidence is left out. */
 import {
-  pointIds,
   risksOfPoint,
   type Checklist,
   type ChecklistReport,
@@ -16,6 +15,7 @@ import { answerResult, auditsWith } from './sources.ts';
 import { trackResult } from './track-result.ts';
 import { decidingTracks, isOnOwnServers, type CaseTrack } from './tracks.ts';
 import { severities } from '../../domain/audit/audit-report.ts';
+import { pointIds } from '../../domain/audit/point-ids.ts';
 
 type Overview = Pick<
   ChecklistReport,

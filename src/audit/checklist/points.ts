@@ -1,5 +1,6 @@
 /** The twelve points: their questions and default evidence. */
-import type { DecisionSeed, PointId } from '../../domain/audit/checklist.ts';
+import type { DecisionSeed } from '../../domain/audit/checklist.ts';
+import type { PointId } from '../../domain/audit/point-ids.ts';
 
 export interface Point {
   readonly id: PointId;

@@ -1,11 +1,13 @@
 /** Which cases answer or fail each point. */
-import type { PointId } from '../../domain/audit/checklist.ts';
-import type { CaseVerdict, Circumstance } from '../../domain/result/result.ts';
-import { primaryFaults } from '../../domain/run/app-faults.ts';
+import type { CaseVerdict } from '../../domain/result/result.ts';
+import { allFaults } from '../../domain/run/app-faults.ts';
 import type { CauseCode } from '../../domain/run/violation.ts';
+import type { PointId } from '../../domain/audit/point-ids.ts';
+import type { Circumstance } from '../../domain/faults/traits.ts';
+import { faultsWhere, isServerFault } from '../../domain/faults/table.ts';
 
 export interface PointRule {
-  /** The faults that can answer the point. Default: every case. */
+  /** The faults that can answer the point, from the table of faults. Undefined: every case. */
   readonly faults?: readonly string[];
   /** A pass supports the point only with this. Written steps concern the point if they have it. */
   readonly shownBy?: Circumstance;
@@ -27,10 +29,9 @@ function causedBy(...codes: readonly CauseCode[]): (verdict: CaseVerdict) => boo
   return ({ cause }) => codes.some((code) => code === cause);
 }
 
-const rules: Readonly<Partial<Record<PointId, PointRule>>> = {
-  scope: { faults: ['overlap'], shownBy: 'second input', failsOn: causedBy('different-locks') },
+const rules: Readonly<Partial<Record<PointId, Omit<PointRule, 'faults'>>>> = {
+  scope: { shownBy: 'second input', failsOn: causedBy('different-locks') },
   writers: {
-    faults: ['overlap', 'error'],
     shownBy: 'second input',
     failsOn: causedBy(
       'no-lock',
@@ -39,9 +40,7 @@ const rules: Readonly<Partial<Record<PointId, PointRule>>> = {
       'continued-after-error',
     ),
   },
-  ttl: { faults: ['cut', 'expiry'] },
   owner: {
-    faults: ['pause'],
     shownBy: 'late release',
     requires: ['late release'],
     failsUnder: 'all',
@@ -49,18 +48,16 @@ const rules: Readonly<Partial<Record<PointId, PointRule>>> = {
     isAboutLockClient: true,
   },
   failover: {
-    faults: [...primaryFaults, 'change-leader'],
     shownBy: 'failover',
     isAboutDeployment: true,
   },
   'fence-checked': {
-    faults: ['pause'],
     shownBy: 'resumption',
     requires: ['resumption'],
-    failsUnder: ['cut'],
+    failsUnder: faultsWhere(({ test }) => test?.need === 'lost-lease'),
     failsOn: isDeclared,
   },
-  idempotence: { faults: ['error', 'crash', 'stop', 'lose-reply'], failsOn: isDeclared },
+  idempotence: { failsOn: isDeclared },
   'fault-tests': {
     requires: ['pause', 'expiry', 'takeover', 'resumption', 'failover'],
     isAboutDeployment: true,
@@ -68,5 +65,19 @@ const rules: Readonly<Partial<Record<PointId, PointRule>>> = {
 };
 
 export function ruleOf(id: PointId): PointRule {
-  return rules[id] ?? { faults: [] };
+  const faults = faultsWhere(({ points }) => points.includes(id));
+  return { ...rules[id], ...(id !== 'fault-tests' && { faults }) };
+}
+
+/** The faults of `test` that close a gap. Server faults come first, because they need the team's help. */
+export function faultsToShow(lacking: readonly Circumstance[]): readonly string[] {
+  const faults = faultsWhere(
+    ({ test, standsFor }) => test !== undefined && lacking.some((one) => standsFor.includes(one)),
+  );
+  return faults.some(isServerFault) ? faults.filter(isServerFault) : faults.slice(0, 1);
+}
+
+/** The value of `--fault` for them. Which server faults apply depends on the target. */
+export function faultOption(faults: readonly string[]): string {
+  return faults.some(isServerFault) ? allFaults : faults.join();
 }

@@ -4,6 +4,8 @@ import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts'
 import { caseServersText } from '../../domain/result/result.ts';
 import type { PointRule } from './rules.ts';
 import { isOnOwnServers, trackName, type CaseTrack } from './tracks.ts';
+import { runsInLab } from '../../domain/faults/table.ts';
+import { noFault } from '../../domain/result/of-run.ts';
 
 type Statement = Pick<SourceResult, 'state' | 'text'>;
 
@@ -12,8 +14,13 @@ export function trackResult(track: CaseTrack, rule: PointRule = {}): SourceResul
   const failure = failureOf(track, rule);
   if (failure !== undefined) return { ...head, ...failure };
   const open = track.outdated ?? whyOpen(track);
-  if (open !== undefined) return { ...head, ...open, need: needFor(track, track.fault ?? '') };
-  return { ...head, ...conclusionOf(track, rule) };
+  if (open === undefined) return { ...head, ...conclusionOf(track, rule) };
+  // The command for a `need` uses the lab.
+  if (track.fault === undefined || track.fault === noFault || runsInLab(track.fault))
+    return { ...head, ...open, need: needFor(track, track.fault ?? '') };
+  const flags =
+    track.servers.place === 'compose' ? '--compose FILE' : `--context NAME --allow ${track.fault}`;
+  return { ...head, ...open, next: `fencepost checklist --collect ${flags}` };
 }
 
 export function needFor({ code, subject, source }: CaseTrack, fault: string): NeededEvidence {

@@ -1,9 +1,10 @@
 /** Decides whether `--collect` must run a scenario or a test. */
 import { judgeResult } from '../../domain/result/outcome.ts';
-import { appFaultNames } from '../../domain/run/app-faults.ts';
 import { standings, type Standing } from './evidence.ts';
 import type { CaseTrack } from './tracks.ts';
-import { needsPermission } from '../../chaos/drivers/live-permissions.ts';
+import { appFaultNames, isCustomFault, isServerFault } from '../../domain/faults/table.ts';
+import { allFaults } from '../../domain/run/app-faults.ts';
+import type { Omission } from '../../domain/result/result.ts';
 
 export interface WantedRun {
   readonly name: string;
@@ -41,11 +42,17 @@ export function isCollected(
         one.fault === fault &&
         (one.outcome === 'failed' || (one.outcome === 'passed' && !one.isPartial)),
     );
-  const omissionOf = (fault: string): string | undefined =>
-    result.omissions.find((one) => [fault, `${name}.${fault}`].includes(one.name))?.reason;
-  const required = (faults?.includes('all') === true ? appFaultNames : (faults ?? [])).filter(
-    (fault) => omissionOf(fault) === undefined,
-  );
-  const permitted = allowed.filter((fault) => omissionOf(fault)?.includes(needsPermission));
+  const omissionOf = (fault: string): Omission | undefined =>
+    result.omissions.find((one) => [fault, `${name}.${fault}`].includes(one.name));
+  const selected =
+    faults?.includes(allFaults) === true
+      ? [...appFaultNames, ...allowed.filter(isCustomFault)]
+      : (faults ?? []);
+  const required = selected.filter((fault) => omissionOf(fault) === undefined);
+  // An older report does not say whether a permission was missing, so the fault gets another try.
+  const permitted = allowed.filter((fault) => {
+    const omission = omissionOf(fault);
+    return isServerFault(fault) && omission !== undefined && omission.lacksPermission !== false;
+  });
   return [...required, ...permitted].every(isDecided);
 }

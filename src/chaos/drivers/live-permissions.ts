@@ -12,6 +12,8 @@ import {
   type CustomFault,
 } from '../../domain/run/server-command.ts';
 import type { LiveOrigin } from '../recovery/undo-journal.ts';
+import type { LiveNeed } from '../../domain/faults/traits.ts';
+import { faultsWhere } from '../../domain/faults/table.ts';
 
 export interface LivePermissions {
   /** Faults named by `--allow`. Listings use `all` to assume every permission. */
@@ -29,9 +31,6 @@ export interface LivePermissions {
   readonly failover?: string | undefined;
 }
 
-/** What a fault requires of a context: a command, or `chaos: destructive`. */
-export type LiveNeed = ServerAbility | 'destructive';
-
 /** Allows faults on workers only. */
 export const workersOnly: LivePermissions = {
   allowed: [],
@@ -44,9 +43,6 @@ export const workersOnly: LivePermissions = {
 
 /** Grants every permission. */
 export const allPermissions: LivePermissions = { ...workersOnly, allowed: 'all', context: 'any' };
-
-/** A fault that only prepares another is allowed with it. */
-const allowedWith: Readonly<Record<string, string>> = { 'hold-replication': 'lose-primary' };
 
 export function hasAbility(
   { servers, failover, faults }: LivePermissions,
@@ -72,9 +68,6 @@ export function serverCommand(
   return server && commandFor(server, action);
 }
 
-/** Begins the reason for a fault that an opt-in or a command would allow. */
-export const needsPermission = 'this fault affects live servers';
-
 /** Names every flag and key that a fault lacks, if any. */
 export function missingPermission(
   fault: string,
@@ -83,12 +76,14 @@ export function missingPermission(
 ): string | undefined {
   const { allowed } = permissions;
   if (allowed === 'all') return undefined;
-  const flag = allowedWith[fault] ?? fault;
+  const [flag = fault] = faultsWhere(({ servers }) => servers?.preparedBy === fault);
   const remedies = [
     ...missingKeys(needs, permissions),
     ...(allowed.includes(fault) || allowed.includes(flag) ? [] : [`allow it with --allow ${flag}`]),
   ];
-  return remedies.length === 0 ? undefined : `${needsPermission}: ${remedies.join(', and ')}`;
+  return remedies.length === 0
+    ? undefined
+    : `this fault affects live servers: ${remedies.join(', and ')}`;
 }
 
 function missingKeys(needs: readonly LiveNeed[], permissions: LivePermissions): readonly string[] {

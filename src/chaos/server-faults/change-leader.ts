@@ -5,21 +5,21 @@
 import { z } from 'zod';
 import { notApplied } from '../../domain/errors.ts';
 import { untilTrue } from '../../platform/until-true.ts';
-import { hasAbility } from '../drivers/live-permissions.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import { pollIntervalMs, wholeEvidence } from './effects.ts';
-import type { ActiveFault, ServerFault, ServerFaultContext } from './fault.ts';
-import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
+import {
+  type ActiveFault,
+  type ServerFault,
+  type ServerFaultContext,
+  declaredFault,
+} from './fault.ts';
+import { leaderIn, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 
 export const changeLeader: ServerFault = {
-  name: 'change-leader',
+  ...declaredFault('change-leader'),
   title: 'kill the leader, wait for an election, and restart it as a follower',
   options: z.strictObject({}),
-  kind: 'instant',
-  needsServers: minMembers,
   unavailable: withoutMembers,
-  live: ({ support, live }) =>
-    support.members?.moveLeader && live && !hasAbility(live, 'kill') ? [] : ['kill', 'start'],
   actions: () => [
     ['kill', 'primary'],
     ['start', 'primary'],

@@ -14,22 +14,19 @@ import {
   type ServerFault,
   type ServerFaultContext,
 } from './fault.ts';
+import { customFaultRow } from '../../domain/faults/server-faults.ts';
 
 export function customFault({ name, server }: CustomFault): ServerFault {
   const roleOf = (options: FaultOptions): AimedRole =>
     aimedRoles.find((role) => role === options['server']) ?? server;
   return {
     name,
+    ...customFaultRow(name).servers,
     title: `run the commands of the context's fault ${name}`,
     options: z.strictObject({
       server: z.enum(aimedRoles).optional(),
       for: waitShape.transform(exactDuration).optional(),
     }),
-    kind: 'lasting',
-    needsServers: 1,
-    endsLeases: true,
-    // Nothing says what the commands do to the data.
-    live: () => ['destructive'],
     actions(_kind, options) {
       const steps = [
         'begin',

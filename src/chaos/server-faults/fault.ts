@@ -10,7 +10,7 @@ import type { Target, TargetKind, Endpoint } from '../../domain/target.ts';
 import {
   missingPermission,
   type LivePermissions,
-  type LiveNeed,
+  hasAbility,
 } from '../drivers/live-permissions.ts';
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
 import type { ClusterHealth, ReplicaSet } from '../protocol/cluster-access.ts';
@@ -20,6 +20,8 @@ import type { Undo } from '../recovery/undo-journal.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import type { CopyShape } from '../drivers/compose.ts';
 import type { IsolationReport } from '../../domain/run/cluster-report.ts';
+import type { LivePlace, ServerTraits } from '../../domain/faults/traits.ts';
+import { serverFaultRows } from '../../domain/faults/server-faults.ts';
 
 export type FaultOptions = Readonly<Record<string, string | number | boolean>>;
 
@@ -109,7 +111,8 @@ export function endOnce(end: () => Promise<readonly Evidence[]>): ActiveFault['e
   };
 }
 
-export interface FaultOn<Context> {
+/** The implementation of a fault. One that acts on servers takes its traits from `declaredFault`. */
+export interface FaultOn<Context> extends Partial<ServerTraits> {
   readonly name: string;
   /** One line for plans and help. */
   readonly title: string;
@@ -123,25 +126,8 @@ export interface FaultOn<Context> {
   readonly needsProxies?: boolean;
   /** Describes the undo action in plans. */
   readonly undo: string;
-  /** The minimum number of servers. If set, each execution in the lab gets new servers. */
-  readonly needsServers?: number;
-  /** It cannot take effect without a replica that the driver controls. */
-  readonly needsReplica?: true;
-  /** A lease must outlast the failover for the lock to show its effect. */
-  readonly replacesPrimary?: true;
-  /** The lease of its worker may expire because of it. */
-  readonly endsLeases?: true;
-  /** No other fault may leave the voters without a majority. */
-  readonly losesQuorum?: true;
-  /** The lab must start its servers so that `advanceClock` works. */
-  readonly needsMovableClocks?: boolean;
   /** The capability that the worker must declare in its `ready` message. */
   readonly capability?: string;
-  /**
-   * Present if the fault acts on servers. Returns what it requires of the context of
-   * a live target (possibly nothing), or the reason why it never runs there.
-   */
-  live?(place: FaultPlace): string | readonly LiveNeed[];
   /** What `begin` asks of the server driver, in order, for the plan. */
   readonly actions?: (kind: TargetKind, options: FaultOptions) => readonly FaultAction[];
   /** The reason why the fault cannot run on this target, if any. Called during planning. */
@@ -151,9 +137,30 @@ export interface FaultOn<Context> {
 }
 
 /** A fault that acts only on servers, so both `run` and `test` can inject it. */
-export interface ServerFault extends FaultOn<ServerFaultContext> {
-  /** Required, because a fault without it needs no permission on a live target. */
-  live(place: FaultPlace): string | readonly LiveNeed[];
+export type ServerFault = FaultOn<ServerFaultContext> & ServerTraits;
+
+/** The name of a built-in server fault, and its traits from the table. */
+export function declaredFault(
+  name: keyof typeof serverFaultRows,
+): ServerTraits & { readonly name: string } {
+  return { name, ...serverFaultRows[name].servers };
+}
+
+function livePlace({ kind, support, live }: FaultPlace): LivePlace {
+  return {
+    kind,
+    hasFailoverCommand: live?.failover !== undefined,
+    movesLeaderByRequest:
+      support.members?.moveLeader !== undefined && live !== undefined && !hasAbility(live, 'kill'),
+  };
+}
+
+/** Whether a fault would run on this live target with every opt-in and command. */
+export function runsIfPermitted(fault: FaultOn<never>, place: FaultPlace): boolean {
+  if (place.live === undefined) return false;
+  return (
+    whyUnavailable(fault, { ...place, live: { ...place.live, allowed: 'all' } }, {}) === undefined
+  );
 }
 
 /** Returns the reason why a fault cannot run on this target, if any. */
@@ -164,12 +171,22 @@ export function whyUnavailable(
 ): string | undefined {
   const why =
     fault.unavailable?.(place, options) ??
+    whyNotInLab(fault, place) ??
     (place.copy && whyNotOnCopy(fault, place, place.copy, options));
   if (why !== undefined || place.live === undefined) return why;
-  const needed = fault.live?.(place);
+  const needed = fault.live?.(livePlace(place));
   if (needed === undefined) return undefined;
   if (typeof needed === 'string') return `${needed}, so it requires --lab`;
   return missingPermission(fault.name, needed, place.live);
+}
+
+function whyNotInLab(
+  { runsInLab }: FaultOn<never>,
+  { live, copy }: FaultPlace,
+): string | undefined {
+  return runsInLab === false && (live ?? copy) === undefined
+    ? "the lab's servers share one address, so this fault requires --compose or --context"
+    : undefined;
 }
 
 function whyNotOnCopy(
@@ -179,7 +196,7 @@ function whyNotOnCopy(
   options: FaultOptions,
 ): string | undefined {
   const { needsServers = 0, needsReplica } = fault;
-  const needed = fault.live?.(place) ?? [];
+  const needed = fault.live?.(livePlace(place)) ?? [];
   if (typeof needed === 'string')
     return "this fault changes a server's data files, memory limit or clock, so it requires --lab";
   if (needed.includes('failover')) return 'this fault requires Sentinel or Cluster';
@@ -187,7 +204,7 @@ function whyNotOnCopy(
     return 'this fault requires a container for each server';
   if (place.support.members !== undefined && copy.servers < needsServers)
     return `this fault requires ${needsServers} servers, but the Compose file has ${copy.servers}`;
-  if (needsReplica && !copy.hasReplicas)
+  if (needsReplica === true && !copy.hasReplicas)
     return 'this fault requires a replica in a container of its own, but the Compose file has none';
   const actions = fault.actions?.(place.kind, options) ?? [];
   return copy.health && faultHazards(fault, actions, copy.health)[0]?.reason;

@@ -8,22 +8,23 @@ import { parseDuration } from '../../domain/duration.ts';
 import { waitShape } from '../../platform/files/shapes.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 import { pollIntervalMs, wholeEvidence } from './effects.ts';
-import type { ActiveFault, ServerFault, ServerFaultContext } from './fault.ts';
-import { minMembers, openEnsemble, withoutMembers } from './members.ts';
+import {
+  type ActiveFault,
+  type ServerFault,
+  type ServerFaultContext,
+  declaredFault,
+} from './fault.ts';
+import { openEnsemble, withoutMembers } from './members.ts';
 
 export const loseQuorum: ServerFault = {
-  name: 'lose-quorum',
+  ...declaredFault('lose-quorum'),
   title: 'temporarily kill all members but one, so that the cluster has no quorum',
   options: z.strictObject({
     for: waitShape
       .refine((span) => span >= 100 && span <= 60_000, 'use a duration from 100ms to 60s')
       .transform((span) => `${span}ms`),
   }),
-  kind: 'instant',
-  losesQuorum: true,
-  needsServers: minMembers,
   unavailable: withoutMembers,
-  live: () => ['kill', 'start'],
   actions: () => [
     ['kill', 'all-but-first'],
     ['start', 'all-but-first'],

@@ -3,21 +3,22 @@ import { z } from 'zod';
 import { notApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { observeAgain, wholeEvidence, wholeServers } from './effects.ts';
-import { endOnce, type ActiveFault, type ServerFault, type ServerFaultContext } from './fault.ts';
-import { minMembers } from './members.ts';
+import {
+  endOnce,
+  type ActiveFault,
+  type ServerFault,
+  type ServerFaultContext,
+  declaredFault,
+} from './fault.ts';
 
 export const loseReplica: ServerFault = {
-  name: 'lose-replica',
+  ...declaredFault('lose-replica'),
   title: 'kill a replica or a follower, and restart it when the fault ends',
   options: z.strictObject({}),
-  kind: 'lasting',
-  needsServers: minMembers,
-  needsReplica: true,
   unavailable: ({ support, kind }) =>
     support.cluster === undefined || support.independentKinds?.includes(kind) === true
       ? `${kind} has no replicas`
       : undefined,
-  live: () => ['kill', 'start'],
   actions: () => [['kill', 'replica']],
   undo: 'restart the killed server with its data',
   begin: beginLoss,

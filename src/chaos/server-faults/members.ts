@@ -5,8 +5,7 @@ import type { ServerFaultContext, FaultPlace } from './fault.ts';
 import type { MemberAccess, MemberRole } from '../protocol/system-traits.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import { wholeServers } from './effects.ts';
-
-export const minMembers = 3;
+import { minServers } from '../../domain/faults/server-faults.ts';
 
 /** Returns the reason why member faults cannot run on this target, if any. */
 export function withoutMembers({ support }: FaultPlace): string | undefined {
@@ -26,9 +25,9 @@ export async function openEnsemble(context: ServerFaultContext): Promise<Ensembl
   const access = context.support.members;
   const servers = await wholeServers(context);
   const { target, members } = servers.source;
-  if (access === undefined || members.length < minMembers) {
+  if (access === undefined || members.length < minServers) {
     throw notApplied(
-      `this fault requires a cluster of ${minMembers} members`,
+      `this fault requires a cluster of ${minServers} members`,
       'add members to the cluster, or use --lab',
     );
   }

@@ -26,9 +26,10 @@ import {
   type ServerFault,
   type ServerFaultContext,
   type SideOf,
+  declaredFault,
 } from './fault.ts';
 import { IsolationMeter } from './isolation-meter.ts';
-import { leaderIn, minMembers, openEnsemble } from './members.ts';
+import { leaderIn, openEnsemble } from './members.ts';
 
 /** How the two sides of a partition behave in one system. */
 export interface PartitionSides {
@@ -46,17 +47,11 @@ type OpenSides = (context: ServerFaultContext, member: Member) => Promise<Partit
 /** @param replicated the topologies with asynchronous replicas and elections, and how they divide */
 export function partitionWith(replicated: ReadonlyMap<string, OpenSides>): ServerFault {
   return {
-    name: 'partition',
+    ...declaredFault('partition'),
     title: 'cut the primary, the leader or a follower from its peers, with this worker on its side',
     options: z.strictObject({ server: z.enum(aimedRoles).optional() }),
-    kind: 'lasting',
-    needsServers: minMembers,
-    needsReplica: true,
     needsProxies: true,
-    replacesPrimary: true,
-    endsLeases: true,
     unavailable: (place, options) => whyNot(place, roleOf(options), replicated.has(place.kind)),
-    live: () => ['destructive', 'isolate', 'rejoin'],
     actions: (_kind, options) => [['isolate', roleOf(options)]],
     undo: 'let the isolated server rejoin; the new primary remains',
     begin: (context) =>
@@ -72,7 +67,7 @@ function roleOf({ server }: FaultOptions): AimedRole {
 }
 
 function whyNot(
-  { support, live, copy }: FaultPlace,
+  { support }: FaultPlace,
   role: AimedRole,
   isReplicated: boolean,
 ): string | undefined {
@@ -80,9 +75,7 @@ function whyNot(
     return 'this fault requires Sentinel, Cluster, etcd or ZooKeeper, which hold elections';
   if (isReplicated && role === 'replica')
     return 'a replica grants no locks, so only the primary can be isolated; use lose-replica';
-  return (live ?? copy) === undefined
-    ? "the lab's servers share one address, so this fault requires --compose or --context"
-    : undefined;
+  return undefined;
 }
 
 async function beginPartition(

@@ -212,6 +212,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
         column: z.string(),
         reason: z.string(),
         requested: z.literal(true).optional(),
+        lacksPermission: z.boolean().optional(),
       }),
     )
     .default([]),

@@ -1,13 +1,11 @@
 /** Schema and parser of `fencepost.checklist.yaml`. */
 import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
-import {
-  pointIds,
-  type Answer,
-  type Checklist,
-  type PointId,
-  type PointSources,
-  type GatedService,
+import type {
+  Answer,
+  Checklist,
+  PointSources,
+  GatedService,
 } from '../../domain/audit/checklist.ts';
 import { dayStartMs } from '../../domain/day.ts';
 import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
@@ -21,6 +19,7 @@ import {
 import { errorMessage } from '../../domain/errors.ts';
 import { targetUrl } from '../../domain/target.ts';
 import { parseTarget, targetKinds } from '../../systems/registry.ts';
+import { pointIds, type PointId } from '../../domain/audit/point-ids.ts';
 
 const checklistFile: FileKind = {
   code: 'bad-checklist',

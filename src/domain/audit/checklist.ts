@@ -2,22 +2,7 @@
 import type { ResultState, Severity } from './audit-report.ts';
 import type { Provenance } from '../run/provenance.ts';
 import type { CoverageRow } from '../result/coverage.ts';
-
-export const pointIds = [
-  'scope',
-  'writers',
-  'waiting',
-  'ttl',
-  'owner',
-  'isolation',
-  'failover',
-  'fence-checked',
-  'fence-source',
-  'idempotence',
-  'alternatives',
-  'fault-tests',
-] as const;
-export type PointId = (typeof pointIds)[number];
+import type { PointId } from './point-ids.ts';
 
 /** A manual sign-off. */
 export interface Answer {

@@ -1,7 +1,8 @@
 /** Each declared invariant against each circumstance that a lock must survive. */
 import { groupBy } from '../group-by.ts';
 import { caseOutcome, isAcceptedViolation, isContrary } from './outcome.ts';
-import type { Case, CaseVerdict, Circumstance } from './result.ts';
+import type { Case, CaseVerdict } from './result.ts';
+import type { Circumstance } from '../faults/traits.ts';
 
 export const coverageColumns = [
   'pause',

@@ -4,16 +4,16 @@ import type { CellReport, ExecutionReport, RunReport } from '../run/run-report.t
 import { caseOutcome, isContrary, judgeResult } from './outcome.ts';
 import {
   circumstancesWhere,
-  failoverFaults,
   type Case,
   type CaseServers,
   type CaseVerdict,
-  type Circumstance,
   type ChaosResult,
   type TestedCode,
   findingText,
 } from './result.ts';
 import { schemeOf } from '../run/provenance.ts';
+import type { Circumstance } from '../faults/traits.ts';
+import { traitsOf } from '../faults/table.ts';
 
 type RunFacts = Omit<RunReport, 'outcome' | 'exitCode'>;
 
@@ -30,10 +30,11 @@ export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []
     lastStartedAt: merged?.lastStartedAt ?? startedAt,
     cases: cells.map((cell) => caseOf(cell, report, ownWorkers)),
     problems: (merged?.problems ?? []).map(({ message }) => message),
-    omissions: report.notApplicable.map(({ scenario, reason, requested }) => ({
+    omissions: report.notApplicable.map(({ scenario, reason, requested, lacksPermission }) => ({
       name: scenario,
       reason,
       isRequested: requested === true,
+      lacksPermission,
     })),
     notChecked: [
       ...neverFailed(cells).map((name) => `whether ${name} can fail`),
@@ -124,13 +125,14 @@ function missingEvidence({ main, situation }: CellReport): readonly string[] {
 function circumstancesOf({ main, situation }: CellReport): readonly Circumstance[] {
   // If the servers refused the lock, no work was done.
   if (main === undefined || main.protection !== undefined) return [];
-  const proven = (name: string): boolean =>
-    main.faults.some((one) => one.fault === name && one.proven);
+  const proven = (circumstance: Circumstance): boolean =>
+    main.faults.some((one) => one.proven && traitsOf(one.fault).standsFor.includes(circumstance));
   const decided = (name: string, verdicts = ['held', 'violated']): boolean =>
     main.invariants.some((one) => one.invariant === name && verdicts.includes(one.verdict));
   // These generated scripts wait for the lease, let B acquire, and let A go on.
   const outlived =
-    ['pause', 'expiry'].includes(situation?.fault ?? '') &&
+    situation?.fault !== undefined &&
+    traitsOf(situation.fault).standsFor.includes('takeover') &&
     main.steps.length > 0 &&
     main.steps.every(({ status }) => status === 'done');
   const takeover = outlived || decided('takeover', ['held']);
@@ -139,8 +141,8 @@ function circumstancesOf({ main, situation }: CellReport): readonly Circumstance
     expiry: takeover,
     takeover,
     resumption: proven('pause') && (outlived || decided('no-stale-write-accepted')),
-    'replica loss': proven('lose-replica'),
-    failover: failoverFaults.some(proven),
+    'replica loss': proven('replica loss'),
+    failover: proven('failover'),
     'late release': decided('no-foreign-release'),
   });
 }

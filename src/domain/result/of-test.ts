@@ -11,15 +11,14 @@ import { isAcceptable } from '../run/app-verdicts.ts';
 import { isLeftBroken } from '../run/cluster-report.ts';
 import { judgeResult } from './outcome.ts';
 import {
-  circumstancesWhere,
-  failoverFaults,
   type Case,
   type CaseServers,
   type CaseVerdict,
-  type Circumstance,
   type ChaosResult,
   findingText,
 } from './result.ts';
+import type { Circumstance } from '../faults/traits.ts';
+import { traitsOf } from '../faults/table.ts';
 
 export type TestFacts = Omit<AppReport, 'outcome' | 'exitCode'>;
 
@@ -53,10 +52,11 @@ function resultOf(test: TestFacts, { isInterrupted, undoFailed }: TestEnding): C
     cases: [...faults].map((fault) => ({ ...caseOf(test, fault), endedAs })),
     problems: test.problems.map(({ message }) => message),
     // `test` does not start if a fault that the user named cannot run.
-    omissions: test.skippedFaults.map(({ fault, reason }) => ({
+    omissions: test.skippedFaults.map(({ fault, reason, lacksPermission }) => ({
       name: fault,
       reason,
       isRequested: false,
+      lacksPermission,
     })),
     notChecked,
     cleanup: undoFailed || isLeftBroken(cluster) ? 'urgent' : 'done',
@@ -136,17 +136,19 @@ function circumstancesOf(
 ): readonly Circumstance[] {
   const decided = trials.filter(({ outcome }) => outcome === 'passed' || outcome === 'violated');
   if (decided.length === 0) return [];
-  const overtaken = ['pause', 'cut'].includes(fault) ? decided.filter((one) => one.takeover) : [];
-  return circumstancesWhere({
-    pause: fault === 'pause',
+  const overtaken = decided.filter(({ takeover }) => takeover);
+  // The proof of the fault is enough for those that are always true.
+  const seen: Readonly<Record<Circumstance, boolean>> = {
+    pause: true,
+    'replica loss': true,
+    failover: true,
     expiry: overtaken.some(({ expiry }) => expiry !== 'none'),
     takeover: overtaken.length > 0,
-    resumption: fault === 'pause' && overtaken.some(isLateWrite),
-    'replica loss': fault === 'lose-replica',
-    failover: failoverFaults.includes(fault),
-    'late release': fault === 'pause' && hasLateRelease(test, trials),
+    resumption: overtaken.some(isLateWrite),
+    'late release': hasLateRelease(test, trials),
     'second input': test.origin?.distinctB === true,
-  });
+  };
+  return traitsOf(fault).standsFor.filter((circumstance) => seen[circumstance]);
 }
 
 function isLateWrite({ point, timing, delivered }: TrialReport): boolean {

@@ -6,6 +6,7 @@ import type { Provenance, ServerPlace, TestedSource } from '../run/provenance.ts
 import type { Verdict } from '../run/verdict.ts';
 import type { CauseCode } from '../run/violation.ts';
 import { rowText } from '../run/row-text.ts';
+import type { Circumstance } from '../faults/traits.ts';
 
 export interface CaseServers extends Pick<Provenance, 'target' | 'source'> {
   /** A kind of target or a URL scheme. Undefined for a program without a lock service. */
@@ -17,25 +18,6 @@ export interface CaseServers extends Pick<Provenance, 'target' | 'source'> {
 
 /** `example` is whatever ships with fencepost, including its built-in workers. */
 export type TestedCode = 'program' | 'worker' | 'statements' | 'example';
-
-/**
- * - `resumption`: the old holder went on with its work after a takeover
- * - `failover`: one that can lose a lock, and not a planned one
- * - `late release`: the old holder released, and renewed if it ever does, under its successor
- * - `second input`: the two instances did different work
- */
-export type Circumstance =
-  | 'pause'
-  | 'expiry'
-  | 'takeover'
-  | 'resumption'
-  | 'replica loss'
-  | 'failover'
-  | 'late release'
-  | 'second input';
-
-/** The other server faults can pass although a failover would lose the lock. */
-export const failoverFaults: readonly string[] = ['lose-primary', 'change-leader', 'partition'];
 
 export interface CaseVerdict {
   readonly invariant: string;
@@ -78,6 +60,8 @@ export interface Omission {
   readonly reason: string;
   /** The user named it, and an opt-in or a command would have let it run. */
   readonly isRequested: boolean;
+  /** An opt-in or a command of the context would let it run. Undefined if the report does not say. */
+  readonly lacksPermission?: boolean | undefined;
 }
 
 export interface ChaosResult {

@@ -1,8 +1,8 @@
 /** The two answers of a test with a lock. Neither depends on what the application file tolerates. */
-import { faultNeeds } from './app-faults.ts';
 import type { AppReport, Finding, TrialReport } from './app-report.ts';
 import { needOf } from './app-verdicts.ts';
 import type { CauseCode, ViolationCause, LockAnswer, LockAnswers } from './violation.ts';
+import { testTraitsOf } from '../faults/table.ts';
 
 /** These violate a built-in invariant, but only the caller of a lock client can prevent them. */
 const callerCauses: readonly (CauseCode | undefined)[] = [
@@ -29,7 +29,7 @@ export function lockAnswers({
   if (lock.names.length === 0 || trials.length === 0) return undefined;
   const declared = verdicts.flatMap(({ invariant, builtIn }) => (builtIn ? [] : invariant));
   const testsWrites = ({ fault, takeover, exercised = [] }: TrialReport): boolean =>
-    faultNeeds[fault] === 'lost-lease' &&
+    testTraitsOf(fault).need === 'lost-lease' &&
     takeover &&
     exercised.some((one) => declared.includes(one));
   const testsClient = ({ exercised = [] }: TrialReport): boolean =>

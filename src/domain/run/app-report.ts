@@ -2,7 +2,6 @@
 import { pairName, type OperationPair, type PairReport } from './operation-pairs.ts';
 import {
   type AppFaultName,
-  type FaultNeed,
   type SkippedFault,
   variantTexts,
   type TrialVariant,
@@ -12,6 +11,7 @@ import { shortRequest } from './short-request.ts';
 import type { CodeFrame, Violation, ViolationCause, LockAnswers } from './violation.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestedSource } from './provenance.ts';
+import type { FaultNeed } from '../faults/traits.ts';
 
 export type InstanceName = 'A' | 'B';
 

@@ -1,7 +1,6 @@
 /** What the trials of a test, or of all its shards, show together. */
 import { raceOf } from './operation-pairs.ts';
 import { amount } from '../amount.ts';
-import { faultNeeds, needs, type FaultNeed } from './app-faults.ts';
 import type {
   AppProblem,
   AppReport,
@@ -10,6 +9,8 @@ import type {
   TrialReport,
 } from './app-report.ts';
 import type { CauseCode } from './violation.ts';
+import { needs, type FaultNeed } from '../faults/traits.ts';
+import { testTraitsOf } from '../faults/table.ts';
 
 /** Whether a finding causes exit code 1. */
 export function isFailure({ confirmed, tolerated }: Finding): boolean {
@@ -17,7 +18,7 @@ export function isFailure({ confirmed, tolerated }: Finding): boolean {
 }
 
 export function needOf({ need, fault }: Pick<Finding, 'need' | 'fault'>): FaultNeed {
-  return need ?? faultNeeds[fault];
+  return need ?? testTraitsOf(fault).need;
 }
 
 /** Each has a remedy of its own, so it neither hides another finding nor is hidden by one. */

@@ -187,6 +187,8 @@ export interface NotApplicable {
   readonly reason: string;
   /** The user named it, and it lacked only an opt-in or a command. The run cannot pass. */
   readonly requested?: true | undefined;
+  /** An opt-in or a command of the context would let it run. Set for the fault of a generated script. */
+  readonly lacksPermission?: boolean | undefined;
 }
 
 /** A file of a run as it was when the run ended. */

@@ -4,19 +4,6 @@ import type { SourcePosition } from '../errors.ts';
 export const workDatabases = ['postgres', 'mysql'] as const;
 export type WorkDatabaseKind = (typeof workDatabases)[number];
 
-export const situationServerFaults = [
-  'lose-replica',
-  'failover',
-  'change-leader',
-  'crash-primary',
-  'freeze-primary',
-  'lose-primary',
-  'partition',
-] as const;
-/** The faults of generated scripts, in the order in which they run. */
-export const situationFaults = ['pause', 'expiry', 'crash', ...situationServerFaults] as const;
-export type SituationFault = (typeof situationFaults)[number];
-
 /** The automatic control: the statements run without the lock, and with a constant token. */
 export const noLockControl = 'no-lock';
 
@@ -56,7 +43,7 @@ export interface SqlWork {
 export interface Situation {
   /** The name in the file. */
   readonly scenario: string;
-  /** A `SituationFault`, or a fault of the context. Undefined if A and B work in turn. */
+  /** One of `statementFaults`, or a fault of the context. Undefined if A and B work in turn. */
   readonly fault?: string | undefined;
 }
 

@@ -1,7 +1,6 @@
 /** The violations and verdicts of an application report, as every format shows them. */
 import { exhibitsOf, type Exhibit } from './exhibits.ts';
 import { amount } from '../../domain/amount.ts';
-import { faultNeeds, needs, type FaultNeed } from '../../domain/run/app-faults.ts';
 import {
   type AppReport,
   type Finding,
@@ -12,6 +11,8 @@ import {
 import { isFailure, needOf } from '../../domain/run/app-verdicts.ts';
 import { table, type TextSpan, type Table, type TonedText } from '../model.ts';
 import { concernsClient } from '../../domain/run/app-answers.ts';
+import { needs, type FaultNeed } from '../../domain/faults/traits.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 const needTitles: Readonly<Record<FaultNeed, string>> = {
   'no-fault': 'With no fault',
@@ -19,7 +20,7 @@ const needTitles: Readonly<Record<FaultNeed, string>> = {
   'failed-request': 'After a failed request',
   crash: 'After a crash or stop',
   'lost-lease': 'After a lost lease',
-  failover: 'After a failover',
+  failover: 'After a server fault',
 };
 
 interface NeedGroup extends TonedText {
@@ -37,7 +38,9 @@ export function needGroups({ findings, trials, skippedFaults }: AppReport): read
     const own = findings
       .filter((finding) => needOf(finding) === need)
       .sort((a, b) => Number(concernsClient(b)) - Number(concernsClient(a)));
-    const tried = applied.filter((trial) => (trial.need ?? faultNeeds[trial.fault]) === need);
+    const tried = applied.filter(
+      (trial) => (trial.need ?? testTraitsOf(trial.fault).need) === need,
+    );
     if (own.length + tried.length === 0) return [];
     return { title: needTitles[need], ...groupResult(own, tried), exhibits: exhibitsOf(own) };
   });

@@ -13,7 +13,7 @@ import {
   type TrialSpec,
 } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
-import { faultHeadings, type AppFaultName, variantTexts } from '../../domain/run/app-faults.ts';
+import { type AppFaultName, variantTexts } from '../../domain/run/app-faults.ts';
 import { isFailure, warningsOf } from '../../domain/run/app-verdicts.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
@@ -22,6 +22,7 @@ import type { Tone, TonedText } from '../model.ts';
 import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts';
 import { resultOfTest } from '../../domain/result/of-test.ts';
 import { omissionSummary } from '../opening.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'], Tone>> = {
   passed: 'good',
@@ -129,7 +130,9 @@ function tablesOfPair(report: AppReport, planned: readonly TrialSpec[]): readonl
         const isSkipped = report.equivalent?.points.includes(id) === true;
         return { ...row, result: isSkipped ? skippedResult : resultOf(trials, report) };
       });
-    return rows.length === 0 ? [] : { fault, heading: faultHeadings[fault], operations, rows };
+    return rows.length === 0
+      ? []
+      : { fault, heading: testTraitsOf(fault).heading, operations, rows };
   });
 }
 
@@ -161,7 +164,8 @@ export function trialTitle(trial: TrialReport): string {
   const { fault, point, timing, variant, pair } = trial;
   const second = fault === 'error' ? 'then A' : 'B';
   const held = pair && `, ${second} delayed before ${channelText(pair)} ${pointText(pair)}`;
-  const heading = fault === 'pause' && timing !== undefined ? 'A paused' : faultHeadings[fault];
+  const heading =
+    fault === 'pause' && timing !== undefined ? 'A paused' : testTraitsOf(fault).heading;
   const place = [heading, timing ?? [], channelText(point), pointText(point)].flat().join(' ');
   return `${place}${variant === undefined ? '' : ` (${variantTexts[variant]})`}${held ?? ''}`;
 }

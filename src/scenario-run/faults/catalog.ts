@@ -1,5 +1,4 @@
 /** Everything that a scenario can name: topologies, protocols and faults. */
-import { changeLeader } from '../../chaos/server-faults/change-leader.ts';
 import { clockJump } from './clock-jump.ts';
 import { crash } from './crash.ts';
 import { cut } from './cut.ts';
@@ -8,7 +7,6 @@ import { createDrop } from './drop.ts';
 import { exhaustPool } from './exhaust-pool.ts';
 import type { Fault } from './fault.ts';
 import { halfOpen } from './half-open.ts';
-import { loseQuorum } from '../../chaos/server-faults/lose-quorum.ts';
 import { pause } from './pause.ts';
 import { removeRecord } from './remove-record.ts';
 import { retryHerd } from './retry-herd.ts';
@@ -16,11 +14,10 @@ import { starve } from './starve.ts';
 import { interventionNames } from '../../chaos/protocol/protocol.ts';
 import type { ChaosSupport } from '../../chaos/protocol/support.ts';
 import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
-import { loseReplica } from '../../chaos/server-faults/lose-replica.ts';
-import { partition } from '../../chaos/server-faults/partition.ts';
 import { customFault } from '../../chaos/server-faults/custom.ts';
 import { UsageError } from '../../domain/errors.ts';
 import type { CustomFault } from '../../domain/run/server-command.ts';
+import { commonServerFaults } from '../../chaos/server-faults/all.ts';
 
 export interface ScenarioSupport extends ChaosSupport {
   /** The faults that only this system has. */
@@ -53,11 +50,7 @@ export async function loadCatalog(systems: ChaosSystems<ScenarioSupport>): Promi
     removeRecord,
     ...interventions,
     ...specific,
-    loseReplica,
-    changeLeader,
-    loseQuorum,
-    // A system with asynchronous replicas extends this one.
-    specific.find(({ name }) => name === partition.name) ?? partition,
+    ...commonServerFaults.filter((common) => !specific.some(({ name }) => name === common.name)),
   ];
   const faults = new Map(
     [...processFaults, ...networkFaults, ...serverFaults].map((fault) => [fault.name, fault]),

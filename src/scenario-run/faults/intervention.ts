@@ -7,7 +7,7 @@ import { notApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Intervention, InterventionName, ObservedEnd } from '../../chaos/protocol/protocol.ts';
 import type { Fault, FaultContext } from './fault.ts';
-import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
+import { type ActiveFault, declaredFault } from '../../chaos/server-faults/fault.ts';
 
 /** Describes an intervention and the end causes that the observer may report for it. */
 export interface InterventionKind {
@@ -24,13 +24,10 @@ const requestTimeoutMs = 2000;
 export function createIntervention(kind: InterventionKind, broken?: Intervention): Fault {
   const { name, title, needs } = kind;
   return {
-    name,
+    ...declaredFault(name),
     title,
     options: z.strictObject({}),
-    kind: 'instant',
     undo: 'nothing to undo: the lock record was removed',
-    // Affects only the run's own grant, through the service's API.
-    live: () => [],
     unavailable({ protocol }) {
       return protocol.interventions?.[name] === undefined ? needs : undefined;
     },

@@ -14,7 +14,7 @@ import type { AcquireRequest, LockClient } from '../../chaos/protocol/protocol.t
 import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
 import { workerMutationOf } from '../workers/worker-mutations.ts';
 import type { Fault, FaultContext } from './fault.ts';
-import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
+import { endOnce, type ActiveFault, declaredFault } from '../../chaos/server-faults/fault.ts';
 import { untilTrue } from '../../platform/until-true.ts';
 
 /** The outcome of one acquire attempt. */
@@ -60,7 +60,7 @@ const withinMsByDefault = 5000;
  */
 export function createRetryHerd(insist = again, withinMs = withinMsByDefault): Fault {
   return {
-    name: 'retry-herd',
+    ...declaredFault('retry-herd'),
     title: 'make many clients retry the lock without backoff',
     unavailable: ({ protocol }) =>
       protocol.excludes === false
@@ -73,9 +73,6 @@ export function createRetryHerd(insist = again, withinMs = withinMsByDefault): F
         .transform((jitter) => `${jitter}ms`)
         .optional(),
     }),
-    kind: 'lasting',
-    // The fault does not modify the servers, but it adds load.
-    live: () => [],
     undo: 'stop the clients and release their locks; if fencepost crashes, they exit with it',
     begin: (context) => beginHerd(context, insist, withinMs),
   };

@@ -28,13 +28,9 @@ import {
   type FileProblem,
 } from '../../platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
-import {
-  noLockControl,
-  situationFaults,
-  stopNames,
-  type SqlWork,
-} from '../../domain/run/sql-work.ts';
+import { noLockControl, stopNames, type SqlWork } from '../../domain/run/sql-work.ts';
 import { checkSqlScenario, sqlResourceShape, toSqlWork } from './sql-resource.ts';
+import { statementFaults } from '../../domain/faults/table.ts';
 
 const scenarioFile: FileKind = {
   code: 'bad-scenario',
@@ -128,7 +124,7 @@ function shapeOf(value: unknown, { kinds, customFaultNames = [] }: ChaosCatalog)
   const resource = memberOf(value, 'resource');
   const isSql = memberOf(resource, 'kind') === 'sql' || memberOf(resource, 'work') !== undefined;
   const faults = z
-    .array(z.enum([...situationFaults, ...customFaultNames]))
+    .array(z.enum([...statementFaults, ...customFaultNames]))
     .min(1)
     .optional();
   const expect = z.record(word, z.union([verdict, reasoned.extend({ targets })])).optional();

@@ -1,10 +1,7 @@
 /** The steps around the user's statements for each fault, as they would appear in a file. Pure. */
 import type { AimedRole } from '../../domain/run/server-command.ts';
-import {
-  type HolderRelation,
-  situationFaults,
-  type SituationFault,
-} from '../../domain/run/sql-work.ts';
+import type { HolderRelation } from '../../domain/run/sql-work.ts';
+import { isCustomFault, statementTraitsOf, type FaultWith } from '../../domain/faults/table.ts';
 
 export type WrittenSteps = readonly Readonly<Record<string, unknown>>[];
 
@@ -35,8 +32,8 @@ export interface FaultFrame {
   readonly steps: (parts: FrameParts) => WrittenSteps;
 }
 
-/** The title defaults to the event, and the ID to the fault. */
-type FrameDraft = Pick<FaultFrame, 'event' | 'steps'> & Partial<FaultFrame>;
+/** The event defaults to that in the table of faults, the title to the event, and the ID to the fault. */
+type FrameDraft = Pick<FaultFrame, 'steps'> & Partial<FaultFrame>;
 
 export const inTurnFrame: FaultFrame = {
   fault: undefined,
@@ -110,9 +107,11 @@ const quorumPartitions: readonly FrameDraft[] = [
   },
 ];
 
-const drafts: Readonly<Record<SituationFault, FrameDraft>> = {
+type ClientFault = FaultWith<{ statements: object; servers: undefined }>;
+
+/** A server fault needs an entry only if it differs from the default in `framesOf`. */
+const drafts: Readonly<Record<ClientFault, FrameDraft> & Record<string, FrameDraft>> = {
   pause: {
-    event: 'A is paused',
     named: 'every',
     awaitsExpiry: true,
     steps: (parts) => [
@@ -125,12 +124,10 @@ const drafts: Readonly<Record<SituationFault, FrameDraft>> = {
   },
   expiry: {
     title: "A's lease expires while it works",
-    event: "A's lease expires",
     awaitsExpiry: true,
     steps: (parts) => [...begin(parts), ...takeover(parts), ...finish(parts)],
   },
   crash: {
-    event: 'A crashes',
     relation: 'crash',
     named: 'every',
     awaitsExpiry: true,
@@ -142,7 +139,6 @@ const drafts: Readonly<Record<SituationFault, FrameDraft>> = {
     ],
   },
   'lose-replica': {
-    event: 'a replica is lost',
     relation: 'turns',
     steps: (parts) => [
       { 'lose-replica': parts.A },
@@ -152,26 +148,21 @@ const drafts: Readonly<Record<SituationFault, FrameDraft>> = {
   },
   failover: {
     title: 'a replica is promoted while A works',
-    event: 'a replica is promoted',
     steps: serverFault('failover'),
   },
   'change-leader': {
     title: 'the leader changes while A works',
-    event: 'the leader changes',
     steps: serverFault('change-leader'),
   },
   'crash-primary': {
-    event: 'the primary crashes',
     named: 'latest',
     steps: serverFault('crash-primary'),
   },
   'freeze-primary': {
-    event: 'the primary freezes',
     named: 'latest',
     steps: serverFault('freeze-primary'),
   },
   'lose-primary': {
-    event: 'the primary is lost',
     named: 'every',
     steps: (parts) => [
       { 'hold-replication': parts.A },
@@ -184,7 +175,6 @@ const drafts: Readonly<Record<SituationFault, FrameDraft>> = {
   },
   // The isolated primary grants the lock to A, and its successor to B.
   partition: {
-    event: 'the isolated primary is replaced',
     named: 'every',
     steps: (parts) => [
       { partition: parts.A },
@@ -200,14 +190,14 @@ const drafts: Readonly<Record<SituationFault, FrameDraft>> = {
 /** @param needsQuorum the servers grant a lock only with a majority */
 export function framesOf(fault: string | undefined, needsQuorum: boolean): readonly FaultFrame[] {
   if (fault === undefined) return [inTurnFrame];
-  const builtIn = situationFaults.find((one) => one === fault);
-  const draft: FrameDraft = builtIn
-    ? drafts[builtIn]
-    : { event: `${fault} begins`, named: 'every', steps: serverFault(fault) };
+  const { event } = statementTraitsOf(fault);
+  const own = isCustomFault(fault) ? undefined : drafts[fault];
+  const draft: FrameDraft = own ?? { named: 'every', steps: serverFault(fault) };
   return (fault === 'partition' && needsQuorum ? quorumPartitions : [draft]).map((one) => ({
     fault,
     id: fault,
-    title: one.event,
+    event,
+    title: one.event ?? event,
     relation: 'overlap',
     ...one,
   }));

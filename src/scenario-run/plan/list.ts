@@ -8,7 +8,8 @@ import { onColumn } from './cells.ts';
 import { allPermissions, type LivePermissions } from '../../chaos/drivers/live-permissions.ts';
 import { serverFaultsOf, serversNeeded } from './require-faults.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
-import { situationFaults, stopNames } from '../../domain/run/sql-work.ts';
+import { stopNames } from '../../domain/run/sql-work.ts';
+import { statementFaults } from '../../domain/faults/table.ts';
 
 export interface ListedScenario {
   readonly name: string;
@@ -108,7 +109,7 @@ function generatedScripts({
 }: Scenario): Pick<ListedScenario, 'faults' | 'typicalMs'> {
   const orders = stopNames(work?.operations ?? []).length ** 2;
   return {
-    faults: work?.faults ?? situationFaults,
+    faults: work?.faults ?? statementFaults,
     typicalMs: cost.setUpMs + lock.leaseMs + cost.serverFaultMs + orders * cost.stepMs,
   };
 }

@@ -1,9 +1,12 @@
 /** Replaces a scenario that has statements but no steps by one ordinary scenario for each situation. */
-import { whyUnavailable, type FaultPlace } from '../../chaos/server-faults/fault.ts';
+import {
+  whyUnavailable,
+  type FaultPlace,
+  runsIfPermitted,
+} from '../../chaos/server-faults/fault.ts';
 import { UsageError } from '../../domain/errors.ts';
 import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import { situationFaults } from '../../domain/run/sql-work.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { usesValue, type CompiledWork } from '../work/compile.ts';
 import { onColumn, type CellRequest, noLockColumn } from './cells.ts';
@@ -11,6 +14,7 @@ import type { MatrixColumn } from './plan.ts';
 import { scriptsOf } from './scripts.ts';
 import { allPermissions } from '../../chaos/drivers/live-permissions.ts';
 import { framesOf, inTurnFrame } from './frames.ts';
+import { statementFaults, runsInLab, traitsOf } from '../../domain/faults/table.ts';
 
 type Expanded = Required<Pick<CellRequest, 'scenarios' | 'leftOut'>>;
 
@@ -68,7 +72,7 @@ async function situationsOn(
   const place = { support: catalog.supportOf(kind), protocol: chosen.protocol, kind, live, copy };
   const frames = [inTurnFrame];
   const leftOut: NotApplicable[] = [];
-  const faults = [...situationFaults, ...(catalog.customFaultNames ?? [])];
+  const faults = [...statementFaults, ...(catalog.customFaultNames ?? [])];
   for (const fault of faults.filter((one) => work.faults?.includes(one) !== false)) {
     const reason = whyNot(fault, place, catalog);
     if (reason === undefined) frames.push(...framesOf(fault, place.support.members !== undefined));
@@ -79,7 +83,7 @@ async function situationsOn(
         title: scenario.title,
         column: column.name,
         reason,
-        ...requestedMark(fault, work, place, catalog),
+        ...permissionFacts(fault, work, place, catalog),
       });
   }
   if (frames.length === 1) {
@@ -97,27 +101,27 @@ async function situationsOn(
   };
 }
 
-/** The file or `--allow` names the fault, and it would run here with every opt-in and command. */
-function requestedMark(
+/** Whether an opt-in or a command would let the fault run, and whether the file or `--allow` names it. */
+function permissionFacts(
   fault: string,
   { faults = [] }: CompiledWork,
   place: FaultPlace,
   catalog: ChaosCatalog,
-): Pick<NotApplicable, 'requested'> {
-  const { live } = place;
-  if (live === undefined || ![faults, live.allowed].flat().includes(fault)) return {};
-  const reason = whyNot(fault, { ...place, live: { ...live, allowed: 'all' } }, catalog);
-  return reason === undefined ? { requested: true } : {};
+): Pick<NotApplicable, 'requested' | 'lacksPermission'> {
+  const found = catalog.findFault(fault);
+  const lacksPermission = found !== undefined && runsIfPermitted(found, place);
+  const isNamed = [faults, place.live?.allowed ?? []].flat().includes(fault);
+  return { ...(lacksPermission && isNamed && { requested: true }), lacksPermission };
 }
 
-/** Whether this topology has the fault. The lab has all of them, except for a partition. */
+/** Whether this topology has the fault. */
 function couldApply(fault: string, place: FaultPlace, catalog: ChaosCatalog): boolean {
-  const live = fault === 'partition' ? allPermissions : undefined;
+  const live = runsInLab(fault) ? undefined : allPermissions;
   return whyNot(fault, { ...place, live, copy: undefined }, catalog) === undefined;
 }
 
 function whyNot(name: string, place: FaultPlace, { findFault }: ChaosCatalog): string | undefined {
-  if (name === 'expiry') return undefined;
   const fault = findFault(name);
-  return fault === undefined ? 'no lock system has this fault' : whyUnavailable(fault, place, {});
+  if (fault !== undefined) return whyUnavailable(fault, place, {});
+  return traitsOf(name).isStep ? 'no lock system has this fault' : undefined;
 }

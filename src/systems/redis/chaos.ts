@@ -65,7 +65,7 @@ export const chaos: ScenarioSupport = {
 export const app: AppSupport = {
   openLock: async (target, _convention, origin) =>
     (await import('./app/app-service.ts')).openRedis(target, origin),
-  serverFaults: async () => (await import('./faults/all.ts')).primaryFaults,
+  serverFaults: async () => (await import('./faults/all.ts')).redisServerFaults,
   dependency: {
     urlPattern: /^rediss?:\/\//i,
     open: async (url, origin) =>

@@ -1,11 +1,12 @@
 /** A correct program passes one trial of each fault of `test`, with evidence that the fault took effect. */
 import { expect, test } from 'vitest';
-import { appFaultNames, type AppFaultName } from '../../../src/domain/run/app-faults.ts';
+import type { AppFaultName } from '../../../src/domain/run/app-faults.ts';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { appFile } from '../../helpers/live-runs.ts';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import { expectExit, mailer, fixture } from './harness.ts';
 import { mailerOn } from './topology-apps.ts';
+import { appFaultNames } from '../../../src/domain/faults/table.ts';
 
 /** The others run on Redis. */
 const programs: Partial<Record<AppFaultName, object | string>> = {

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { pointIds } from '../../../src/domain/audit/checklist.ts';
 import { inShell } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { fixture, mailer, scratchFolder } from '../../e2e/app/harness.ts';
+import { pointIds } from '../../../src/domain/audit/point-ids.ts';
 
 const redis = useLab({ system: 'redis' });
 const root = fileURLToPath(new URL('../../..', import.meta.url));

@@ -2,9 +2,9 @@
 import type { Action } from '../../../src/app-test/record/action.ts';
 import type { RecordedRequest, TrialFacts } from '../../../src/app-test/record/trial.ts';
 import type { InstanceState, TrialState } from '../../../src/app-test/strategies/state.ts';
-import { strategies } from '../../../src/app-test/strategies/registry.ts';
 import type { ProgramFacts } from '../../../src/app-test/strategies/strategy.ts';
 import type { PausePoint, TrialSpec } from '../../../src/domain/run/app-report.ts';
+import { strategyOf } from '../../../src/app-test/strategies/registry.ts';
 
 export function point(request: string, more: Partial<PausePoint> = {}): PausePoint {
   const channel = more.lockEffect === undefined ? 'db' : 'lock';
@@ -120,7 +120,7 @@ export function play(
   };
   const schedule: string[] = [];
   const actions: Action[] = [];
-  const script = strategies[plan.fault].run(plan, facts);
+  const script = strategyOf(plan.fault).run(plan, facts);
   for (let step = script.next(); ; step = script.next(state)) {
     if (step.done === true) return { ...step.value, schedule, actions };
     const name = describe(step.value);

@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { Inconclusive } from '../../../src/services/inconclusive.ts';
-import { planTrials, strategies } from '../../../src/app-test/strategies/registry.ts';
+import { planTrials, strategyOf } from '../../../src/app-test/strategies/registry.ts';
 import type { StrategyResult } from '../../../src/app-test/strategies/strategy.ts';
-import { appFaultNames, type AppFaultName } from '../../../src/domain/run/app-faults.ts';
+import type { AppFaultName } from '../../../src/domain/run/app-faults.ts';
 import { trialId, type TrialReport, type TrialSpec } from '../../../src/domain/run/app-report.ts';
 import { anywhere, lock, play, point, program, request } from './fake-executor.ts';
+import { appFaultNames, testTraitsOf } from '../../../src/domain/faults/table.ts';
 
 const update = point('UPDATE');
 const at = (fault: AppFaultName, more: Partial<TrialSpec> = {}) => ({
@@ -48,7 +49,7 @@ describe.each(appFaultNames)('%s', (fault) => {
 
   test('has trials without a lock unless it needs one', () => {
     const noLock = program({ points: [], acquirePoints: [], lockNames: [] });
-    expect(ids(fault, noLock).length > 0).toBe(!strategies[fault].needsLock);
+    expect(ids(fault, noLock).length > 0).toBe(!testTraitsOf(fault).needsLock);
   });
 });
 
@@ -130,7 +131,9 @@ describe('overlap', () => {
     );
     const next = (busy?: StrategyResult['busy']) => {
       const patient = busy && done(at('overlap', { variant: 'gives-up' }), { busy });
-      return strategies.overlap.followUps?.([singles, patient ?? []].flat()).map(trialId);
+      return strategyOf('overlap')
+        .followUps?.([singles, patient ?? []].flat())
+        .map(trialId);
     };
     expect(next()).toEqual(['overlap:db:UPDATE:gives-up']);
     expect(next('used-data')).toEqual(['overlap:db:SELECT:gives-up']);

@@ -10,7 +10,6 @@ import { allTracks, isResultOf, type CaseTrack } from '../../../audit/checklist/
 import { isCollected, type WantedRun } from '../../../audit/checklist/wanted.ts';
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
-import { appFaultNames } from '../../../domain/run/app-faults.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
@@ -21,6 +20,7 @@ import { folderFiles } from './folder.ts';
 import { scenarioArgument } from './next-steps.ts';
 import type { ChecklistOptions } from './options.ts';
 import { isSameService } from '../../../domain/run/provenance.ts';
+import { traitsOf } from '../../../domain/faults/table.ts';
 
 interface Job extends WantedRun {
   readonly file: string;
@@ -134,7 +134,7 @@ function runJob(
     const matrix = column ?? kind ?? '';
     return run([file], { ...common, matrix, repeat: 1, controls: true }, jobIo);
   }
-  // The faults of a context are only for scenarios.
-  const allow = options.allow?.filter((one) => appFaultNames.some((name) => name === one));
+  // Some faults are only for scenarios.
+  const allow = options.allow?.filter((one) => traitsOf(one).test !== undefined);
   return runTest(file, { ...common, ...(allow && { allow }), fault: faults, jobs: 1 }, jobIo);
 }

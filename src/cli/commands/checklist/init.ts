@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { draftChecklist, seenOf } from '../../../audit/checklist/draft.ts';
 import { points } from '../../../audit/checklist/points.ts';
 import { sampleLocks } from '../../../audit/run-audit.ts';
-import { pointIds, type Answer, type PointId } from '../../../domain/audit/checklist.ts';
+import type { Answer } from '../../../domain/audit/checklist.ts';
 import { dayStartMs } from '../../../domain/day.ts';
 import {
   exitCodes,
@@ -21,6 +21,7 @@ import { askLine } from '../../prompts.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { auditSuite } from '../../../systems/registry.ts';
 import { provenanceOf } from '../../provenance.ts';
+import { pointIds, type PointId } from '../../../domain/audit/point-ids.ts';
 
 export interface ChecklistInitOptions extends TargetOptions {
   readonly service?: string;

@@ -48,13 +48,13 @@ import { printable } from '../../../platform/terminal/escape.ts';
 import { createRequire } from 'node:module';
 import { liveDriver } from '../../../chaos/drivers/live.ts';
 import { stepWords } from '../../../scenario-run/file/steps.ts';
-import { situationFaults } from '../../../domain/run/sql-work.ts';
 import { compileWorks, withPreparedWork } from '../../../scenario-run/work/databases.ts';
 import { runPlan } from '../../../scenario-run/run-plan.ts';
 import { provenanceOf, targetVersion } from '../../provenance.ts';
 import { estimateRun, type RunEstimate } from '../../../scenario-run/plan/fault-groups.ts';
 import { chooseCells } from '../../../scenario-run/plan/cells.ts';
 import { startDeadline } from '../../../chaos/early-end.ts';
+import { statementFaults } from '../../../domain/faults/table.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
 export async function run(
@@ -64,7 +64,7 @@ export async function run(
 ): Promise<ExitCode> {
   const builtIn = await chaosCatalog();
   const deployment = await chooseDeployment(builtIn, options, io);
-  const reserved = [...stepWords(builtIn), ...situationFaults];
+  const reserved = [...stepWords(builtIn), ...statementFaults];
   const catalog = withCustomFaults(builtIn, deployment.permissions?.faults ?? [], reserved);
   const chosen = chooseRun(catalog, files, options, deployment);
   if (options.compose === undefined) return runOn(catalog, deployment, chosen, options, io);

@@ -1,12 +1,13 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { addJobOptions, addComposeOptions } from '../../shared-options.ts';
-import { appFaultChoices, appFaultNames, trialVariants } from '../../../domain/run/app-faults.ts';
-import { choiceListValue, countValue, wordsValue, durationValue } from '../../option-values.ts';
+import { trialVariants, allFaults } from '../../../domain/run/app-faults.ts';
+import { countValue, wordsValue, durationValue } from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
 import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { defaultAppFile, type InitOptions, type TestOptions } from './options.ts';
+import { appFaultNames, defaultAppFaults } from '../../../domain/faults/table.ts';
 
 const maxJobs = 32;
 
@@ -44,7 +45,7 @@ function trialValue(text: string): string {
   const variant = trialVariants.join('|');
   const operations = String.raw`@[\w.-]+/[\w.-]+`;
   const id = new RegExp(
-    `^(?:${appFaultNames.join('|')}):${point}(?::after)?(?::(?:${variant}))?(?::[1-9]\\d{0,6}ms)?(?:\\+${point})?(?:${operations})?$`,
+    `^[\\w-]+:${point}(?::after)?(?::(?:${variant}))?(?::[1-9]\\d{0,6}ms)?(?:\\+${point})?(?:${operations})?$`,
   );
   if (text.split(',').every((one) => id.test(one))) return text;
   throw new InvalidArgumentError(
@@ -62,9 +63,9 @@ function jobsValue(text: string): number {
   throw new InvalidArgumentError(`write a whole number from 1 to ${maxJobs}`);
 }
 
+/** A context can define more faults, so the names are checked once the config file is read. */
 function faultsValue(text: string, before: readonly string[] | undefined): readonly string[] {
-  const add = choiceListValue(appFaultChoices);
-  return text.split(',').reduce((faults, name) => add(name.trim(), faults), before ?? []);
+  return [...(before ?? []), ...text.split(',').map((name) => name.trim())];
 }
 
 export const registerTest: RegisterCommand = (program, io, setExit) => {
@@ -150,9 +151,9 @@ function addTestOptions(command: Command): void {
     .addOption(
       new Option(
         '--fault <list>',
-        'faults to inject (default: "faults" in the file, or overlap,pause,waiter)',
+        `faults to inject, built in or defined by the context (default: "faults" in the file, or ${defaultAppFaults.join()})`,
       )
-        .choices(appFaultChoices)
+        .choices([...appFaultNames, allFaults])
         .argParser(faultsValue),
     )
     .option(

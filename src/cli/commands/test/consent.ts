@@ -5,7 +5,6 @@ import type { ServersRequest } from '../../../app-test/testbed/servers.ts';
 import { systemsFor } from '../../../services/services.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
-import { appFaultNames } from '../../../domain/run/app-faults.ts';
 import type { Target } from '../../../domain/target.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
@@ -15,6 +14,7 @@ import { permissionsOf } from '../run/permission.ts';
 import type { TestOptions } from './options.ts';
 import { dependencyTarget, refuseProduction } from '../run/production.ts';
 import type { ComposeReport } from '../../../domain/run/compose-report.ts';
+import { appFaultNames } from '../../../domain/faults/table.ts';
 
 export interface ChosenServers extends Pick<ServersRequest, 'copied' | 'copy'> {
   readonly compose?: ComposeReport;

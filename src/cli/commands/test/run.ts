@@ -7,7 +7,7 @@ import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
 import { runAppTest } from '../../../app-test/sweep/runner.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
-import { defaultTrialLimits, serverFaults } from '../../../domain/run/app-faults.ts';
+import { defaultTrialLimits } from '../../../domain/run/app-faults.ts';
 import type { ExitCode } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { shellQuote, printable } from '../../../platform/terminal/escape.ts';
@@ -37,10 +37,14 @@ import {
 import { composePlanText } from '../../../domain/run/compose-report.ts';
 import { temporaryFlags } from '../../shared-options.ts';
 import { provenanceOf } from '../../provenance.ts';
+import { isServerFault } from '../../../domain/faults/table.ts';
+import { faultsInOptions, knownFaults, requireKnownFaults } from './fault-names.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
   const systems = await appSystems();
-  const file = readAppFile(path, { env: io.env, systems });
+  const faultNames = await knownFaults(options, io);
+  requireKnownFaults(options, faultNames);
+  const file = readAppFile(path, { env: io.env, systems, faultNames });
   requirePlaces(options);
   const progress = timedProgress(io);
   const testOn = async (chosen: ChosenServers): Promise<ExitCode> =>
@@ -137,9 +141,7 @@ async function readRequest(
       io.err(`fencepost: ${printable(text)}\n`);
     },
   };
-  // A trial ID begins with its fault.
-  const wanted =
-    options.only?.split(',').flatMap((id) => id.split(':', 1)) ?? options.fault ?? file.faults;
+  const wanted = faultsInOptions(options) ?? file.faults;
   return { ...base, ...(await selectFaults(wanted, base)) };
 }
 
@@ -151,8 +153,8 @@ async function checkServers(
 ): Promise<Clearance> {
   for (const entry of labServersFor(request)) await labSpecOf(request, entry);
   const { chaos, systems, target, permissions } = request;
-  const wanted = request.faults.filter((fault) => serverFaults.includes(fault));
-  const known = await serverFaultsFor(systems, target?.kind ?? '');
+  const wanted = request.faults.filter(isServerFault);
+  const known = await serverFaultsFor(systems, target?.kind ?? '', permissions?.faults);
   const scripts = wanted.map((fault) => trialScript(fault, known));
   const faults = faultsIn(scripts).map(({ name }) => name);
   return preflight(

@@ -18,7 +18,7 @@ import type { ServerFault } from '../../../chaos/server-faults/fault.ts';
 import { redisPartition } from './partition.ts';
 
 /** These need no worker, so `test` injects them too. */
-export const primaryFaults: readonly ServerFault[] = [
+export const redisServerFaults: readonly ServerFault[] = [
   holdReplication,
   losePrimary,
   failover,
@@ -30,7 +30,7 @@ export const primaryFaults: readonly ServerFault[] = [
 export const redisFaults: readonly Fault[] = [
   killConnections,
   pauseWrites,
-  ...primaryFaults,
+  ...redisServerFaults,
   migrateSlot,
   restartEmpty,
   keepDataFault,

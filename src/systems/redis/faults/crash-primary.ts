@@ -4,10 +4,11 @@
  */
 import { z } from 'zod';
 import { wholeEvidence } from '../../../chaos/server-faults/effects.ts';
-import type {
-  ActiveFault,
-  ServerFault,
-  ServerFaultContext,
+import {
+  type ActiveFault,
+  type ServerFault,
+  type ServerFaultContext,
+  declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -28,14 +29,10 @@ import { factsOf, withReplicated, type DataServer, type Replicated } from './red
 const onDiskWithinMs = 5000;
 
 export const crashPrimary: ServerFault = {
-  name: 'crash-primary',
+  ...declaredFault('crash-primary'),
   title: 'kill the primary, wait for a failover or a restart, and bring it back',
   options: z.strictObject({}),
-  kind: 'instant',
-  needsServers: 3,
-  replacesPrimary: true,
   unavailable: withoutRejoin,
-  live: () => ['kill'],
   actions: (kind) => [
     ['kill', 'primary'],
     ['thaw', 'replicas'],

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import {
   infoOf,
   memoryLimits,
@@ -41,13 +41,10 @@ const evictedWithinMs = 3000;
  */
 export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evictedWithinMs): Fault {
   return {
-    name: 'evict',
+    ...declaredFault('evict'),
     title: "make a full server evict the lock's key before its lease ends",
     options: z.strictObject({ policy: z.enum(policies).optional() }),
-    kind: 'instant',
-    needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => "on a live server, this fault would also evict other clients' locks",
     undo: 'restore maxmemory and its policy; if fencepost crashes, stop the server',
     begin: (context) => beginEvict(context, { ...byConfig, ...broken }, withinMs),
   };

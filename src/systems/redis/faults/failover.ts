@@ -1,10 +1,11 @@
 /** A planned failover: by the context's `failover` command, by Sentinel, or by CLUSTER FAILOVER. */
 import { z } from 'zod';
 import { wholeEvidence } from '../../../chaos/server-faults/effects.ts';
-import type {
-  ActiveFault,
-  ServerFault,
-  ServerFaultContext,
+import {
+  type ActiveFault,
+  type ServerFault,
+  type ServerFaultContext,
+  declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -17,18 +18,10 @@ import { factsOf, faultClient, order, withReplicated, type Replicated } from './
 const uptimeErrorMs = 1000;
 
 export const failover: ServerFault = {
-  name: 'failover',
+  ...declaredFault('failover'),
   title: 'fail over to a fully synchronized replica',
   options: z.strictObject({}),
-  kind: 'instant',
-  needsServers: 3,
-  replacesPrimary: true,
   unavailable: withoutRejoin,
-  live({ kind, live }) {
-    if (kind === 'redis' || live?.failover !== undefined) return ['destructive', 'failover'];
-    // Only CLUSTER FAILOVER stops the writes to the old primary first.
-    return kind === 'redis-cluster' ? [] : ['destructive'];
-  },
   actions: () => [['failover']],
   undo: 'nothing to undo: all servers keep running, and the new primary remains',
   begin: (context) => withReplicated(context, (nodes) => beginFailover(nodes, context)),

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import { endOnce, type ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { endOnce, type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import {
   infoOf,
   memoryLimits,
@@ -42,13 +42,10 @@ export function createFillMemory(
   withinMs = changedWithinMs,
 ): Fault {
   return {
-    name: 'fill-memory',
+    ...declaredFault('fill-memory'),
     title: "fill a server's memory, so that it rejects writes",
     options: z.strictObject({}),
-    kind: 'lasting',
-    needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => "on a live server, this fault would also reject other clients' writes",
     undo: 'restore maxmemory and its policy; if fencepost crashes, stop the server',
     begin: (context) => beginFill(context, { ...byConfig, ...broken }, withinMs),
   };

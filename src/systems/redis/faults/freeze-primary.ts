@@ -3,10 +3,11 @@
  * successor, it still answers the clients that stayed connected, and loses what they write.
  */
 import { z } from 'zod';
-import type {
-  ActiveFault,
-  ServerFault,
-  ServerFaultContext,
+import {
+  type ActiveFault,
+  type ServerFault,
+  type ServerFaultContext,
+  declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import {
@@ -14,22 +15,16 @@ import {
   lockFate,
   promoteIfManual,
   promotion,
-  promotionNeeds,
   requireSuccessor,
   withoutRejoin,
 } from './primary-change.ts';
 import { factsOf, withReplicated, type Replicated } from './redis-servers.ts';
 
 export const freezePrimary: ServerFault = {
-  name: 'freeze-primary',
+  ...declaredFault('freeze-primary'),
   title: 'freeze the primary until another is elected, and thaw it',
   options: z.strictObject({}),
-  kind: 'instant',
-  needsServers: 3,
-  needsReplica: true,
-  replacesPrimary: true,
   unavailable: withoutRejoin,
-  live: ({ kind }) => ['destructive', 'freeze', 'thaw', ...promotionNeeds(kind)],
   actions: (kind) => [['freeze', 'primary'], ...promotion(kind), ['thaw', 'primary']],
   undo: 'thaw the frozen server; the new primary remains',
   begin: (context) => withReplicated(context, (nodes) => beginFreeze(nodes, context)),

@@ -9,6 +9,7 @@ import {
   type ActiveFault,
   type ServerFault,
   type ServerFaultContext,
+  declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -34,14 +35,10 @@ const reconnectMs = 1500;
 const missedLagS = 3;
 
 export const holdReplication: ServerFault = {
-  name: 'hold-replication',
+  ...declaredFault('hold-replication'),
   title: 'block replication to all replicas, or to the one selected by `replica`',
   options: z.strictObject(replicaOption),
-  kind: 'lasting',
-  needsServers: 3,
-  needsReplica: true,
   unavailable: (place, options) => withoutReplicas(place) ?? cannotChoose(place, options),
-  live: () => ['destructive', 'freeze', 'thaw'],
   actions: (_kind, { replica }) => [['freeze', replica === undefined ? 'replicas' : 'replica']],
   undo: 'thaw the replicas',
   begin: (context) => withReplicated(context, (nodes) => beginHold(nodes, context)),

@@ -2,20 +2,16 @@
 import { z } from 'zod';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { keepData } from './kept-data.ts';
 import { infoOf, reachOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { settingOf } from './redis-servers.ts';
 
 export const keepDataFault: Fault = {
-  name: 'keep-data',
+  ...declaredFault('keep-data'),
   title: "save a copy of a server's data files for restart-older",
   options: z.strictObject({}),
-  kind: 'instant',
-  needsServers: 1,
   unavailable: withoutDecidingRedis,
-  live: () =>
-    "this step prepares restart-older, which would lose other clients' writes on a live server",
   undo: 'nothing to undo: the copy is deleted with the server',
   begin: beginKeep,
 };

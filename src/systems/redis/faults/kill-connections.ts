@@ -8,7 +8,11 @@ import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import type { ActiveFault, FaultPlace } from '../../../chaos/server-faults/fault.ts';
+import {
+  type ActiveFault,
+  type FaultPlace,
+  declaredFault,
+} from '../../../chaos/server-faults/fault.ts';
 import { connectionTo } from './redis-servers.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
@@ -27,16 +31,14 @@ const goneWithinMs = 2000;
 /** @param kill replaces the default injector */
 export function createKillConnections(kill: ConnectionKiller = byCommand): Fault {
   return {
-    name: 'kill-connections',
+    ...declaredFault('kill-connections'),
     title: 'make the Redis servers close the connections of a worker',
     options: z.strictObject({}),
-    kind: 'instant',
     needsProxies: true,
     unavailable: ({ protocol }: FaultPlace) =>
       protocol.family === 'redis'
         ? undefined
         : "this fault requires Redis, which can close a client's connections on request",
-    live: () => [],
     undo: 'nothing to undo: the worker connects again',
     begin: (context) => beginKill(context, kill),
   };

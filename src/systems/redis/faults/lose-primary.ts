@@ -3,10 +3,11 @@
  * primary stays down until the execution ends, unless its successor accepts no write without it.
  */
 import { z } from 'zod';
-import type {
-  ActiveFault,
-  ServerFault,
-  ServerFaultContext,
+import {
+  type ActiveFault,
+  type ServerFault,
+  type ServerFaultContext,
+  declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -14,7 +15,6 @@ import {
   elapsedText,
   killPrimary,
   promotion,
-  promotionNeeds,
   requireSuccessor,
   type Successor,
   untilWritable,
@@ -32,18 +32,13 @@ import {
 } from './redis-servers.ts';
 
 export const losePrimary: ServerFault = {
-  name: 'lose-primary',
+  ...declaredFault('lose-primary'),
   title: 'kill the primary, so that a replica without the lock is promoted',
   options: z.strictObject(replicaOption),
-  kind: 'instant',
-  needsServers: 3,
-  needsReplica: true,
-  replacesPrimary: true,
   unavailable: (place, options) =>
     place.kind === 'redis-sentinel' && options['replica'] !== undefined
       ? 'with Sentinel, the promoted replica cannot be chosen'
       : (withoutReplicas(place) ?? cannotChoose(place, options)),
-  live: ({ kind }) => ['destructive', 'kill', 'start', 'freeze', 'thaw', ...promotionNeeds(kind)],
   actions: (kind) => [['kill', 'primary'], ['thaw', 'replicas'], ...promotion(kind)],
   undo: 'restart a live server when the execution ends; the new primary remains',
   begin: (context) => withReplicated(context, (nodes) => beginLoss(nodes, context)),

@@ -6,7 +6,12 @@ import { z } from 'zod';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import { endOnce, type ActiveFault, type FaultPlace } from '../../../chaos/server-faults/fault.ts';
+import {
+  endOnce,
+  type ActiveFault,
+  type FaultPlace,
+  declaredFault,
+} from '../../../chaos/server-faults/fault.ts';
 import {
   openReplicated,
   order,
@@ -31,13 +36,10 @@ const moveWithinMs = '3000';
 /** @param set replaces the default injector */
 export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
   return {
-    name: 'migrate-slot',
+    ...declaredFault('migrate-slot'),
     title: "move the lock's slot to another node of a Cluster",
     options: z.strictObject({}),
-    kind: 'lasting',
-    needsServers: 3,
     unavailable,
-    live: () => ['destructive'],
     undo: 'complete the migration; the slot stays on its new node',
     begin: (context) => beginMigration(context, set),
   };

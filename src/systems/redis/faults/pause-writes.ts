@@ -11,7 +11,7 @@ import { urlWithoutPassword } from '../../../domain/full-url.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { infoOf, reachOneRedis, withoutOneRedis } from './one-redis.ts';
 import { connectionTo, order, isWatched } from './redis-servers.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
@@ -32,7 +32,7 @@ const lateMs = 2000;
 /** @param pause replaces the default injector */
 export function createPauseWrites(pause: WritePauser = byCommand): Fault {
   return {
-    name: 'pause-writes',
+    ...declaredFault('pause-writes'),
     title: 'temporarily block writes on the Redis server that has the lock',
     options: z.strictObject({
       server: z.int().min(1).max(99).optional(),
@@ -40,10 +40,7 @@ export function createPauseWrites(pause: WritePauser = byCommand): Fault {
         .refine((span) => span >= 500 && span <= 30_000, 'use a duration from 500ms to 30s')
         .transform((span) => `${span}ms`),
     }),
-    kind: 'instant',
-    needsServers: 1,
     unavailable: withoutOneRedis,
-    live: ({ kind }) => (kind === 'redis-sentinel' ? ['destructive'] : []),
     undo: 'CLIENT UNPAUSE; the pause also expires automatically',
     begin: (context) => beginPause(context, pause),
   };

@@ -1,5 +1,4 @@
 /** What the faults that replace a primary share: the promotion, the wait for it, and its evidence. */
-import type { LiveNeed } from '../../../chaos/drivers/live-permissions.ts';
 import { observeAgain, pollIntervalMs } from '../../../chaos/server-faults/effects.ts';
 import type {
   FaultAction,
@@ -37,10 +36,6 @@ export interface Successor {
 /** Sentinel and Cluster elect a primary. Behind a single address, the context's command does. */
 export function promotion(kind: TargetKind): readonly FaultAction[] {
   return kind === 'redis' ? [['promote', 'replica']] : [];
-}
-
-export function promotionNeeds(kind: TargetKind): readonly LiveNeed[] {
-  return promotion(kind).map(([action]) => action);
 }
 
 /** The lab moves an address by taking over the old primary's port, so that server cannot return. */

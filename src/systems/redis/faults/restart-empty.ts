@@ -8,7 +8,7 @@ import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { keyExists, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
 import { untilFound } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
@@ -28,7 +28,7 @@ const answersWithinMs = 10_000;
 /** @param restart replaces the default injector */
 export function createRestartEmpty(restart: Restarter = byKilling): Fault {
   return {
-    name: 'restart-empty',
+    ...declaredFault('restart-empty'),
     title: 'kill a server and restart it without its data',
     options: z.strictObject({
       server: z.int().min(1).max(99).optional(),
@@ -37,10 +37,7 @@ export function createRestartEmpty(restart: Restarter = byKilling): Fault {
         .transform((span) => `${span}ms`)
         .optional(),
     }),
-    kind: 'instant',
-    needsServers: 1,
     unavailable: withoutOneRedis,
-    live: () => "on a live server, this fault would also delete other clients' data",
     undo: 'nothing to undo: the server is running again; if fencepost crashes, stop it',
     begin: (context) => beginRestart(context, restart),
   };

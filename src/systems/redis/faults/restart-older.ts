@@ -8,7 +8,7 @@ import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import type { ActiveFault } from '../../../chaos/server-faults/fault.ts';
+import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { cutTail, isDataKept, putBack } from './kept-data.ts';
 import { keyExists, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
@@ -29,13 +29,10 @@ const answersWithinMs = 10_000;
 /** @param age replaces the default injector */
 export function createRestartOlder(age: Ager = byFiles): Fault {
   return {
-    name: 'restart-older',
+    ...declaredFault('restart-older'),
     title: 'kill a server and restart it with the data that keep-data saved',
     options: z.strictObject({ from: z.enum(routes) }),
-    kind: 'instant',
-    needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => "on a live server, this fault would also lose other clients' writes",
     undo: 'nothing to undo: the server is running again; if fencepost crashes, stop it',
     begin: (context) => beginRestart(context, age),
   };

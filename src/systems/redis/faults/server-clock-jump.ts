@@ -4,7 +4,11 @@
  */
 import { z } from 'zod';
 import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
-import type { ActiveFault, FaultPlace } from '../../../chaos/server-faults/fault.ts';
+import {
+  type ActiveFault,
+  type FaultPlace,
+  declaredFault,
+} from '../../../chaos/server-faults/fault.ts';
 import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { durationShape } from '../../../platform/files/shapes.ts';
@@ -25,7 +29,7 @@ const toleranceMs = 20;
 /** @param move replaces the default injector */
 export function createServerClockJump(move: ClockMover = byLab): Fault {
   return {
-    name: 'server-clock-jump',
+    ...declaredFault('server-clock-jump'),
     title: "set a Redis server's wall clock forward, so that its leases end early",
     options: z.strictObject({
       by: durationShape
@@ -33,11 +37,7 @@ export function createServerClockJump(move: ClockMover = byLab): Fault {
         .transform((by) => `${by}ms`),
       server: z.int().min(1).max(99).optional(),
     }),
-    kind: 'instant',
-    needsServers: 1,
-    needsMovableClocks: true,
     unavailable: (place, options) => withoutOneRedis(place, options) ?? withoutClock(place),
-    live: () => "on a live server, this fault would also expire other clients' keys",
     undo: 'nothing to undo: the server stops with the run',
     begin: (context) => beginJump(context, move),
   };

@@ -6,12 +6,12 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { judgeChecklist } from '../../../../src/audit/checklist/judge.ts';
 import { readSavedAudits } from '../../../../src/cli/config/saved-audit.ts';
-import { pointIds, type PointId } from '../../../../src/domain/audit/checklist.ts';
 import { resultOfRun } from '../../../../src/domain/result/of-run.ts';
 import { resultOfTest } from '../../../../src/domain/result/of-test.ts';
 import type { AppReport } from '../../../../src/domain/run/app-report.ts';
 import type { CellReport, RunReport } from '../../../../src/domain/run/run-report.ts';
 import { evidenceOf } from '../../../helpers/checklist.ts';
+import { pointIds, type PointId } from '../../../../src/domain/audit/point-ids.ts';
 
 const pathOf = (name: string) =>
   fileURLToPath(new URL(`../../../fixtures/gate/${name}`, import.meta.url));

@@ -3,13 +3,13 @@ import { judgeChecklist } from '../../../../src/audit/checklist/judge.ts';
 import type {
   Answer,
   SavedAudit,
-  PointId,
   PointResult,
   PointSources,
 } from '../../../../src/domain/audit/checklist.ts';
 import type { CellReport, RunOutcome, RunReport } from '../../../../src/domain/run/run-report.ts';
 import { evidenceOf } from '../../../helpers/checklist.ts';
 import { resultOfRun } from '../../../../src/domain/result/of-run.ts';
+import type { PointId } from '../../../../src/domain/audit/point-ids.ts';
 
 const nowMs = Date.parse('2026-12-10T12:00:00Z');
 const dayMs = 86_400_000;

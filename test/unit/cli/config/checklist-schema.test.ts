@@ -3,7 +3,8 @@ import { draftChecklist } from '../../../../src/audit/checklist/draft.ts';
 import { suite } from '../../../../src/systems/etcd/audit/suite.ts';
 import { allChecks } from '../../../helpers/audit-checks.ts';
 import { parseChecklist } from '../../../../src/cli/config/checklist-schema.ts';
-import { pointIds, type Answer, type PointId } from '../../../../src/domain/audit/checklist.ts';
+import type { Answer } from '../../../../src/domain/audit/checklist.ts';
+import { pointIds, type PointId } from '../../../../src/domain/audit/point-ids.ts';
 
 const nowMs = Date.parse('2026-12-10T12:00:00Z');
 const parse = (text: string) => parseChecklist(text, 'c.yaml', allChecks, nowMs);

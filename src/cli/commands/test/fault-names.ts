@@ -1,0 +1,36 @@
+/** The faults that the command line and the application file may name. */
+import { ignoreExpected } from '../../../domain/errors.ts';
+import { didYouMean } from '../../../domain/nearest.ts';
+import { allFaults, appFaultsWith } from '../../../domain/run/app-faults.ts';
+import { loadContexts } from '../../config/contexts-file.ts';
+import type { Io } from '../../io.ts';
+import { namesServers, usage } from '../run/lab-options.ts';
+import type { TestOptions } from './options.ts';
+
+/** Includes the faults of every context, so that a file for staging is also valid in the lab. */
+export async function knownFaults(options: TestOptions, io: Io): Promise<readonly string[]> {
+  const loading = loadContexts(options.config, io.env);
+  // Temporary servers need no config file, so an error in it must not stop their test.
+  const contexts = await (namesServers(options) ? loading : loading.catch(ignoreExpected));
+  return appFaultsWith([...(contexts?.byName.values() ?? [])].flatMap(({ faults }) => faults));
+}
+
+/** Undefined if no option selects faults. A trial ID begins with its fault. */
+export function faultsInOptions({ only, fault }: TestOptions): readonly string[] | undefined {
+  return only?.split(',').flatMap((id) => id.split(':', 1)) ?? fault;
+}
+
+/** @throws {UsageError} `--fault` or `--only` names an unknown fault */
+export function requireKnownFaults(options: TestOptions, known: readonly string[]): void {
+  const check = (flag: string, choices: readonly string[], names: readonly string[] = []): void => {
+    const unknown = names.find((name) => !choices.includes(name));
+    if (unknown !== undefined)
+      throw usage(
+        'unknown-fault',
+        `${flag}: unknown fault "${unknown}"`,
+        didYouMean(unknown, choices) ?? `Use one of: ${choices.join(', ')}.`,
+      );
+  };
+  check('--fault', [...known, allFaults], options.fault);
+  if (options.only !== undefined) check('--only', known, faultsInOptions(options));
+}
