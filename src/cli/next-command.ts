@@ -4,7 +4,7 @@ import { editFlags } from '../inspect/release/edit-flags.ts';
 import type { SuggestedRelease } from '../inspect/release/suggestion.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import { refFlags, type LockRefOptions } from './lock-ref.ts';
-import { targetFlag, type TargetOptions } from './target-options.ts';
+import { recordingFlag, targetFlag, type TargetOptions } from './target-options.ts';
 import { commandArgument } from './output-redactor.ts';
 
 type Options = TargetOptions & LockRefOptions;
@@ -49,6 +49,7 @@ export function releaseCommand(
 ): string {
   return aboutLock('release', ref.name, [
     ...targetFlag(options),
+    ...recordingFlag(options),
     ...refFlags(options, ref),
     ...more,
   ]);

@@ -31,6 +31,11 @@ export interface TargetOptions extends ChoiceOptions {
   readonly conventions?: string;
   /** Names that make a plain record a lock. Overrides the patterns of the context. */
   readonly pattern?: readonly string[];
+  /** File of `watch --record`. Overrides the recording of the context. */
+  readonly recording?: string;
+  /** The command's locks carry what the recording knows about them. */
+  readonly usesRecording?: true;
+  readonly auditLog?: string;
 }
 
 /** Adds `--target` and related options. They repeat for commands that take several targets. */
@@ -79,14 +84,24 @@ export function addConventionsOption(command: Command): Command {
   );
 }
 
+export function addRecordingOption(command: Command): Command {
+  return command
+    .option(
+      '--recording <file>',
+      'add hold times and renewals from this `watch --record` file (default: that of the context)',
+    )
+    .setOptionValue('usesRecording', true);
+}
+
 /**
  * Opens the one target named by flag or environment. The caller closes it.
  * @throws {UsageError} no target, several targets, a bad URL, an unreadable password or conventions file
  * @throws {InputFileError} a conventions or config file with errors
  */
-export async function openTarget(options: TargetOptions, io: Io): Promise<Backend> {
+export async function openTarget(options: TargetOptions, io: Io): Promise<OpenedTarget> {
   const chosen = await namedTarget(options, io);
-  return open(chosen, options, await loadConventions(options.conventions, io.env));
+  const custom = await loadConventions(options.conventions, io.env);
+  return { backend: await open(chosen, options, custom, io), context: chosen.context };
 }
 
 /** An open target. `context` is set unless the target was given by URL. */
@@ -121,7 +136,7 @@ export async function openEach(
     if ('failure' in one) {
       if (all.length === 1) throw one.failure;
       opened.push(one);
-    } else opened.push({ backend: await open(one, options, custom), context: one.context });
+    } else opened.push({ backend: await open(one, options, custom, io), context: one.context });
   }
   return opened;
 }
@@ -147,7 +162,7 @@ export async function withTarget<T>(
 ): Promise<T> {
   const chosen = await namedTarget(options, io);
   const custom = await loadConventions(options.conventions, io.env);
-  const backend = await open(chosen, options, custom);
+  const backend = await open(chosen, options, custom, io);
   try {
     return await use(backend, chosen);
   } finally {
@@ -177,6 +192,11 @@ export function targetFlag(options: TargetOptions): readonly string[] {
   ];
 }
 
+/** For a suggested `ls`, `show` or `release`. */
+export function recordingFlag({ recording }: TargetOptions): readonly string[] {
+  return recording === undefined ? [] : ['--recording', shellQuote(recording)];
+}
+
 /** Withholds a URL with a lone word before the `@`, which may be a password, unless a password was given. */
 function urlArgument(url: string, options: TargetOptions): string {
   const typed = withoutPassword(url);
@@ -203,11 +223,12 @@ async function open(
   { target, context }: ChosenTarget,
   options: TargetOptions,
   conventions: CustomConventions,
+  io: Io,
 ): Promise<Backend> {
   const only = context?.conventions;
   if (only !== undefined) await checkPatterns(only, conventions);
   const lockPatterns = options.pattern ?? context?.patterns;
-  return openBackend(target, {
+  const backend = await openBackend(target, {
     connectTimeoutMs: options.connectTimeout,
     requestTimeoutMs: options.timeout,
     clientName: `fencepost-${process.pid}`,
@@ -215,4 +236,13 @@ async function open(
     ...(only === undefined ? {} : { onlyConventions: only }),
     ...(lockPatterns === undefined ? {} : { lockPatterns }),
   });
+  const file = options.recording ?? context?.recording;
+  if (options.usesRecording !== true || file === undefined) return backend;
+  const { attachRecording } = await import('./recording.ts');
+  const recorderCommand = [
+    'fencepost watch',
+    ...targetFlag(context ? { ...options, context: [context.name] } : options),
+    options.recording === undefined ? '--record' : `--record ${shellQuote(file)}`,
+  ].join(' ');
+  return attachRecording(backend, { file, recorderCommand, auditLog: options.auditLog }, io);
 }

@@ -192,6 +192,11 @@ export interface Backend {
    * @throws {PermissionError} access is denied
    */
   probe(signal: AbortSignal): Promise<ServerInfo>;
+  /**
+   * Reads IDs of which at least one stays the same in a failover. Empty if the server reports none.
+   * Default: the `clusterId` of a probe, which takes more requests.
+   */
+  lineage?(signal: AbortSignal): Promise<readonly string[]>;
   /** Streams locks page by page in constant memory. A malformed record does not end the listing. */
   list(query: LockQuery, signal: AbortSignal): Listing;
   /** If this is unsupported, `watch` prints the reason and repeats `list` instead. */

@@ -15,6 +15,7 @@ export interface ListedContext {
   readonly fenceKeys: readonly { readonly locks: string; readonly key: string }[];
   readonly ownerLinks: readonly OwnerLink[];
   readonly lockNames: readonly { readonly resources: string; readonly lock: string }[];
+  readonly recording?: string | undefined;
   readonly production: boolean;
   readonly chaosAllowed: boolean;
   readonly destructive: boolean;
@@ -65,6 +66,7 @@ export function contextJson(one: ListedContext): object {
     fenceKeys,
     ownerLinks,
     lockNames,
+    recording: one.recording,
     production,
     chaosAllowed,
     ...(chaosAllowed && { destructive, recoveryMs, hasFailoverCommand }),

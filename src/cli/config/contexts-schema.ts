@@ -1,4 +1,5 @@
 /** Schema and parser of `config.yaml`, which names targets. Unknown keys are rejected. */
+import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { checkOwnerLink, type OwnerLink } from '../../domain/lock/owner-link.ts';
 import {
@@ -17,6 +18,7 @@ import {
 } from '../../platform/files/yaml-source.ts';
 import { problemOf, type LockNames } from './lock-names.ts';
 import { parseTarget } from '../../systems/registry.ts';
+import { homeFolder } from '../../platform/user.ts';
 
 /** The source of a password. The config file contains no passwords. */
 export type PasswordPlace =
@@ -51,6 +53,8 @@ export interface Context {
   readonly ownerLinks: readonly OwnerLink[];
   /** Maps resource names to lock names. The first matching glob wins. */
   readonly lockNames: readonly LockNames[];
+  /** The file of `watch --record`. */
+  readonly recording?: string | undefined;
   /** A release requires the expected grant, a reason and the typed name. */
   readonly production: boolean;
   readonly chaosAllowed: boolean;
@@ -172,6 +176,7 @@ const contextShape = z.strictObject({
   fenceKeys: z.record(name, word).optional(),
   ownerLinks: ownerLinksShape.optional(),
   lockNames: lockNamesShape.optional(),
+  recording: word.optional(),
   production: z.boolean().optional(),
   chaos: z.enum(['allowed', 'destructive', 'forbidden']).optional(),
   recovery: waitShape
@@ -201,7 +206,8 @@ export function parseContexts(text: string, file: string): Contexts {
   const byName = new Map<string, Context>();
   for (const [key, value] of Object.entries(parsed?.contexts ?? {})) {
     const found = checkContext(key, value, problems);
-    if (found !== undefined) byName.set(key, found);
+    if (found === undefined) continue;
+    byName.set(key, { ...found, recording: found.recording && pathFrom(file, found.recording) });
   }
   const current = parsed?.current;
   if (current !== undefined && parsed?.contexts?.[current] === undefined) {
@@ -214,6 +220,11 @@ export function parseContexts(text: string, file: string): Contexts {
   }
   throwProblems(problems, source, configFile);
   return { byName, current };
+}
+
+/** The recorder and the other commands run in different folders. */
+function pathFrom(file: string, path: string): string {
+  return path.startsWith('~/') ? join(homeFolder(), path.slice(2)) : resolve(dirname(file), path);
 }
 
 /** Validates one parsed YAML entry and adds its errors to `problems`. */
@@ -256,6 +267,7 @@ function toContext(key: string, found: z.output<typeof contextShape>): Context {
     fenceKeys: Object.entries(found.fenceKeys ?? {}).map(([locks, at]) => ({ locks, key: at })),
     ownerLinks: found.ownerLinks ?? [],
     lockNames: found.lockNames ?? [],
+    recording: found.recording,
     production: found.production ?? false,
     chaosAllowed: found.chaos === 'allowed' || found.chaos === 'destructive',
     destructive: found.chaos === 'destructive',

@@ -20,6 +20,7 @@ export interface ContextEntry {
   readonly patterns?: readonly string[] | undefined;
   readonly fenceKeys?: Readonly<Record<string, string>> | undefined;
   readonly ownerLinks?: Readonly<Record<string, string>> | undefined;
+  readonly recording?: string | undefined;
   readonly production?: true | undefined;
   readonly chaos?: 'allowed' | undefined;
 }

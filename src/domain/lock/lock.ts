@@ -140,6 +140,8 @@ export interface LockSnapshot {
   readonly fence: Fence;
   /** Unknown unless the record or a recording carries it; never derived from a TTL. */
   readonly heldForMs: Known<number>;
+  /** For a lease without a known TTL: the stored value that each renewal changes. */
+  readonly renewalStamp?: string | undefined;
   readonly recorded?: RecordedLock | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */
   readonly helpers: readonly Text[];

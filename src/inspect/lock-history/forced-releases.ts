@@ -1,7 +1,7 @@
 /** Finds the grant that each release in the release log ended. */
 import { known, unknown, valueOf } from '../../domain/known.ts';
 import type { AuditRecord } from '../../domain/lock/audit-record.ts';
-import type { FenceRecord } from '../../domain/lock/fence.ts';
+import { compareFences, type FenceRecord } from '../../domain/lock/fence.ts';
 import { timesOf, type JoinedGrant } from '../../domain/lock/lock-history.ts';
 import type { Text } from '../../domain/text.ts';
 
@@ -12,7 +12,7 @@ const removing: ReadonlySet<string> = new Set(['released', 'taken-over-by', 'cam
 /** Allows for the duration of a release, and for the clocks of different machines. */
 const skewMs = 2000;
 
-export function hasRemoved({ outcome }: AuditRecord): boolean {
+export function hasRemoved({ outcome }: { readonly outcome?: string | undefined }): boolean {
   return removing.has(outcome ?? '');
 }
 
@@ -32,11 +32,12 @@ function addRelease(joined: ForcedGrant[], release: AuditRecord, owner: Text): v
   const atMs = Date.parse(release.at);
   const [best, second] = joined
     .filter((record) => valueOf(record.owner) === owner && mayHaveBeenForced(record))
+    .filter((record) => (tokenOrder(record, release) ?? 0) === 0)
     .map((record) => ({ record, offMs: distanceMs(record, atMs) }))
     .filter(({ offMs }) => offMs <= skewMs)
     .sort((a, b) => a.offMs - b.offMs);
   if (best === undefined) {
-    const later = joined.findIndex((record) => isLater(record, atMs));
+    const later = joined.findIndex((record) => isLater(record, release));
     joined.splice(later < 0 ? joined.length : later, 0, recordOf(release, owner));
     return;
   }
@@ -65,9 +66,21 @@ function distanceMs(record: FenceRecord, atMs: number): number {
   return Math.max(0, fromMs - atMs, hasEnd && toMs !== undefined ? atMs - toMs : skewMs);
 }
 
-function isLater(record: FenceRecord, atMs: number): boolean {
+/** Only revisions and zxids order grants. A counter can be reset. */
+function tokenOrder({ fence }: FenceRecord, { fence: released }: AuditRecord): number | undefined {
+  if (fence.kind !== 'token' || released?.kind !== 'token') return undefined;
+  const isOrdered = fence.source === 'create-revision' || fence.source === 'czxid';
+  return isOrdered ? compareFences(fence.token, released.token) : undefined;
+}
+
+function isLater(record: FenceRecord, release: AuditRecord): boolean {
+  if (['holding', 'waiting'].includes(record.ended.how)) return true;
   const { fromMs, toMs } = timesOf(record);
-  return ['holding', 'waiting'].includes(record.ended.how) || (fromMs ?? toMs ?? 0) > atMs;
+  const atMs = fromMs ?? toMs;
+  // A server forgets its oldest grants first, so without a time or a token, its record is the later one.
+  return atMs === undefined
+    ? (tokenOrder(record, release) ?? 1) > 0
+    : atMs > Date.parse(release.at);
 }
 
 function recordOf(release: AuditRecord, owner: Text): ForcedGrant {

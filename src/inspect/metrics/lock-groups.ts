@@ -37,7 +37,7 @@ export class LockGroups {
 }
 
 /** `orders:42` → `orders:*`; `/locks/7f3a9c01/lock` → `/locks/*‍/lock`. */
-function withoutIds(lock: string): string {
+export function withoutIds(lock: string): string {
   const uuids = lock.replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi, '*');
   const parts = uuids.split(/([:/.{}|#@ _-])/);
   const group = parts.map((part) => (id.test(part) ? '*' : part)).join('');

@@ -18,7 +18,7 @@ const lastWords: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
 
 /** The limit on tracked locks. The least recently changed is evicted first. */
 const maxLocks = 10_000;
-/** Free locks without a token have a limit of their own, so that they never displace a held one. */
+/** Free locks have limits of their own, so that they never displace a held one. */
 const maxFreeLocks = 1000;
 
 interface Carried {
@@ -32,6 +32,7 @@ interface Carried {
 export class CarriedLines {
   readonly #locks = createLRU<string, Carried>({ max: maxLocks });
   readonly #free = createLRU<string, string>({ max: maxFreeLocks });
+  readonly #freeWithToken = createLRU<string, string>({ max: maxLocks });
 
   /**
    * Whether to record the change. Renewals are very frequent, so one is recorded only if it had
@@ -47,23 +48,27 @@ export class CarriedLines {
     const key = recordedKey(change);
     const isGrant = lastWords.has(change.kind);
     if (!isGrant && change.kind !== 'renewed') return;
-    if (change.kind === 'freed' && change.oldFence === undefined) {
+    const freed = this.#free.peek(key) ?? this.#freeWithToken.peek(key);
+    this.#free.delete(key);
+    this.#freeWithToken.delete(key);
+    if (change.kind === 'freed') {
       this.#locks.delete(key);
-      this.#free.set(key, line);
+      (change.oldFence === undefined ? this.#free : this.#freeWithToken).set(key, line);
       return;
     }
     const carried = {
-      grant: isGrant ? line : (this.#locks.peek(key)?.grant ?? this.#free.peek(key)),
+      grant: isGrant ? line : (this.#locks.peek(key)?.grant ?? freed),
       renewal: change.kind === 'renewed' ? line : undefined,
       lowestTtlMs: change.kind === 'renewed' ? change.lowestTtlMs : Infinity,
     };
-    this.#free.delete(key);
     this.#locks.set(key, carried);
   }
 
   /** Returns the lines to repeat. */
   lines(): readonly string[] {
     const lines = [...this.#locks.values()].flatMap(({ grant, renewal }) => [renewal, grant]);
-    return [...lines, ...this.#free.values()].filter((line) => line !== undefined).reverse();
+    return [...lines, ...this.#free.values(), ...this.#freeWithToken.values()]
+      .filter((line) => line !== undefined)
+      .reverse();
   }
 }

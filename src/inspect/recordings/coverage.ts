@@ -44,17 +44,11 @@ export function coverageOf(recording: Recording, lock: Text): Coverage {
 const untracked = 'the server did not report each write to this lock';
 
 /** The periods in which the lock was only polled, so that a short hold left no trace. */
-export function polledPeriods(
-  { recorders }: Recording,
-  lock: Text,
-  isWanted: (target: Text) => boolean,
-): readonly RecordedGap[] {
+export function polledPeriods({ recorders }: Recording, lock: Text): readonly RecordedGap[] {
   const periods = recorders
     .filter(({ header }) => watches(header.pattern, lock))
     .flatMap((recorder) =>
-      recorder.header.targets
-        .filter(isWanted)
-        .flatMap((target) => polledBy(recorder, target, lock)),
+      recorder.header.targets.flatMap((target) => polledBy(recorder, target, lock)),
     )
     .sort((a, b) => Date.parse(a.from) - Date.parse(b.from));
   const merged: RecordedGap[] = [];

@@ -1,35 +1,36 @@
 /**
- * Restores a target's last fencing tokens from a recording, so that a restarted recorder detects
- * tokens that were rolled back while it was down.
+ * Restores the last fencing tokens from a recording, so that a restarted recorder detects tokens
+ * that were rolled back while it was down.
  */
+import { createLRU } from 'lru.min';
 import type { Text } from '../../domain/text.ts';
+import { isSameTarget } from '../../locks/lineage.ts';
 import type { LastFence } from '../watch/observation.ts';
-import type { Recording } from './read-recording.ts';
-import { isSameTarget } from './recording-format.ts';
+import { readRecording } from './read-recording.ts';
 import type { RecordedLockLine } from './recording-schema.ts';
 
+const maxLocks = 20_000;
+
 /** The result is keyed by `lockKey`. Times are converted to the local monotonic clock. */
-export function knownFences(
-  recording: Recording,
+export async function knownFences(
+  file: string,
   target: string,
   now: { readonly monotonicMs: number; readonly wallMs: number },
-): ReadonlyMap<string, LastFence> {
-  const fences = new Map<string, LastFence & { readonly at: string }>();
-  for (const { locks } of recording.recorders) {
-    for (const line of locks) {
-      const found = isSameTarget(line.target, target) ? tokenIn(line) : undefined;
-      if (found?.token === undefined) continue;
-      const key = `${line.convention}\n${line.lock}`;
-      const before = fences.get(key);
-      if (before !== undefined && before.at > line.at) continue;
-      const seenMs = now.monotonicMs - (now.wallMs - Date.parse(line.at));
-      fences.set(key, { token: found.token, owner: found.owner, seenMs, at: line.at });
-    }
-  }
-  return fences;
+): Promise<ReadonlyMap<string, LastFence>> {
+  const fences = createLRU<string, LastFence>({ max: maxLocks });
+  // No line is retained, because a full recording would not fit in the memory of a service.
+  await readRecording(file, (line) => {
+    const { token, owner } = tokenIn(line) ?? {};
+    if (token === undefined || !isSameTarget(line.target, target)) return false;
+    const key = `${line.convention}\n${line.lock}`;
+    const seenMs = now.monotonicMs - (now.wallMs - Date.parse(line.at));
+    if (seenMs >= (fences.peek(key)?.seenMs ?? seenMs)) fences.set(key, { token, owner, seenMs });
+    return false;
+  });
+  return new Map([...fences.entries()].reverse());
 }
 
-export function tokenIn(
+function tokenIn(
   line: RecordedLockLine,
 ): { readonly token: bigint | undefined; readonly owner: Text | undefined } | undefined {
   if (line.kind === 'seen') return { token: line.fence, owner: line.owners[0] };

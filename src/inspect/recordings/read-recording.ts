@@ -14,6 +14,7 @@ import {
   type RecordedLockLine,
   type RecordingLine,
 } from './recording-schema.ts';
+import { parseText, type Text } from '../../domain/text.ts';
 
 /** A period whose lines the recorder could not write. It ends at `at`. */
 interface DroppedPeriod {
@@ -30,6 +31,7 @@ export interface RecorderLines {
   readonly locks: readonly RecordedLockLine[];
   readonly gaps: readonly Extract<RecordingLine, { readonly kind: 'gap' }>[];
   readonly tracking: readonly Extract<RecordingLine, { readonly kind: 'tracking' }>[];
+  readonly clusters: readonly Extract<RecordingLine, { readonly kind: 'cluster' }>[];
   readonly dropped: readonly DroppedPeriod[];
   /** The recorded period, in RFC 3339. Lines carried over from a rotated file are older. */
   readonly firstAt: string;
@@ -48,14 +50,16 @@ export interface Recording {
 
 /**
  * Reads a recording, keeping the locks that `wanted` selects.
+ * @param name the only lock to keep; the lines of others are not validated, which is much faster
  * @throws {UsageError} `unreadable-recording`, `not-a-recording`
  * @throws {InputFileError} `newer-recording`
  */
 export async function readRecording(
   file: string,
   wanted: (line: RecordedLockLine) => boolean,
+  name?: Text,
 ): Promise<Recording> {
-  const reader = new RecordingReader(file, wanted);
+  const reader = new RecordingReader(file, wanted, name);
   // Open the newer file first. After a concurrent rotation, it is read twice instead of missed.
   const newer = await openFile(file);
   const older = await openFile(olderFile(file));
@@ -77,25 +81,31 @@ export async function readRecording(
 const maxLineMib = 16;
 const made = 'create a recording with `fencepost watch --record FILE`';
 
+/** A whole line about a lock, as a recorder writes it, with no escape in the name. */
+const plainLockLine =
+  /^\{"kind":"[a-z-]+","recorder":"([^"\\]+)","seq":(\d+),"target":"[^"]*","at":"([\dT:.-]{23}Z)","lock":"([^"\\]*)",.*\}$/;
+
 interface OpenRecorder {
   header: RecorderLines['header'] | undefined;
   readonly lines: RecordingLine[];
-  /** The time of every line, by sequence number. */
-  readonly seen: Map<number, string>;
+  /** The epoch time of every line, by sequence number. */
+  readonly seen: Map<number, number>;
 }
 
 class RecordingReader {
   readonly #file: string;
   readonly #wanted: (line: RecordedLockLine) => boolean;
+  readonly #name: Text | undefined;
   readonly #recorders = new Map<string, OpenRecorder>();
   #damaged = 0;
   #cutOff = false;
   #number = 0;
   #known = false;
 
-  constructor(file: string, wanted: (line: RecordedLockLine) => boolean) {
+  constructor(file: string, wanted: (line: RecordedLockLine) => boolean, name: Text | undefined) {
     this.#file = file;
-    this.#wanted = wanted;
+    this.#wanted = (line) => (name ?? line.lock) === line.lock && wanted(line);
+    this.#name = name;
   }
 
   async read(handle: FileHandle): Promise<void> {
@@ -134,20 +144,28 @@ class RecordingReader {
   #line(text: string): void {
     if (text.trim() === '') return;
     this.#number += 1;
-    const line = this.#parse(text);
+    const line = this.#ofOtherLock(text) ?? this.#parse(text);
     if (line === undefined) {
       this.#damaged += 1;
       return;
     }
     const found = this.#recorders.get(line.recorder);
-    const recorder = found ?? { header: undefined, lines: [], seen: new Map<number, string>() };
+    const recorder = found ?? { header: undefined, lines: [], seen: new Map<number, number>() };
     if (found === undefined) this.#recorders.set(line.recorder, recorder);
     if (recorder.seen.has(line.seq)) return;
-    recorder.seen.set(line.seq, line.at);
+    recorder.seen.set(line.seq, Date.parse(line.at));
     if (line.kind === 'recorder') recorder.header ??= line;
-    else if (!isLockLine(line) || this.#wanted(line)) recorder.lines.push(line);
+    else if (isLockLine(line) ? this.#wanted(line) : line.kind !== 'alive')
+      recorder.lines.push(line);
     else if (recorder.lines.at(-1)?.kind !== 'alive') recorder.lines.push(aliveOf(line));
     else recorder.lines[recorder.lines.length - 1] = aliveOf(line);
+  }
+
+  #ofOtherLock(text: string): RecordingLine | undefined {
+    if (this.#name === undefined || !this.#known) return undefined;
+    const [, recorder = '', seq, at = '', lock = this.#name] = plainLockLine.exec(text) ?? [];
+    if (lock === this.#name || Number.isNaN(Date.parse(at))) return undefined;
+    return { kind: 'alive', recorder: parseText(recorder), seq: Number(seq), at };
   }
 
   #parse(text: string): RecordingLine | undefined {
@@ -176,7 +194,7 @@ class RecordingReader {
 }
 
 /** Reduces a line about an unselected lock to evidence that the recorder was running. */
-function aliveOf({ recorder, seq, at }: RecordedLockLine): RecordingLine {
+function aliveOf({ recorder, seq, at }: RecordingLine): RecordingLine {
   return { kind: 'alive', recorder, seq, at };
 }
 
@@ -194,6 +212,7 @@ function toRecorder(
     locks: lines.filter(isLockLine),
     gaps: lines.filter((line) => line.kind === 'gap'),
     tracking: lines.filter((line) => line.kind === 'tracking'),
+    clusters: lines.filter((line) => line.kind === 'cluster'),
     dropped: droppedPeriods(lines, seen),
     firstAt: header.at,
     lastAt: times.at(-1) ?? header.at,
@@ -209,12 +228,12 @@ function droppedPeriods(
   const reports = lines.filter((line) => line.kind === 'dropped');
   if (reports.length === 0) return [];
   const written = [...seen].sort(([a], [b]) => a - b);
-  return written.flatMap(([seq, at], index) => {
-    const [previousSeq, previousAt] = written[index - 1] ?? [seq - 1, at];
+  return written.flatMap(([seq, atMs], index) => {
+    const [previousSeq, previousMs] = written[index - 1] ?? [seq - 1, atMs];
     const missing = seq - previousSeq - 1;
     const report = missing > 0 ? reports.find((one) => one.seq >= seq) : undefined;
     if (report === undefined) return [];
-    const lostMs = Date.parse(at) - Date.parse(previousAt);
+    const [at, lostMs] = [new Date(atMs).toISOString(), atMs - previousMs];
     return [{ at, lostMs, reason: `${missing} lines could not be written: ${report.reason}` }];
   });
 }

@@ -6,7 +6,8 @@ import type { Text } from '../../domain/text.ts';
 import type { Ended } from '../watch/grant-track.ts';
 import { nearEndShare } from '../watch/lease-track.ts';
 import type { RecorderLines, Recording } from './read-recording.ts';
-import { isSameTarget, recordedKey } from './recording-format.ts';
+import { isSameTarget } from '../../locks/lineage.ts';
+import { recordedKey } from './recording-format.ts';
 import type { RecordedLockLine } from './recording-schema.ts';
 
 /** The renewal of a grant with the least TTL remaining. */
@@ -21,6 +22,7 @@ export interface LowestTtl {
 
 export interface RecordedHold {
   readonly target: Text;
+  readonly lock: Text;
   readonly convention: ConventionId;
   readonly owner: Text;
   readonly fence: FencingToken | undefined;
@@ -102,9 +104,9 @@ class Holds {
   }
 
   begin(line: RecordedLockLine, owner: Text, fence: FencingToken | undefined): void {
-    const { target, convention, at } = line;
+    const { target, lock, convention, at } = line;
     const hold: OpenHold = {
-      ...{ target, convention, owner, fence, seenAt: at },
+      ...{ target, lock, convention, owner, fence, seenAt: at },
       sawGrant: line.kind !== 'seen' && !line.afterGap,
       ...(this.#missed.delete(target) && { afterMissed: true }),
       end: undefined,
@@ -198,7 +200,7 @@ function join(others: readonly RecordedHold[], own: readonly RecordedHold[]): Re
 }
 
 function isSame(a: RecordedHold, b: RecordedHold): boolean {
-  if (!isSameTarget(a.target, b.target) || a.convention !== b.convention || a.owner !== b.owner)
+  if (!isSameTarget(a.target, b.target) || a.convention !== b.convention || a.lock !== b.lock)
     return false;
   if (a.fence !== undefined && b.fence !== undefined) {
     // After a counter reset, one owner can receive the same token again.

@@ -15,6 +15,7 @@ import {
   type RecorderFacts,
 } from './recording-format.ts';
 import { changeJson } from '../watch/change-json.ts';
+import type { ClusterIdentity } from '../../locks/lineage.ts';
 
 export interface RecorderOptions {
   /** The combined size limit of the current and rotated files. */
@@ -43,6 +44,8 @@ export class WatchRecorder {
   readonly #carried = new CarriedLines();
   /** The last `tracking` line of each target. */
   readonly #tracking = new Map<string, string>();
+  /** The last `cluster` line of each target. */
+  readonly #clusters = new Map<string, { readonly ids: string; readonly line: string }>();
   readonly #timer: NodeJS.Timeout;
   #seq = 0;
   #pending: string[] = [];
@@ -92,6 +95,15 @@ export class WatchRecorder {
 
   setTracking(target: string, status: TrackingStatus, at: string): void {
     this.#tracking.set(target, this.#push({ kind: 'tracking', at, target, ...status }));
+  }
+
+  setCluster(cluster: ClusterIdentity, at: string): void {
+    const ids = cluster.lineage.join();
+    if (this.#clusters.get(cluster.target)?.ids === ids) return;
+    this.#clusters.set(cluster.target, {
+      ids,
+      line: this.#push({ kind: 'cluster', at, ...cluster }),
+    });
   }
 
   /** Writes a `stopped` line and flushes to disk. Safe to call more than once. */
@@ -156,7 +168,8 @@ export class WatchRecorder {
     };
     this.#seq += 1;
     const following = new Set(lines);
-    const carried = [...this.#tracking.values(), ...this.#carried.lines()].filter(
+    const clusters = [...this.#clusters.values()].map(({ line }) => line);
+    const carried = [...clusters, ...this.#tracking.values(), ...this.#carried.lines()].filter(
       (line) => !following.has(line),
     );
     return [formatLine(header), ...carried].join('');

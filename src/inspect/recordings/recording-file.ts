@@ -39,11 +39,12 @@ export class RecordingFile {
       const length = Buffer.byteLength(lines);
       let handle = await open(this.#file, 'a+', 0o600);
       try {
-        const { size } = await handle.stat();
+        const { size, mode } = await handle.stat();
         if (size > 0 && size + length > this.#halfBytes) {
           await handle.close();
           await rename(this.#file, olderFile(this.#file));
           handle = await open(this.#file, 'a+', 0o600);
+          await handle.chmod(mode & 0o666);
         }
         await this.#write(handle, lines, top);
       } finally {

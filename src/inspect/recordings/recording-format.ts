@@ -32,9 +32,3 @@ export function isKept(change: Change): change is KeptChange {
 export function recordedKey(found: Pick<LockChange, 'target' | 'lock' | 'convention'>): string {
   return `${found.target}\n${found.convention}\n${found.lock}`;
 }
-
-/** Whether two `displayTarget` strings name the same servers, ignoring the account. */
-export function isSameTarget(one: string, other: string): boolean {
-  const servers = (url: string): string => url.replace(/:\/\/[^/@]*@/, '://');
-  return servers(one) === servers(other);
-}

@@ -43,6 +43,14 @@ const tracking = z.object({
   problem: text.optional(),
 });
 
+/** From now on, the cluster with these IDs answers at the target. */
+const cluster = z.object({
+  ...line,
+  kind: z.literal('cluster'),
+  target: text,
+  lineage: z.array(text),
+});
+
 const lock = {
   ...line,
   target: text,
@@ -100,6 +108,7 @@ export const recordingLine = z.discriminatedUnion('kind', [
   dropped,
   gap,
   tracking,
+  cluster,
   ...lockChanges,
 ]);
 

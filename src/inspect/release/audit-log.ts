@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { open, readFile, type FileHandle } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { z } from 'zod';
 import { isSameCluster } from '../../domain/lock/cluster-id.ts';
 import { systemReason } from '../../domain/errors.ts';
@@ -14,7 +14,6 @@ import { parseJson } from '../../domain/json.ts';
 import { withFileLock } from '../../platform/files/file-lock.ts';
 import { tellCommand } from './tell-command.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
-import { homeFolder } from '../../platform/user.ts';
 
 const lineShape = z.looseObject({
   at: z.string(),
@@ -60,13 +59,6 @@ export interface AuditPlace {
 /** `2026-12-02#3` */
 export function placeWord({ day, number }: Pick<AuditPlace, 'day' | 'number'>): string {
   return `${day}#${number}`;
-}
-
-/** Returns the default log path, following the XDG specification. */
-export function auditLogFile(env: Readonly<Record<string, string | undefined>>): string {
-  const given = env['XDG_STATE_HOME'] ?? '';
-  const state = given === '' ? join(homeFolder(), '.local', 'state') : given;
-  return join(state, 'fencepost', 'releases.jsonl');
 }
 
 /** Outcomes after which the record is gone, or may be. */

@@ -9,7 +9,7 @@ import { known, unknown, valueOf } from '../../domain/known.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
-import { auditLogFile } from './audit-log.ts';
+import { auditLogFile } from './audit-log-file.ts';
 import { ttlMsOf } from './deadline.ts';
 
 const savedShape = z.object({

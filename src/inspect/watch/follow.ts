@@ -12,11 +12,14 @@ import {
   expectedError,
 } from '../../domain/errors.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
+import type { Text } from '../../domain/text.ts';
 import { sleep, Wakeable } from '../../domain/waiting.ts';
 import { FollowedLocks } from './followed-locks.ts';
 import { ChangeListener } from './listener.ts';
 import type { Observation } from './observation.ts';
 import { TrackedWrites } from './tracked-writes.ts';
+import { Appearances } from './appearances.ts';
+import { PauseDetector } from './pauses.ts';
 
 export interface FollowOptions {
   readonly query: LockQuery;
@@ -110,6 +113,8 @@ class Pursuit {
   readonly #wake: Wakeable;
   readonly #listener: ChangeListener;
   readonly #writes = new TrackedWrites();
+  readonly #appearances = new Appearances();
+  readonly #pauses = new PauseDetector();
   #whole = true;
   #lookedMs = 0;
   #trackedQuietMs = trackedQuiet.minMs;
@@ -128,10 +133,10 @@ class Pursuit {
     this.#listener = new ChangeListener(follower, {
       touched: (ref) => {
         // If there is no room for the name, the next listing finds it.
-        if (this.#locks.touch(ref)) this.#wake.up();
+        if (this.#notified(ref, this.#listener.told !== 'nothing')) this.#wake.up();
       },
       written: (ref) => {
-        if (this.#locks.touch(ref)) this.#writes.add(ref.name);
+        if (this.#notified(ref, true)) this.#writes.add(ref.name);
         else if (this.#locks.full) options.onLimit?.();
         else this.#writes.overflow();
         this.#wake.up();
@@ -157,10 +162,35 @@ class Pursuit {
   stop(): void {
     this.#listener.stop();
     this.#writes.stop();
+    this.#pauses.stop();
   }
 
   async next(): Promise<Observation> {
-    return this.#writes.annotate(await this.#poll());
+    const poll = await this.#poll();
+    const pausedSinceMs = this.#pauses.take();
+    // Tracking reports its own gaps.
+    if (pausedSinceMs === undefined || this.#writes.isActive) return this.#writes.annotate(poll);
+    this.startAgain();
+    return afterOutage(
+      this.#writes.annotate(await this.#poll()),
+      pausedSinceMs,
+      'watch was paused',
+    );
+  }
+
+  /** Returns false if there is no room for the lock. */
+  #notified(ref: LockRef, reportsEachWrite: boolean): boolean {
+    const hasRoom = this.#locks.touch(ref);
+    if (!hasRoom) this.#appearances.overflow();
+    else if (!this.#locks.has(ref.name)) this.#appearances.notified(ref.name, reportsEachWrite);
+    return hasRoom;
+  }
+
+  /** Returns the names that are not followed yet. */
+  #discovered(listed: Listed): readonly Text[] {
+    const names = listed.locks.map(({ ref }) => ref.name).filter((name) => !this.#locks.has(name));
+    this.#appearances.listed(names, listed);
+    return names;
   }
 
   async #poll(): Promise<Observation> {
@@ -221,10 +251,11 @@ class Pursuit {
     this.#planNext(first);
     if (first instanceof FencepostError) throw first;
     this.#listener.follower?.listed?.(first.locks);
+    const appeared = this.#appearances.take(this.#discovered(first), first.endedMs);
     this.#locks.listed(first.locks, first.complete, first.startedMs);
     this.#writes.listed(first.startedMs);
     this.#lookedMs = first.endedMs;
-    return { target: this.#backend.display, at: new Date().toISOString(), ...first };
+    return { target: this.#backend.display, at: new Date().toISOString(), ...first, appeared };
   }
 
   #found(listed: Listed | FencepostError): void {
@@ -232,6 +263,7 @@ class Pursuit {
     // The rereads will also fail, and report the error.
     if (listed instanceof FencepostError) return;
     this.#listener.follower?.listed?.(listed.locks);
+    this.#discovered(listed);
     for (const { ref } of listed.locks) {
       if (!this.#writes.isActive || !this.#locks.has(ref.name)) this.#locks.touch(ref);
     }
@@ -259,8 +291,23 @@ class Pursuit {
     this.#locks.postpone(notes.unread);
     const read = refs.filter(({ name }) => !notes.unread.has(name));
     const gone = this.#locks.reread(read, locks);
+    const appeared = this.#appearances.take(
+      read.map(({ name }) => name),
+      endedMs,
+    );
     const [target, at] = [this.#backend.display, new Date().toISOString()];
-    return { target, startedMs, endedMs, at, locks, complete: false, gone, writes, vanished };
+    return {
+      target,
+      startedMs,
+      endedMs,
+      at,
+      locks,
+      complete: false,
+      gone,
+      writes,
+      vanished,
+      appeared,
+    };
   }
 }
 

@@ -35,7 +35,7 @@ export type GrantNews =
       readonly fence: FencingToken | undefined;
       readonly oldFence: FencingToken | undefined;
     }
-  /** Several writes left the same record. It cannot show whether this is a new grant. */
+  /** Writes left the same record. It cannot show whether this is a new grant. */
   | { readonly kind: 'rewritten'; readonly owner: Text; readonly writes: number }
   | (HoldEnd & {
       readonly kind: 'handed-over';
@@ -111,7 +111,9 @@ function successor(
   // A token or a grant time in the record would have changed with a new grant.
   if (tokens || lock.heldForMs.kind === 'known' || from.holds !== to.holds) return [];
   const writes = writesTo(lock, poll);
-  if (writes === undefined || writes.between === 0 || writes.count < 2) return [];
+  // Redis can report an unlock and a lock as one write. Only a lease or a waiter explains that otherwise.
+  const explained = lock.lease.kind === 'never' && lock.helpers.length === 0 ? 0 : 1;
+  if (writes === undefined || writes.between === 0 || writes.count <= explained) return [];
   return [{ kind: 'rewritten', owner, writes: writes.count }];
 }
 

@@ -36,6 +36,8 @@ export interface Observation {
   readonly tracking?: TrackingStatus;
   /** By lock name, for tracked locks. */
   readonly writes?: ReadonlyMap<Text, Writes>;
+  /** For locks that are read for the first time: the most milliseconds for which each has existed. */
+  readonly appeared?: ReadonlyMap<Text, number>;
   /** Locks that were written, but had no record at this read or the previous one. */
   readonly vanished?: readonly Text[];
 }

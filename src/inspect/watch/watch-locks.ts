@@ -4,12 +4,16 @@ import { neverAborted, Wakeable } from '../../domain/waiting.ts';
 import { applyPoll, type Change } from './changes.ts';
 import { follow, type FollowOptions } from './follow.ts';
 import { copyMemory, nothingSeen, type Memory, type Observation } from './observation.ts';
+import type { ClusterIdentity } from '../../locks/lineage.ts';
+import { ClusterCheck } from './cluster-check.ts';
 
 /** One poll of a target, its changes and the resulting state. */
 export interface Watched {
   readonly backend: Backend;
   readonly look: Observation;
   readonly changes: readonly Change[];
+  /** Requires `identifiesCluster`. Undefined while it is not known which cluster answers. */
+  readonly cluster?: ClusterIdentity | undefined;
   /** Updated in place by the next poll. */
   readonly memory: Memory;
 }
@@ -17,6 +21,7 @@ export interface Watched {
 export interface WatchOneOptions extends FollowOptions {
   /** The initial state, e.g. from a recording. */
   readonly remembered?: Memory;
+  readonly identifiesCluster?: boolean;
 }
 
 /**
@@ -74,7 +79,9 @@ async function* watchOne(
   signal: AbortSignal,
 ): AsyncGenerator<Watched> {
   const memory = copyMemory(options.remembered ?? nothingSeen);
+  const check = options.identifiesCluster === true ? new ClusterCheck(backend) : undefined;
   for await (const poll of follow(backend, options, signal)) {
-    yield { backend, look: poll, changes: applyPoll(memory, poll), memory };
+    const cluster = await check?.after(poll, signal);
+    yield { backend, look: poll, cluster, changes: applyPoll(memory, poll), memory };
   }
 }

@@ -96,7 +96,7 @@ async function gatherLocks(words: readonly string[], io: Io, found: string[]): P
   const context = before === undefined ? named : [before];
   const head = before === undefined ? '' : `${before}/`;
   const passwordFile = valuesOf(words, '--password-file').at(-1);
-  const backend = await openTarget(
+  const { backend } = await openTarget(
     {
       ...(given.length === 0 ? {} : { target: given }),
       ...(context.length === 0 ? {} : { context }),

@@ -26,6 +26,7 @@ export interface AddContextOptions extends ConfigOption {
   readonly pattern?: readonly string[];
   readonly fenceKey?: readonly string[];
   readonly ownerLink?: readonly string[];
+  readonly recording?: string;
   readonly use?: true;
   readonly force?: true;
 }
@@ -62,6 +63,7 @@ export async function addNamed(
       patterns: options.pattern,
       fenceKeys: pairs('--fence-key', options.fenceKey, "'orders:*=fences/orders'"),
       ownerLinks: pairs('--owner-link', options.ownerLink, "'log=https://logs.internal/?q={host}'"),
+      recording: options.recording && resolve(options.recording),
       production: options.production,
       chaos: options.allowChaos === true ? 'allowed' : undefined,
     },
@@ -69,6 +71,8 @@ export async function addNamed(
   );
   io.err(`fencepost: saved context ${name} in ${file}; to check its permissions:\n`);
   io.err(`  fencepost context test ${name}\n`);
+  if (options.recording !== undefined)
+    io.err(`to record, keep this running:\n  fencepost watch --context ${name} --record\n`);
 }
 
 /** The error message never contains the password. */

@@ -165,6 +165,10 @@ function registerAdd(context: Command, io: Io): void {
       'link that `show` prints for a lock holder, such as a log search; can contain {host}, {pid} and {owner} (repeatable)',
       listValue,
     )
+    .option(
+      '--recording <file>',
+      'file that `watch --record` writes, and `ls`, `show`, `history` and `release` read',
+    )
     .option('--use', 'make this the default context')
     .option('--force', 'replace an existing context with the same name');
   addConfigOption(command)

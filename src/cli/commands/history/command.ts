@@ -45,7 +45,10 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
       '--resource <url>',
       'with --events, add the accepted and rejected writes logged in this PostgreSQL database',
     )
-    .option('--recording <file>', 'include the grants saved in this `watch --record` file')
+    .option(
+      '--recording <file>',
+      'include the grants saved in this `watch --record` file (default: that of the context)',
+    )
     .option('--audit-log <file>', 'release log file to read')
     .option('--limit <n>', 'show only the newest n entries', countValue)
     .option('--no-headers', 'omit the table header');

@@ -51,7 +51,7 @@ export async function tellHistory(
   }
   const lock = index.locks.get(called);
   if (lock === undefined) throw notNamed(called, [...index.locks.keys()]);
-  const recorded = await recordingOf(name, options);
+  const recorded = await recordingOf(name, options, io);
   const wallMs = wallClockOf(history);
   const timeline = tellLock(lock, index, seenBy(recorded, lock, wallMs));
   await write({ name: called, timeline, index, wallMs, recorded }, options, io);
@@ -82,11 +82,11 @@ async function addAttempts(
   );
 }
 
-function recordingOf(name: string, options: HistoryOptions): Promise<Recorded | undefined> {
+function recordingOf(name: string, options: HistoryOptions, io: Io): Promise<Recorded | undefined> {
   const { recording, convention } = options;
   if (recording === undefined) return Promise.resolve(undefined);
   const ref = { name: parseText(name), ...(convention === undefined ? {} : { convention }) };
-  return recordedFrom(recording, ref, undefined);
+  return recordedFrom(recording, ref, undefined, io.signal);
 }
 
 /** Converts a recording to entries on the events' timeline. */

@@ -2,8 +2,9 @@
 import { systemCode, systemReason, UsageError } from '../../../domain/errors.ts';
 import type { AuditRecord } from '../../../domain/lock/audit-record.ts';
 import type { Text } from '../../../domain/text.ts';
-import { isSameTarget } from '../../../inspect/recordings/recording-format.ts';
-import { auditLogFile, readChain } from '../../../inspect/release/audit-log.ts';
+import { isSameTarget } from '../../../locks/lineage.ts';
+import { readChain } from '../../../inspect/release/audit-log.ts';
+import { auditLogFile } from '../../../inspect/release/audit-log-file.ts';
 import { auditRecords } from '../../../inspect/release/audit-records.ts';
 import { readText, writtenByPrograms } from '../../../platform/files/bounded-text.ts';
 import { printable } from '../../../platform/terminal/escape.ts';

@@ -1,5 +1,5 @@
 /** Implements `history`: lists a lock's grants, oldest first, and reports their completeness. */
-import type { Backend, LockHistory } from '../../../locks/backend.ts';
+import type { LockHistory } from '../../../locks/backend.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import type { FenceRecord, FencingToken } from '../../../domain/lock/fence.ts';
 import type { Known } from '../../../domain/known.ts';
@@ -20,15 +20,16 @@ import type { Io } from '../../io.ts';
 import { namedLock } from '../../lock-name.ts';
 import { writeFoldedRows, writeNotes } from '../../fitted-output.ts';
 import { progressOn, readWords, ticking } from '../../output.ts';
-import { openTarget, type TargetOptions } from '../../target-options.ts';
+import { openTarget, type OpenedTarget, type TargetOptions } from '../../target-options.ts';
 import { loggedReleases, type LoggedReleases } from './releases.ts';
 import {
   missedSentences,
-  recordedFrom,
+  namedRecording,
   recordedJson,
   recordedSentences,
   type Recorded,
 } from './recorded.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
 
 export interface HistoryOptions extends TargetOptions {
   readonly convention?: string;
@@ -37,9 +38,6 @@ export interface HistoryOptions extends TargetOptions {
   readonly events?: string;
   /** The PostgreSQL URL of the protected resource, whose log is merged with the events. */
   readonly resource?: string;
-  /** File of `watch --record`. */
-  readonly recording?: string;
-  readonly auditLog?: string;
   readonly headers: boolean;
   readonly output: string;
 }
@@ -54,19 +52,22 @@ export async function showHistory(word: string, given: HistoryOptions, io: Io): 
     name: parseText(name),
     ...(options.convention === undefined ? {} : { convention: options.convention }),
   };
-  const backend = await openUnlessOffline(options, io);
+  const opened = await openUnlessOffline(options, io);
   try {
-    const shown = await gather(backend, ref, options, io);
+    const shown = await gather(opened, ref, options, io);
     if (options.output === 'html') await writePage(shown, io);
     else await write(shown, options, io);
     writeNotes(statements(shown), io);
     return exitCodes.ok;
   } finally {
-    await backend?.close();
+    await opened?.backend.close();
   }
 }
 
-async function openUnlessOffline(options: HistoryOptions, io: Io): Promise<Backend | undefined> {
+async function openUnlessOffline(
+  options: HistoryOptions,
+  io: Io,
+): Promise<OpenedTarget | undefined> {
   try {
     return await openTarget(options, io);
   } catch (error) {
@@ -77,19 +78,19 @@ async function openUnlessOffline(options: HistoryOptions, io: Io): Promise<Backe
 }
 
 async function gather(
-  backend: Backend | undefined,
+  opened: OpenedTarget | undefined,
   ref: LockRef,
   options: HistoryOptions,
   io: Io,
 ): Promise<ShownHistory> {
-  const { recording, auditLog } = options;
+  const backend = opened?.backend;
   const limit = Math.min(
     options.limit ?? Infinity,
     options.output === 'html' ? maxOnPage : Infinity,
   );
   const [target, name] = [backend?.display, ref.name];
-  const recorded = recording === undefined ? undefined : await recordedFrom(recording, ref, target);
-  const log = await loggedReleases(name, targetsOf(target, recorded), auditLog, io);
+  const recorded = await readRecorded(opened, ref, options, io);
+  const log = await loggedReleases(name, targetsOf(target, recorded), options.auditLog, io);
   // Other sources are joined with the server's full history. A token is compared with the one before.
   const kept = recorded === undefined && log.releases.length === 0 ? limit + 1 : Infinity;
   const server =
@@ -105,6 +106,18 @@ async function gather(
     total,
     records: grants.slice(-limit),
   };
+}
+
+async function readRecorded(
+  opened: OpenedTarget | undefined,
+  ref: LockRef,
+  options: HistoryOptions,
+  io: Io,
+): Promise<Recorded | undefined> {
+  const recorded = await namedRecording(opened, ref, options, io.signal);
+  if (!(recorded instanceof Error)) return recorded;
+  io.err(`fencepost: warning: ${printable(recorded.message)}\n`);
+  return undefined;
 }
 
 function targetsOf(target: string | undefined, recorded: Recorded | undefined): readonly string[] {

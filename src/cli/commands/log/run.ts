@@ -8,7 +8,8 @@ import {
 } from '../../../domain/errors.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import { auditLogFile, readChain, type AuditChain } from '../../../inspect/release/audit-log.ts';
+import { readChain, type AuditChain } from '../../../inspect/release/audit-log.ts';
+import { auditLogFile } from '../../../inspect/release/audit-log-file.ts';
 import { auditRecords } from '../../../inspect/release/audit-records.ts';
 import { auditColumns, auditRecordJson } from '../../../reports/audit/list.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';

@@ -11,7 +11,11 @@ import {
 } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addRecordOptions } from '../../shared-options.ts';
-import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
+import {
+  addConventionsOption,
+  addRecordingOption,
+  addTargetOptions,
+} from '../../target-options.ts';
 import type { ListOptions } from './options.ts';
 
 const examples = `
@@ -80,6 +84,7 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
     .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'wide', 'json', 'jsonl', 'name']);
   addRecordOptions(command);
+  addRecordingOption(command);
   addConventionsOption(command);
   addTargetOptions(command)
     .addHelpText('after', examples)

@@ -19,7 +19,7 @@ import type { Io } from '../../io.ts';
 import { refFlags } from '../../lock-ref.ts';
 import { aboutLock, expectFlag } from '../../next-command.ts';
 import { withProgress } from '../../output.ts';
-import { targetFlag } from '../../target-options.ts';
+import { recordingFlag, targetFlag } from '../../target-options.ts';
 import type { ListOptions } from './options.ts';
 import type { ListingSink } from './output.ts';
 import type { SavedListing } from './save.ts';
@@ -155,6 +155,7 @@ export class StuckListing {
     const execution = context?.production === true ? '--reason "…"' : '--execute';
     return aboutLock(action, ref.name, [
       ...this.#targetFlags(target, action),
+      ...(action === 'clean' ? [] : recordingFlag(this.#options)),
       ...refFlags({ pattern, ...selection }, ref),
       ...editFlags(edit),
       ...(endSession ? ['--end-session'] : []),

@@ -4,7 +4,11 @@ import { addGuardedActOptions } from '../../shared-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { commandValue, durationValue, listValue, observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
-import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
+import {
+  addConventionsOption,
+  addRecordingOption,
+  addTargetOptions,
+} from '../../target-options.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 
 const details = `
@@ -38,6 +42,7 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
   addReleaseOptions(command);
   addGuardedActOptions(command);
   addOutputOption(command, ['text', 'json']);
+  addRecordingOption(command);
   addConventionsOption(command);
   addTargetOptions(command)
     .addHelpText('after', details)

@@ -3,7 +3,11 @@ import { patternOption, conventionOption } from '../../shared-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
-import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
+import {
+  addConventionsOption,
+  addRecordingOption,
+  addTargetOptions,
+} from '../../target-options.ts';
 import type { ShowOptions } from './run.ts';
 
 const details = `
@@ -35,12 +39,9 @@ export const registerShow: RegisterCommand = (program, io, setExit) => {
       observeValue,
       'auto',
     );
-  command.option(
-    '--recording <file>',
-    'add the hold time and renewal timing from this `watch --record` file',
-  );
   command.option('--verbose', 'print every detail, and the reason for each unknown value');
   addOutputOption(command, ['text', 'json', 'jsonl', 'name']);
+  addRecordingOption(command);
   addConventionsOption(command);
   addTargetOptions(command)
     .addHelpText('after', details)

@@ -9,7 +9,7 @@ import {
   type ExitCode,
 } from '../../../domain/errors.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
-import { partial, unknown, valueOf } from '../../../domain/known.ts';
+import { unknown, valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { judgeLiveness, sampleBefore } from '../../../domain/lock/liveness.ts';
 import { unrecognized, type LockDetail, type LockRef } from '../../../domain/lock/lock.ts';
@@ -42,8 +42,13 @@ import {
 import { paintFor, withProgress, asLines } from '../../output.ts';
 import { isReplica } from '../../../inspect/release/presence.ts';
 import { suggest } from '../../../inspect/release/suggestion.ts';
-import { targetFlag, withTarget, type TargetOptions } from '../../target-options.ts';
-import { recordedFrom, recordedSentences } from '../history/recorded.ts';
+import {
+  targetFlag,
+  withTarget,
+  type OpenedTarget,
+  type TargetOptions,
+} from '../../target-options.ts';
+import { namedRecording, recordedSentences } from '../history/recorded.ts';
 import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
 import { claimConvention } from '../../../domain/lock/row.ts';
 import { rowLines } from '../../../reports/locks/show-record.ts';
@@ -52,8 +57,6 @@ import { maskOf } from '../../../domain/secret-values.ts';
 export interface ShowOptions extends TargetOptions, LockRefOptions {
   /** A number is in milliseconds. */
   readonly observe: number | 'auto' | 'off';
-  /** A file written by `watch --record`. */
-  readonly recording?: string;
   readonly verbose?: true;
   readonly output: string;
 }
@@ -82,14 +85,14 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     const sample = await watchLease(backend, lock, options, io);
     if (sample !== undefined) await saveObservation(observationFile(io.env), lock, sample);
     const evidence = await evidenceAtRenewal(backend, { ...lock, ref }, sample, io.signal);
-    const recorded = await recordedHold(lock, backend.display, options);
+    const recorded = await recordedHold(lock, { backend, context }, options, io);
     const hasChanged = sample?.outcome === 'gone' || sample?.outcome === 'changed-hands';
     const history = await withProgress('reading the lock history', io, () =>
       latestFences(backend, ref, io.signal, hasChanged ? undefined : lock),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const now = lockNow(lock, sample, readAtMs, performance.now());
-    const diagnosed = diagnoseHolder(diagnose(withHeldFor(now, recorded)), lock.evidence, sample);
+    const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);
     const shown = {
       lock: withContent({ ...diagnosed, evidence }),
       sample,
@@ -164,11 +167,13 @@ async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockC
 /** Returns the recorded data on the current grant, or undefined without a recording. */
 async function recordedHold(
   { ref, holders, fence }: LockDetail,
-  target: string,
-  { recording }: ShowOptions,
+  opened: OpenedTarget,
+  options: ShowOptions,
+  io: Io,
 ): Promise<ShownRecording | undefined> {
-  if (recording === undefined) return undefined;
-  const recorded = await recordedFrom(recording, ref, target);
+  const recorded = await namedRecording(opened, ref, options, io.signal);
+  // The backend has already warned about a recording that cannot be read.
+  if (recorded === undefined || recorded instanceof Error) return undefined;
   const owners = new Set(valueOf(holders)?.map(({ owner }) => owner));
   const hold = recorded.lock.holds.findLast(
     (one) =>
@@ -183,13 +188,6 @@ async function recordedHold(
     flags,
     statements: recordedSentences(recorded),
   };
-}
-
-/** Takes the hold time from the recording if the record does not provide it. */
-function withHeldFor(lock: LockDetail, recorded: ShownRecording | undefined): LockDetail {
-  if (lock.heldForMs.kind === 'known' || recorded?.seenAt === undefined) return lock;
-  const heldMs = Math.max(0, Date.now() - Date.parse(recorded.seenAt));
-  return { ...lock, heldForMs: partial(heldMs, `first recorded at ${recorded.seenAt}`) };
 }
 
 async function watchLease(

@@ -21,6 +21,7 @@ Examples:
   fencepost watch 'orders:*' --target etcd://a,b,c --target zk://a,b,c
   fencepost watch --target redis://redis.example.com -o jsonl | jq -r .text
   fencepost watch --context prod -o text --kind fence-fell
+  fencepost watch --context prod --record
   fencepost watch --context prod --record locks.jsonl --metrics :9464
 
 On a terminal, watch shows a live table; press ? for the keys. Otherwise it
@@ -34,6 +35,7 @@ missed time (kind "gap").
 
 --record writes each change within a second. At 32 MiB, FILE is renamed to
 FILE.1, replacing the previous one. Several recorders can share a file.
+The folder FILE.summary has the current holds and the longest earlier ones.
 Recordings contain owner tokens; metrics do not.
 
 --resource reads the lock_attempts table described in "history --help".`;
@@ -88,8 +90,8 @@ export const registerWatch: RegisterCommand = (program, io, setExit) => {
 function addKeepingOptions(command: Command): void {
   command
     .option(
-      '--record <file>',
-      'append lock changes to this file, for use with `history` and `show`',
+      '--record [file]',
+      'append lock changes to this file, for `ls`, `show`, `history` and `release` (default: the recording of the context)',
     )
     .addOption(
       new Option('--metrics <[host]:port>', 'serve Prometheus metrics at this address').argParser(

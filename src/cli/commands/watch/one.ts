@@ -122,6 +122,7 @@ export function sameTarget(
 ): TargetOptions {
   return {
     ownName: true,
+    usesRecording: true,
     ...(options.config === undefined ? {} : { config: options.config }),
     ...(options.conventions === undefined ? {} : { conventions: options.conventions }),
     ...(options.pattern === undefined ? {} : { pattern: options.pattern }),

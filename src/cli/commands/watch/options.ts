@@ -15,8 +15,8 @@ export interface WatchOptions extends TargetOptions {
   /** Maximum locks listed or reread per second. */
   readonly rate?: number;
   readonly limit: number;
-  /** File to append changes to. */
-  readonly record?: string;
+  /** File to append changes to, or true for the recording of each context. */
+  readonly record?: string | true;
   /** Where metrics are served. */
   readonly metrics?: MetricsPlace;
   /** File of history events to include in the metrics, or `-` for stdin. */

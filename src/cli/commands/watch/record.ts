@@ -1,23 +1,59 @@
-/** `watch --record`: writes the recording and restores earlier state from it. */
+/** `watch --record`: writes recordings and restores earlier state from them. */
 import { existsSync } from 'node:fs';
+import { UsageError } from '../../../domain/errors.ts';
+import { groupBy } from '../../../domain/group-by.ts';
 import type { Backend } from '../../../locks/backend.ts';
-import { knownFences, tokenIn } from '../../../inspect/recordings/known-fences.ts';
 import { olderFile } from '../../../inspect/recordings/recording-file.ts';
 import { WatchRecorder } from '../../../inspect/recordings/recorder.ts';
+import {
+  openSummaryWriter,
+  type SummaryWriter,
+} from '../../../inspect/recordings/summary/summary-writer.ts';
 import { nothingSeen, type Memory } from '../../../inspect/watch/observation.ts';
 import type { Io } from '../../io.ts';
+import type { OpenedTarget } from '../../target-options.ts';
 import { version } from '../../version.ts';
 import type { WatchOptions } from './options.ts';
 import type { WatchSink } from './sink.ts';
 
-/**
- * Starts recording.
- * @throws {UsageError} `not-a-recording`, `unwritable-recording`
- */
-export async function openRecording(
+interface OpenRecordings {
+  readonly sinks: readonly WatchSink[];
+  readonly memories: ReadonlyMap<Backend, Memory>;
+}
+
+/** @throws {UsageError} `no-recording`, `not-a-recording`, `unwritable-recording` */
+export async function openRecordings(
+  pattern: string | undefined,
+  options: WatchOptions,
+  io: Io,
+  targets: readonly OpenedTarget[],
+): Promise<OpenRecordings> {
+  const sinks: WatchSink[] = [];
+  const memories = new Map<Backend, Memory>();
+  for (const [file, sharing] of groupBy(targets, (target) => fileOf(target, options))) {
+    const backends = sharing.map(({ backend }) => backend);
+    const isResumed = existsSync(file) || existsSync(olderFile(file));
+    sinks.push(await openRecording(file, pattern, options, io, backends));
+    if (!isResumed) continue;
+    for (const backend of backends) memories.set(backend, await rememberedFrom(file, backend));
+  }
+  return { sinks, memories };
+}
+
+function fileOf({ context }: OpenedTarget, { record }: WatchOptions): string {
+  const file = typeof record === 'string' ? record : context?.recording;
+  if (file !== undefined) return file;
+  const cause = context ? `context "${context.name}" names no recording` : 'no context is in use';
+  throw new UsageError(`--record requires a file, because ${cause}`, {
+    code: 'no-recording',
+    hint: 'write --record FILE, or set `recording: FILE` in the context',
+  });
+}
+
+async function openRecording(
   file: string,
   pattern: string | undefined,
-  { every }: WatchOptions,
+  { every: everyMs }: WatchOptions,
   io: Io,
   backends: readonly Backend[],
 ): Promise<WatchSink> {
@@ -25,39 +61,41 @@ export async function openRecording(
     tool: `fencepost ${version()}`,
     targets: backends.map(({ display }) => display),
     ...(pattern === undefined ? {} : { pattern }),
-    everyMs: every,
+    everyMs,
   };
-  const recorder = await WatchRecorder.open(file, facts, {
-    onProblem: (problem) => {
-      const what = problem === undefined ? 'is writable again' : `cannot be written: ${problem}`;
-      io.err(`fencepost: the recording ${what}\n`);
-    },
-  });
+  const reporter = (subject: string) => (problem: string | undefined) => {
+    const what = problem === undefined ? 'is writable again' : `cannot be written: ${problem}`;
+    io.err(`fencepost: ${subject} ${what}\n`);
+  };
+  const recorder = await WatchRecorder.open(file, facts, { onProblem: reporter('the recording') });
+  const writers = new Map<Backend, SummaryWriter>();
+  const onProblem = reporter("the recording's summary");
+  for (const backend of backends) {
+    const target = backend.display;
+    writers.set(backend, await openSummaryWriter(file, { target, pattern, everyMs, onProblem }));
+  }
   return {
-    take: ({ look: poll, changes }) => {
+    take(step) {
+      const { backend, look: poll, changes, cluster } = step;
+      const writer = writers.get(backend);
+      if (writer === undefined) return;
+      if (cluster !== undefined) recorder.setCluster(cluster, poll.at);
       if (poll.tracking !== undefined) recorder.setTracking(poll.target, poll.tracking, poll.at);
       recorder.add(changes, poll.at);
+      writer.summarizer.take(step);
     },
-    end: () => recorder.close(),
+    trouble(backend, reason) {
+      if (reason !== undefined) writers.get(backend)?.summarizer.interrupt();
+    },
+    async end() {
+      await Promise.all([recorder, ...writers.values()].map((one) => one.close()));
+    },
   };
-}
-
-export function hasRecording(file: string): boolean {
-  return existsSync(file) || existsSync(olderFile(file));
 }
 
 /** Loads the last recorded tokens, so that the first poll detects a rollback between watches. */
-export async function rememberedFrom(
-  file: string,
-  backends: readonly Backend[],
-): Promise<ReadonlyMap<Backend, Memory>> {
-  const { readRecording } = await import('../../../inspect/recordings/read-recording.ts');
-  const recording = await readRecording(file, (line) => tokenIn(line)?.token !== undefined);
+async function rememberedFrom(file: string, { display }: Backend): Promise<Memory> {
+  const { knownFences } = await import('../../../inspect/recordings/known-fences.ts');
   const now = { monotonicMs: performance.now(), wallMs: Date.now() };
-  return new Map(
-    backends.map((backend) => {
-      const gone = knownFences(recording, backend.display, now);
-      return [backend, { ...nothingSeen, gone }];
-    }),
-  );
+  return { ...nothingSeen, gone: await knownFences(file, display, now) };
 }

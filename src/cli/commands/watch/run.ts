@@ -7,7 +7,7 @@ import { parseText } from '../../../domain/text.ts';
 import { watchLocks, type WatchOneOptions } from '../../../inspect/watch/watch-locks.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
-import { openEach } from '../../target-options.ts';
+import { openEach, type OpenedTarget } from '../../target-options.ts';
 import { lineView } from './lines.ts';
 import type { WatchOptions } from './options.ts';
 import { openSinks, type WatchSinks } from './sinks.ts';
@@ -25,7 +25,9 @@ export async function runWatch(
   const form = formOf(options, io);
   if (options.convention !== undefined)
     await checkConventionNames(options.convention, options.conventions, io.env);
-  const { backends, names } = await opened(options, io);
+  const targets = await opened(options, io);
+  const backends = targets.map(({ backend }) => backend);
+  const names = targets.map(({ backend, context }) => context?.name ?? backend.display);
   const end = new AbortController();
   // Every pending request adds a listener, so more than ten is not a leak.
   setMaxListeners(0, end.signal);
@@ -36,7 +38,7 @@ export async function runWatch(
   const timer = options.for === undefined ? undefined : setTimeout(stop, options.for);
   io.signal.addEventListener('abort', stop);
   try {
-    sinks = await openSinks(pattern, options, io, backends);
+    sinks = await openSinks(pattern, options, io, targets);
     const view = await openView(form, { options, io, backends, names, stop });
     await showAll(view, {
       sinks,
@@ -58,11 +60,8 @@ export async function runWatch(
   return exitCodes.ok;
 }
 
-async function opened(
-  options: WatchOptions,
-  io: Io,
-): Promise<Pick<ViewPlace, 'backends' | 'names'>> {
-  const targets = (await openEach(options, io)).map((one) => {
+async function opened(options: WatchOptions, io: Io): Promise<readonly OpenedTarget[]> {
+  return (await openEach(options, io)).map((one) => {
     if ('failure' in one) throw one.failure;
     const { follow, display } = one.backend;
     if ('unsupported' in follow) {
@@ -70,10 +69,6 @@ async function opened(
     }
     return one;
   });
-  return {
-    backends: targets.map(({ backend }) => backend),
-    names: targets.map(({ backend, context }) => context?.name ?? backend.display),
-  };
 }
 
 type Form = NonNullable<WatchOptions['output']>;
@@ -107,6 +102,7 @@ async function showAll(view: WatchView, work: Work): Promise<void> {
   const follow = (backend: Backend): WatchOneOptions => ({
     query,
     remembered: sinks.remembered(backend),
+    identifiesCluster: options.record !== undefined,
     everyMs: options.every,
     limit: options.limit,
     ...(options.rate === undefined ? {} : { rereadsPerSecond: options.rate }),

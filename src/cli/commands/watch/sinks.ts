@@ -6,6 +6,7 @@ import { nothingSeen, type Memory } from '../../../inspect/watch/observation.ts'
 import type { Io } from '../../io.ts';
 import type { WatchOptions } from './options.ts';
 import type { WatchSink } from './sink.ts';
+import type { OpenedTarget } from '../../target-options.ts';
 
 export interface WatchSinks extends WatchSink {
   trouble(backend: Backend, reason: string | undefined): void;
@@ -21,7 +22,7 @@ export async function openSinks(
   pattern: string | undefined,
   options: WatchOptions,
   io: Io,
-  backends: readonly Backend[],
+  targets: readonly OpenedTarget[],
 ): Promise<WatchSinks> {
   const counted = ['events', 'resource'] as const;
   const without = counted.find((name) => options[name] !== undefined);
@@ -34,10 +35,10 @@ export async function openSinks(
   const sinks: WatchSink[] = [];
   let memories: ReadonlyMap<Backend, Memory> = new Map();
   if (options.record !== undefined) {
-    const { hasRecording, openRecording, rememberedFrom } = await import('./record.ts');
-    const isResumed = hasRecording(options.record);
-    sinks.push(await openRecording(options.record, pattern, options, io, backends));
-    if (isResumed) memories = await rememberedFrom(options.record, backends);
+    const { openRecordings } = await import('./record.ts');
+    const recordings = await openRecordings(pattern, options, io, targets);
+    sinks.push(...recordings.sinks);
+    memories = recordings.memories;
   }
   if (options.metrics !== undefined) {
     const { openMetrics } = await import('./metrics.ts');

@@ -18,6 +18,7 @@ import { sampleLease } from './sample.ts';
 import type { EtcdContext } from './context.ts';
 import { preflightRelease } from './preflight.ts';
 import { keyRestoration } from './undo.ts';
+import { readServerView } from './server-view.ts';
 
 export interface EtcdBackend extends Backend {
   readonly connection: EtcdConnection;
@@ -55,6 +56,7 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
     follow: (query) => followLocks(context, query),
     inspect: (ref, signal) => inspectLock(context, ref, signal),
     probe: (signal) => probeCluster(connection, signal),
+    lineage: async (signal) => [(await readServerView(connection, signal)).clusterId],
     history: (ref, signal) => lockHistory(context, ref, signal),
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease(context, seen, { forMs, signal, onProgress }),

@@ -23,7 +23,7 @@ import { RecordReader } from './reader.ts';
 import { releaseLock, type ReleaseContext } from './release/release.ts';
 import { Sentinels } from '../client/sentinel.ts';
 import { recordRestoration } from './release/undo.ts';
-import { readServerFacts, toServerView, oneNode } from './server-view.ts';
+import { lineageOf, readServerFacts, toServerView, oneNode } from './server-view.ts';
 import { sampleLease } from './sample.ts';
 import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './release/preflight.ts';
@@ -100,6 +100,7 @@ function redisBackend(
       const view = await sentinels?.view(signal);
       return view === undefined ? found : { ...found, ...seenBySentinels(found, view) };
     },
+    lineage: async (signal) => lineageOf(await readServerFacts(connection, { signal })),
     history: (ref, signal) => lockHistory(() => backendContext(signal), ref),
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease({ connection, reader, conventions }, seen, { forMs, signal, onProgress }),

@@ -53,6 +53,13 @@ export async function readServerFacts(sender: Sender, how: RequestOptions): Prom
   };
 }
 
+/** A promoted replica keeps its old primary's replication ID as `master_replid2`. Zeros mean none. */
+export function lineageOf({ info }: ServerFacts): readonly string[] {
+  return ['run_id', 'master_replid', 'master_replid2']
+    .flatMap((field) => info.get(field) ?? [])
+    .filter((id) => /[^0]/.test(id));
+}
+
 const proxyUnknown = unknown(
   'the target has no INFO or ROLE command and may be a proxy',
   'connect directly to the Redis server',

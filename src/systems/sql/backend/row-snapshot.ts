@@ -81,6 +81,7 @@ export function rowSnapshot(
     waiters: noWaiters,
     fence: fenceOf(table, row),
     heldForMs: heldFor(table, row),
+    renewalStamp: lease.kind === 'unknown' ? (row.renewal ?? undefined) : undefined,
     helpers: [],
     notes: [
       ...(state === 'unknown' ? [zoneNote] : []),

@@ -43,6 +43,15 @@ export async function readFingerprint(
   return known(hash.slice(0, 12));
 }
 
+/** Omits the membership, which can change while the data stays. */
+export async function readLineage(
+  session: ZooKeeperSession,
+  chroot: string,
+): Promise<readonly string[]> {
+  const id = await readFingerprint(session, chroot, undefined);
+  return id.kind === 'unknown' ? [] : [`${id.value}/${chroot}`];
+}
+
 /** The root usually has few children. Otherwise, only the first by name are sampled. */
 const maxSampledNodes = 100;
 

@@ -20,6 +20,7 @@ import { rateLimiter } from './rate.ts';
 import { releaseNode } from './release.ts';
 import { sampleSession } from './sample.ts';
 import { preflightRelease } from './preflight.ts';
+import { readLineage } from './fingerprint.ts';
 
 export interface ZooKeeperBackend extends Backend {
   context(signal: AbortSignal): Promise<InspectContext>;
@@ -53,6 +54,8 @@ export function openZooKeeperBackend(
     display: displayTarget(target),
     probe: async (signal) =>
       untilAborted(probeEnsemble(target, await context(signal), memberTimeoutMs), signal),
+    lineage: async (signal) =>
+      untilAborted(readLineage((await context(signal)).session, target.path), signal),
     list(query, signal) {
       const tally: ListTally = { read: 0, others: 0, hidden: 0, holes: [] };
       return { locks: listing(() => context(signal), query, tally, signal), tally };

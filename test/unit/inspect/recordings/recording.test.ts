@@ -276,7 +276,7 @@ test('a fence reset between recorders is flagged at the next poll', async () => 
   add(first, changesOver({ fence: 41n }));
   await first.close();
   const wallMs = Date.UTC(2026, 0, 1) + 60_000;
-  const known = knownFences(await read(), target, { monotonicMs: 60_000, wallMs });
+  const known = await knownFences(file, target, { monotonicMs: 60_000, wallMs });
   const memory: Memory = { ...nothingSeen, gone: known };
   const changes = changesFrom(memory, 60_000, { owners: ['B'], fence: 12n });
   expect(changes).toContainEqual(

@@ -5,7 +5,8 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { recordIntent } from '../../../../src/inspect/release/act.ts';
-import { AuditLog, auditLogFile, readChain } from '../../../../src/inspect/release/audit-log.ts';
+import { AuditLog, readChain } from '../../../../src/inspect/release/audit-log.ts';
+import { auditLogFile } from '../../../../src/inspect/release/audit-log-file.ts';
 import { withFileLock } from '../../../../src/platform/files/file-lock.ts';
 
 let folder = '';
