@@ -236,6 +236,14 @@ async function open(
     ...(only === undefined ? {} : { onlyConventions: only }),
     ...(lockPatterns === undefined ? {} : { lockPatterns }),
   });
+  return withNamedRecording({ backend, context }, options, io);
+}
+
+async function withNamedRecording(
+  { backend, context }: OpenedTarget,
+  options: TargetOptions,
+  io: Io,
+): Promise<Backend> {
   const file = options.recording ?? context?.recording;
   if (options.usesRecording !== true || file === undefined) return backend;
   const { attachRecording } = await import('./recording.ts');

@@ -130,11 +130,11 @@ describe('a recording', () => {
     }
   });
 
-  test('gives show the hold time and the lowest TTL before a renewal', async () => {
+  test('gives show the lowest TTL before a renewal, but no hold time from an equal owner alone', async () => {
     const args = ['show', 'lock:plain', '--target', redis.target, '--observe', 'off'];
     const { stdout, code } = await fencepost([...args, '--recording', file]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/ {2}held +for [\d.]+m?s or longer \(first recorded at /);
+    expect(stdout).not.toContain('first recorded at');
     expect(stdout).toMatch(
       / {2}recording +lowest TTL: 4s of 30s before a renewal at .*, under a third/,
     );

@@ -145,10 +145,11 @@ class RecordingReader {
     if (text.trim() === '') return;
     this.#number += 1;
     const line = this.#ofOtherLock(text) ?? this.#parse(text);
-    if (line === undefined) {
-      this.#damaged += 1;
-      return;
-    }
+    if (line === undefined) this.#damaged += 1;
+    else this.#add(line);
+  }
+
+  #add(line: RecordingLine): void {
     const found = this.#recorders.get(line.recorder);
     const recorder = found ?? { header: undefined, lines: [], seen: new Map<number, number>() };
     if (found === undefined) this.#recorders.set(line.recorder, recorder);

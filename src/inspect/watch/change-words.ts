@@ -36,7 +36,7 @@ const sentences: { readonly [K in ChangeKind]: (change: ByKind[K]) => string } =
   freed: ({ oldOwner, oldFence, ended, expired }) =>
     `no longer held by ${ownerName(oldOwner)}${withFence(oldFence)}${endedWords(ended, expired)}`,
   rewritten: ({ owner, writes }) =>
-    `written ${writes} times and still held by ${ownerName(owner)}: taken again, reentered or renewed`,
+    `written ${writes === 1 ? 'once' : `${writes} times`} and still held by ${ownerName(owner)}: taken again, reentered or renewed`,
   missed: missedSentence,
   'no-ttl': ({ owners }) => `no TTL${list(owners, ', held by ')}: the lock never expires`,
   state: ({ oldState, state }) => `state changed from ${oldState} to ${state}`,

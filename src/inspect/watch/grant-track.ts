@@ -110,7 +110,14 @@ function successor(
   if (another) return [{ kind: 'retaken', owner, fence, oldFence }];
   // A token or a grant time in the record would have changed with a new grant.
   if (tokens || lock.heldForMs.kind === 'known' || from.holds !== to.holds) return [];
-  const writes = writesTo(lock, poll);
+  return rewritten(lock, owner, writesTo(lock, poll));
+}
+
+function rewritten(
+  lock: LockSnapshot,
+  owner: Text,
+  writes: Writes | undefined,
+): readonly GrantNews[] {
   // Redis can report an unlock and a lock as one write. Only a lease or a waiter explains that otherwise.
   const explained = lock.lease.kind === 'never' && lock.helpers.length === 0 ? 0 : 1;
   if (writes === undefined || writes.between === 0 || writes.count <= explained) return [];
