@@ -9,10 +9,9 @@ import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { workOf, type RunRequest, type RunContext } from './run-request.ts';
 import type { Cell } from '../plan/cells.ts';
-import { withLabLimits } from '../plan/lab-limits.ts';
+import { withTimeoutsFor } from '../plan/timeouts.ts';
 import { seedOfRound } from '../plan/plan.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
-import { withRecoveryTime } from '../plan/server-scripts.ts';
 import type { PreparedWork } from '../work/prepare.ts';
 
 export interface ExecutionRequest {
@@ -63,9 +62,9 @@ export function executionRequest(
   const { tool, resourceUrl, controls, catalog } = request;
   const { protocol } = cell;
   const { lab, recoveryMs = 0 } = { ...deployment.servers?.source };
-  const scenario = lab
-    ? withLabLimits(cell.scenario, catalog.supportOf(deployment.target.kind).plainLabLeaseMs)
-    : withRecoveryTime(cell.scenario, catalog, recoveryMs);
+  const assumedLeaseMs = catalog.supportOf(deployment.target.kind).plainLabLeaseMs;
+  const timing = lab ? { recoveryMs: 0, assumedLeaseMs } : { recoveryMs };
+  const scenario = withTimeoutsFor(cell.scenario, timing, catalog);
   const seed = seedOfRound(request, cell.round);
   const { target, throwaway, servers } = deployment;
   const folderName =

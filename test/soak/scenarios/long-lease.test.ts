@@ -7,7 +7,9 @@ import { expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
 import { fencepost } from '../../helpers/fencepost.ts';
 
-test('a pause outlasts a lease that is longer than both limits', async ({ onTestFinished }) => {
+test('a pause outlasts a lease that is longer than its limits, wait and lifetime', async ({
+  onTestFinished,
+}) => {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-long-lease-'));
   onTestFinished(() => {
     rmSync(folder, { recursive: true });
@@ -16,7 +18,12 @@ test('a pause outlasts a lease that is longer than both limits', async ({ onTest
   scenario.setIn(['lock', 'lease'], '30s');
   scenario.set('limits', { run: '25s', fault: '20s' });
   const file = join(folder, 'long-lease.yaml');
-  writeFileSync(file, scenario.toString());
+  const text = scenario
+    .toString()
+    .replace('- pause: A', '- pause: { worker: A, lifetime: 18s }')
+    .replace(/(lock: absent, within:) [^,}]+/, '$1 15s');
+  expect(text).toMatch(/lifetime: 18s[^]*within: 15s/);
+  writeFileSync(file, text);
 
   const { code, stdout } = await fencepost(
     ['run', file, '--lab', '--matrix', 'zookeeper', '--out', folder],

@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest';
+import { toScenario } from '../../../src/cli/commands/run/scenario-files.ts';
+import { withTimeoutsFor } from '../../../src/scenario-run/plan/timeouts.ts';
+import { catalog } from '../../helpers/chaos.ts';
+
+const text = `
+version: 1
+name: seconds
+title: Timeouts in seconds
+protocol: fenced
+lock: { name: a, lease: 30s }
+resource: { kind: orders }
+workers: [A, B]
+limits: { run: 25s, fault: 20s }
+steps:
+  - A: acquire
+  - lose-replica: { worker: A, lifetime: 18s }
+  - B: { do: acquire, wait: 12s }
+    expect: { outcome: fail }
+  - wait: { lock: absent, within: 15s }
+  - B: { do: acquire, wait: 12s }
+invariants: [fence-strictly-grows]
+`;
+const scenario = toScenario(catalog, text, 'seconds.yaml');
+
+it('triples the timeouts with the lease, except for a wait that is meant to run out', () => {
+  const timing = { recoveryMs: 0, assumedLeaseMs: 10_000 };
+  expect(withTimeoutsFor(scenario, timing, catalog)).toMatchObject({
+    lock: { leaseMs: 30_000 },
+    limits: { runMs: 75_000, faultMs: 60_000 },
+    steps: [
+      {},
+      { lifetime: { addMs: 54_000 } },
+      { wait: { addMs: 12_000 } },
+      { within: { addMs: 45_000 } },
+      { wait: { addMs: 36_000 } },
+    ],
+  });
+});
+
+it('adds a failover and a rejoin for each server fault', () => {
+  expect(withTimeoutsFor(scenario, { recoveryMs: 1000 }, catalog)).toMatchObject({
+    limits: { runMs: 27_000, faultMs: 22_000 },
+    steps: [{}, { lifetime: { addMs: 20_000 } }, {}, { within: { addMs: 15_000 } }, {}],
+  });
+});
+
+it('changes nothing in any other lab', () => {
+  expect(withTimeoutsFor(scenario, { recoveryMs: 0 }, catalog)).toEqual(scenario);
+});
