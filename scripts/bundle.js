@@ -17,6 +17,7 @@ const importableModules = [
   'src/scenario-run/file/schema.ts',
   'src/history/invariants/registry.ts',
   'src/systems/registry.ts',
+  'src/cli/chaos-catalog.ts',
   'src/lab/kill.ts',
   'src/lab/start-lab.ts',
 ];

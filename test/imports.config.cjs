@@ -84,7 +84,7 @@ module.exports = {
     rule(
       'systems-do-not-import-their-users',
       { path: '^src/systems/' },
-      { path: inFolders(['app-test', 'inspect']) },
+      { path: inFolders(['app-test', 'scenario-run', 'inspect']) },
     ),
     rule(
       'lock-clients-load-in-client',

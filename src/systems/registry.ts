@@ -15,7 +15,7 @@ import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
 import type { ChaosSystems } from '../chaos/protocol/systems.ts';
-import type { ChaosCatalog, ScenarioSupport } from '../scenario-run/faults/catalog.ts';
+import type { ScenarioSupport } from '../services/scenario-support.ts';
 import type { AppSystem, AppSystems } from '../services/services.ts';
 
 export { resourceDatabase } from './sql/postgres/system.ts';
@@ -89,10 +89,6 @@ export async function chaosSystems(): Promise<ChaosSystems<ScenarioSupport>> {
     if ('load' in chaos) for (const { kind } of schemes) supports.set(kind, await chaos.load());
   }
   return (await import('../chaos/protocol/systems.ts')).combineSystems(supports, parseTarget);
-}
-
-export async function chaosCatalog(): Promise<ChaosCatalog> {
-  return (await import('../scenario-run/faults/catalog.ts')).loadCatalog(await chaosSystems());
 }
 
 export const openProtocol: ChaosSystems['openProtocol'] = async (name, kind) =>

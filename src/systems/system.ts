@@ -11,10 +11,10 @@ import type { Backend, OpenBackend } from '../locks/backend.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
-import type { ScenarioSupport } from '../scenario-run/faults/catalog.ts';
+import type { ScenarioSupport } from '../services/scenario-support.ts';
 import type { AppSupport } from '../services/services.ts';
 import type { OpenWireProxy } from '../proxy/wire.ts';
-import type { WorkSystem } from '../scenario-run/work/database.ts';
+import type { WorkSystem } from '../services/work-database.ts';
 
 /** `B` is the system's backend type. It can expose connections to the system's audit suite. */
 export interface LockSystem<B extends Backend = Backend> {

@@ -7,7 +7,7 @@
 import { createServer } from 'node:net';
 import { errorMessage } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
-import { rowAsText, type ResourceDatabase } from '../../scenario-run/resource/database.ts';
+import { rowAsText, type ResourceDatabase } from '../../services/resource/database.ts';
 import { queryLease } from '../../scenario-run/resource/lease-table.ts';
 import {
   ledgerPage,
@@ -16,7 +16,7 @@ import {
   type ResourceAction,
   type ResourceRequest,
   type ResourceSettings,
-} from '../../scenario-run/resource/resource.ts';
+} from '../../services/resource/resource.ts';
 import { createTables, guards } from '../../scenario-run/resource/shop-schema.ts';
 import { drawFence, readSubject, write } from '../../scenario-run/resource/shop.ts';
 import { serveRequests } from '../../scenario-run/resource/serve.ts';

@@ -11,7 +11,7 @@ import {
   type LockProtocol,
   type MutationRole,
 } from '../../chaos/protocol/protocol.ts';
-import { ResourceClient } from '../../scenario-run/resource/resource-client.ts';
+import { ResourceClient } from '../../services/resource/resource-client.ts';
 import {
   businessActions,
   controllerMessage,

@@ -32,7 +32,7 @@ import {
 import { SetUpGate } from './set-up-gate.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { cellReasons, judgeCell, judgeControl } from './verdicts.ts';
-import { isRunDatabase } from '../resource/run-database.ts';
+import { isRunDatabase } from '../../services/resource/run-database.ts';
 import { executionRequest } from './execution-request.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { allEnded } from '../../domain/deferred.ts';

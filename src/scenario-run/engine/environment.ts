@@ -7,7 +7,7 @@ import { urlWithoutPassword } from '../../domain/full-url.ts';
 import { displayTarget } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { LockObserver } from '../../chaos/protocol/protocol.ts';
-import type { LedgerRow, Resource } from '../resource/resource.ts';
+import type { LedgerRow, Resource } from '../../services/resource/resource.ts';
 import { workEnv } from '../work/checks.ts';
 import { openResource } from './open-resource.ts';
 import type { Actor } from '../workers/actor.ts';
@@ -32,7 +32,7 @@ import {
   startActor,
   type WorkersOfExecution,
 } from './start-workers.ts';
-import { runDatabaseAt, isRunDatabase } from '../resource/run-database.ts';
+import { runDatabaseAt, isRunDatabase } from '../../services/resource/run-database.ts';
 import { withObserver } from '../../chaos/protocol/observation.ts';
 
 export interface ExecutionEnvironment {

@@ -4,7 +4,7 @@
  */
 import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import type { LedgerRow } from '../resource/resource.ts';
+import type { LedgerRow } from '../../services/resource/resource.ts';
 import { coded, type ExecutionProblem } from './problems.ts';
 import type { Performed } from './script.ts';
 

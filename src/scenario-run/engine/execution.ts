@@ -5,7 +5,7 @@ import { FencepostError } from '../../domain/errors.ts';
 import type { History } from '../../domain/run/event.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type { ExecutionReport } from '../../domain/run/run-report.ts';
-import type { LedgerRow } from '../resource/resource.ts';
+import type { LedgerRow } from '../../services/resource/resource.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import { missingEvidence } from './evidence.ts';
 import { eventText } from '../../history/timeline/event-text.ts';

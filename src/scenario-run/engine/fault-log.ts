@@ -7,7 +7,8 @@ import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts
 import type { Step } from '../../domain/run/scenario.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { BypassCheck } from './bypass-check.ts';
-import type { Fault, FaultContext, SharedFaultContext } from '../faults/fault.ts';
+import type { Fault, FaultContext } from '../faults/fault.ts';
+import type { SharedFaultContext } from '../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
 import type { HistoryRecorder } from '../../history/recorder.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';

@@ -1,6 +1,6 @@
 /** Starts an execution's workers, each behind its own proxies, and checks their clocks. */
 import { FencepostError, UsageError } from '../../domain/errors.ts';
-import type { Resource } from '../resource/resource.ts';
+import type { Resource } from '../../services/resource/resource.ts';
 import { Actor } from '../workers/actor.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import type { ServiceRoute } from '../workers/open-proxy.ts';

@@ -12,19 +12,12 @@ import { removeRecord } from './remove-record.ts';
 import { retryHerd } from './retry-herd.ts';
 import { starve } from './starve.ts';
 import { interventionNames } from '../../chaos/protocol/protocol.ts';
-import type { ChaosSupport } from '../../chaos/protocol/support.ts';
+import type { ScenarioSupport } from '../../services/scenario-support.ts';
 import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
 import { customFault } from '../../chaos/server-faults/custom.ts';
 import { UsageError } from '../../domain/errors.ts';
 import type { CustomFault } from '../../domain/run/server-command.ts';
 import { commonServerFaults } from '../../chaos/server-faults/all.ts';
-
-export interface ScenarioSupport extends ChaosSupport {
-  /** The faults that only this system has. */
-  faults?(): Promise<readonly Fault[]>;
-  /** The longest lease of a plain lab, if `run --lab` raises it. */
-  readonly plainLabLeaseMs?: number;
-}
 
 export type FindFault = (name: string) => Fault | undefined;
 

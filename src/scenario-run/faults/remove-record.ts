@@ -1,5 +1,8 @@
 /** Deletes a holder's record before it expires, like an eviction or an operator. */
-import { createIntervention, type InterventionKind } from './intervention.ts';
+import {
+  createIntervention,
+  type InterventionKind,
+} from '../../chaos/server-faults/intervention.ts';
 
 export const removingRecord: InterventionKind = {
   name: 'remove-record',

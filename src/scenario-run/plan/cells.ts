@@ -9,7 +9,7 @@ import { requireFaults } from './require-faults.ts';
 import type { MatrixColumn } from './plan.ts';
 import { withoutExclusion } from '../file/without-exclusion.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
-import { isRunDatabase, runDatabaseScheme } from '../resource/run-database.ts';
+import { isRunDatabase, runDatabaseScheme } from '../../services/resource/run-database.ts';
 import type { Shard } from '../../domain/run/shard.ts';
 import type { FaultPlace } from '../../chaos/server-faults/fault.ts';
 

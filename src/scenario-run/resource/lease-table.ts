@@ -9,8 +9,12 @@ import {
   type ResourceDatabase,
   type SqlSession,
   type SqlValue,
-} from './database.ts';
-import type { LeaseTableReply, LeaseRequest, LeaseStep } from './lease-request.ts';
+} from '../../services/resource/database.ts';
+import type {
+  LeaseTableReply,
+  LeaseRequest,
+  LeaseStep,
+} from '../../services/resource/lease-request.ts';
 
 export const leaseTables = (countedKey: string): readonly string[] => [
   `leases (name TEXT PRIMARY KEY, owner TEXT, attempt BIGINT NOT NULL, fence BIGINT NOT NULL,

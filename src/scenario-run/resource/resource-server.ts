@@ -8,7 +8,7 @@ import { InternalError, TargetError, UsageError } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
 import { redactUrl } from '../../domain/redact.ts';
 import { stringToText } from '../../domain/text.ts';
-import { ResourceClient } from './resource-client.ts';
+import { ResourceClient } from '../../services/resource/resource-client.ts';
 import {
   ledgerPage,
   resourceActions,
@@ -19,7 +19,7 @@ import {
   type ResourceServer,
   type ResourceRequest,
   type ResourceSettings,
-} from './resource.ts';
+} from '../../services/resource/resource.ts';
 
 const serverMain = fileURLToPath(builtModule('cli/entry/resource-main.js'));
 

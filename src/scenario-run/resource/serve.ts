@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { z } from 'zod';
 import { LineSplitter } from '../../domain/line-splitter.ts';
-import { resourceRequest, type ResourceRequest } from './resource.ts';
+import { resourceRequest, type ResourceRequest } from '../../services/resource/resource.ts';
 
 const withId = z.looseObject({ requestId: z.string() });
 

@@ -12,7 +12,7 @@ import {
   type DatabaseRow,
   type SqlSession,
   type SqlValue,
-} from './database.ts';
+} from '../../services/resource/database.ts';
 import type {
   DrawReply,
   DrawRequest,
@@ -21,7 +21,7 @@ import type {
   WriteRefusal,
   WriteReply,
   WriteRequest,
-} from './resource.ts';
+} from '../../services/resource/resource.ts';
 import { guards } from './shop-schema.ts';
 import { applyStep } from './shop-steps.ts';
 

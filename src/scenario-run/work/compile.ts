@@ -12,7 +12,7 @@ import {
   stopNames,
 } from '../../domain/run/sql-work.ts';
 import { readSqlFile } from '../../platform/files/sql-file.ts';
-import type { WorkSystem } from './database.ts';
+import type { WorkSystem } from '../../services/work-database.ts';
 import { nearestName } from '../../domain/nearest.ts';
 
 export const builtInValues: readonly string[] = ['fence', 'worker', 'attempt'];

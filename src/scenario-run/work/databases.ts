@@ -9,7 +9,7 @@ import type { Lab } from '../../lab/lab.ts';
 import { testLabSpec } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import { compileWork, type CompiledWork } from './compile.ts';
-import type { WorkSession, WorkSystem, WorkDatabase } from './database.ts';
+import type { WorkSession, WorkSystem, WorkDatabase } from '../../services/work-database.ts';
 import { prepareWork, type PreparedWork } from './prepare.ts';
 import type { Environment } from '../../domain/env.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';

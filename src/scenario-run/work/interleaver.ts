@@ -7,7 +7,7 @@ import pLimit from 'p-limit';
 import { within } from '../../domain/deferred.ts';
 import { allWork, type StatementReport } from '../../domain/run/sql-work.ts';
 import { type CompiledWork, operationOf } from './compile.ts';
-import type { WorkDatabase } from './database.ts';
+import type { WorkDatabase } from '../../services/work-database.ts';
 import { Job } from './job.ts';
 import type { WorkHolder } from './values.ts';
 

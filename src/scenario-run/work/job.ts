@@ -5,7 +5,7 @@ import { rowText } from '../../domain/run/row-text.ts';
 import { allWork, falseResult, type StatementReport, noRow } from '../../domain/run/sql-work.ts';
 import { stringToText } from '../../domain/text.ts';
 import { type CompiledOperation, type CompiledStatement, stepsTo } from './compile.ts';
-import type { StatementReply, WorkDatabase, WorkSession } from './database.ts';
+import type { StatementReply, WorkDatabase, WorkSession } from '../../services/work-database.ts';
 import { BoundValues, valueText, type WorkHolder } from './values.ts';
 
 /** The end of its transaction changes the outcome. */

@@ -3,7 +3,7 @@ import { Interrupted, TargetError } from '../../domain/errors.ts';
 import { timeoutSignal, untilAborted } from '../../domain/waiting.ts';
 import type { RestoreData } from '../../services/server-data.ts';
 import { badWork, type CompiledWork } from './compile.ts';
-import type { WorkDatabase } from './database.ts';
+import type { WorkDatabase } from '../../services/work-database.ts';
 
 export interface OpenWork {
   readonly work: CompiledWork;

@@ -1,6 +1,6 @@
 /** The values that one holder can bind: its own, and the columns that its statements returned. */
 import { builtInValues, type CompiledOperation } from './compile.ts';
-import type { StatementReply, WorkValue } from './database.ts';
+import type { StatementReply, WorkValue } from '../../services/work-database.ts';
 
 export interface WorkHolder {
   readonly worker: string;

@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { errorMessage } from '../../domain/errors.ts';
 import { allWork } from '../../domain/run/sql-work.ts';
 import { listenOnLoopback } from '../../proxy/listen.ts';
-import type { ResourceDatabase } from '../resource/database.ts';
+import type { ResourceDatabase } from '../../services/resource/database.ts';
 import { queryLease } from '../resource/lease-table.ts';
 import type {
   LedgerRow,
@@ -14,7 +14,7 @@ import type {
   ResourceRequest,
   WriteReply,
   WriteRequest,
-} from '../resource/resource.ts';
+} from '../../services/resource/resource.ts';
 import { serveRequests } from '../resource/serve.ts';
 import { createTables } from '../resource/shop-schema.ts';
 import { drawFence } from '../resource/shop.ts';

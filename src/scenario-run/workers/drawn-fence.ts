@@ -5,7 +5,7 @@
  */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { AcquireRequest, Grant, LockClient, Reply } from '../../chaos/protocol/protocol.ts';
-import type { ResourceClient } from '../resource/resource-client.ts';
+import type { ResourceClient } from '../../services/resource/resource-client.ts';
 
 /** Requests the next token of `lock` from the resource. Returns undefined on failure. */
 export async function requestFence(

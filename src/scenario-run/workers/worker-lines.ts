@@ -4,7 +4,12 @@ import { parseJson } from '../../domain/json.ts';
 import { stringToText } from '../../domain/text.ts';
 import { checkExactShape, entriesOf } from '../../platform/files/shapes.ts';
 import type { FileProblem } from '../../platform/files/yaml-source.ts';
-import { readReply, readRequest, writeReply, writeRequest } from '../resource/resource.ts';
+import {
+  readReply,
+  readRequest,
+  writeReply,
+  writeRequest,
+} from '../../services/resource/resource.ts';
 import {
   controllerMessage,
   workerMessage,

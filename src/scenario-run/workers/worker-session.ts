@@ -9,7 +9,7 @@ import {
   type LockClient,
   type Reply,
 } from '../../chaos/protocol/protocol.ts';
-import type { ResourceClient } from '../resource/resource-client.ts';
+import type { ResourceClient } from '../../services/resource/resource-client.ts';
 import { CallerDeadline } from './caller-deadline.ts';
 import { requestFence } from './drawn-fence.ts';
 import { runBusiness } from './worker-business.ts';

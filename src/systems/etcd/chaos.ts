@@ -1,5 +1,5 @@
 /** etcd in scenarios and in application tests. */
-import type { ScenarioSupport } from '../../scenario-run/faults/catalog.ts';
+import type { ScenarioSupport } from '../../services/scenario-support.ts';
 import type { AppSupport } from '../../services/services.ts';
 
 export const chaos: ScenarioSupport = {

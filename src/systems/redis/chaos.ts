@@ -1,7 +1,7 @@
 /** Redis in scenarios and in application tests. */
 import { parseTargetUrl } from '../../domain/parse-target.ts';
 import { redisSchemes, databaseOf } from './target.ts';
-import type { ScenarioSupport } from '../../scenario-run/faults/catalog.ts';
+import type { ScenarioSupport } from '../../services/scenario-support.ts';
 import type { AppSupport } from '../../services/services.ts';
 
 const kinds = ['redis', 'redis-sentinel', 'redis-cluster'];

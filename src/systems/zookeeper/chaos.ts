@@ -1,5 +1,5 @@
 /** ZooKeeper in scenarios and in application tests. */
-import type { ScenarioSupport } from '../../scenario-run/faults/catalog.ts';
+import type { ScenarioSupport } from '../../services/scenario-support.ts';
 import type { AppSupport } from '../../services/services.ts';
 import { serverPath } from './target.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';

@@ -19,7 +19,7 @@ import { openProcessReader } from '../../../src/platform/processes/process-evide
 import type { LockObserver } from '../../../src/chaos/protocol/protocol.ts';
 import { redisFenced } from '../../../src/systems/redis/protocols/fenced.ts';
 import { startResourceServer } from '../../../src/scenario-run/resource/resource-server.ts';
-import type { ResourceServer } from '../../../src/scenario-run/resource/resource.ts';
+import type { ResourceServer } from '../../../src/services/resource/resource.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';

@@ -8,7 +8,8 @@ import type { LabRecord } from '../../../lab/records.ts';
 import type { Wanted } from './complete.ts';
 import type { Io } from '../../io.ts';
 import { openTarget } from '../../target-options.ts';
-import { auditSuites, chaosCatalog, chaosSystems, targetKinds } from '../../../systems/registry.ts';
+import { auditSuites, chaosSystems, targetKinds } from '../../../systems/registry.ts';
+import { chaosCatalog } from '../../chaos-catalog.ts';
 import { timeoutSignal } from '../../../domain/waiting.ts';
 
 /** After this time, the candidates found so far are returned. */

@@ -5,7 +5,7 @@ import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { ServerNeed } from '../../../lab/compose/groups.ts';
 import type { ComposePlan } from '../../../lab/compose/plan.ts';
 import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
-import { isRunDatabase } from '../../../scenario-run/resource/run-database.ts';
+import { isRunDatabase } from '../../../services/resource/run-database.ts';
 import {
   describeCopy,
   planCompose,

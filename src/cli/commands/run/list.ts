@@ -7,7 +7,7 @@ import { renderScenarioIndex, renderScenarioList } from './list-text.ts';
 import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';
 import { readScenarios, shippedScenarios } from './scenario-files.ts';
-import { chaosCatalog } from '../../../systems/registry.ts';
+import { chaosCatalog } from '../../chaos-catalog.ts';
 
 /**
  * Lists `files`, or the built-in scenarios if there are none.

@@ -36,7 +36,7 @@ import {
   type ChosenRun,
 } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
-import { chaosCatalog } from '../../../systems/registry.ts';
+import { chaosCatalog } from '../../chaos-catalog.ts';
 import { preflightRun } from './preflight.ts';
 import { renderCommands, type CommandPlan } from './outage-text.ts';
 import type { Scenario } from '../../../domain/run/scenario.ts';

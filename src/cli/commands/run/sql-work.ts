@@ -2,7 +2,7 @@
 import { loadFeature } from '../../../domain/feature.ts';
 import type { WorkDatabaseKind } from '../../../domain/run/sql-work.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
-import type { WorkSystem } from '../../../scenario-run/work/database.ts';
+import type { WorkSystem } from '../../../services/work-database.ts';
 import type { WorkHost, Works } from '../../../scenario-run/work/databases.ts';
 import { labRecipe, systemOf } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';

@@ -2,7 +2,7 @@
 import {
   createIntervention,
   type InterventionKind,
-} from '../../../scenario-run/faults/intervention.ts';
+} from '../../../chaos/server-faults/intervention.ts';
 
 export const revokingLease: InterventionKind = {
   name: 'revoke-lease',

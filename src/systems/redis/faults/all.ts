@@ -12,7 +12,7 @@ import { pauseWrites } from './pause-writes.ts';
 import { restartEmpty } from './restart-empty.ts';
 import { restartOlder } from './restart-older.ts';
 import { serverClockJump } from './server-clock-jump.ts';
-import type { Fault } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault } from '../../../chaos/server-faults/system-fault.ts';
 import { freezePrimary } from './freeze-primary.ts';
 import type { ServerFault } from '../../../chaos/server-faults/fault.ts';
 import { redisPartition } from './partition.ts';
@@ -27,7 +27,7 @@ export const redisServerFaults: readonly ServerFault[] = [
   redisPartition,
 ];
 
-export const redisFaults: readonly Fault[] = [
+export const redisFaults: readonly SystemFault[] = [
   killConnections,
   pauseWrites,
   ...redisServerFaults,

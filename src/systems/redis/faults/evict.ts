@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import {
   infoOf,
@@ -39,7 +39,10 @@ const evictedWithinMs = 3000;
  * @param broken overrides for the default injector
  * @param withinMs timeout for the eviction
  */
-export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evictedWithinMs): Fault {
+export function createEvict(
+  broken: Partial<MemoryTaker> = {},
+  withinMs = evictedWithinMs,
+): SystemFault {
   return {
     ...declaredFault('evict'),
     title: "make a full server evict the lock's key before its lease ends",
@@ -50,10 +53,10 @@ export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evicte
   };
 }
 
-export const evict: Fault = createEvict();
+export const evict: SystemFault = createEvict();
 
 async function beginEvict(
-  context: FaultContext,
+  context: SystemFaultContext,
   taker: MemoryTaker,
   withinMs: number,
 ): Promise<ActiveFault> {

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { endOnce, type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import {
   infoOf,
@@ -40,7 +40,7 @@ const changedWithinMs = 3000;
 export function createFillMemory(
   broken: Partial<MemoryFiller> = {},
   withinMs = changedWithinMs,
-): Fault {
+): SystemFault {
   return {
     ...declaredFault('fill-memory'),
     title: "fill a server's memory, so that it rejects writes",
@@ -51,10 +51,10 @@ export function createFillMemory(
   };
 }
 
-export const fillMemory: Fault = createFillMemory();
+export const fillMemory: SystemFault = createFillMemory();
 
 async function beginFill(
-  context: FaultContext,
+  context: SystemFaultContext,
   filler: MemoryFiller,
   withinMs: number,
 ): Promise<ActiveFault> {

@@ -1,13 +1,13 @@
 /** Saves the server's data files for a later `restart-older`. The server is not affected. */
 import { z } from 'zod';
 import { notApplied } from '../../../domain/errors.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { keepData } from './kept-data.ts';
 import { infoOf, reachOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { settingOf } from './redis-servers.ts';
 
-export const keepDataFault: Fault = {
+export const keepDataFault: SystemFault = {
   ...declaredFault('keep-data'),
   title: "save a copy of a server's data files for restart-older",
   options: z.strictObject({}),
@@ -16,7 +16,7 @@ export const keepDataFault: Fault = {
   begin: beginKeep,
 };
 
-async function beginKeep(context: FaultContext): Promise<ActiveFault> {
+async function beginKeep(context: SystemFaultContext): Promise<ActiveFault> {
   const { nowNs } = context;
   const { name, connect } = await reachOneRedis(context);
   const connection = connect();

@@ -7,7 +7,7 @@ import { notApplied } from '../../../domain/errors.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import {
   type ActiveFault,
   type FaultPlace,
@@ -29,7 +29,7 @@ const reportedWithinMs = 2000;
 const goneWithinMs = 2000;
 
 /** @param kill replaces the default injector */
-export function createKillConnections(kill: ConnectionKiller = byCommand): Fault {
+export function createKillConnections(kill: ConnectionKiller = byCommand): SystemFault {
   return {
     ...declaredFault('kill-connections'),
     title: 'make the Redis servers close the connections of a worker',
@@ -44,9 +44,12 @@ export function createKillConnections(kill: ConnectionKiller = byCommand): Fault
   };
 }
 
-export const killConnections: Fault = createKillConnections();
+export const killConnections: SystemFault = createKillConnections();
 
-async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise<ActiveFault> {
+async function beginKill(
+  context: SystemFaultContext,
+  kill: ConnectionKiller,
+): Promise<ActiveFault> {
   const { worker, target, nowNs, signal } = context;
   // The servers see the local addresses of the proxies' upstream sockets.
   const before = worker.proxies.service.map((proxy) => ({

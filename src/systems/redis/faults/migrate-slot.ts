@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import {
   endOnce,
   type ActiveFault,
@@ -34,7 +34,7 @@ const keysAtOnce = '100';
 const moveWithinMs = '3000';
 
 /** @param set replaces the default injector */
-export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
+export function createMigrateSlot(set: SlotSetter = byCommand): SystemFault {
   return {
     ...declaredFault('migrate-slot'),
     title: "move the lock's slot to another node of a Cluster",
@@ -45,7 +45,7 @@ export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
   };
 }
 
-export const migrateSlot: Fault = createMigrateSlot();
+export const migrateSlot: SystemFault = createMigrateSlot();
 
 function unavailable({ kind }: FaultPlace): string | undefined {
   return kind === 'redis-cluster' ? undefined : 'this fault requires Redis Cluster';
@@ -58,7 +58,7 @@ interface Migration {
   readonly ids: ReadonlyMap<DataServer, string>;
 }
 
-async function beginMigration(context: FaultContext, set: SlotSetter): Promise<ActiveFault> {
+async function beginMigration(context: SystemFaultContext, set: SlotSetter): Promise<ActiveFault> {
   const { lock, nowNs, target } = context;
   const nodes = await openReplicated(context);
   try {

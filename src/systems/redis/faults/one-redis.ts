@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { notApplied } from '../../../domain/errors.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
-import type { FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import type { FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { openReplicated, connectionTo, replyText } from './redis-servers.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
@@ -25,7 +25,7 @@ export interface OneRedis {
 /** Why a single-server fault is unavailable, or undefined if it is available. */
 export function withoutOneRedis(
   { protocol, kind }: FaultPlace,
-  { server }: FaultContext['options'],
+  { server }: SystemFaultContext['options'],
 ): string | undefined {
   if (protocol.family !== 'redis') return 'this fault requires a Redis server';
   if ((kind === 'redlock') === (server !== undefined)) return undefined;
@@ -50,7 +50,7 @@ export type ReachedRedis = Omit<OneRedis, 'held'>;
  * given by `server`.
  * @throws {FaultNotApplied} if faults are not allowed on it
  */
-export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis> {
+export async function reachOneRedis(context: SystemFaultContext): Promise<ReachedRedis> {
   const { servers, target } = context;
   const endpoint = await endpointOf(context);
   if (servers === undefined || endpoint === undefined) {
@@ -67,7 +67,7 @@ export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis
  * Like `reachOneRedis`.
  * @throws {FaultNotApplied} also if the worker does not hold the lock on that server
  */
-export async function openOneRedis(context: FaultContext): Promise<OneRedis> {
+export async function openOneRedis(context: SystemFaultContext): Promise<OneRedis> {
   const one = await reachOneRedis(context);
   const connection = one.connect();
   const held = await holdOn(connection, context);
@@ -81,7 +81,7 @@ export async function openOneRedis(context: FaultContext): Promise<OneRedis> {
   return { ...one, held };
 }
 
-async function endpointOf(context: FaultContext): Promise<Endpoint | undefined> {
+async function endpointOf(context: SystemFaultContext): Promise<Endpoint | undefined> {
   const { target, options } = context;
   if (target.kind === 'redis') return target.endpoints[0];
   if (target.kind === 'redlock') return target.endpoints[Number(options['server']) - 1];
@@ -93,7 +93,7 @@ async function endpointOf(context: FaultContext): Promise<Endpoint | undefined> 
 /** Finds the string or hash that contains the owner token. */
 export async function holdOn(
   connection: ServerConnection,
-  { lock, owner }: FaultContext,
+  { lock, owner }: SystemFaultContext,
 ): Promise<OneRedis['held'] | undefined> {
   if (owner === undefined) return undefined;
   for (const layout of [stringLayout, fencedLayout]) {

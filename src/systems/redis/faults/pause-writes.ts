@@ -10,7 +10,7 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { urlWithoutPassword } from '../../../domain/full-url.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { infoOf, reachOneRedis, withoutOneRedis } from './one-redis.ts';
 import { connectionTo, order, isWatched } from './redis-servers.ts';
@@ -30,7 +30,7 @@ const earlyMs = 150;
 const lateMs = 2000;
 
 /** @param pause replaces the default injector */
-export function createPauseWrites(pause: WritePauser = byCommand): Fault {
+export function createPauseWrites(pause: WritePauser = byCommand): SystemFault {
   return {
     ...declaredFault('pause-writes'),
     title: 'temporarily block writes on the Redis server that has the lock',
@@ -46,9 +46,9 @@ export function createPauseWrites(pause: WritePauser = byCommand): Fault {
   };
 }
 
-export const pauseWrites: Fault = createPauseWrites();
+export const pauseWrites: SystemFault = createPauseWrites();
 
-async function beginPause(context: FaultContext, pause: WritePauser): Promise<ActiveFault> {
+async function beginPause(context: SystemFaultContext, pause: WritePauser): Promise<ActiveFault> {
   const { options, target, lock, worker, nowNs } = context;
   const { servers, name, endpoint, connect } = await reachOneRedis(context);
   const forMs = parseDuration(String(options['for']));

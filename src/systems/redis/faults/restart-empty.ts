@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { keyExists, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
 import { untilFound } from '../../../platform/until-true.ts';
@@ -26,7 +26,7 @@ const byKilling: Restarter = async ({ servers, name }, downMs, signal) => {
 const answersWithinMs = 10_000;
 
 /** @param restart replaces the default injector */
-export function createRestartEmpty(restart: Restarter = byKilling): Fault {
+export function createRestartEmpty(restart: Restarter = byKilling): SystemFault {
   return {
     ...declaredFault('restart-empty'),
     title: 'kill a server and restart it without its data',
@@ -43,9 +43,9 @@ export function createRestartEmpty(restart: Restarter = byKilling): Fault {
   };
 }
 
-export const restartEmpty: Fault = createRestartEmpty();
+export const restartEmpty: SystemFault = createRestartEmpty();
 
-async function beginRestart(context: FaultContext, restart: Restarter): Promise<ActiveFault> {
+async function beginRestart(context: SystemFaultContext, restart: Restarter): Promise<ActiveFault> {
   const { options, nowNs, signal } = context;
   const one = await openOneRedis(context);
   const { held, name } = one;

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { notApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { cutTail, isDataKept, putBack } from './kept-data.ts';
 import { keyExists, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
@@ -27,7 +27,7 @@ const routes = ['snapshot', 'aof-tail'] as const;
 const answersWithinMs = 10_000;
 
 /** @param age replaces the default injector */
-export function createRestartOlder(age: Ager = byFiles): Fault {
+export function createRestartOlder(age: Ager = byFiles): SystemFault {
   return {
     ...declaredFault('restart-older'),
     title: 'kill a server and restart it with the data that keep-data saved',
@@ -38,7 +38,7 @@ export function createRestartOlder(age: Ager = byFiles): Fault {
   };
 }
 
-export const restartOlder: Fault = createRestartOlder();
+export const restartOlder: SystemFault = createRestartOlder();
 
 /** The server's run ID and lock state. */
 interface Reported {
@@ -48,7 +48,7 @@ interface Reported {
   readonly counter: bigint | undefined;
 }
 
-async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFault> {
+async function beginRestart(context: SystemFaultContext, age: Ager): Promise<ActiveFault> {
   const { lock, options, signal } = context;
   const one = await openOneRedis(context);
   const { name, servers, held } = one;
@@ -96,7 +96,7 @@ function agedEvidence(
   name: string,
   { before, after, lostBytes }: { before: Reported; after: Reported; lostBytes: number },
   ttlMs: number,
-  { nowNs }: FaultContext,
+  { nowNs }: SystemFaultContext,
 ): readonly Evidence[] {
   const another = after.runId !== undefined && after.runId !== before.runId;
   const about = { source: name, atNs: nowNs() };

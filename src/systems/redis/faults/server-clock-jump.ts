@@ -3,7 +3,7 @@
  * time, so all its leases end that much earlier, and no holder is notified.
  */
 import { z } from 'zod';
-import type { Fault, FaultContext } from '../../../scenario-run/faults/fault.ts';
+import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import {
   type ActiveFault,
   type FaultPlace,
@@ -27,7 +27,7 @@ const maxMs = 365 * 24 * 3600 * 1000;
 const toleranceMs = 20;
 
 /** @param move replaces the default injector */
-export function createServerClockJump(move: ClockMover = byLab): Fault {
+export function createServerClockJump(move: ClockMover = byLab): SystemFault {
   return {
     ...declaredFault('server-clock-jump'),
     title: "set a Redis server's wall clock forward, so that its leases end early",
@@ -43,7 +43,7 @@ export function createServerClockJump(move: ClockMover = byLab): Fault {
   };
 }
 
-export const serverClockJump: Fault = createServerClockJump();
+export const serverClockJump: SystemFault = createServerClockJump();
 
 function withoutClock({ kind }: FaultPlace): string | undefined {
   if (kind !== 'redis' && kind !== 'redlock')
@@ -58,7 +58,7 @@ async function wallClockMs(connection: ServerConnection): Promise<number> {
   return Number(seconds) * 1000 + Number(micros) / 1000;
 }
 
-async function beginJump(context: FaultContext, move: ClockMover): Promise<ActiveFault> {
+async function beginJump(context: SystemFaultContext, move: ClockMover): Promise<ActiveFault> {
   const { options, nowNs } = context;
   const byMs = parseDuration(String(options['by']));
   const one = await openOneRedis(context);

@@ -5,7 +5,7 @@
  */
 import { notOwner } from '../../../chaos/protocol/failure.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import type { LeaseStep } from '../../../scenario-run/resource/lease-request.ts';
+import type { LeaseStep } from '../../../services/resource/lease-request.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import {
   betweenRequestsOf,

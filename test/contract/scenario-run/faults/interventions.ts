@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   createIntervention,
   type InterventionKind,
-} from '../../../../src/scenario-run/faults/intervention.ts';
+} from '../../../../src/chaos/server-faults/intervention.ts';
 import type { Intervention, LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AcceptRule } from '../../../../src/domain/run/scenario.ts';
-import { ResourceClient } from '../../../../src/scenario-run/resource/resource-client.ts';
+import { ResourceClient } from '../../../../src/services/resource/resource-client.ts';
 import { startResourceServer } from '../../../../src/scenario-run/resource/resource-server.ts';
 import type {
   ResourceServer,
   WriteReply,
   WriteRequest,
-} from '../../../../src/scenario-run/resource/resource.ts';
+} from '../../../../src/services/resource/resource.ts';
 
 let requests = 0;
 

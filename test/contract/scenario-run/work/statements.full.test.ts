@@ -5,10 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { toScenario } from '../../../../src/cli/commands/run/scenario-files.ts';
 import { neverAborted } from '../../../../src/domain/waiting.ts';
 import { compileWork } from '../../../../src/scenario-run/work/compile.ts';
-import type { WorkDatabase } from '../../../../src/scenario-run/work/database.ts';
+import type { WorkDatabase } from '../../../../src/services/work-database.ts';
 import { Interleaver } from '../../../../src/scenario-run/work/interleaver.ts';
 import { prepareWork } from '../../../../src/scenario-run/work/prepare.ts';
-import { chaosCatalog } from '../../../../src/systems/registry.ts';
+import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
 import { workSystem as mysql } from '../../../../src/systems/sql/mysql/resource/work.ts';
 import { workSystem as postgres } from '../../../../src/systems/sql/postgres/resource/work.ts';
 import {

@@ -7,7 +7,7 @@ import {
   type WorkSession,
   type WorkSystem,
   type WorkValue,
-} from '../../../../scenario-run/work/database.ts';
+} from '../../../../services/work-database.ts';
 import { openMysqlService } from '../app/app-service.ts';
 import { syntax } from '../app/run-script.ts';
 import { urlForScripts } from '../app/script-database.ts';

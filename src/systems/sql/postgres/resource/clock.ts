@@ -1,5 +1,5 @@
 /** Moves the time that the user's statements read. PostgreSQL has no setting for that. */
-import type { WorkDatabase } from '../../../../scenario-run/work/database.ts';
+import type { WorkDatabase } from '../../../../services/work-database.ts';
 import type { SqlAccess } from '../../../../services/services.ts';
 import { isOwn } from '../app/databases.ts';
 import { syntax } from '../app/run-script.ts';

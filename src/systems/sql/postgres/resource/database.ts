@@ -10,7 +10,7 @@ import {
   type DatabaseRow,
   type SqlSession,
   type SqlValue,
-} from '../../../../scenario-run/resource/database.ts';
+} from '../../../../services/resource/database.ts';
 import { DatabaseError, PostgresPool, type PostgresConnection } from '../client/connection.ts';
 
 const connections = 4;

@@ -1,10 +1,6 @@
 /** The workers' connections. They are reused, because a new backend costs more than a whole order. */
 import type { ClientConfig, FieldDef } from 'pg';
-import type {
-  StatementReply,
-  WorkSession,
-  WorkValue,
-} from '../../../../scenario-run/work/database.ts';
+import type { StatementReply, WorkSession, WorkValue } from '../../../../services/work-database.ts';
 import type { SqlAccess } from '../../../../services/services.ts';
 import { DatabaseError, PostgresConnection } from '../client/connection.ts';
 import { withClockAhead } from './clock.ts';

@@ -1,5 +1,5 @@
 /** Runs the user's own statements on PostgreSQL. */
-import { statementTimeoutMs, type WorkSystem } from '../../../../scenario-run/work/database.ts';
+import { statementTimeoutMs, type WorkSystem } from '../../../../services/work-database.ts';
 import { cannotConnect } from '../../client/failures.ts';
 import { clientConfig, openPostgresService } from '../app/app-service.ts';
 import { syntax } from '../app/run-script.ts';

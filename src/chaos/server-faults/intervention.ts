@@ -5,9 +5,9 @@
 import { z } from 'zod';
 import { notApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { Intervention, InterventionName, ObservedEnd } from '../../chaos/protocol/protocol.ts';
-import type { Fault, FaultContext } from './fault.ts';
-import { type ActiveFault, declaredFault } from '../../chaos/server-faults/fault.ts';
+import type { Intervention, InterventionName, ObservedEnd } from '../protocol/protocol.ts';
+import type { SystemFault, SystemFaultContext } from './system-fault.ts';
+import { type ActiveFault, declaredFault } from './fault.ts';
 
 /** Describes an intervention and the end causes that the observer may report for it. */
 export interface InterventionKind {
@@ -21,7 +21,7 @@ export interface InterventionKind {
 const requestTimeoutMs = 2000;
 
 /** @param broken replaces the protocol's injector, so that tests can verify the evidence */
-export function createIntervention(kind: InterventionKind, broken?: Intervention): Fault {
+export function createIntervention(kind: InterventionKind, broken?: Intervention): SystemFault {
   const { name, title, needs } = kind;
   return {
     ...declaredFault(name),
@@ -36,7 +36,7 @@ export function createIntervention(kind: InterventionKind, broken?: Intervention
 }
 
 async function intervene(
-  context: FaultContext,
+  context: SystemFaultContext,
   { name, causes }: InterventionKind,
   act: Intervention | undefined,
 ): Promise<ActiveFault> {

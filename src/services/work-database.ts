@@ -1,6 +1,6 @@
 /** What the user's own statements require of a database. `systems/sql/` implements it. */
-import type { RestoreData } from '../../services/server-data.ts';
-import type { ServerDescription, SqlRow } from '../../services/services.ts';
+import type { RestoreData } from './server-data.ts';
+import type { ServerDescription, SqlRow } from './services.ts';
 
 /** A column of a result, in a form that can be bound again without loss. */
 export interface WorkValue {
