@@ -1,6 +1,6 @@
 /** The server faults of `run` that a test can use. */
 import type { ServerFault } from '../chaos/server-faults/fault.ts';
-import type { FaultScript } from '../chaos/server-faults/outage-plan.ts';
+import type { FaultSequence } from '../chaos/server-faults/outage-plan.ts';
 import type { AppFaultName } from '../domain/run/app-faults.ts';
 import type { TargetKind } from '../domain/target.ts';
 import type { AppSystems } from './services.ts';
@@ -26,10 +26,10 @@ export async function serverFaultsFor(
 }
 
 /** What one trial injects into the servers. It has no steps if the fault acts on the program. */
-export function trialScript(
+export function trialSequence(
   name: AppFaultName,
   known: ReadonlyMap<string, ServerFault>,
-): FaultScript {
+): FaultSequence {
   const names = [known.get(name)?.preparedBy ?? [], name].flat();
   const faults = names.flatMap((one) => known.get(one) ?? []);
   return {

@@ -24,7 +24,7 @@ export interface FaultBegin {
 }
 
 /** The server faults of one scenario or trial, in order. */
-export interface FaultScript {
+export interface FaultSequence {
   readonly name: string;
   readonly steps: readonly (FaultBegin | { readonly ends: string })[];
   readonly executions: number;
@@ -36,7 +36,7 @@ export interface PlannedAction {
   readonly server?: string;
 }
 
-export interface ScriptOutage {
+export interface SequenceOutage {
   readonly name: string;
   readonly executions: number;
   /** Those of one execution. */
@@ -47,7 +47,7 @@ export interface ScriptOutage {
 }
 
 export interface OutagePlan {
-  readonly scripts: readonly ScriptOutage[];
+  readonly sequences: readonly SequenceOutage[];
   readonly kills: number;
   /** All the servers that a fault is acting on. */
   readonly mostDown: number;
@@ -60,34 +60,34 @@ type Source = Pick<ServerSource, 'target' | 'members' | 'can'>;
  * @throws {UsageError} `fault-unavailable` if a fault would begin while another has a server down
  */
 export function planOutages(
-  scripts: readonly FaultScript[],
+  sequences: readonly FaultSequence[],
   source: Source,
   health: ClusterHealth,
 ): OutagePlan {
-  const planned = scripts.map((script) => {
+  const planned = sequences.map((sequence) => {
     const simulation = new Simulation(source, health);
-    for (const step of script.steps) {
+    for (const step of sequence.steps) {
       if ('ends' in step) simulation.end(step.ends);
-      else simulation.begin(step, script.name);
+      else simulation.begin(step, sequence.name);
     }
     simulation.end(undefined);
     const { actions, mostDown, hazards } = simulation;
-    return { name: script.name, executions: script.executions, actions, mostDown, hazards };
+    return { name: sequence.name, executions: sequence.executions, actions, mostDown, hazards };
   });
   return {
-    scripts: planned.filter(({ actions }) => actions.length > 0),
+    sequences: planned.filter(({ actions }) => actions.length > 0),
     kills: planned.reduce((sum, one) => sum + one.executions * killsOf(one), 0),
     mostDown: Math.max(0, ...planned.map(({ mostDown }) => mostDown)),
   };
 }
 
 /** Each fault once. */
-export function faultsIn(scripts: readonly FaultScript[]): readonly FaultOn<never>[] {
-  const steps = scripts.flatMap((script) => script.steps);
+export function faultsIn(sequences: readonly FaultSequence[]): readonly FaultOn<never>[] {
+  const steps = sequences.flatMap((sequence) => sequence.steps);
   return [...new Set(steps.flatMap((step) => ('fault' in step ? step.fault : [])))];
 }
 
-function killsOf({ actions }: ScriptOutage): number {
+function killsOf({ actions }: SequenceOutage): number {
   return actions.filter(({ action }) => action === 'kill').length;
 }
 
@@ -104,7 +104,7 @@ class Simulation {
     this.#health = health;
   }
 
-  begin({ id, fault, options }: FaultBegin, script: string): void {
+  begin({ id, fault, options }: FaultBegin, sequence: string): void {
     const actions = fault.actions?.(this.#source.target.kind, options) ?? [];
     const thawsReplicas = actions.some(
       ([action, role]) => action === 'thaw' && role === 'replicas',
@@ -112,7 +112,7 @@ class Simulation {
     const active = [...this.#down.values()].find(({ undo }) => undo !== 'thaw' || !thawsReplicas);
     if (active !== undefined) {
       throw new UsageError(
-        `${script}: ${fault.name} would begin while step ${active.stepId} has a server down`,
+        `${sequence}: ${fault.name} would begin while step ${active.stepId} has a server down`,
         {
           code: 'fault-unavailable',
           hint: 'a live cluster must be whole before each fault: end the first fault, split the scenario, or use --lab',
@@ -128,7 +128,7 @@ class Simulation {
     this.hazards.push(...faultHazards(fault, possible, this.#health));
   }
 
-  /** @param id undefined at the end of the script */
+  /** @param id undefined at the end of the sequence */
   end(id: string | undefined): void {
     for (const [server, { undo, stepId }] of this.#down) {
       if (id === undefined || id === stepId) this.#act(undo, server, stepId);

@@ -40,8 +40,8 @@ export function wholeFinding({ members }: ServerSource, health: ClusterHealth): 
 }
 
 /** The first hazard of this kind, with the name of its scenario or trial. */
-function hazardIn({ scripts }: OutagePlan, kind: Hazard['kind']): Hazard | undefined {
-  return scripts
+function hazardIn({ sequences }: OutagePlan, kind: Hazard['kind']): Hazard | undefined {
+  return sequences
     .flatMap(({ name, hazards }) =>
       hazards.map((one) => ({ ...one, reason: `${name}: ${one.reason}` })),
     )
@@ -75,8 +75,8 @@ export function quorumFindings(plan: OutagePlan): readonly LiveFinding[] {
 }
 
 /** The commands that undo the plan. Each is tried on every server, because the roles change. */
-export function recoveryActions({ scripts }: OutagePlan): readonly RecoveryAction[] {
-  const planned = scripts.flatMap(({ actions }) => actions.map(({ action }) => action));
+export function recoveryActions({ sequences }: OutagePlan): readonly RecoveryAction[] {
+  const planned = sequences.flatMap(({ actions }) => actions.map(({ action }) => action));
   return [...new Set(planned.filter(isRecovery))].sort();
 }
 
@@ -145,7 +145,9 @@ function* serverObstacles(
   { plan, health }: PlannedFaults,
 ): Generator<string> {
   const unlisted = members.filter(({ name }) => !servers.some((one) => one.name === name));
-  const actions = plan.scripts.flatMap((script) => script.actions.map(({ action }) => action));
+  const actions = plan.sequences.flatMap((sequence) =>
+    sequence.actions.map(({ action }) => action),
+  );
   const needsCommands = actions.some((one) => isInjection(one) && customFaultOf(one) === undefined);
   if (needsCommands && unlisted.length > 0)
     yield `add ${unlisted.map(({ name }) => name).join(', ')} to \`servers\`, because any server can become the primary`;

@@ -6,7 +6,7 @@ import type { Verdict } from './verdict.ts';
 import type { Sharded } from './shard.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestedSource } from './provenance.ts';
-import type { Situation, StatementReport, OrdersReport } from './sql-work.ts';
+import type { SituationId, StatementReport, OrdersReport } from './sql-work.ts';
 import type { ComposeReport } from './compose-report.ts';
 
 /**
@@ -155,7 +155,7 @@ export interface CellReport {
   readonly scenario: string;
   readonly title: string;
   /** Set if the steps were generated. */
-  readonly situation?: Situation | undefined;
+  readonly situation?: SituationId | undefined;
   /** Set in the cell that stands for all orders of a fault, if they ran. */
   readonly orders?: OrdersReport | undefined;
   /** The `scenario` of that cell, if this is one of its orders. `main` then has the steps of its injection. */
@@ -187,7 +187,7 @@ export interface NotApplicable {
   readonly reason: string;
   /** The user named it, and it lacked only an opt-in or a command. The run cannot pass. */
   readonly requested?: true | undefined;
-  /** An opt-in or a command of the context would let it run. Set for the fault of a generated script. */
+  /** An opt-in or a command of the context would let it run. Set for the fault of a generated scenario. */
   readonly lacksPermission?: boolean | undefined;
 }
 

@@ -1,7 +1,7 @@
 /** A validated scenario: its steps, workers and invariants. Plain data. */
 import type { TargetKind } from '../target.ts';
 import type { Verdict } from './verdict.ts';
-import type { Situation, SqlWork } from './sql-work.ts';
+import type { SituationId, SqlWork } from './sql-work.ts';
 
 /** A span that may depend on the granted lease: `factor * lease + addMs`. */
 export interface Span {
@@ -157,7 +157,7 @@ export interface Scenario {
   /** The program of every worker. Undefined means the built-in worker. */
   readonly worker: WorkerProgram | undefined;
   readonly limits: { readonly runMs: number; readonly faultMs: number };
-  /** Empty if scripts are still to be generated from `resource.work`. */
+  /** Empty if scenarios are still to be generated from `resource.work`. */
   readonly steps: readonly Step[];
   readonly invariants: readonly InvariantSpec[];
   readonly reportOnly: readonly InvariantSpec[];
@@ -169,22 +169,22 @@ export interface Scenario {
   readonly expectOn?: Readonly<Record<string, readonly string[]>>;
   /** The user's statements bind the lock's token. */
   readonly needsFence?: boolean;
-  /** Scripts are generated for each column of the matrix, because its faults differ. */
+  /** Scenarios are generated for each column of the matrix, because its faults differ. */
   readonly onlyColumn?: string;
   readonly generated?: {
-    readonly situation: Situation;
-    /** If false, an invariant that this script does not exercise is only reported. */
+    readonly situation: SituationId;
+    /** If false, an invariant that this scenario does not exercise is only reported. */
     readonly exercisesAll: boolean;
     /** The steps, as lines of a scenario file. */
     readonly yaml: readonly string[];
-    /** Absent if the steps run as they are. Otherwise, the scripts of a group share one injection. */
+    /** Absent if the steps run as they are. Otherwise, the scenarios of a group share one injection. */
     readonly group?: {
-      /** That of the script which stands for all orders. */
+      /** The name of the scenario that reports all orders of the situation. */
       readonly name: string;
-      /** The one order that any other script stands for. */
+      /** The single order that this scenario reports. Undefined if it reports all. */
       readonly turns: string | undefined;
     };
-    /** It stands for all orders of a fault that also has scripts for single orders. */
+    /** It reports all orders of a situation, some of which also have their own scenario. */
     readonly isSummary?: boolean;
     /** The statements' clock moves ahead by this when the second holder begins. */
     readonly clockAheadMs?: number;

@@ -25,7 +25,7 @@ export interface WorkOperation<Statement = WorkStatement> {
 export const noRowRules = ['reject', 'continue'] as const;
 
 export interface SqlWork {
-  /** The name in the file. All scripts that are generated from it share it. */
+  /** The name in the file. All scenarios that are generated from it share it. */
   readonly scenario: string;
   readonly file: string;
   readonly database: WorkDatabaseKind;
@@ -39,8 +39,8 @@ export interface SqlWork {
   readonly invariantPositions: ReadonlyMap<string, SourcePosition>;
 }
 
-/** Identifies a generated script in plans and reports. */
-export interface Situation {
+/** Identifies a generated scenario in plans and reports. */
+export interface SituationId {
   /** The name in the file. */
   readonly scenario: string;
   /** One of `statementFaults`, or a fault of the context. Undefined if A and B work in turn. */
@@ -57,7 +57,7 @@ export interface Situation {
 export const holderRelations = ['turns', 'overlap', 'crash', 'alone'] as const;
 export type HolderRelation = (typeof holderRelations)[number];
 
-/** `unfinished`: the fault had another outcome the second time, or its script did not end. */
+/** `unfinished`: the fault had another outcome the second time, or its scenario did not end. */
 export const confirmations = ['confirmed', 'contradicted', 'unfinished'] as const;
 
 /** The orders of one fault, which ran on the database alone. */

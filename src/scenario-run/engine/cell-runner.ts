@@ -36,7 +36,7 @@ import { isRunDatabase } from '../../services/resource/run-database.ts';
 import { executionRequest } from './execution-request.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { allEnded } from '../../domain/deferred.ts';
-import { isBareInjection } from '../plan/scripts.ts';
+import { isBareInjection } from '../plan/generated-scenarios.ts';
 
 export const executionsAtOnce = 3;
 /** The time for clients of a live service to recover between faults. */

@@ -206,7 +206,7 @@ function customInvariants(
   });
 }
 
-/** Faults end before their workers and proxies close, even if the script fails. */
+/** Faults end before their workers and proxies close, even if the scenario fails. */
 function openFaults(options: FaultLogOptions, undoing: Undoing): FaultLog {
   const faults = new FaultLog(options);
   undoing.push('faults', async () => {

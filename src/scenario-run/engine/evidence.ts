@@ -6,7 +6,7 @@ import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { LedgerRow } from '../../services/resource/resource.ts';
 import { coded, type ExecutionProblem } from './problems.ts';
-import type { Performed } from './script.ts';
+import type { Performed } from './step-runner.ts';
 
 export interface ExecutionFacts {
   readonly scenario: Scenario;
@@ -130,7 +130,7 @@ function expiryProblems(facts: ExecutionFacts): readonly string[] {
 
 function lagProblems(facts: ExecutionFacts): readonly string[] {
   const { schedulerLagMs, totalLagMs, leaseMs, machine } = facts;
-  // Many short delays matter only if the script did not go as planned.
+  // Many short delays matter only if the scenario did not go as planned.
   const disturbed = [...stepProblems(facts), ...expiryProblems(facts)].length > 0;
   const lagMs = Math.max(schedulerLagMs, disturbed ? totalLagMs : 0);
   if (lagMs <= leaseMs / 4) return [];

@@ -46,7 +46,7 @@ export interface ExecutionContext {
   readonly catalog: ChaosCatalog;
   /** Binds a worker's process group to the throwaway servers. */
   readonly adopt: (group: ProcessIdentity) => void;
-  /** Resolves when the script may begin. */
+  /** Resolves when the scenario may begin. */
   readonly onReady: () => Promise<void>;
   readonly onStep: (step: StepReport) => void;
 }

@@ -14,7 +14,7 @@ import { ClockMeter } from './clock-meter.ts';
 import { LagMeter, type SilentTime } from './lag-meter.ts';
 import { isCustomCheck } from '../resource/scenario-checks.ts';
 import { coded, withProblems, type ExecutionProblem } from './problems.ts';
-import { runScenarioSteps, scriptNotRun, type ScriptResult } from './script.ts';
+import { runScenarioSteps, stepsNotRun, type StepsResult } from './step-runner.ts';
 import { prepareEnvironment, type ExecutionEnvironment } from './environment.ts';
 import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
@@ -24,7 +24,7 @@ import { timeoutSignal } from '../../domain/waiting.ts';
 import { withStatements } from './work-evidence.ts';
 import { deferred } from '../../domain/deferred.ts';
 import { takeDatabase } from './open-resource.ts';
-import { isBareInjection } from '../plan/scripts.ts';
+import { isBareInjection } from '../plan/generated-scenarios.ts';
 
 export interface ExecutionResult {
   readonly report: ExecutionReport;
@@ -62,7 +62,7 @@ export async function runExecution(
 }
 
 interface Executed {
-  readonly script: ScriptResult;
+  readonly stepsResult: StepsResult;
   /** Custom checks that failed before the first step. If there are any, no step ran. */
   readonly initialFailures: readonly string[];
   readonly schedulerLagMs: number;
@@ -87,15 +87,15 @@ async function execute(
   const lag = new LagMeter(environment.actors.values(), heartbeatEveryMs);
   const clock = new ClockMeter();
   const initialFailures = await environment.customChecks.steadyState();
-  const script =
+  const stepsResult =
     initialFailures.length > 0
-      ? scriptNotRun(request.scenario)
+      ? stepsNotRun(request.scenario)
       : await runSteps(request, context, environment);
   await environment.faults.endAll();
   await environment.routes.atEnd();
   const schedulerLagMs = lag.stop(silentTimes(environment));
-  const totalLagMs = lag.totalWithin(script.leaseMs);
-  return { script, initialFailures, schedulerLagMs, totalLagMs, clockStepMs: clock.stop() };
+  const totalLagMs = lag.totalWithin(stepsResult.leaseMs);
+  return { stepsResult, initialFailures, schedulerLagMs, totalLagMs, clockStepMs: clock.stop() };
 }
 
 /** Reads the final state of the lock and the resource, and runs the last custom checks. */
@@ -132,15 +132,15 @@ function report(
   cutShort: string | undefined,
 ): ExecutionReport {
   const { scenario, protocol } = request;
-  const { environment, script, schedulerLagMs, clockStepMs } = observed;
+  const { environment, stepsResult, schedulerLagMs, clockStepMs } = observed;
   const faults = environment.faults.reports();
   const facts = {
     arm: request.mutation ?? 'main',
     folder: request.folderName,
     tookMs: environment.recorder.reportMs(),
-    steps: script.steps,
+    steps: stepsResult.steps,
     faults,
-    timeline: timelineOf(script.steps, faults),
+    timeline: timelineOf(stepsResult.steps, faults),
     schedulerLagMs,
     clockStepMs,
   };
@@ -156,13 +156,13 @@ function report(
   const { exposedWorkers } = environment.faults;
   const gaps = missingEvidence({
     ...observed,
-    ...script,
+    ...stepsResult,
     scenario,
     faults,
     exposedWorkers,
     machine: hostname(),
   });
-  const { protection } = script;
+  const { protection } = stepsResult;
   // Without the lock, the remaining steps and what they would have shown do not apply.
   const judged = invariants.filter(
     ({ verdict }) => protection === undefined || verdict === 'violated',
@@ -177,7 +177,7 @@ function report(
     scenario,
     request.work.work,
     environment.statements ?? [],
-    script.performed,
+    stepsResult.performed,
   );
 }
 
@@ -185,7 +185,7 @@ function runSteps(
   { scenario, protocol }: ExecutionRequest,
   context: ExecutionContext,
   environment: ExecutionEnvironment,
-): Promise<ScriptResult> {
+): Promise<StepsResult> {
   const limit = timeoutSignal(scenario.limits.runMs);
   return runScenarioSteps({
     scenario,
@@ -252,10 +252,10 @@ function messageOf(error: unknown): string {
 }
 
 function eventDescriber(
-  { script, environment }: Observed,
+  { stepsResult, environment }: Observed,
   history: History,
 ): (seq: number) => string {
-  const steps = new Map(script.performed.map(({ op, step }) => [op.id, step.id]));
+  const steps = new Map(stepsResult.performed.map(({ op, step }) => [op.id, step.id]));
   const stepOf = (op: string): string => steps.get(op)?.replace(/^[^-]*-/, '') ?? op;
   return (seq) => {
     const event = history.events[seq];

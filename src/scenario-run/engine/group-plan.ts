@@ -3,10 +3,10 @@ import type { ExecutionReport } from '../../domain/run/run-report.ts';
 import type { HolderRelation } from '../../domain/run/sql-work.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import type { Cell } from '../plan/cells.ts';
-import type { FaultGroup } from '../plan/fault-groups.ts';
-import type { WrittenSteps } from '../plan/frames.ts';
+import type { SituationGroup } from '../plan/situation-groups.ts';
+import type { WrittenSteps } from '../plan/situation-steps.ts';
 import { workStep } from '../plan/named-orders.ts';
-import { toScript } from '../plan/scripts.ts';
+import { generateScenario } from '../plan/generated-scenarios.ts';
 import { endToEndInvariants, isDataCheck, withInvariants } from '../work/checks.ts';
 import {
   hasAllInterleavings,
@@ -33,7 +33,7 @@ export interface PlayedOrder {
 }
 
 /** Without statements it needs no database, so several can wait for their leases at once. */
-export function injectionCell({ lead }: FaultGroup): Cell {
+export function injectionCell({ lead }: SituationGroup): Cell {
   const scenario = withInvariants(lead.scenario, (spec) => !isDataCheck(spec));
   if (endToEndInvariants(scenario).length > 0) return { ...lead, scenario };
   return {
@@ -52,14 +52,14 @@ export function tokenPattern({
 }
 
 export function plannedOrders(
-  { frame, cells }: FaultGroup,
+  { situation, cells }: SituationGroup,
   prepared: PreparedWork,
   tokens: Tokens,
 ): GroupOrders {
-  const relation = tokens.length < 2 ? 'alone' : frame.relation;
+  const relation = tokens.length < 2 ? 'alone' : situation.relation;
   const pairs = holderPairs(prepared.work, tokens);
-  const awaitsExpiry = frame.awaitsExpiry === true;
-  // Only a script that waits could confirm an order that has to wait.
+  const awaitsExpiry = situation.awaitsExpiry === true;
+  // Only a scenario that waits could confirm an order that has to wait.
   const time = prepared.time.isReal && !awaitsExpiry ? timeless : prepared.time;
   const ordersFor = ({ scenario }: Cell): readonly StatementOrder[] => {
     const turns = scenario.generated?.group?.turns;
@@ -77,27 +77,27 @@ export function plannedOrders(
 
 /** Splits the turns into those before the fault, those of the new holder after it, and the rest. */
 export function aroundFault(
-  { frame }: FaultGroup,
+  { situation }: SituationGroup,
   { order: { holders, elapsedMs }, result }: PlayedOrder,
   { time }: PreparedWork,
 ): Readonly<Record<'first' | 'second' | 'rest', readonly TurnStretch[]>> {
   const rest = [...stretchesOf(holders, result.taken)];
   // The wait for the lease would change this order, so it comes before the first statement.
-  if (frame.awaitsExpiry && elapsedMs < time.elapsedMs) return { first: [], second: [], rest };
+  if (situation.awaitsExpiry && elapsedMs < time.elapsedMs) return { first: [], second: [], rest };
   const first = rest.splice(0, rest[0]?.worker === holders[0].worker ? 1 : 0);
   return { first, second: rest.splice(0, 1), rest };
 }
 
 export function confirmationCell(
-  group: FaultGroup,
+  group: SituationGroup,
   played: PlayedOrder,
   prepared: PreparedWork,
   catalog: ChaosCatalog,
 ): Cell {
-  const { lead, frame } = group;
+  const { lead, situation } = group;
   const { scenario } = lead;
   const { holders, elapsedMs } = played.order;
-  // A script checks its invariants after each of its own steps.
+  // A scenario checks its invariants after each of its own steps.
   const checksDuring = scenario.invariants.some(({ probe }) => probe?.when.includes('during'));
   const written = (stretches: readonly TurnStretch[]): WrittenSteps =>
     stretches.flatMap(({ worker, stops }) =>
@@ -114,7 +114,7 @@ export function confirmationCell(
   const clockAheadMs = prepared.time.isReal ? 0 : elapsedMs;
   return {
     ...lead,
-    scenario: toScript(scenario, frame, parts, { clockAheadMs }, catalog),
+    scenario: generateScenario(scenario, situation, parts, { clockAheadMs }, catalog),
     folderName: `${lead.folderName}/confirmation`,
   };
 }

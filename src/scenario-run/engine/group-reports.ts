@@ -3,7 +3,7 @@ import type { ReportedEnd } from '../../chaos/early-end.ts';
 import type { CellReport, ExecutionReport, InvariantReport } from '../../domain/run/run-report.ts';
 import { falseResult, noRow, type OrdersReport } from '../../domain/run/sql-work.ts';
 import type { Cell } from '../plan/cells.ts';
-import type { FaultGroup } from '../plan/fault-groups.ts';
+import type { SituationGroup } from '../plan/situation-groups.ts';
 import { adviceFor } from '../work/advice.ts';
 import { stretchesOf, type StatementOrder } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
@@ -35,24 +35,27 @@ const maxDoubts = 3;
 
 /** For an injection that allows no orders: it failed, or the servers refused the lock. */
 export function sharedReports(
-  group: FaultGroup,
+  group: SituationGroup,
   injected: CellReport,
 ): ReadonlyMap<Cell, CellReport> {
   return new Map(group.cells.map((cell) => [cell, { ...injected, ...headOf(cell, group) }]));
 }
 
-export function groupReports(group: FaultGroup, facts: GroupFacts): ReadonlyMap<Cell, CellReport> {
+export function groupReports(
+  group: SituationGroup,
+  facts: GroupFacts,
+): ReadonlyMap<Cell, CellReport> {
   return new Map(group.cells.map((cell) => [cell, cellReport(cell, group, facts)]));
 }
 
 function headOf(
   { scenario: { name, title } }: Cell,
-  group: FaultGroup,
+  group: SituationGroup,
 ): Pick<CellReport, 'scenario' | 'title' | 'replayOf'> {
   return { scenario: name, title, replayOf: name === group.name ? undefined : group.name };
 }
 
-function cellReport(cell: Cell, group: FaultGroup, facts: GroupFacts): CellReport {
+function cellReport(cell: Cell, group: SituationGroup, facts: GroupFacts): CellReport {
   const { injected, planned, prepared, ended, failure } = facts;
   const head = headOf(cell, group);
   const isLead = head.replayOf === undefined;
@@ -158,7 +161,7 @@ function statementsOf(
 }
 
 function ordersReport(
-  group: FaultGroup,
+  group: SituationGroup,
   played: readonly PlayedOrder[],
   facts: GroupFacts,
 ): OrdersReport {
@@ -181,11 +184,11 @@ function ordersReport(
 }
 
 function describeViolation(
-  group: FaultGroup,
+  group: SituationGroup,
   played: PlayedOrder,
   facts: GroupFacts,
 ): FirstViolation {
-  const { event, relation } = group.frame;
+  const { event, relation } = group.situation;
   const [{ worker: victim, operation }] = played.order.holders;
   const { first, second, rest } = aroundFault(group, played, facts.prepared);
   const next = stopText(operation.stops[first[0]?.stops.length ?? 0]);

@@ -32,7 +32,7 @@ export async function openResource(request: ExecutionRequest, undoing: Undoing):
 
 /**
  * Waits for the user's database, and resets it. The workers have started by then, while an earlier
- * script waited for its lease.
+ * scenario waited for its lease.
  * @param ended resolves when the execution has been undone
  */
 export async function takeDatabase(

@@ -31,7 +31,7 @@ export async function rehearse(
 ): Promise<readonly string[]> {
   const found: string[] = [];
   const { cells } = await chooseCells({ ...request, repeat: 1 });
-  // The first of the generated scripts stands for all.
+  // The scenarios that are generated from one file share their worker, so only the first is tried.
   for (const cell of cells.filter(
     ({ scenario, column }) =>
       scenario.generated?.situation.fault === undefined && column.kind === target.kind,

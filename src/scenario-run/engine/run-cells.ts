@@ -1,5 +1,5 @@
 /**
- * Runs the cells of a run. The generated scripts of one fault run together, in three steps:
+ * Runs the cells of a run. The generated scenarios of one fault run together, in three steps:
  * 1. The fault is injected once, which shows who gets the lock, and with which tokens.
  * 2. The orders that this allows run on the database alone.
  * 3. The first violation is repeated with the fault, the workers and the database.
@@ -10,7 +10,7 @@ import { allEnded } from '../../domain/deferred.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { CellReport, ExecutionReport } from '../../domain/run/run-report.ts';
 import type { Cell } from '../plan/cells.ts';
-import { faultGroups, type FaultGroup } from '../plan/fault-groups.ts';
+import { situationGroups, type SituationGroup } from '../plan/situation-groups.ts';
 import { serverFaultsOf } from '../plan/require-faults.ts';
 import type { Tokens } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
@@ -41,9 +41,9 @@ export async function runCells(
 ): Promise<readonly CellReport[]> {
   const { runner, request } = run;
   const limit = pLimit(executionsAtOnce);
-  const groups = faultGroups(cells, request.catalog);
+  const groups = situationGroups(cells, request.catalog);
   const single = cells.filter(({ scenario }) => scenario.generated?.group === undefined);
-  // These wait for their leases together, before any server goes down.
+  // Faults on workers run first and concurrently, so that their leases expire before any server goes down.
   const early = new Map(
     groups
       .filter(({ lead }) => serverFaultsOf(lead.scenario, request.catalog).length === 0)
@@ -70,7 +70,7 @@ export async function runCells(
 
 /** @param tokensSeen the first tokens with each pattern. Later faults use them, and so share their orders. */
 async function finishGroup(
-  group: FaultGroup,
+  group: SituationGroup,
   injected: CellReport,
   tokensSeen: Map<string, Tokens>,
   run: CellsRun,
@@ -112,13 +112,13 @@ function isComplete({ steps, faults, cutShort }: ExecutionReport): boolean {
 
 /** A violation still counts if the rest does not run. */
 async function replayOrders(
-  { lead }: FaultGroup,
+  { lead }: SituationGroup,
   planned: GroupOrders,
   { replayer, time }: PreparedWork,
   { end }: CellsRun,
 ): Promise<GroupReplay> {
   const played = new Map<PlayedOrder['order'], PlayedOrder>();
-  // Those of the lead come first, and include the others.
+  // The orders of the lead cell come first. They include those of the other cells.
   const orders = [...planned.byCell.values()].reverse().flat();
   try {
     await replayer.series(

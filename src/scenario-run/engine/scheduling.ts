@@ -2,7 +2,7 @@
 import type { ExecutionReport, ReasonCode } from '../../domain/run/run-report.ts';
 import type { ControlSpec, Scenario } from '../../domain/run/scenario.ts';
 import { judgeControl } from './verdicts.ts';
-import { isBareInjection } from '../plan/scripts.ts';
+import { isBareInjection } from '../plan/generated-scenarios.ts';
 
 /** Whether an invariant can read state that fencepost does not reset between executions. */
 export function checksUserState(

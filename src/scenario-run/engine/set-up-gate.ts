@@ -1,6 +1,6 @@
 /**
- * Delays scripts until other executions have finished their setup. On a small machine, starting a
- * dozen processes causes enough load for the leases of running scripts to expire.
+ * Delays scenarios until other executions have finished their setup. On a small machine, starting a
+ * dozen processes causes enough load for the leases of running scenarios to expire.
  */
 
 export class SetUpGate {

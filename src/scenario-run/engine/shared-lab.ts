@@ -1,8 +1,8 @@
-/** Lets the generated scripts of a run share their temporary servers, instead of starting them for each. */
+/** Lets the generated scenarios of a run share their temporary servers, instead of starting them for each. */
 import type { Deployment, DeploymentDriver } from '../../chaos/drivers/driver.ts';
 import type { TargetKind } from '../../domain/target.ts';
 
-/** A script with a server fault asks for a number of servers, and still gets its own. */
+/** A scenario with a server fault asks for a number of servers, and still gets its own. */
 export function sharingServers(
   driver: DeploymentDriver,
 ): DeploymentDriver & { close(): Promise<void> } {

@@ -5,7 +5,7 @@ import type { StatementReport } from '../../domain/run/sql-work.ts';
 import { adviceFor, type ViolationFacts } from '../work/advice.ts';
 import type { CompiledWork } from '../work/compile.ts';
 import { coded, withProblems } from './problems.ts';
-import type { Performed } from './script.ts';
+import type { Performed } from './step-runner.ts';
 import { statementFailures } from '../work/replayer.ts';
 
 export function withStatements(
@@ -29,7 +29,7 @@ export function withStatements(
   const isCustom = ({ invariant }: InvariantReport): boolean =>
     specs.some(({ name, probe }) => name === invariant && probe !== undefined);
   const invariants = report.invariants.map((one): InvariantReport => {
-    // The data of half-done work says nothing about the situation that the script describes.
+    // The data of half-done work says nothing about the situation that the scenario describes.
     if (isCustom(one) && isCutShort)
       return { ...one, verdict: 'inconclusive', note: `the work did not finish; ${one.note}` };
     const isOptional = one.verdict === 'not-exercised' && generated?.exercisesAll === false;
@@ -44,7 +44,7 @@ export function withStatements(
   const needed = work.operations.map(
     ({ items }) => (items.flat().find(({ writes }) => writes) ?? items[0]?.[0])?.label,
   );
-  // A generated script may end with a crash. `prepareWork` requires accepted work instead.
+  // A generated scenario may end with a crash. `prepareWork` requires accepted work instead.
   const isAccepted =
     generated !== undefined ||
     statements.some(

@@ -16,7 +16,7 @@ import {
 import { mutationRoles } from '../../chaos/protocol/protocol.ts';
 import { parseInvariants, type InvariantNames } from './invariants.ts';
 import { policyInvariant, policyShape, policySpecs } from './policy.ts';
-import { checkScript } from './script.ts';
+import { checkStepOrder } from './step-order.ts';
 import { checkShape, memberOf, waitShape, unknownWord } from '../../platform/files/shapes.ts';
 import { lockName, parseSteps, stepWords } from './steps.ts';
 import { workerMutations } from '../workers/worker-mutations.ts';
@@ -180,7 +180,7 @@ export function parseScenario(
     { workers: parsed.workers, stops, lineOf, catalog },
     problems,
   );
-  if (problems.length === 0) checkScript(steps, catalog.findFault, problems);
+  if (problems.length === 0) checkStepOrder(steps, catalog.findFault, problems);
   const folder = dirname(file);
   // Policies are declared under `policy`, not in the invariant lists.
   const listed = Object.fromEntries(

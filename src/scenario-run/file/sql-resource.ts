@@ -130,7 +130,7 @@ export function checkSqlScenario(
     if (file.faults !== undefined)
       refuse(
         ['faults'],
-        '`faults` selects generated scripts, so it cannot be used with `steps`',
+        '`faults` selects generated scenarios, so it cannot be used with `steps`',
         'remove one of them',
       );
     return;
@@ -139,5 +139,5 @@ export function checkSqlScenario(
   for (const key of ['controls', 'expect'] as const)
     if (file[key] !== undefined) refuse([key], `\`${key}\` requires \`steps\``, hint);
   if (file.workers.join() !== 'A,B')
-    refuse(['workers'], 'generated scripts use the workers A and B', hint);
+    refuse(['workers'], 'generated scenarios use the workers A and B', hint);
 }

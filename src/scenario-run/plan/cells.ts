@@ -27,7 +27,7 @@ export interface CellRequest {
   readonly scenarios: readonly Scenario[];
   readonly columns: readonly MatrixColumn[];
   readonly repeat: number;
-  /** The faults for which no script was generated. */
+  /** The faults for which no scenario was generated. */
   readonly leftOut?: readonly NotApplicable[];
   /** The scenarios that the user named, and that did not come from a folder. */
   readonly named?: readonly string[];

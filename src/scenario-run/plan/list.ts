@@ -70,7 +70,7 @@ async function listed(scenario: Scenario, catalog: ChaosCatalog): Promise<Listed
     ),
     ...(worker === undefined ? {} : { worker: worker.command }),
     typicalMs: typicalMs(scenario, catalog),
-    ...(steps.length === 0 && generatedScripts(scenario)),
+    ...(steps.length === 0 && generatedScenarios(scenario)),
   };
 }
 
@@ -103,7 +103,7 @@ function typicalMs({ steps, lock: { leaseMs } }: Scenario, { findFault }: ChaosC
 }
 
 /** The leases run out together. The orders are about the square of the statements and commits. */
-function generatedScripts({
+function generatedScenarios({
   resource: { work },
   lock,
 }: Scenario): Pick<ListedScenario, 'faults' | 'typicalMs'> {

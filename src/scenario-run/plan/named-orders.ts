@@ -4,9 +4,9 @@
  */
 import type { CompiledOperation } from '../work/compile.ts';
 import { crashTurns, interruptedTurns, inTurnOrder, type HolderPair } from '../work/orders.ts';
-import type { FaultFrame, FrameParts, WrittenSteps } from './frames.ts';
+import type { Situation, WorkSteps, WrittenSteps } from './situation-steps.ts';
 
-export interface NamedOrder extends Pick<FrameParts, 'first' | 'second' | 'rest'> {
+export interface NamedOrder extends Pick<WorkSteps, 'first' | 'second' | 'rest'> {
   /** Unique among the orders of one fault. */
   readonly id: string;
   readonly title: string;
@@ -26,7 +26,7 @@ const readingStatement = /\b(?:select|table|join|using|call)\b|\bupdate\b[^]*\bf
 
 /** In the last, A does the most that it can before the fault, and B then does all of its work. */
 export function namedOrders(
-  { relation, event, named }: FaultFrame,
+  { relation, event, named }: Situation,
   holders: HolderPair,
 ): readonly NamedOrder[] {
   const [{ operation: ofA }, { operation: ofB }] = holders;

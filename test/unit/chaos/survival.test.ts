@@ -55,7 +55,7 @@ it.each([
   const steps = [{ id: name, fault, options: {} }];
   const source = { target, members: [], can: () => true };
   const plan = planOutages([{ name, steps, executions: 1 }], source, health);
-  const hazard = plan.scripts[0]?.hazards[0];
+  const hazard = plan.sequences[0]?.hazards[0];
   expect(hazard?.kind).toBe(expected);
 
   const place = {

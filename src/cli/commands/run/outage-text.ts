@@ -42,7 +42,7 @@ export function commandPlan(
     checks: members.flatMap(({ name }) =>
       recoveryActions(plan).map((action) => shown({ action, server: name })),
     ),
-    scripts: plan.scripts.map(({ name, executions, actions }) => ({
+    scripts: plan.sequences.map(({ name, executions, actions }) => ({
       name,
       executions,
       commands: actions.map(shown),

@@ -2,7 +2,7 @@
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
 import type { CellPlan, RunPlan } from '../../../scenario-run/plan/plan.ts';
-import type { RunEstimate } from '../../../scenario-run/plan/fault-groups.ts';
+import type { RunEstimate } from '../../../scenario-run/plan/situation-groups.ts';
 import { amount } from '../../../domain/amount.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 
@@ -49,7 +49,7 @@ export function renderPlan(
       .flatMap(({ scenario, column }) =>
         plan.cells.filter((cell) => cell.scenario === scenario && cell.column === column),
       )
-      .flatMap(scriptLines),
+      .flatMap(generatedLines),
     ...plan.notApplicable.map(
       ({ scenario, column, reason }) => `not run: ${scenario} on ${column}: ${reason}`,
     ),
@@ -89,8 +89,14 @@ function controlEffect(how: string): string {
     : `disables a protection in the ${how}; must cause a violation`;
 }
 
-/** A generated script, which can be pasted into its scenario file. */
-function scriptLines({ scenario, column, title, steps, yaml = [] }: CellPlan): readonly string[] {
+/** A generated scenario, which can be pasted into its scenario file. */
+function generatedLines({
+  scenario,
+  column,
+  title,
+  steps,
+  yaml = [],
+}: CellPlan): readonly string[] {
   const undos = steps.flatMap(({ id, undo }) =>
     undo === undefined ? [] : `# undo of ${id}: ${undo}`,
   );

@@ -9,7 +9,7 @@ import type { ClusterAccess } from '../../../chaos/protocol/cluster-access.ts';
 import type { ChaosSystems } from '../../../chaos/protocol/systems.ts';
 import {
   planOutages,
-  type FaultScript,
+  type FaultSequence,
   type OutagePlan,
   faultsIn,
 } from '../../../chaos/server-faults/outage-plan.ts';
@@ -40,7 +40,7 @@ import { printable } from '../../../platform/terminal/escape.ts';
 import type { RunRequest } from '../../../scenario-run/engine/run-request.ts';
 import { chooseCells } from '../../../scenario-run/plan/cells.ts';
 import { serverFaultsOf } from '../../../scenario-run/plan/require-faults.ts';
-import { faultScripts } from '../../../scenario-run/plan/server-scripts.ts';
+import { faultSequences } from '../../../scenario-run/plan/fault-sequences.ts';
 
 export interface PreflightRequest {
   readonly systems: ChaosSystems;
@@ -53,7 +53,7 @@ export interface PreflightRequest {
   /** The faults that require permission. */
   readonly faults: readonly string[];
   /** Those of them that use the server driver. */
-  readonly scripts: readonly FaultScript[];
+  readonly sequences: readonly FaultSequence[];
 }
 
 export interface Clearance {
@@ -104,9 +104,9 @@ export async function preflightRun(
   const { cells } = await chooseCells(request);
   const protocols = [...new Set(cells.map(({ protocol }) => protocol.id))];
   const faults = [...new Set(cells.flatMap(({ scenario }) => serverFaultsOf(scenario, catalog)))];
-  const scripts = faultScripts(cells, catalog, controls);
+  const sequences = faultSequences(cells, catalog, controls);
   const clearance = await preflight(
-    { systems: catalog, target, permissions: live, resourceUrl, protocols, faults, scripts },
+    { systems: catalog, target, permissions: live, resourceUrl, protocols, faults, sequences },
     options,
     io,
   );
@@ -153,7 +153,7 @@ async function clearFaults(
   access: ClusterAccess | undefined,
   io: Io,
 ): Promise<Clearance> {
-  const { systems, target, permissions, faults, overrides, scripts } = live;
+  const { systems, target, permissions, faults, overrides, sequences } = live;
   const { findings, until } = await queryPermission(systems, target, permissions, overrides);
   io.err(`fencepost: ${faults.join(', ')} will act on the servers of ${displayTarget(target)}\n`);
   const permitted = { faults, findings: [] as LiveFinding[], untilMs: until?.getTime() ?? 0 };
@@ -162,7 +162,7 @@ async function clearFaults(
     requireGuards(target, more, io);
   };
   pass(...findings);
-  if (access === undefined || scripts.length === 0) return { permitted };
+  if (access === undefined || sequences.length === 0) return { permitted };
   // A `start` of ours would undo the fault of another run.
   if (!live.isDryRun) await requireUnmarked(systems, target);
   const source = await contextSource(target, access, permissions);
@@ -178,7 +178,7 @@ async function clearFaults(
 }
 
 async function checkCluster(
-  { scripts, permissions, isDryRun, overrides }: Live,
+  { sequences, permissions, isDryRun, overrides }: Live,
   source: ServerSource,
   pass: (...findings: readonly LiveFinding[]) => void,
   io: Io,
@@ -192,9 +192,9 @@ async function checkCluster(
     health = await readHealth(source, source.recoveryMs, io.signal);
   }
   pass(wholeFinding(source, health));
-  const plan = planOutages(scripts, source, health);
+  const plan = planOutages(sequences, source, health);
   pass(overridden(membershipFinding(health, plan), overrides), ...quorumFindings(plan));
   const detectionMs = await source.access.detectionMs?.(source.target);
-  requireSuitable(source, permissions, { faults: faultsIn(scripts), plan, health, detectionMs });
+  requireSuitable(source, permissions, { faults: faultsIn(sequences), plan, health, detectionMs });
   return plan;
 }

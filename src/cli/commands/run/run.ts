@@ -40,7 +40,7 @@ import { chaosCatalog } from '../../chaos-catalog.ts';
 import { preflightRun } from './preflight.ts';
 import { renderCommands, type CommandPlan } from './outage-text.ts';
 import type { Scenario } from '../../../domain/run/scenario.ts';
-import { withSituations } from '../../../scenario-run/plan/situations.ts';
+import { expandStatements } from '../../../scenario-run/plan/expand-statements.ts';
 import { announceSetup, workHost } from './sql-work.ts';
 import { type ChaosCatalog, withCustomFaults } from '../../../scenario-run/faults/catalog.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
@@ -51,7 +51,7 @@ import { stepWords } from '../../../scenario-run/file/steps.ts';
 import { compileWorks, withPreparedWork } from '../../../scenario-run/work/databases.ts';
 import { runPlan } from '../../../scenario-run/run-plan.ts';
 import { provenanceOf, targetVersion } from '../../provenance.ts';
-import { estimateRun, type RunEstimate } from '../../../scenario-run/plan/fault-groups.ts';
+import { estimateRun, type RunEstimate } from '../../../scenario-run/plan/situation-groups.ts';
 import { chooseCells } from '../../../scenario-run/plan/cells.ts';
 import { startDeadline } from '../../../chaos/early-end.ts';
 import { statementFaults } from '../../../domain/faults/table.ts';
@@ -104,7 +104,7 @@ async function runOn(
     tool: version(),
   };
   const compiled = await compileWorks(scenarios, resourceUrl, workHost(io));
-  const request = { ...written, ...(await withSituations(written, compiled)) };
+  const request = { ...written, ...(await expandStatements(written, compiled)) };
   const plan = requireSamePlan(options.plan ?? '', chosen.played, await planScenarios(request));
   await announceSetup(compiled, resourceUrl, options, io);
   await confirmLiveServers(target, resourceUrl, options, io);

@@ -26,7 +26,7 @@ import { identityOf } from './identity.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 import { preflight, type Clearance } from '../run/preflight.ts';
 import { renderCommands } from '../run/outage-text.ts';
-import { serverFaultsFor, trialScript } from '../../../services/server-faults.ts';
+import { serverFaultsFor, trialSequence } from '../../../services/server-faults.ts';
 import type { ProgressLine } from '../../output.ts';
 import { faultsIn } from '../../../chaos/server-faults/outage-plan.ts';
 import {
@@ -155,10 +155,10 @@ async function checkServers(
   const { chaos, systems, target, permissions } = request;
   const wanted = request.faults.filter(isServerFault);
   const known = await serverFaultsFor(systems, target?.kind ?? '', permissions?.faults);
-  const scripts = wanted.map((fault) => trialScript(fault, known));
-  const faults = faultsIn(scripts).map(({ name }) => name);
+  const sequences = wanted.map((fault) => trialSequence(fault, known));
+  const faults = faultsIn(sequences).map(({ name }) => name);
   return preflight(
-    { systems: chaos, target, permissions, protocols: [], faults, scripts },
+    { systems: chaos, target, permissions, protocols: [], faults, sequences },
     options,
     io,
   );

@@ -1,5 +1,5 @@
 /**
- * Runs a scenario's steps in order. An unexpected reply is recorded and the script continues. If a
+ * Runs a scenario's steps in order. An unexpected reply is recorded and the scenario continues. If a
  * step cannot be performed, the remaining steps are reported as not reached.
  */
 import { FencepostError } from '../../domain/errors.ts';
@@ -14,7 +14,7 @@ import type { FaultLog } from './fault-log.ts';
 import { expiryEvidence } from './expiry.ts';
 import type { LockWatch } from './lock-watch.ts';
 import type { HistoryRecorder } from '../../history/recorder.ts';
-import { findBegun } from '../file/script.ts';
+import { findBegun } from '../file/step-order.ts';
 import { stepText } from '../file/step-text.ts';
 import type { RouteCheck } from './route-check.ts';
 import {
@@ -25,7 +25,7 @@ import {
 } from '../workers/worker-protocol.ts';
 import { workCodes } from '../work/work-resource.ts';
 
-export interface ScriptContext {
+export interface StepsContext {
   readonly scenario: Scenario;
   readonly actors: ReadonlyMap<string, Actor>;
   readonly watch: LockWatch;
@@ -43,17 +43,17 @@ export interface ScriptContext {
   readonly afterStep: (step: Step) => Promise<void>;
 }
 
-/** An operation that the script sent, with its result. */
+/** An operation that the scenario sent, with its result. */
 export interface Performed {
   readonly step: Step;
   readonly op: OpMessage;
   readonly result: ResultMessage;
 }
 
-export interface ScriptResult {
+export interface StepsResult {
   readonly steps: readonly StepReport[];
   readonly performed: readonly Performed[];
-  /** Set if the script ended because the deployment refused a lock that it could have lost. */
+  /** Set if the scenario ended because the deployment refused a lock that it could have lost. */
   readonly protection?: string | undefined;
   /** The granted lease with the server's granularity, in ms. */
   readonly leaseMs: number;
@@ -70,28 +70,28 @@ interface Parked {
   readonly step: WorkerStep;
 }
 
-/** Runs the script. Step failures are part of the result. Only unexpected errors are thrown. */
-export async function runScenarioSteps(context: ScriptContext): Promise<ScriptResult> {
-  const script = new Script(context);
+/** Runs the scenario. Step failures are part of the result. Only unexpected errors are thrown. */
+export async function runScenarioSteps(context: StepsContext): Promise<StepsResult> {
+  const runner = new StepRunner(context);
   const steps: StepReport[] = [];
   let failed = false;
   for (const step of context.scenario.steps) {
-    const report: StepReport = failed ? notReached(step) : await script.run(step);
+    const report: StepReport = failed ? notReached(step) : await runner.run(step);
     if (!failed) await context.afterStep(step);
-    failed ||= report.status === 'failed' || script.protection !== undefined;
+    failed ||= report.status === 'failed' || runner.protection !== undefined;
     steps.push(report);
     context.onStep(report);
   }
   return {
     steps,
-    performed: script.performed,
-    leaseMs: script.leaseMs,
-    protection: script.protection,
+    performed: runner.performed,
+    leaseMs: runner.leaseMs,
+    protection: runner.protection,
   };
 }
 
-/** The result of a script that never started. */
-export function scriptNotRun({ steps, lock }: Scenario): ScriptResult {
+/** The result of a scenario that never started. */
+export function stepsNotRun({ steps, lock }: Scenario): StepsResult {
   return { steps: steps.map(notReached), performed: [], leaseMs: lock.leaseMs };
 }
 
@@ -100,14 +100,14 @@ function notReached(step: Step): StepReport {
   return { id, line, text: stepText(step), status: 'not-reached', atMs: undefined, note: '' };
 }
 
-class Script {
+class StepRunner {
   readonly performed: Performed[] = [];
   leaseMs: number;
   protection: string | undefined;
-  readonly #context: ScriptContext;
+  readonly #context: StepsContext;
   readonly #parked = new Map<string, Parked>();
 
-  constructor(context: ScriptContext) {
+  constructor(context: StepsContext) {
     this.#context = context;
     this.leaseMs = context.scenario.lock.leaseMs + context.granularityMs;
   }

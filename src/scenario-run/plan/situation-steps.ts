@@ -6,7 +6,7 @@ import { isCustomFault, statementTraitsOf, type FaultWith } from '../../domain/f
 export type WrittenSteps = readonly Readonly<Record<string, unknown>>[];
 
 /** The workers in the order of their grants, and their `work` steps. */
-export interface FrameParts {
+export interface WorkSteps {
   readonly A: string;
   readonly B: string;
   /** Of A, before the fault. */
@@ -16,26 +16,27 @@ export interface FrameParts {
   readonly rest: WrittenSteps;
 }
 
-export interface FaultFrame {
+/** One way in which a fault meets the two holders, such as "A is paused". Most faults have one. */
+export interface Situation {
   readonly fault: string | undefined;
-  /** Follows the name of the scenario. */
+  /** The suffix of the generated scenario's name, as `pause` in `wallet.pause`. */
   readonly id: string;
   readonly title: string;
-  /** Begins the title of one order. */
+  /** What happens, such as "A is paused". The title of each order begins with it. */
   readonly event: string;
-  /** If B gets the lock. */
+  /** How the work of A and B can interleave, provided that B gets the lock. */
   readonly relation: HolderRelation;
   /** The orders that have a cell of their own. See named-orders.ts. */
   readonly named?: 'every' | 'latest';
   /** It waits for A's lease, which therefore need not outlast a server fault. */
   readonly awaitsExpiry?: true;
-  readonly steps: (parts: FrameParts) => WrittenSteps;
+  readonly steps: (parts: WorkSteps) => WrittenSteps;
 }
 
 /** The event defaults to that in the table of faults, the title to the event, and the ID to the fault. */
-type FrameDraft = Pick<FaultFrame, 'steps'> & Partial<FaultFrame>;
+type SituationDraft = Pick<Situation, 'steps'> & Partial<Situation>;
 
-export const inTurnFrame: FaultFrame = {
+export const inTurnSituation: Situation = {
   fault: undefined,
   id: 'in-turn',
   title: 'A and B work in turn',
@@ -51,7 +52,7 @@ export const inTurnFrame: FaultFrame = {
   ],
 };
 
-function takeover({ B, second }: FrameParts): WrittenSteps {
+function takeover({ B, second }: WorkSteps): WrittenSteps {
   return [
     { wait: { lock: 'absent', within: '3x lease' } },
     { [B]: { do: 'acquire', wait: '2x lease' } },
@@ -59,17 +60,17 @@ function takeover({ B, second }: FrameParts): WrittenSteps {
   ];
 }
 
-function begin({ A, first }: FrameParts): WrittenSteps {
+function begin({ A, first }: WorkSteps): WrittenSteps {
   return [{ [A]: 'acquire' }, ...first];
 }
 
 /** A's release may have any result, because it may have lost the lock or its connection. */
-function finish({ A, B, rest }: FrameParts, lastStep = {}): WrittenSteps {
+function finish({ A, B, rest }: WorkSteps, lastStep = {}): WrittenSteps {
   return [...rest, { [A]: 'release', expect: {} }, { [B]: 'release', ...lastStep }];
 }
 
 /** If the lock survives the fault, B is refused, and does no work. Otherwise both hold the lock. */
-function serverFault(fault: string): FaultFrame['steps'] {
+function serverFault(fault: string): Situation['steps'] {
   return (parts) => [
     ...begin(parts),
     { [fault]: parts.A },
@@ -80,7 +81,7 @@ function serverFault(fault: string): FaultFrame['steps'] {
 }
 
 /** A holds the lock when its member loses the quorum. The rest let its lease expire, and B takes over. */
-function stranded(server: AimedRole): FaultFrame['steps'] {
+function stranded(server: AimedRole): Situation['steps'] {
   return (parts) => [
     ...begin(parts),
     { partition: { worker: parts.A, server, lifetime: '6x lease' } },
@@ -91,7 +92,7 @@ function stranded(server: AimedRole): FaultFrame['steps'] {
   ];
 }
 
-const quorumPartitions: readonly FrameDraft[] = [
+const quorumPartitions: readonly SituationDraft[] = [
   {
     event: 'the leader is isolated',
     named: 'every',
@@ -109,8 +110,8 @@ const quorumPartitions: readonly FrameDraft[] = [
 
 type ClientFault = FaultWith<{ statements: object; servers: undefined }>;
 
-/** A server fault needs an entry only if it differs from the default in `framesOf`. */
-const drafts: Readonly<Record<ClientFault, FrameDraft> & Record<string, FrameDraft>> = {
+/** A server fault needs an entry only if it differs from the default in `situationsOf`. */
+const drafts: Readonly<Record<ClientFault, SituationDraft> & Record<string, SituationDraft>> = {
   pause: {
     named: 'every',
     awaitsExpiry: true,
@@ -142,7 +143,7 @@ const drafts: Readonly<Record<ClientFault, FrameDraft> & Record<string, FrameDra
     relation: 'turns',
     steps: (parts) => [
       { 'lose-replica': parts.A },
-      ...inTurnFrame.steps(parts),
+      ...inTurnSituation.steps(parts),
       { end: `${parts.A}-lose-replica` },
     ],
   },
@@ -188,11 +189,14 @@ const drafts: Readonly<Record<ClientFault, FrameDraft> & Record<string, FrameDra
 };
 
 /** @param needsQuorum the servers grant a lock only with a majority */
-export function framesOf(fault: string | undefined, needsQuorum: boolean): readonly FaultFrame[] {
-  if (fault === undefined) return [inTurnFrame];
+export function situationsOf(
+  fault: string | undefined,
+  needsQuorum: boolean,
+): readonly Situation[] {
+  if (fault === undefined) return [inTurnSituation];
   const { event } = statementTraitsOf(fault);
   const own = isCustomFault(fault) ? undefined : drafts[fault];
-  const draft: FrameDraft = own ?? { named: 'every', steps: serverFault(fault) };
+  const draft: SituationDraft = own ?? { named: 'every', steps: serverFault(fault) };
   return (fault === 'partition' && needsQuorum ? quorumPartitions : [draft]).map((one) => ({
     fault,
     id: fault,

@@ -17,7 +17,7 @@ interface Life {
 }
 
 /** Appends errors to `problems`. `steps` must be complete, because indexes are file positions. */
-export function checkScript(
+export function checkStepOrder(
   steps: readonly Step[],
   findFault: FindFault,
   problems: FileProblem[],

@@ -11,15 +11,15 @@ import type { ChaosCatalog } from '../faults/catalog.ts';
 import { usesValue, type CompiledWork } from '../work/compile.ts';
 import { onColumn, type CellRequest, noLockColumn } from './cells.ts';
 import type { MatrixColumn } from './plan.ts';
-import { scriptsOf } from './scripts.ts';
+import { scenariosOf } from './generated-scenarios.ts';
 import { allPermissions } from '../../chaos/drivers/live-permissions.ts';
-import { framesOf, inTurnFrame } from './frames.ts';
+import { situationsOf, inTurnSituation } from './situation-steps.ts';
 import { statementFaults, runsInLab, traitsOf } from '../../domain/faults/table.ts';
 
 type Expanded = Required<Pick<CellRequest, 'scenarios' | 'leftOut'>>;
 
 /** @param works by scenario name */
-export async function withSituations(
+export async function expandStatements(
   request: CellRequest,
   works: ReadonlyMap<string, CompiledWork>,
 ): Promise<Expanded> {
@@ -51,7 +51,7 @@ function columnsFor(
   return takesNoLock ? [noLockColumn] : columns;
 }
 
-/** Saved plans identify the other cells by their position. */
+/** Summaries come last, because saved plans identify the other cells by their position. */
 function summariesLast(scenarios: readonly Scenario[]): readonly Scenario[] {
   const rank = ({ generated }: Scenario): number => Number(generated?.isSummary === true);
   return scenarios.toSorted((a, b) => rank(a) - rank(b));
@@ -70,12 +70,13 @@ async function situationsOn(
   if (chosen instanceof UsageError) return { scenarios: [scenario], leftOut: [] };
   const { kind } = column;
   const place = { support: catalog.supportOf(kind), protocol: chosen.protocol, kind, live, copy };
-  const frames = [inTurnFrame];
+  const situations = [inTurnSituation];
   const leftOut: NotApplicable[] = [];
   const faults = [...statementFaults, ...(catalog.customFaultNames ?? [])];
   for (const fault of faults.filter((one) => work.faults?.includes(one) !== false)) {
     const reason = whyNot(fault, place, catalog);
-    if (reason === undefined) frames.push(...framesOf(fault, place.support.members !== undefined));
+    if (reason === undefined)
+      situations.push(...situationsOf(fault, place.support.members !== undefined));
     // Unless the file asks for it, a fault that this kind of target never has is not worth a line.
     else if (work.faults !== undefined || couldApply(fault, place, catalog))
       leftOut.push({
@@ -86,16 +87,16 @@ async function situationsOn(
         ...permissionFacts(fault, work, place, catalog),
       });
   }
-  if (frames.length === 1) {
+  if (situations.length === 1) {
     throw new UsageError(
       `scenario ${scenario.name} has no fault that can run on ${column.name}: ${leftOut.map(({ reason }) => reason).join('; ')}`,
       { code: 'fault-unavailable', hint: 'use another target, or change `faults`' },
     );
   }
-  const fullest = frames.find(({ fault }) => fault === 'pause') ?? frames.at(-1);
+  const fullest = situations.find(({ fault }) => fault === 'pause') ?? situations.at(-1);
   return {
-    scenarios: frames.flatMap((frame) =>
-      scriptsOf(scenario, work, { ...frame, exercisesAll: frame === fullest }, catalog),
+    scenarios: situations.flatMap((situation) =>
+      scenariosOf(scenario, work, { ...situation, exercisesAll: situation === fullest }, catalog),
     ),
     leftOut,
   };

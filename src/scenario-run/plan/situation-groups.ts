@@ -1,4 +1,4 @@
-/** The cells that share one injection of a fault, and what they will cost. Pure. */
+/** The cells of each situation, which share one injection of its fault, and what they will cost. Pure. */
 import { groupBy } from '../../domain/group-by.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { endToEndInvariants } from '../work/checks.ts';
@@ -12,12 +12,12 @@ import {
   timeless,
 } from '../work/orders.ts';
 import type { Cell } from './cells.ts';
-import { framesOf, type FaultFrame } from './frames.ts';
+import { situationsOf, type Situation } from './situation-steps.ts';
 import { faultsOf, serversNeeded } from './require-faults.ts';
 
-export interface FaultGroup {
+export interface SituationGroup {
   readonly name: string;
-  readonly frame: FaultFrame;
+  readonly situation: Situation;
   readonly cells: readonly Cell[];
   /** The cell for all orders. In a shard that lacks it, any other. */
   readonly lead: Cell;
@@ -50,7 +50,10 @@ const costsMs = {
   step: 0.3,
 } as const;
 
-export function faultGroups(cells: readonly Cell[], catalog: ChaosCatalog): readonly FaultGroup[] {
+export function situationGroups(
+  cells: readonly Cell[],
+  catalog: ChaosCatalog,
+): readonly SituationGroup[] {
   const groups = groupBy(
     cells,
     ({ scenario: { generated }, column, round }) =>
@@ -59,23 +62,21 @@ export function faultGroups(cells: readonly Cell[], catalog: ChaosCatalog): read
   return [...groups.values()].flatMap((members) => {
     const lead = members.at(-1);
     if (lead?.scenario.generated?.group === undefined) return [];
-    const {
-      situation,
-      group: { name },
-    } = lead.scenario.generated;
-    return framesOf(situation.fault, catalog.supportOf(lead.column.kind).members !== undefined)
-      .filter(({ id }) => name === `${situation.scenario}.${id}`)
-      .map((frame) => ({ name, frame, cells: members, lead }));
+    const { fault, scenario } = lead.scenario.generated.situation;
+    const { name } = lead.scenario.generated.group;
+    return situationsOf(fault, catalog.supportOf(lead.column.kind).members !== undefined)
+      .filter(({ id }) => name === `${scenario}.${id}`)
+      .map((situation) => ({ name, situation, cells: members, lead }));
   });
 }
 
-/** Undefined without generated scripts. Scenarios with their own steps are not included. */
+/** Undefined without generated scenarios. Scenarios with their own steps are not included. */
 export function estimateRun(
   cells: readonly Cell[],
   works: Works,
   catalog: ChaosCatalog,
 ): RunEstimate | undefined {
-  const groups = faultGroups(cells, catalog);
+  const groups = situationGroups(cells, catalog);
   if (groups.length === 0) return undefined;
   const leads = groups.map(({ lead }) => lead);
   const single = cells.filter(({ scenario: { generated } }) => generated && !generated.group);
@@ -115,20 +116,20 @@ interface PlannedReplay {
 }
 
 function replayOf(
-  { lead: { scenario, column, round }, frame }: FaultGroup,
+  { lead: { scenario, column, round }, situation }: SituationGroup,
   works: Works,
 ): PlannedReplay | undefined {
   const work = works.get(scenario.resource.work?.scenario ?? '');
   if (work === undefined) return undefined;
   const pairs = holderPairs(work, growingTokens);
-  const orders = ordersOf(pairs, frame.relation, timeless);
-  const isExhaustive = frame.relation !== 'overlap' || pairs.every(hasAllInterleavings);
-  const tokens = usesValue(work, 'fence') ? [column.name, frame.awaitsExpiry] : [];
+  const orders = ordersOf(pairs, situation.relation, timeless);
+  const isExhaustive = situation.relation !== 'overlap' || pairs.every(hasAllInterleavings);
+  const tokens = usesValue(work, 'fence') ? [column.name, situation.awaitsExpiry] : [];
   return {
     fault: { scenario: scenario.name, column: column.name, orders: orders.length, isExhaustive },
     round,
     tookMs: sum(orders.map(({ turns }) => costsMs[work.database] + costsMs.step * turns.length)),
-    sharedAs: [work.scenario, frame.relation, round, ...tokens].join(),
+    sharedAs: [work.scenario, situation.relation, round, ...tokens].join(),
   };
 }
 

@@ -1,4 +1,4 @@
-/** Turns the frame of a fault and an order of the statements into an ordinary scenario. Pure. */
+/** Turns a situation and an order of the statements into an ordinary scenario. Pure. */
 import { stringify } from 'yaml';
 import { exactDuration } from '../../domain/duration.ts';
 import { InternalError } from '../../domain/errors.ts';
@@ -10,57 +10,57 @@ import { parseSteps } from '../file/steps.ts';
 import { endToEndInvariants } from '../work/checks.ts';
 import type { CompiledWork } from '../work/compile.ts';
 import { operationPairs } from '../work/orders.ts';
-import type { FaultFrame, FrameParts, WrittenSteps } from './frames.ts';
+import type { Situation, WorkSteps, WrittenSteps } from './situation-steps.ts';
 import { namedOrders, type NamedOrder } from './named-orders.ts';
 
-/** The lease must outlast a failover, or the script would test an expiry. */
+/** The lease must outlast a failover, or the scenario would test an expiry. */
 const serverFaultLeaseMs = 60_000;
-/** A lease that a script waits for must still outlast the start of its fault, and a request that times out. */
+/** A lease that a scenario waits for must still outlast the start of its fault, and a request that times out. */
 const awaitedLeaseMs = 6000;
 
 type Generated = NonNullable<Scenario['generated']>;
 
-/** One script for each named order, and then the one that stands for all orders of the fault. */
-export function scriptsOf(
+/** One scenario for each named order, and a last one that reports all orders of the situation. */
+export function scenariosOf(
   scenario: Scenario,
   work: CompiledWork,
-  frame: FaultFrame & Pick<Generated, 'exercisesAll'>,
+  situation: Situation & Pick<Generated, 'exercisesAll'>,
   catalog: ChaosCatalog,
 ): readonly Scenario[] {
-  const name = `${scenario.name}.${frame.id}`;
-  const script = (order: NamedOrder, marks: Partial<Generated>): Scenario =>
-    toScript(scenario, frame, { A: 'A', B: 'B', ...order }, marks, catalog);
-  const orders = operationPairs(work).flatMap((holders) => namedOrders(frame, holders));
+  const name = `${scenario.name}.${situation.id}`;
+  const generate = (order: NamedOrder, marks: Partial<Generated>): Scenario =>
+    generateScenario(scenario, situation, { A: 'A', B: 'B', ...order }, marks, catalog);
+  const orders = operationPairs(work).flatMap((holders) => namedOrders(situation, holders));
   const isEndToEnd = endToEndInvariants(scenario).length > 0;
   const isSummary =
-    frame.named !== undefined && (isEndToEnd || work.operations[0]?.name === undefined);
-  const { exercisesAll, title } = frame;
+    situation.named !== undefined && (isEndToEnd || work.operations[0]?.name === undefined);
+  const { exercisesAll, title } = situation;
   return [
     ...(isSummary ? orders : []).map((order) => ({
-      ...script(order, isEndToEnd ? {} : { group: { name, turns: order.turns } }),
+      ...generate(order, isEndToEnd ? {} : { group: { name, turns: order.turns } }),
       name: `${name}-${order.id}`,
       title: order.title,
     })),
     ...orders.slice(-1).map((order) => ({
-      ...script(order, { group: { name, turns: undefined }, isSummary, exercisesAll }),
+      ...generate(order, { group: { name, turns: undefined }, isSummary, exercisesAll }),
       name,
       title,
     })),
   ];
 }
 
-export function toScript(
+export function generateScenario(
   scenario: Scenario,
-  frame: FaultFrame,
-  parts: FrameParts,
+  situation: Situation,
+  parts: WorkSteps,
   marks: Partial<Generated>,
   catalog: ChaosCatalog,
 ): Scenario {
   const { workers, resource } = scenario;
-  const { fault, awaitsExpiry, title } = frame;
+  const { fault, awaitsExpiry, title } = situation;
   const { operations = [], scenario: name = '' } = resource.work ?? {};
   const lineOf = (): number => operations[0]?.items[0]?.[0]?.position.line ?? 1;
-  const written = frame.steps(parts);
+  const written = situation.steps(parts);
   const problems: FileProblem[] = [];
   const steps = parseSteps(
     written,
@@ -68,7 +68,9 @@ export function toScript(
     problems,
   );
   for (const { message } of problems)
-    throw new InternalError(`the script "${title}" is invalid: ${message}`, { code: 'bad-script' });
+    throw new InternalError(`the scenario "${title}" is invalid: ${message}`, {
+      code: 'bad-script',
+    });
   const timing = timingOf(
     scenario,
     fault,
@@ -112,7 +114,7 @@ function timingOf(
   };
 }
 
-/** What a file needs besides the steps, to run the same script. */
+/** What a file needs besides the steps, to run the same scenario. */
 function changedKeys(before: Timing, { lock, limits }: Timing): readonly string[] {
   const changed = [
     lock.leaseMs !== before.lock.leaseMs && `lock.lease: ${exactDuration(lock.leaseMs)}`,
