@@ -1,6 +1,5 @@
 /** Selects the scenarios or plan, the lab or target, and the matrix columns for `run`. */
 import { randomBytes } from 'node:crypto';
-import type { DeploymentDriver } from '../../../chaos/drivers/driver.ts';
 import { labDriver } from '../../../chaos/drivers/lab.ts';
 import { liveDriver } from '../../../chaos/drivers/live.ts';
 import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
@@ -11,12 +10,7 @@ import {
 } from '../../../scenario-run/plan/plan-file.ts';
 import type { MatrixColumn } from '../../../scenario-run/plan/plan.ts';
 import { UsageError } from '../../../domain/errors.ts';
-import {
-  displayTarget,
-  type Secret,
-  type TargetKind,
-  type Target,
-} from '../../../domain/target.ts';
+import { displayTarget, type TargetKind } from '../../../domain/target.ts';
 import { rulingContext } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
@@ -30,19 +24,13 @@ import { loadFeature } from '../../../domain/feature.ts';
 import { labRecipe, systemOf } from '../../../systems/registry.ts';
 import type { Shard } from '../../../domain/run/shard.ts';
 import type { CopyShape } from '../../../chaos/drivers/compose.ts';
-import type { ComposeReport } from '../../../domain/run/compose-report.ts';
+import type { RunDeployment } from '../../../scenario-run/execute-run.ts';
 
-export interface ChosenDeployment {
+export interface ChosenDeployment extends RunDeployment {
   /** Undefined for the lab, which can start any kind. */
   readonly kind?: TargetKind;
-  /** These three describe a copy of a Compose project. The URLs of its databases are by kind. */
+  /** Present for a copy of a Compose project. */
   readonly copy?: CopyShape;
-  readonly compose?: ComposeReport;
-  readonly databases?: ReadonlyMap<string, string>;
-  readonly driver: DeploymentDriver;
-  readonly password: Secret | undefined;
-  /** Undefined for the lab, whose servers have not started yet. */
-  readonly target: Target | undefined;
   /** The actions allowed on the target's servers. Undefined for the lab, which allows all. */
   readonly permissions: LivePermissions | undefined;
 }

@@ -2,8 +2,7 @@
 import { type LivePermissions, workersOnly } from '../../../chaos/drivers/live-permissions.ts';
 import { liveGuards, type LiveFinding } from '../../../chaos/live/permission.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import { GuardRefused } from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import type { Target } from '../../../domain/target.ts';
 import { suggest } from '../../../platform/files/schema-errors.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
@@ -11,8 +10,6 @@ import { type ChosenTarget, rulingContext } from '../../chosen-targets.ts';
 import { contextsOf, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
 import type { TargetOptions } from '../../target-options.ts';
-import { writeRunFile } from '../../../chaos/store/run-folder.ts';
-import { toJsonText } from '../../../platform/terminal/json.ts';
 import { usage } from './lab-options.ts';
 import type { RunOptions } from './options.ts';
 import { openBackend, openProtocol } from '../../../systems/registry.ts';
@@ -76,32 +73,8 @@ export async function requireAnswer(target: Target, options: TargetOptions, io: 
   await observer.close();
 }
 
-/** The target's permission. It expires at wall-clock time `untilMs`. */
-export interface Permitted {
-  readonly faults: readonly string[];
-  readonly findings: readonly LiveFinding[];
-  readonly untilMs: number;
-}
-
 export function printFindings(findings: readonly LiveFinding[], io: Io): void {
   for (const line of findings.flatMap(linesOf)) io.err(`${printable(line)}\n`);
-}
-
-/** Prints the findings. @throws {GuardRefused} `chaos-refused` */
-export function requireGuards(target: Target, findings: readonly LiveFinding[], io: Io): void {
-  printFindings(findings, io);
-  const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');
-  if (standing.length === 0) return;
-  const names = standing.map(({ guard }) => guard).join(', ');
-  throw new GuardRefused(
-    `no fault was injected into ${displayTarget(target)}: refused by ${names}`,
-    { code: 'chaos-refused', hint: 'meet the requirements listed above, or use --lab' },
-  );
-}
-
-export function savePermission(folder: string, permitted: Permitted | undefined): void {
-  if (permitted === undefined) return;
-  writeRunFile(folder, 'permission.json', `${toJsonText({ schemaVersion: 1, ...permitted })}\n`);
 }
 
 function linesOf({ guard, state, text, reason, remedy }: LiveFinding): readonly string[] {

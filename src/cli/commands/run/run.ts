@@ -1,24 +1,14 @@
-/** Implements `run`: read scenarios, choose columns, plan, run, save, render. */
+/** Implements `run`: reads its options, asks for consent, and prints what the engine reports. */
 import { join } from 'node:path';
-import { permittedMs } from '../../../chaos/live/permission.ts';
-import {
-  planFileText,
-  requireSamePlan,
-  type ScenarioSource,
-} from '../../../scenario-run/plan/plan-file.ts';
+import { requireSamePlan, type ScenarioSource } from '../../../scenario-run/plan/plan-file.ts';
 import { rehearse } from '../../../scenario-run/engine/rehearsal.ts';
-import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
-import type {
-  StepProgress,
-  RunContext,
-  RunRequest,
-} from '../../../scenario-run/engine/run-request.ts';
-import { planScenarios } from '../../../scenario-run/engine/runner.ts';
+import { writeRunFile } from '../../../chaos/store/run-folder.ts';
+import type { StepProgress } from '../../../scenario-run/engine/run-request.ts';
 import type { RunPlan } from '../../../scenario-run/plan/plan.ts';
 import { shrinkFailing, type Shrinking } from '../../../scenario-run/engine/shrink-run.ts';
-import { exitCodes, type ExitCode, UsageError } from '../../../domain/errors.ts';
+import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
-import { Secret, type Target, displayTarget } from '../../../domain/target.ts';
+import { displayTarget } from '../../../domain/target.ts';
 import { checkResourceUrl } from '../../../chaos/recovery/resource-url.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { renderPlan, estimateLines, renderEstimate } from './plan-text.ts';
@@ -28,7 +18,6 @@ import { progressOn } from '../../output.ts';
 import { publishReport } from '../report/files.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import type { RunOptions } from './options.ts';
-import { savePermission, type Permitted } from './permission.ts';
 import {
   chooseRun,
   chooseDeployment,
@@ -37,23 +26,16 @@ import {
 } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
 import { chaosCatalog } from '../../chaos-catalog.ts';
-import { preflightRun } from './preflight.ts';
-import { renderCommands, type CommandPlan } from './outage-text.ts';
-import type { Scenario } from '../../../domain/run/scenario.ts';
-import { expandStatements } from '../../../scenario-run/plan/expand-statements.ts';
+import { preflight } from './preflight.ts';
+import { outageSummary, renderCommands, type CommandPlan } from './outage-text.ts';
 import { announceSetup, workHost } from './sql-work.ts';
 import { type ChaosCatalog, withCustomFaults } from '../../../scenario-run/faults/catalog.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
-import { createRequire } from 'node:module';
-import { liveDriver } from '../../../chaos/drivers/live.ts';
 import { stepWords } from '../../../scenario-run/file/steps.ts';
-import { compileWorks, withPreparedWork } from '../../../scenario-run/work/databases.ts';
-import { runPlan } from '../../../scenario-run/run-plan.ts';
+import { executeRun, type ApprovedRun, type RunHost } from '../../../scenario-run/execute-run.ts';
 import { provenanceOf, targetVersion } from '../../provenance.ts';
-import { estimateRun, type RunEstimate } from '../../../scenario-run/plan/situation-groups.ts';
-import { chooseCells } from '../../../scenario-run/plan/cells.ts';
-import { startDeadline } from '../../../chaos/early-end.ts';
+import { prepareRun, type PreparedRun } from '../../../scenario-run/prepare-run.ts';
 import { statementFaults } from '../../../domain/faults/table.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
@@ -69,12 +51,7 @@ export async function run(
   const chosen = chooseRun(catalog, files, options, deployment);
   if (options.compose === undefined) return runOn(catalog, deployment, chosen, options, io);
   const { withComposeServers } = await import('./compose.ts');
-  const hasResource =
-    resourceOf(
-      chosen.scenarios.map(({ scenario }) => scenario),
-      options,
-      io,
-    ) !== undefined;
+  const hasResource = resourceOf(chosen.scenarios, options, io) !== undefined;
   return withComposeServers({ ...chosen, catalog, hasResource }, options, io, (changes) => {
     const copy = { ...deployment, ...changes };
     return runOn(catalog, copy, chooseRun(catalog, files, options, copy), options, io);
@@ -88,117 +65,70 @@ async function runOn(
   options: RunOptions,
   io: Io,
 ): Promise<ExitCode> {
-  const { target, copy, compose, databases } = deployment;
-  const scenarios = sources.map(({ scenario }) => scenario);
-  const resourceUrl = resourceOf(scenarios, options, io);
-  const written = {
+  const { target, copy, permissions } = deployment;
+  const resourceUrl = resourceOf(sources, options, io);
+  const settings = {
     ...chosen,
     catalog,
-    scenarios,
-    named: sources.flatMap(({ isNamed, scenario }) => (isNamed === true ? scenario.name : [])),
     controls: options.controls,
     failFast: options.failFast === true,
     resourceUrl,
-    live: deployment.permissions,
+    live: permissions,
     copy,
     tool: version(),
   };
-  const compiled = await compileWorks(scenarios, resourceUrl, workHost(io));
-  const request = { ...written, ...(await expandStatements(written, compiled)) };
-  const plan = requireSamePlan(options.plan ?? '', chosen.played, await planScenarios(request));
-  await announceSetup(compiled, resourceUrl, options, io);
-  await confirmLiveServers(target, resourceUrl, options, io);
-  const { permitted, servers, commands } = await preflightRun(request, target, options, io);
-  const estimate = estimateRun((await chooseCells(request)).cells, compiled, catalog);
-  if (options.dryRun === true)
-    return dryRun(
-      { estimate, ...plan, serverCommands: commands, compose },
-      request,
-      target,
-      options,
-      io,
-    );
-  for (const line of estimateLines(estimate)) io.err(`fencepost: ${line}\n`);
-  const deadline = startDeadline(options.deadline);
-  if (resourceUrl === undefined || compiled.size > 0) requireEmbeddedDatabase();
-  const began = { deadline, startedAt: new Date() };
-  const preparation = { ...written, databases, deadline: deadline.signal };
-  return withPreparedWork(compiled, preparation, workHost(io), (works) =>
-    runAndPublish(
-      { deployment, sources, request, plan, permitted, servers, works, began },
-      options,
-      io,
-    ),
-  );
-}
-
-interface ApprovedRun extends Required<Pick<RunContext, 'works' | 'servers'>> {
-  readonly began: Pick<RunContext, 'deadline' | 'startedAt'>;
-  readonly deployment: ChosenDeployment;
-  readonly sources: readonly ScenarioSource[];
-  readonly request: RunRequest;
-  readonly plan: RunPlan;
-  readonly permitted: Permitted | undefined;
-}
-
-async function runAndPublish(
-  { deployment, sources, request, plan, permitted, servers, works, began }: ApprovedRun,
-  options: RunOptions,
-  io: Io,
-): Promise<ExitCode> {
-  const { password, compose } = deployment;
-  const target = servers?.target ?? deployment.target;
-  const driver = servers === undefined ? deployment.driver : liveDriver(servers.target);
-  const { catalog, resourceUrl } = request;
-  const runId = newRunId(new Date());
-  const folder = makeRunFolder(options.out, runId);
-  writeRunFile(folder, 'plan.json', planFileText(plan, request.columns, sources));
-  savePermission(folder, permitted);
-  printStart(runId, plan, io);
-  const progress = progressOn(io);
-  const letExit = io.holdExit();
-  const context = {
-    driver,
-    target,
-    servers,
-    works,
-    runId,
-    folder,
-    env: io.env,
-    secrets: { password, resourceUrl: secretOf(resourceUrl) },
-    signal: io.signal,
-    ...(permitted === undefined || target === undefined
-      ? {}
-      : { permittedMs: () => permittedMs(catalog, target) }),
-    ...progressHandlers(progress, io, request.scenarios.length > 1),
+  const fresh = await prepareRun(sources, settings, workHost(io));
+  const prepared = {
+    ...fresh,
+    plan: requireSamePlan(options.plan ?? '', chosen.played, fresh.plan),
   };
-  try {
-    const provenance = provenanceOf(target && displayTarget(target), io.env, compose);
-    const planned = { request, plan, sources, compose, givenSeed: options.seed };
-    const report = await runPlan(
-      { ...planned, provenance, versionOf: targetVersion },
-      { ...context, ...began },
-    );
+  await announceSetup(prepared.works, resourceUrl, options, io);
+  await confirmLiveServers(target, resourceUrl, options, io);
+  const { commands, ...clearance } = await preflight(
+    { systems: catalog, target, permissions, resourceUrl, ...prepared.serverUse },
+    options,
+    io,
+  );
+  if (options.dryRun === true) return dryRun(prepared, deployment, commands, options, io);
+  if (commands && commands.mostDown > 0)
+    io.err(`fencepost: ${outageSummary(commands, 'execution')}\n`);
+  for (const line of estimateLines(prepared.estimate)) io.err(`fencepost: ${line}\n`);
+  const { out: outFolder, deadline: deadlineMs, seed: givenSeed } = options;
+  const approved = { ...prepared, ...clearance, deployment, outFolder, deadlineMs, givenSeed };
+  return runAndPublish(approved, options, io);
+}
+
+function runAndPublish(approved: ApprovedRun, options: RunOptions, io: Io): Promise<ExitCode> {
+  const { request, sources, plan, deployment } = approved;
+  const progress = progressOn(io);
+  const host: RunHost = {
+    ...workHost(io),
+    ...progressHandlers(progress, io, request.scenarios.length > 1),
+    provenanceOf: (target) =>
+      provenanceOf(target && displayTarget(target), io.env, deployment.compose),
+    versionOf: targetVersion,
+    holdExit: () => io.holdExit(),
+    onStart: (runId) => {
+      printStart(runId, plan, io);
+    },
+  };
+  return executeRun(approved, host, async (report, context) => {
     progress.clear();
-    const code = await publishReport(report, folder, options, io);
+    const code = await publishReport(report, context.folder, options, io);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);
     return code;
-  } finally {
-    letExit();
-  }
+  });
 }
 
 async function dryRun(
-  plan: RunPlan &
-    Pick<RunReport, 'compose'> & {
-      readonly serverCommands: CommandPlan | undefined;
-      readonly estimate: RunEstimate | undefined;
-    },
-  request: RunRequest,
-  target: Target | undefined,
+  prepared: PreparedRun,
+  { target, compose }: ChosenDeployment,
+  serverCommands: CommandPlan | undefined,
   { output }: RunOptions,
   io: Io,
 ): Promise<ExitCode> {
+  const { request, estimate } = prepared;
+  const plan = { estimate, ...prepared.plan, serverCommands, compose };
   const found = target === undefined ? [] : await rehearse(request, target, io.env, io.signal);
   const workerStarted =
     target !== undefined &&
@@ -222,7 +152,7 @@ function progressHandlers(
   progress: ReturnType<typeof progressOn>,
   io: Io,
   several: boolean,
-): Pick<RunContext, 'onProgress' | 'onNote'> {
+): Pick<RunHost, 'onProgress' | 'onNote'> {
   return {
     onProgress: (step) => {
       showProgress(step, nameOf(step, several), progress, io);
@@ -232,23 +162,6 @@ function progressHandlers(
       io.err(`fencepost: ${note}\n`);
     },
   };
-}
-
-/** npm leaves it out on a platform for which it has no binary. */
-function requireEmbeddedDatabase(): void {
-  try {
-    createRequire(import.meta.url).resolve('libsql');
-  } catch (cause) {
-    throw new UsageError('this run requires the optional package libsql, which is not installed', {
-      code: 'no-embedded-database',
-      hint: 'install fencepost without --omit=optional; a built-in scenario can use --resource postgres://… instead',
-      cause,
-    });
-  }
-}
-
-function secretOf(url: string | undefined): Secret | undefined {
-  return url === undefined ? undefined : new Secret(url);
 }
 
 /** Finds the fewest steps that reproduce the violation and saves them as a scenario file. */
@@ -283,7 +196,7 @@ async function shrink(
 }
 
 function resourceOf(
-  scenarios: readonly Scenario[],
+  sources: readonly ScenarioSource[],
   options: RunOptions,
   io: Io,
 ): string | undefined {
@@ -291,7 +204,7 @@ function resourceOf(
   if (url === undefined || url === '') return undefined;
   checkResourceUrl(
     url,
-    scenarios.every(({ resource }) => resource.work !== undefined),
+    sources.every(({ scenario }) => scenario.resource.work !== undefined),
   );
   return url;
 }

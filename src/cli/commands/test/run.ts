@@ -16,7 +16,7 @@ import type { Io } from '../../io.ts';
 import { targetFlag } from '../../target-options.ts';
 import { version } from '../../version.ts';
 import { publishReport, requirePlaces } from '../report/files.ts';
-import { savePermission } from '../run/permission.ts';
+import { savePermission } from '../../../chaos/clear-faults.ts';
 import { chooseLockService, requireWriteConsent, type ChosenServers } from './consent.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
