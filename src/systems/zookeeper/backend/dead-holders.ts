@@ -1,8 +1,7 @@
 /** Gives a listing the verdict that `show` has on holders whose session is not connected. */
 import { diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { readConnections } from '../client/members.ts';
-import { withCoverage } from './coverage.ts';
+import { readAllConnections } from './coverage.ts';
 import { inspectLock, type InspectContext } from './inspect.ts';
 import type { Connections } from './snapshot.ts';
 
@@ -17,10 +16,7 @@ export async function* withDeadHolders(
   let inspected = 0;
   const isDisconnected = async ({ lease }: LockSnapshot): Promise<boolean> => {
     if (lease.kind !== 'session') return false;
-    connections ??= await withCoverage(
-      context,
-      await readConnections(context.target, context.timeoutMs),
-    );
+    connections ??= await readAllConnections(context);
     return connections.kind === 'known' && !connections.value.has(BigInt(lease.sessionId));
   };
   for await (const lock of locks) {

@@ -12,8 +12,8 @@ import {
 } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { readConnections, readWatches } from '../client/members.ts';
-import { withCoverage } from './coverage.ts';
+import { readWatches } from '../client/members.ts';
+import { withCoverage, readAllConnections } from './coverage.ts';
 import { withSharedSession } from './ephemerals.ts';
 import { findLock, type FindContext } from './find.ts';
 import { readIdentity } from './identity.ts';
@@ -50,7 +50,7 @@ export async function inspectLock(
   if (found === undefined) return undefined;
   const { read, recognized, focus } = found;
   const [connections, watches] = await Promise.all([
-    readConnections(context.target, context.timeoutMs).then((all) => withCoverage(context, all)),
+    readAllConnections(context),
     readWatches(context.target, context.timeoutMs).then((all) => withCoverage(context, all)),
   ]);
   const { record } = read;

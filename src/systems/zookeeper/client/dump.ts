@@ -3,7 +3,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { queryAdminServer } from './admin-server.ts';
 import { fourLetterWord } from './four-letter-words.ts';
-import { toSessionId } from './members.ts';
+import { toSessionId } from './admin-replies.ts';
 
 /** One part of a dump. A parser returns undefined if the member does not have the data. */
 interface Section<T> {

@@ -4,11 +4,11 @@
  */
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
 import { queryAdminServer } from './admin-server.ts';
 import type { MemberConnection } from './member-connection.ts';
 import { fourLetterWord, parseConnections, parseWatches } from './four-letter-words.ts';
 import { pollMembers } from '../../../platform/silent-members.ts';
+import { connectionsFromAdmin, watchesFromAdmin } from './admin-replies.ts';
 
 /** Session id to the paths it watches. */
 export type Watches = ReadonlyMap<bigint, ReadonlySet<string>>;
@@ -20,7 +20,8 @@ export async function readConnections(
 ): Promise<Known<ReadonlyMap<bigint, MemberConnection>>> {
   const answers = await queryMembers(target, timeoutMs, async (index) => {
     const admin = await queryAdminServer(target, index, 'connections', timeoutMs);
-    if (admin.kind !== 'unknown') return known(fromAdmin(admin.value, memberName(target, index)));
+    if (admin.kind !== 'unknown')
+      return known(connectionsFromAdmin(admin.value, memberName(target, index)));
     const cons = await fourLetterWord(target, index, 'cons', timeoutMs);
     if (cons.kind === 'unknown') return unknown(`${admin.reason}; ${cons.reason}`, remedy);
     const connections = parseConnections(cons.value, memberName(target, index));
@@ -100,60 +101,4 @@ function join<T, R>(answers: readonly Known<T>[], merge: (values: T[]) => R): Kn
   return values.length === 0
     ? unknown(failed.reason, failed.remedy)
     : partial(merge(values), reason, failed.remedy);
-}
-
-function fromAdmin(body: Readonly<Record<string, unknown>>, member: string): MemberConnection[] {
-  const lists = [body['connections'], body['secure_connections']];
-  return lists.flatMap(rows).flatMap((row) => adminConnection(row, member) ?? []);
-}
-
-function adminConnection(row: unknown, member: string): MemberConnection | undefined {
-  if (typeof row !== 'object' || row === null) return undefined;
-  const fields = new Map(Object.entries(row));
-  const sessionId = toSessionId(fields.get('session_id'));
-  if (sessionId === undefined || sessionId === 0n) return undefined;
-  return {
-    sessionId,
-    address: stringToText(text(fields.get('remote_socket_address')).replace(/^\//, '')),
-    timeoutMs: number(fields.get('session_timeout')),
-    packetsReceived: number(fields.get('packets_received')),
-    lastOperation: stringToText(text(fields.get('last_operation'))),
-    lastResponseMs: number(fields.get('last_response_time')),
-    member,
-    source: 'AdminServer',
-  };
-}
-
-function watchesFromAdmin(
-  body: Readonly<Record<string, unknown>>,
-): { sessionId: bigint; path: string }[] {
-  // The field name varies by version. 3.8 uses path_to_session_ids.
-  const byPath = body['path_to_session_ids'] ?? body['path_to_ids'];
-  if (typeof byPath !== 'object' || byPath === null) return [];
-  return Object.entries(byPath).flatMap(([path, ids]) =>
-    rows(ids).flatMap((id) => {
-      const sessionId = toSessionId(id);
-      return sessionId === undefined ? [] : [{ sessionId, path }];
-    }),
-  );
-}
-
-/** AdminServer prints session ids as signed decimals, some as 0x…: both become the unsigned id. */
-export function toSessionId(value: unknown): bigint | undefined {
-  if (typeof value !== 'string' && typeof value !== 'number') return undefined;
-  const digits = String(value);
-  if (!/^(?:-?\d+|0x[0-9a-fA-F]+)$/.test(digits)) return undefined;
-  return BigInt.asUintN(64, BigInt(digits));
-}
-
-function text(value: unknown): string {
-  return typeof value === 'string' ? value : '';
-}
-
-function number(value: unknown): number | undefined {
-  return typeof value === 'number' ? value : undefined;
-}
-
-function rows(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? (value as readonly unknown[]) : [];
 }
