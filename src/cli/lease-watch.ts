@@ -1,5 +1,6 @@
 /** Progress messages for a lease observation. */
 import { formatDuration } from '../domain/duration.ts';
+import type { ObservationWindow } from '../domain/lock/lease.ts';
 
 /** An observation of at least this length is announced, on a terminal or not. */
 const timeoutMs = 5_000;
@@ -9,7 +10,7 @@ const timeoutMs = 5_000;
  * `tell` prints its duration and how to skip it.
  */
 export function leaseWatch(
-  observe: number | 'auto' | 'off',
+  observe: ObservationWindow | 'off',
   say: (text: string) => void,
   tell: (line: string) => void,
 ): (elapsedMs: number, totalMs: number) => void {

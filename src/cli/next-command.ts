@@ -13,13 +13,14 @@ type Options = TargetOptions & LockRefOptions;
 export function planReleaseCommand(
   { ref, expect, isBlocker, endSession, edit }: SuggestedRelease,
   options: Options,
+  isAlive: boolean,
 ): string {
   const flags = [...(endSession ? ['--end-session'] : []), ...expectFlag(expect)];
   if (isBlocker) return aboutLock('release', ref.name, [...targetFlag(options), ...flags]);
   return releaseCommand({ ref }, withConvention(options, ref), [
     ...flags,
     ...editFlags(edit),
-    '--reason "…"',
+    isAlive ? '--reason "…"' : '--holder-stopped "…"',
   ]);
 }
 

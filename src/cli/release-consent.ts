@@ -51,18 +51,22 @@ export function requestedAction(
     expect: options.expect,
     interactive: io.inIsTerminal,
     confirm: confirm === undefined ? undefined : parseText(confirm),
-    reason: requireReason(options),
+    reason: requireReason('--reason', options.reason, options),
     overrides: parseOverrides(options.override?.map(withoutPasswords) ?? []),
   };
 }
 
-/** @throws {UsageError} `no-reason` when executing with a `--reason` that has no content */
-function requireReason({ execute, reason }: ActOptions): Text | undefined {
+/** @throws {UsageError} `no-reason` when executing with a reason that has no content */
+export function requireReason(
+  flag: string,
+  reason: string | undefined,
+  { execute }: ActOptions,
+): Text | undefined {
   const given = givenReason(reason);
   if (execute !== true || reason === undefined || given !== undefined) return given;
-  throw new UsageError(`--reason "${stringToText(reason)}" does not contain an explanation`, {
+  throw new UsageError(`${flag} "${stringToText(reason)}" does not contain an explanation`, {
     code: 'no-reason',
-    hint: 'enter a ticket or an explanation, or omit --reason; nothing was changed',
+    hint: `enter a ticket or an explanation, or omit ${flag}; nothing was changed`,
   });
 }
 

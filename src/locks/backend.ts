@@ -14,7 +14,7 @@ import type { ReleaseEffect } from '../domain/lock/effect.ts';
 import type { FenceRecord } from '../domain/lock/fence.ts';
 import type { Known } from '../domain/known.ts';
 import type { Cleaning } from '../domain/lock/leftovers.ts';
-import type { RenewalSample } from '../domain/lock/lease.ts';
+import type { RenewalSample, ObservationWindow } from '../domain/lock/lease.ts';
 import type {
   ConventionId,
   LockDetail,
@@ -216,12 +216,12 @@ export interface Backend {
    */
   history(ref: LockRef, signal: AbortSignal, seen?: LockDetail): LockHistory;
   /**
-   * Observes one grant's lease. With `auto`, stops when a renewal is seen or overdue, within 20 s.
+   * Observes one grant's lease.
    * The outcome is `discarded` if the server's role, term or epoch changes meanwhile.
    */
   sample(
     seen: LockSnapshot,
-    forMs: number | 'auto',
+    forMs: ObservationWindow,
     signal: AbortSignal,
     onProgress?: (elapsedMs: number, totalMs: number) => void,
   ): Promise<RenewalSample>;

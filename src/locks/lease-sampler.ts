@@ -5,7 +5,7 @@
 import { formatDuration } from '../domain/duration.ts';
 import { TargetError } from '../domain/errors.ts';
 import { known, unknown, valueOf, type Known } from '../domain/known.ts';
-import type { LeaseObservation, RenewalSample } from '../domain/lock/lease.ts';
+import type { LeaseObservation, RenewalSample, ObservationWindow } from '../domain/lock/lease.ts';
 import { ObservationFailed } from '../domain/lock/liveness.ts';
 import { sleep } from '../domain/waiting.ts';
 
@@ -23,11 +23,11 @@ export function usefulWindowMs(ttlMs: number | undefined): number {
 }
 
 /** Covers a TTL that is rounded down and a server that removes expired leases periodically. */
-const expiryMarginMs = 2000;
+export const expiryMarginMs = 2000;
 
 /** See `Backend.sample`. */
 export interface SampleRequest {
-  readonly forMs: number | 'auto';
+  readonly forMs: ObservationWindow;
   readonly signal: AbortSignal;
   readonly onProgress: ((elapsedMs: number, totalMs: number) => void) | undefined;
 }
@@ -79,7 +79,7 @@ export async function sampleTtl(
   const startMs = performance.now();
   const neededMs = source.neededMs(first.ttlMs ?? 0);
   const autoMs = autoWindowMs(source, first.ttlMs, valueOf(neededMs));
-  const totalMs = Math.max(source.minWindowMs ?? 0, forMs === 'auto' ? autoMs : forMs);
+  const totalMs = Math.max(source.minWindowMs ?? 0, windowLengthMs(forMs, autoMs));
   const intervalMs = Math.min(1000, Math.max(source.minIntervalMs, totalMs / 40));
   let windowMs = 0;
   for (;;) {
@@ -98,6 +98,11 @@ export async function sampleTtl(
     }
     windowMs = sentAfterMs;
   }
+}
+
+export function windowLengthMs(window: ObservationWindow, autoMs: number): number {
+  if (window === 'auto') return autoMs;
+  return typeof window === 'number' ? window : window.atMostMs;
 }
 
 /**
@@ -126,6 +131,8 @@ class Readings {
   #renewed: LeaseObservation | undefined;
   /** The least TTL that the holder left before a renewal. */
   #lowestTtlMs = Infinity;
+  #lastRenewal: RenewalSample['lastRenewal'];
+  #previousSentMs = performance.now();
   #end: Ending | undefined;
 
   constructor(source: LeaseSource) {
@@ -162,6 +169,9 @@ class Readings {
     const moved = ttlMs > 0 && sentMs + ttlMs > this.#deadlineMs + toleranceMs;
     if (moved || next.rewritten === true) {
       this.#renewals += 1;
+      // A holder that keeps its lock moves the deadline by the time between two of its renewals.
+      const intervalMs = moved ? latestDeadlineMs - this.#deadlineMs + resolutionMs : undefined;
+      this.#lastRenewal = { afterMs: this.#previousSentMs, beforeMs: receivedMs, intervalMs };
       // A reentrant acquire also extends a lease that is never renewed.
       this.#renewed = next.rewritten === true ? undefined : observation;
       this.#lowestTtlMs = Math.min(this.#lowestTtlMs, this.#deadlineMs - observation.atMs);
@@ -169,6 +179,7 @@ class Readings {
     } else {
       this.#deadlineMs = Math.min(this.#deadlineMs, latestDeadlineMs);
     }
+    this.#previousSentMs = sentMs;
   }
 
   discard(note: string): void {
@@ -176,8 +187,8 @@ class Readings {
   }
 
   /** One renewal is enough, unless the caller chose the window. */
-  isDecided(forMs: number | 'auto'): boolean {
-    return this.#end !== undefined || (forMs === 'auto' && this.#renewals > 0);
+  isDecided(forMs: ObservationWindow): boolean {
+    return this.#end !== undefined || (typeof forMs !== 'number' && this.#renewals > 0);
   }
 
   result(windowMs: number, neededMs: Known<number>): RenewalSample {
@@ -189,6 +200,7 @@ class Readings {
       neededMs,
       observations: this.#observations,
       renewals,
+      lastRenewal: this.#lastRenewal,
       outcome,
       note,
     };

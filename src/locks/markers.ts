@@ -10,17 +10,17 @@ const maxFamilies = 5000;
 const maxNamed = 10;
 
 export class MarkerFamilies {
-  readonly #families = new Map<string, { name: Text; holds: Marker['holds']; count: number }>();
+  readonly #families = new Map<string, Omit<Marker, 'count'> & { count: number }>();
   /** Includes the markers that are not named. */
   count = 0;
 
-  add(name: Text, holds: Marker['holds']): void {
+  add(name: Text, holds: Marker['holds'], idleMs?: number): void {
     this.count += 1;
     const pattern = name.replace(/[^:/.]+/g, (part) => (/\d/.test(part) ? '*' : part));
     const family = this.#families.get(pattern);
     if (family !== undefined) family.count += 1;
     else if (this.#families.size < maxFamilies)
-      this.#families.set(pattern, { name, holds, count: 1 });
+      this.#families.set(pattern, { name, holds, count: 1, idleMs });
   }
 
   /** One marker of each family, the most likely lock first. */
@@ -33,7 +33,8 @@ export class MarkerFamilies {
   }
 }
 
-function doubtOf({ name, holds, count }: Marker): number {
+/** Counts the signs that a marker is data. */
+export function doubtOf({ name, holds, count }: Marker): number {
   const signsOfData = [namesData(name), namesAccount(name), !namesWork(name), holds !== 'owner'];
   return Math.log10(count) + signsOfData.filter(Boolean).length;
 }

@@ -33,7 +33,13 @@ export function operatorOf(target: string) {
   };
 }
 
+export async function confirmStopped(session: TerminalSession): Promise<void> {
+  await session.shows('[y/N]');
+  session.type('y\r');
+}
+
 export async function answer(session: TerminalSession, confirmation: string): Promise<void> {
+  await confirmStopped(session);
   await session.shows('Reason (');
   session.type('INC-7\r');
   await session.shows('Type the ');

@@ -19,5 +19,7 @@ export interface AuditRecord {
   readonly target: Text | undefined;
   readonly expect: Text | undefined;
   readonly reason: Text | undefined;
+  /** The operator's statement that the holder had stopped. */
+  readonly holderStopped?: Text | undefined;
   readonly overrides: Readonly<Record<string, Text>>;
 }

@@ -4,6 +4,8 @@ import { valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import { renewalIsOverdue, seemsDead } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
+import { timesOf } from './times.ts';
+import type { EarlierHolds } from './recorded.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -85,6 +87,8 @@ const causes: readonly StuckCause[] = [
   { code: 'implausible-ttl', action: 'release', advice: checkHolder },
   { code: 'dead-holder', action: 'release', advice: 'Wait for the lock to expire, or release it.' },
   { code: 'over-max-hold', action: 'release', advice: 'Stop the holder, then release the lock.' },
+  { code: 'unusual-hold', action: 'show', advice: findHolder },
+  { code: 'holder-waits', action: 'show', advice: findHolder },
   { code: 'not-renewed', action: 'show', advice: 'Wait for the lock to expire.' },
   { code: 'split', action: 'show', advice: 'Select the owner to release.' },
   { code: 'partial', action: 'release', advice: checkHolder },
@@ -120,8 +124,13 @@ export function withNotes<L extends LockSnapshot>(
 export function diagnose<L extends LockSnapshot>(lock: L): L {
   const lease = leaseNote(lock);
   const deadline = deadlineNote(lock);
-  if ((lease ?? deadline) === undefined || isOtherRecord(lock)) return lock;
-  return withNotes(lock, [lease, deadline]);
+  if ((lease ?? deadline ?? lock.recorded) === undefined || isOtherRecord(lock)) return lock;
+  return withNotes(lock, [
+    lease,
+    deadline,
+    holdNote(lock),
+    seemsDead(lock) ? deadHolder : undefined,
+  ]);
 }
 
 /** Adds notes from the owner evidence and the lease observation. */
@@ -130,19 +139,45 @@ export function diagnoseHolder<L extends LockSnapshot>(
   evidence: readonly OwnerEvidence[],
   sample: RenewalSample | undefined,
 ): L {
-  if (seemsDead(evidence, sample))
-    return withNotes(lock, [warning('dead-holder', 'the holder has probably stopped')]);
+  if (seemsDead({ ...lock, evidence }, sample)) return withNotes(lock, [deadHolder]);
   if (renewalIsOverdue(sample) && sample?.mayBeFixedLease === true)
     return withNotes(lock, [
       warning('not-renewed', 'not renewed: the holder has stopped, or it set a fixed lease'),
     ]);
-  if (sample?.outcome !== 'renewed' || !blocksForUnknownTime(lock)) return lock;
+  if (sample?.outcome !== 'renewed' || !blocksOthers(lock)) return lock;
   return withNotes(lock, [
-    warning(
-      'still-renewed',
-      'the holder keeps renewing while other clients wait; the hold time is unknown',
-    ),
+    warning('still-renewed', 'the holder keeps renewing while other clients wait'),
   ]);
+}
+
+const deadHolder = warning('dead-holder', 'the holder has probably stopped');
+
+/** Fewer holds do not show what is usual. */
+const minEarlierHolds = 3;
+/** A recording times a hold by polling. */
+const holdToleranceMs = 2000;
+
+/** Compares the hold with those of the recording. A long hold is a symptom, and no proof of death. */
+export function compareHold(lock: LockSnapshot): 'usual' | 'unusual' | undefined {
+  const earlier = lock.recorded?.earlier;
+  if (earlier === undefined || earlier.count < minEarlierHolds) return undefined;
+  const { minMs = 0, maxMs = Infinity } = timesOf(lock).held ?? {};
+  if (minMs > 2 * earlier.longestMs + holdToleranceMs) return 'unusual';
+  return maxMs <= earlier.longestMs ? 'usual' : undefined;
+}
+
+export function earlierHoldsSentence({ count, longestMs, pattern }: EarlierHolds): string {
+  const of = pattern === undefined ? '' : ` of ${pattern}`;
+  const which = count === 1 ? 'the only earlier hold' : `the longest of ${count} earlier holds`;
+  return `${which}${of} was ${formatDuration(longestMs)}`;
+}
+
+function holdNote(lock: LockSnapshot): LockNote | undefined {
+  const earlier = lock.recorded?.earlier;
+  if (earlier === undefined || compareHold(lock) !== 'unusual' || isElection(lock))
+    return undefined;
+  const held = formatDuration(timesOf(lock).held?.minMs ?? 0);
+  return warning('unusual-hold', `held for ${held}; ${earlierHoldsSentence(earlier)}`);
 }
 
 const noTtl = warning('no-ttl', 'never expires');
@@ -205,8 +240,9 @@ export function isElection({ recognition, ref }: LockSnapshot): boolean {
   );
 }
 
-export function blocksForUnknownTime(lock: LockSnapshot): boolean {
-  return waiterCount(lock) > 0 && lock.heldForMs.kind !== 'known' && !isElection(lock);
+/** Others wait, and nothing shows that such a hold is usual. */
+export function blocksOthers(lock: LockSnapshot): boolean {
+  return waiterCount(lock) > 0 && compareHold(lock) !== 'usual' && !isElection(lock);
 }
 
 /** The number of known waiters. */
@@ -221,6 +257,12 @@ function isSymptom({ code, severity }: LockNote): boolean {
 
 export function needsAttention({ state, notes }: LockSnapshot): boolean {
   return !(state === 'held' || state === 'free') || notes.some(isSymptom);
+}
+
+/** The codes of the state and the notes that make a lock need attention. */
+export function symptomsOf({ state, notes }: LockSnapshot): readonly string[] {
+  const codes = notes.filter(isSymptom).map(({ code }) => code);
+  return state === 'held' || state === 'free' ? codes : [state, ...codes];
 }
 
 /** Lower is worse. */

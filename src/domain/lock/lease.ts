@@ -47,6 +47,18 @@ export interface LeaseObservation {
   readonly epoch: string | undefined;
 }
 
+/**
+ * How long to observe a lease. A number is observed in full. `auto` ends when a renewal is seen or
+ * overdue, within 20 s, and `atMostMs` ends at the first renewal.
+ */
+export type ObservationWindow = number | 'auto' | { readonly atMostMs: number };
+
+export interface SeenRenewal {
+  readonly agoMs: number;
+  /** The time between two renewals, if that is known. */
+  readonly intervalMs?: number | undefined;
+}
+
 /** The result of observing a lease. */
 export interface RenewalSample {
   /** The duration of the observation. */
@@ -58,6 +70,14 @@ export interface RenewalSample {
   readonly observations: readonly LeaseObservation[];
   /** Number of times the deadline moved forward beyond jitter. Unknown where nothing renews. */
   readonly renewals: Known<number>;
+  /** The last renewal lies between these two local monotonic times. */
+  readonly lastRenewal?:
+    | {
+        readonly afterMs: number;
+        readonly beforeMs: number;
+        readonly intervalMs?: number | undefined;
+      }
+    | undefined;
   readonly outcome:
     | 'renewed'
     | 'not-renewed'

@@ -1,6 +1,6 @@
-/** Combines a renewal sample and owner evidence into a verdict about the holder. Pure. */
-import type { OwnerEvidence } from './lock.ts';
-import type { RenewalSample } from './lease.ts';
+/** The one judgment of a grant's holder. Whatever says "alive" or "dead" takes it from here. Pure. */
+import type { OwnerEvidence, LockSnapshot } from './lock.ts';
+import type { RenewalSample, SeenRenewal } from './lease.ts';
 import { formatDuration } from '../duration.ts';
 import { TargetError, type FencepostError } from '../errors.ts';
 import { unknown, valueOf } from '../known.ts';
@@ -13,48 +13,115 @@ export interface Liveness {
   readonly reasons: readonly string[];
 }
 
+/** What has been read about a grant. A listing has no `evidence`. */
+export interface HolderFacts extends Pick<LockSnapshot, 'recorded' | 'seenRenewal'> {
+  readonly evidence?: readonly OwnerEvidence[];
+}
+
 /**
  * `alive` requires an observed renewal or the server's confirmation. `likely-dead` requires an
  * overdue renewal of a lease that cannot be fixed, or other evidence of death. Conflicting evidence
  * gives `undecided`.
  */
-export function judgeLiveness(
-  evidence: readonly OwnerEvidence[],
-  sample: RenewalSample | undefined,
-): Liveness {
-  const reasons = sample === undefined ? [] : [sample.note];
-  if (sample?.outcome === 'not-renewed') reasons.push(explainSilence(sample));
-  for (const item of evidence) {
+export function judgeLiveness(facts: HolderFacts, sample?: RenewalSample): Liveness {
+  const reasons = [...renewalReasons(facts, sample)];
+  for (const item of facts.evidence ?? []) {
     reasons.push(
       item.finding.kind === 'unknown'
         ? `${item.name}: unknown, ${item.finding.reason}`
         : `${item.name}: ${item.finding.value} (${item.source})`,
     );
   }
-  return { verdict: decide(evidence, sample), reasons };
+  return { verdict: decide(facts, sample), reasons };
 }
 
-function decide(
-  evidence: readonly OwnerEvidence[],
-  sample: RenewalSample | undefined,
-): LivenessVerdict {
+function decide(facts: HolderFacts, sample: RenewalSample | undefined): LivenessVerdict {
   const outcome = sample?.outcome;
   if (outcome === 'renewed') return 'alive';
   if (outcome === 'gone' || outcome === 'changed-hands' || outcome === 'discarded')
     return 'undecided';
-  const { alive, dead: deadByEvidence } = strongestPoints(evidence);
-  const dead = deadByEvidence ?? (hasStoppedRenewing(sample) ? 'likely-dead' : undefined);
+  return weigh(facts, sample);
+}
+
+function weigh(facts: HolderFacts, sample: RenewalSample | undefined): LivenessVerdict {
+  const points = strongestPoints(facts.evidence ?? []);
+  const alive = points.alive ?? (standingRenewal(facts, sample) && 'likely-alive');
+  const dead = points.dead ?? (hasStoppedRenewing(facts, sample) ? 'likely-dead' : undefined);
   if (alive !== undefined && dead !== undefined) return 'undecided';
   return alive ?? dead ?? 'undecided';
 }
 
-export function seemsDead(evidence: readonly OwnerEvidence[], sample?: RenewalSample): boolean {
-  const verdict = decide(evidence, sample);
+export function seemsDead(facts: HolderFacts, sample?: RenewalSample): boolean {
+  const verdict = decide(facts, sample);
   return verdict === 'dead' || verdict === 'likely-dead';
 }
 
-export function hasStoppedRenewing(sample: RenewalSample | undefined): boolean {
+export function seemsAlive(facts: HolderFacts, sample?: RenewalSample): boolean {
+  const verdict = decide(facts, sample);
+  return verdict === 'alive' || verdict === 'likely-alive';
+}
+
+/** Also true if other evidence contradicts it, so that the verdict is `undecided`. */
+export function hasSignOfLife(facts: HolderFacts, sample?: RenewalSample): boolean {
+  return seemsAlive(facts, sample) || strongestPoints(facts.evidence ?? []).alive !== undefined;
+}
+
+/** What the observation and the earlier renewals show, as sentences. */
+export function renewalReasons(facts: HolderFacts, sample?: RenewalSample): readonly string[] {
+  const observed = sample === undefined ? [] : [sample.note];
+  if (sample?.outcome === 'renewed') return observed;
+  const standing = standingRenewal(facts, sample);
+  if (standing !== undefined) {
+    const ago = formatDuration(standing.agoMs);
+    return [...observed, `the holder renewed ${ago} ago, and the next renewal is not overdue`];
+  }
+  const silence =
+    recordedLapse(facts) ??
+    (sample?.outcome === 'not-renewed' ? explainSilence(sample) : undefined);
+  return silence === undefined ? observed : [...observed, silence];
+}
+
+/** Applies if it is not known how often the holder renews. */
+const assumedIntervalMs = 60_000;
+const renewalDelayMs = 1000;
+
+/** An earlier renewal remains evidence of life until the next one is overdue, or the holder is seen to be gone. */
+export function standingRenewal(
+  facts: HolderFacts,
+  sample: RenewalSample | undefined,
+): { readonly agoMs: number; readonly overdueInMs: number } | undefined {
+  const { agoMs = Infinity, intervalMs = assumedIntervalMs } = lastRenewal(facts) ?? {};
+  const overdueInMs = 1.5 * intervalMs + renewalDelayMs - agoMs;
+  if (overdueInMs <= 0 || renewalIsOverdue(sample)) return undefined;
+  return strongestPoints(facts.evidence ?? []).dead ? undefined : { agoMs, overdueInMs };
+}
+
+function lastRenewal({ seenRenewal, recorded }: HolderFacts): SeenRenewal | undefined {
+  const renewals = recorded?.grant?.renewals;
+  if (renewals === undefined) return seenRenewal;
+  return {
+    agoMs: Math.min(renewals.lastAgoMs, seenRenewal?.agoMs ?? Infinity),
+    intervalMs: renewals.intervals?.longestMs ?? seenRenewal?.intervalMs,
+  };
+}
+
+export function hasStoppedRenewing(facts: HolderFacts, sample: RenewalSample | undefined): boolean {
+  if (recordedLapse(facts) !== undefined) return true;
   return renewalIsOverdue(sample) && sample?.mayBeFixedLease !== true;
+}
+
+/** Fewer renewals do not show that the holder follows a schedule. */
+const minScheduledRenewals = 3;
+
+/** The holder renewed at regular intervals, and has missed two renewals. */
+function recordedLapse({ recorded }: HolderFacts): string | undefined {
+  const { count = 0, intervals, silentMs = 0 } = recorded?.grant?.renewals ?? {};
+  if (intervals === undefined || count < minScheduledRenewals) return undefined;
+  const { usualMs, longestMs } = intervals;
+  const isRegular = longestMs <= 1.5 * usualMs + renewalDelayMs;
+  return isRegular && silentMs > 2 * longestMs + renewalDelayMs
+    ? `renewed every ${formatDuration(usualMs)}, but not in the last ${formatDuration(silentMs)}`
+    : undefined;
 }
 
 function strongestPoints(evidence: readonly OwnerEvidence[]): {
@@ -75,7 +142,7 @@ export function renewalIsOverdue(sample: RenewalSample | undefined): boolean {
 }
 
 /** Explains what the absence of a renewal implies about the holder. */
-export function explainSilence(sample: RenewalSample): string {
+function explainSilence(sample: RenewalSample): string {
   const { neededMs } = sample;
   if (neededMs.kind === 'unknown') return `the holder may be alive: ${neededMs.reason}`;
   if (sample.mayBeFixedLease === true && !renewalIsOverdue(sample))

@@ -2,6 +2,9 @@
 import { mapKnown, valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import type { LockDetail, LockSnapshot, ServerCopy } from './lock.ts';
+import { atLeast, later, narrowed, type Span } from './times.ts';
+import type { RecordedGrant } from './recorded.ts';
+import type { Waiter } from './holder.ts';
 
 /** Returns the selected holder's own lease, or else the record's. */
 export function watchedLease({
@@ -14,6 +17,18 @@ export function watchedLease({
   return (meant.length === 1 ? meant[0]?.lease : undefined) ?? lease;
 }
 
+export function ttlMsOf(lock: LockSnapshot): number | undefined {
+  const lease = watchedLease(lock);
+  return lease.kind === 'ttl' ? lease.ttlMs : undefined;
+}
+
+/** Only a token that the server issues is certain to change with each grant. */
+export function serverToken({ fence }: LockSnapshot): bigint | undefined {
+  return fence.kind === 'token' && ['create-revision', 'czxid'].includes(fence.source)
+    ? fence.token
+    : undefined;
+}
+
 /** Whether one holder's own lease has ended, while the record that lists it lives on. */
 export function hasLapsed(own: Lease | undefined, { lease }: Pick<LockSnapshot, 'lease'>): boolean {
   return own?.kind === 'ttl' && own.ttlMs <= 0 && lease.kind === 'ttl' && lease.ttlMs > 0;
@@ -23,12 +38,12 @@ export function hasLapsed(own: Lease | undefined, { lease }: Pick<LockSnapshot, 
  * Updates the watched lease from its last observation, and reduces the others by the elapsed time.
  * Both times are local monotonic time. An observed renewal is applied to every server's copy.
  */
-export function lockNow(
-  lock: LockDetail,
+export function lockNow<L extends LockSnapshot & Pick<LockDetail, 'copies'>>(
+  lock: L,
   observed: RenewalSample | undefined,
   readAtMs: number,
   nowMs: number,
-): LockDetail {
+): L {
   // The sample of a Redlock is from one server, whose TTL is not that of the majority.
   const changed = ['renewed', 'gone', 'changed-hands'].includes(observed?.outcome ?? '');
   const sample = lock.copies === undefined || changed ? observed : undefined;
@@ -53,10 +68,76 @@ export function lockNow(
     ),
     waiters:
       waiters.kind === 'exact'
-        ? { ...waiters, list: waiters.list.map((waiter) => withLease(waiter, other)) }
+        ? {
+            ...waiters,
+            list: waiters.list.map((waiter) => withLongerWait(withLease(waiter, other), goneMs)),
+          }
         : waiters,
     heldForMs: mapKnown(lock.heldForMs, (ms) => Math.round(ms + goneMs)),
+    ...agesNow(lock, observed, goneMs, nowMs),
     ...(copies === undefined ? {} : { copies: copies.map((copy) => copyNow(copy, own)) }),
+  };
+}
+
+/** Time counts as silence only if it was observed. */
+function agesNow(
+  { bounds, seenRenewal, recorded }: LockSnapshot,
+  sample: RenewalSample | undefined,
+  goneMs: number,
+  nowMs: number,
+): Pick<LockSnapshot, 'bounds' | 'seenRenewal' | 'recorded'> {
+  const silentMs = sample?.outcome === 'not-renewed' ? Math.min(goneMs, sample.windowMs) : 0;
+  const grant = recorded?.grant;
+  return {
+    bounds: {
+      held: later(bounds?.held, goneMs),
+      sinceRenewal:
+        sinceSeenRenewal(sample, goneMs, nowMs) ??
+        longerSilence(bounds?.sinceRenewal, silentMs, goneMs),
+    },
+    seenRenewal: seenRenewal && { ...seenRenewal, agoMs: seenRenewal.agoMs + goneMs },
+    recorded: grant ? { ...recorded, grant: grantNow(grant, sample, goneMs, silentMs) } : recorded,
+  };
+}
+
+function sinceSeenRenewal(
+  sample: RenewalSample | undefined,
+  goneMs: number,
+  nowMs: number,
+): Span | undefined {
+  const last = sample?.lastRenewal;
+  if (last !== undefined)
+    return { minMs: Math.round(nowMs - last.beforeMs), maxMs: Math.round(nowMs - last.afterMs) };
+  return sample?.outcome === 'renewed' ? { maxMs: Math.round(goneMs) } : undefined;
+}
+
+function longerSilence(
+  before: Span | undefined,
+  silentMs: number,
+  goneMs: number,
+): Span | undefined {
+  const { minMs = 0, maxMs } = before ?? {};
+  return narrowed(
+    atLeast(minMs + silentMs),
+    maxMs === undefined ? undefined : later({ maxMs }, goneMs),
+  );
+}
+
+function grantNow(
+  { heldForMs, renewals, ...rest }: RecordedGrant,
+  sample: RenewalSample | undefined,
+  goneMs: number,
+  silentMs: number,
+): RecordedGrant {
+  const isRenewed = sample?.outcome === 'renewed' || sample?.lastRenewal !== undefined;
+  return {
+    ...rest,
+    heldForMs: mapKnown(heldForMs, (ms) => Math.round(ms + goneMs)),
+    renewals: renewals && {
+      ...renewals,
+      lastAgoMs: Math.round(isRenewed ? goneMs : renewals.lastAgoMs + goneMs),
+      silentMs: isRenewed ? 0 : Math.round(renewals.silentMs + silentMs),
+    },
   };
 }
 
@@ -81,6 +162,11 @@ function moved(lease: Lease, byMs: number): Lease {
 
 function withLease<T extends { readonly lease?: Lease }>(one: T, now: (lease: Lease) => Lease): T {
   return one.lease === undefined ? one : { ...one, lease: now(one.lease) };
+}
+
+function withLongerWait(waiter: Waiter, byMs: number): Waiter {
+  const { waitedMs } = waiter;
+  return waitedMs === undefined ? waiter : { ...waiter, waitedMs: Math.round(waitedMs + byMs) };
 }
 
 function copyNow(copy: ServerCopy, now: (lease: Lease) => Lease): ServerCopy {

@@ -2,10 +2,11 @@
 import type { Fence } from './fence.ts';
 import type { ChainLink, Holder, Waiters } from './holder.ts';
 import type { Known } from '../known.ts';
-import type { Lease } from './lease.ts';
+import type { Lease, SeenRenewal } from './lease.ts';
 import type { RecordedLock } from './recorded.ts';
 import type { ReleasedRecord } from './release.ts';
 import type { Text } from '../text.ts';
+import type { LockTimes } from './times.ts';
 
 /** Stable ID of a convention, e.g. `plain`, `redisson`, `curator-mutex`, `etcd-concurrency`. */
 export type ConventionId = string;
@@ -99,6 +100,8 @@ export interface Marker {
   readonly holds: 'owner' | 'flag' | 'time';
   /** Includes the markers whose names differ only in an ID. */
   readonly count: number;
+  /** No client has accessed it for at least this long. */
+  readonly idleMs?: number | undefined;
 }
 
 /** The server that replied. Shown with every result. */
@@ -143,6 +146,10 @@ export interface LockSnapshot {
   /** For a lease without a known TTL: the stored value that each renewal changes. */
   readonly renewalStamp?: string | undefined;
   readonly recorded?: RecordedLock | undefined;
+  /** What the server's metadata and our own observations show. Read it with `timesOf`. */
+  readonly bounds?: Omit<LockTimes, 'longestWait'> | undefined;
+  /** A renewal of this grant that an earlier command saw. */
+  readonly seenRenewal?: SeenRenewal | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */
   readonly helpers: readonly Text[];
   readonly notes: readonly LockNote[];
@@ -162,6 +169,17 @@ export interface OwnerEvidence {
   readonly finding: Known<string>;
   /** Connections that may be renewing the lock. They do not count as evidence. */
   readonly suspects?: readonly string[];
+  /** The same connections, for comparison with a later read. */
+  readonly clients?: readonly ClientActivity[];
+}
+
+export interface ClientActivity {
+  readonly address: Text;
+  readonly name: Text;
+  readonly idleMs: number;
+  /** Its last command also fits a client that only tries to acquire a lock. */
+  readonly mayBePolling: boolean;
+  readonly description: string;
 }
 
 /** State left by dead holders or waiters, and the plan to clean it. */

@@ -16,6 +16,7 @@ const intentShape = z.object({
   target: word,
   expect: word,
   reason: word,
+  holderStopped: word,
   holder: word,
   holders: holders.optional().catch(undefined),
   fence: fenceShape.optional().catch(undefined),
@@ -64,6 +65,7 @@ function toRecord(line: AuditLine): AuditRecord {
     target: words.target,
     expect: words.expect,
     reason: words.reason,
+    holderStopped: words.holderStopped,
     overrides: Object.fromEntries(
       Object.entries(overrides).map(([guard, reason]) => [parseText(guard), reason]),
     ),

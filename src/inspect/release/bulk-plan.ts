@@ -4,15 +4,14 @@
  */
 import { formatDuration } from '../../domain/duration.ts';
 import { LockChanged, PermissionError, UsageError } from '../../domain/errors.ts';
-import { known, partial, unknown } from '../../domain/known.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import { isOtherRecord, type LockSnapshot } from '../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { Text } from '../../domain/text.ts';
 import { sleep } from '../../domain/waiting.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { usefulWindowMs } from '../../locks/lease-sampler.ts';
-import { latestDeadlineMs, outlivesDeadline, ttlMsOf } from './deadline.ts';
+import { usefulWindowMs, windowLengthMs } from '../../locks/lease-sampler.ts';
+import { compareReads } from './deadline.ts';
 import {
   evaluatePlan,
   inspectGrant,
@@ -23,8 +22,11 @@ import {
   type PlanRequest,
   type ReleaseMemory,
   type ReleasePlan,
+  windowOf,
 } from './plan.ts';
 import { AbsentOnReplica } from './presence.ts';
+import { ttlMsOf } from '../../domain/lock/lock-now.ts';
+import { noSample } from '../../domain/lock/liveness.ts';
 
 export interface SkippedLock {
   readonly lock: Text;
@@ -83,8 +85,7 @@ export async function planBulkRelease(
   const plans: ReleasePlan[] = [];
   for (const one of candidates) {
     try {
-      const sample =
-        one.windowMs === undefined ? undefined : await sampleAfter(one, observeMs, context);
+      const sample = one.windowMs === undefined ? undefined : await sampleAfter(one, context);
       plans.push(evaluatePlan(backend, one.grant, sample, bulkMemory));
     } catch (error) {
       skipped.push(toSkipped(one.captured, error));
@@ -130,7 +131,7 @@ async function readCandidate(captured: LockSnapshot, context: BulkContext): Prom
     ttlMs !== undefined || grant.preview.row !== undefined || grant.preview.endsSession === true;
   if (!canChange && (await sampleOnce(grant, context)).outcome === 'not-applicable')
     return { captured, grant, windowMs: 0 };
-  const windowMs = typeof request.observe === 'number' ? request.observe : usefulWindowMs(ttlMs);
+  const windowMs = windowLengthMs(windowOf(grant), usefulWindowMs(ttlMs));
   return { captured, grant, windowMs };
 }
 
@@ -141,28 +142,19 @@ function sampleOnce(grant: GrantReading, { backend, signal }: BulkContext): Prom
 
 async function sampleAfter(
   { captured, grant }: Candidate,
-  windowMs: number,
   context: BulkContext,
 ): Promise<RenewalSample> {
   const { read, readAtMs, request, probe } = grant;
   if (ttlMsOf(read) === undefined) return sampleOnce(grant, context);
   const atMs = performance.now();
   const now = await inspectGrant(context.backend, request, probe.server, context.signal);
-  const renewed = [captured, read].some((earlier) =>
-    outlivesDeadline(now, atMs, latestDeadlineMs(earlier, readAtMs)),
+  const sinceCapture = compareReads(captured, readAtMs, now, atMs);
+  if (sinceCapture?.outcome === 'renewed') {
+    const note = 'the holder renewed the lease after the capture was saved';
+    return { ...sinceCapture, lastRenewal: undefined, note };
+  }
+  return (
+    compareReads(read, readAtMs, now, atMs) ??
+    noSample('discarded', 'the TTL was reset or removed during the observation')
   );
-  return {
-    windowMs,
-    neededMs: unknown(
-      'a bulk release does not observe each lock long enough to detect a missed renewal',
-    ),
-    observations: [{ atMs, ttlMs: ttlMsOf(now), incarnation: request.expect, epoch: undefined }],
-    renewals: renewed
-      ? partial(1, 'the lease was read only twice, which is too few to detect a missed renewal')
-      : known(0),
-    outcome: renewed ? 'renewed' : 'not-renewed',
-    note: renewed
-      ? 'the holder renewed the lease after the capture was saved'
-      : `no renewal in ${formatDuration(windowMs)}`,
-  };
 }

@@ -81,7 +81,7 @@ export async function planClean(
     probe,
     detail: { ...detail, identity: leftovers.identity },
     sample: undefined,
-    liveness: judgeLiveness([], undefined),
+    liveness: judgeLiveness({}),
     preview: previewOf(leftovers),
     holdPossible: false,
     request,

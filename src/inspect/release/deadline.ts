@@ -1,14 +1,12 @@
 /** Detects a renewal from two reads of a grant, without polling in between. */
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
-import { watchedLease } from '../../domain/lock/lock-now.ts';
+import { ttlMsOf, watchedLease } from '../../domain/lock/lock-now.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
+import { known, partial, unknown } from '../../domain/known.ts';
+import { formatDuration } from '../../domain/duration.ts';
 
 /** etcd rounds TTLs down to whole seconds. The rest allows for clock slew. */
 const toleranceMs = 1_100;
-
-export function ttlMsOf(lock: LockSnapshot): number | undefined {
-  const lease = watchedLease(lock);
-  return lease.kind === 'ttl' ? lease.ttlMs : undefined;
-}
 
 /** The latest time at which the lease ends unless it is renewed, on the monotonic clock. */
 export function latestDeadlineMs(lock: LockSnapshot, receivedAtMs: number): number {
@@ -22,4 +20,35 @@ export function outlivesDeadline(
 ): boolean {
   const ttlMs = ttlMsOf(lock) ?? 0;
   return ttlMs > 0 && sentAtMs + ttlMs > deadlineMs;
+}
+
+/** Two reads of one grant as an observation. Undefined if their TTLs cannot be compared. */
+export function compareReads(
+  before: LockSnapshot,
+  readAtMs: number,
+  now: LockSnapshot,
+  sentAtMs: number,
+): RenewalSample | undefined {
+  const [earlier, lease] = [watchedLease(before), watchedLease(now)];
+  if (earlier.kind !== 'ttl' || lease.kind !== 'ttl' || earlier.epoch !== lease.epoch)
+    return undefined;
+  const windowMs = sentAtMs - readAtMs;
+  const window = formatDuration(windowMs);
+  const twice = 'the lease was read only twice';
+  const { ttlMs, epoch } = lease;
+  const base = {
+    windowMs,
+    neededMs: unknown(`${twice}, which is too few to detect a missed renewal`),
+    observations: [{ atMs: sentAtMs, ttlMs, incarnation: now.identity?.expect, epoch }],
+  };
+  if (!outlivesDeadline(now, sentAtMs, latestDeadlineMs(before, readAtMs)))
+    return { ...base, renewals: known(0), outcome: 'not-renewed', note: `no renewal in ${window}` };
+  const intervalMs = ttlMs + windowMs - earlier.ttlMs;
+  return {
+    ...base,
+    renewals: partial(1, twice),
+    lastRenewal: { afterMs: readAtMs, beforeMs: sentAtMs, intervalMs },
+    outcome: 'renewed',
+    note: `renewed within ${window}`,
+  };
 }

@@ -79,7 +79,7 @@ export async function executeRelease(
   options: ExecuteOptions,
   signal: AbortSignal,
 ): Promise<ReleaseReport> {
-  requireUnrefused(plan.refusedBy);
+  requireUnrefused([...plan.refusedBy, ...plan.unanswered]);
   const notBegun = await pollAgain(backend, plan, signal);
   if (notBegun !== undefined) return withoutAct(notBegun);
   const begun = await recordIntent(log, auditFacts(plan, options.operator));
@@ -193,13 +193,13 @@ function lateRefusal(text: string): ReleaseResult {
 
 /** A holder that was idle during the plan may be working now. */
 function lateActivity(
-  { request, sample, preview, guards }: ReleasePlan,
+  { request, sample, guards }: ReleasePlan,
   now: LockDetail,
 ): ReleaseResult | undefined {
   const isNew = (name: string): boolean =>
     !request.overrides.has(name) &&
     !guards.some((one) => one.name === name && one.state === 'refused');
-  const objection = signsOfWork(now, preview, sample).find(({ name }) => isNew(name));
+  const objection = signsOfWork(now, sample).find(({ name }) => isNew(name));
   return objection && lateRefusal(objection.text);
 }
 
@@ -285,6 +285,7 @@ function auditFacts(plan: ReleasePlan, operator: Operator) {
     holders: detail.holders,
     // Of several holders, the token may be that of another one.
     fence: valueOf(detail.holders)?.length === 1 ? detail.fence : undefined,
+    holderStopped: request.holderStopped,
     unverified: plan.unverified.map(({ name }) => name),
     effects: plan.preview.effects,
     hold: request.holdMs,

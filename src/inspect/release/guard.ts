@@ -28,10 +28,10 @@ export interface Guard {
    * Hard, but requires only the operator's consent. The remedy shows what to add to the command.
    */
   readonly consent?: true;
-  /**
-   * Soft, and this kind of lock cannot provide the evidence. Interactive confirmation covers it.
-   */
+  /** Soft, and this kind of lock cannot provide the evidence. The dialog on a terminal covers it. */
   readonly unverifiable?: true;
+  /** Soft, and it blocks only because the holder may be running, which the operator can rule out. */
+  readonly settledBy?: 'holder-stopped';
 }
 
 /** The parts of the request that guards check. */
@@ -45,6 +45,8 @@ export interface ReleaseRequest {
   /** `--confirm NAME`, for non-interactive use. */
   readonly confirm: string | undefined;
   readonly reason: string | undefined;
+  /** `--holder-stopped`: how the operator knows that the holder has stopped. */
+  readonly holderStopped?: string | undefined;
   /** The context's name, if it is a production context. */
   readonly production: string | undefined;
   readonly holdMs: number | undefined;

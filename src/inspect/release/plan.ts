@@ -1,12 +1,12 @@
 /** Plans a release without changing anything. */
 import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { LockChanged, UsageError } from '../../domain/errors.ts';
+import { LockChanged, UsageError, expectedError } from '../../domain/errors.ts';
 import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { judgeLiveness, type Liveness } from '../../domain/lock/liveness.ts';
-import type { RenewalSample } from '../../domain/lock/lease.ts';
+import type { RenewalSample, ObservationWindow } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
-import { lockNow } from '../../domain/lock/lock-now.ts';
+import { lockNow, ttlMsOf } from '../../domain/lock/lock-now.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
@@ -23,22 +23,23 @@ import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
 import { formatMismatch } from './guards/lock.ts';
 import { quietMs } from './guards/operator.ts';
-import { watchingHelps } from './guards/owner.ts';
-import { continueObservation } from './last-observation.ts';
+import { watchingHelps, renewalRefusesForMs } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
-import { inspectNamed, isAbsent, requirePrimary } from './presence.ts';
+import { inspectNamed, isAbsent, requirePrimary, inspectAgain } from './presence.ts';
 import { withPreflight } from './preflight.ts';
+import type { Sightings } from '../sightings/sightings.ts';
+import { usefulWindowMs } from '../../locks/lease-sampler.ts';
 
 export interface PlanRequest extends ReleaseRequest {
   readonly ref: LockRef;
   /** The context's name. Undefined if the target was specified by URL. */
   readonly context: string | undefined;
   /** How long to observe the lease. `auto` skips observation if overrides make it unnecessary. */
-  readonly observe: number | 'auto' | 'off';
-  /** Where `show` has saved its last observation. */
-  readonly observationFile?: string;
+  readonly observe: ObservationWindow | 'off';
+  /** What earlier commands saw. */
+  readonly sightings?: Sightings;
   readonly overrides: Overrides;
-  /** A person will read the plan, give a reason and confirm. That covers unverifiable guards. */
+  /** A person will read the plan, answer its questions, give a reason and confirm. */
   readonly dialogue?: boolean;
   /** Owner token of the operator's own record, with `holdMs`. */
   readonly holdOwner: OwnerToken;
@@ -71,10 +72,14 @@ export interface ReleasePlan extends GuardedPlan {
   readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness;
   readonly preview: ReleasePreview;
-  /** Guards that the dialogue's reason and confirmation cover. */
+  /** Guards that the operator's statement or confirmation covers. */
   readonly unverified: readonly Guard[];
+  /** Those of them that still need the answer that the holder has stopped. */
+  readonly unanswered: readonly Guard[];
   /** A lease that ends later than this monotonic time was renewed after it was read. */
   readonly deadlineMs: number;
+  /** The monotonic time that `detail` describes. */
+  readonly evaluatedAtMs: number;
 }
 
 /** A grant as it was read before the observation. */
@@ -103,7 +108,12 @@ export async function planRelease(
   const sample = needsObservation(grant, memory)
     ? await observe(backend, grant, signal, onProgress)
     : undefined;
-  return evaluatePlan(backend, grant, sample, memory);
+  const plan = evaluatePlan(backend, grant, sample, memory);
+  if (sample?.outcome === 'renewed') {
+    request.sightings?.note(plan.detail, sample);
+    await request.sightings?.save();
+  }
+  return plan;
 }
 
 /** @throws {LockChanged} `already-gone` or `changed-hands` */
@@ -113,7 +123,8 @@ export async function readGrant(
   probe: ServerInfo,
   signal: AbortSignal,
 ): Promise<GrantReading> {
-  const read = await inspectGrant(backend, request, probe.server, signal);
+  const inspected = await inspectGrant(backend, request, probe.server, signal);
+  const read = request.sightings?.recall(inspected) ?? inspected;
   const readAtMs = performance.now();
   const { options, preview } = plannedRelease(backend, read, releaseOptions(request, 0));
   const supported = probe.writable.can && preview.possible.can;
@@ -165,8 +176,9 @@ export function evaluatePlan(
     ...releaseOptions(request, 0),
     hold: { owner: request.holdOwner, ttlMs: 1 },
   });
-  const detail = lockNow(read, sample, readAtMs, performance.now());
-  const liveness = judgeLiveness(detail.evidence, sample);
+  const evaluatedAtMs = performance.now();
+  const detail = lockNow(read, sample, readAtMs, evaluatedAtMs);
+  const liveness = judgeLiveness(detail, sample);
   const effects = [...(predicted.effects ?? []), ...observedEffects(detail, predicted, sample)];
   const preview = { ...predicted, effects };
   const judged = judgeGuards({
@@ -184,8 +196,6 @@ export function evaluatePlan(
   });
   const guards = withPreflight(judged, preflight);
   checkOverrides(request.overrides, guards);
-  const blocking = standing(guards, request.overrides);
-  const unverified = request.dialogue === true ? blocking.filter((one) => one.unverifiable) : [];
   return {
     request,
     display: backend.display,
@@ -199,9 +209,25 @@ export function evaluatePlan(
       undo: undoAbility(backend, request, preview, detail),
     },
     guards,
+    ...settle(standing(guards, request.overrides), request),
+    deadlineMs: latestDeadlineMs(read, readAtMs),
+    evaluatedAtMs,
+  };
+}
+
+/** Separates the blocking guards that the operator can answer for from those that refuse. */
+function settle(
+  blocking: readonly Guard[],
+  { dialogue = false, holderStopped }: PlanRequest,
+): Pick<ReleasePlan, 'refusedBy' | 'unverified' | 'unanswered'> {
+  const isStated = holderStopped !== undefined;
+  const unverified = blocking.filter(({ settledBy, unverifiable }) =>
+    settledBy === undefined ? dialogue && unverifiable === true : dialogue || isStated,
+  );
+  return {
     refusedBy: blocking.filter((guard) => !unverified.includes(guard)),
     unverified,
-    deadlineMs: latestDeadlineMs(read, readAtMs),
+    unanswered: isStated ? [] : unverified.filter(({ settledBy }) => settledBy !== undefined),
   };
 }
 
@@ -241,23 +267,33 @@ export function requireExpected(request: PlanRequest, detail: LockDetail): void 
   }
 }
 
+/** If the operator says that a holder has stopped since its last renewal, the next one must stay out. */
+export function windowOf({ read, request }: GrantReading): ObservationWindow {
+  if (request.observe !== 'auto') return request.observe === 'off' ? 0 : request.observe;
+  const atMostMs = request.holderStopped === undefined ? 0 : renewalRefusesForMs(read);
+  return atMostMs > 0 ? { atMostMs: Math.max(atMostMs, usefulWindowMs(ttlMsOf(read))) } : 'auto';
+}
+
 /** @throws {LockChanged} the grant ended during the observation */
 export async function observe(
   backend: Backend,
-  { read: detail, request }: GrantReading,
+  grant: GrantReading,
   signal: AbortSignal,
   onProgress?: (elapsedMs: number, totalMs: number) => void,
 ): Promise<RenewalSample> {
-  const forMs = request.observe === 'off' ? 0 : request.observe;
-  const file = forMs === 'auto' ? request.observationFile : undefined;
-  const continued = file === undefined ? undefined : await continueObservation(file, detail);
+  const { read: detail, request } = grant;
+  const forMs = windowOf(grant);
+  const continued = forMs === 'auto' ? request.sightings?.continuedSample(detail) : undefined;
   const sample = continued ?? (await backend.sample(detail, forMs, signal, onProgress));
   if (sample.outcome === 'gone') {
     requirePrimary(request.ref, detail.server);
     throw gone(backend, request, detail);
   }
   if (sample.outcome === 'changed-hands') {
-    throw changed(request, `${grantWords(detail)}: ${sample.note}`);
+    const now = await inspectAgain(backend, detail, signal).catch(expectedError);
+    const isNamed = !(now instanceof Error) && now?.identity !== undefined;
+    const successor = isNamed ? grantWords(now) : 'another holder';
+    throw changed(request, `${grantWords(detail)} → ${successor}: ${sample.note}`);
   }
   return sample;
 }

@@ -42,7 +42,7 @@ export async function releaseWithSuccessors(
       const request = { ...plan.request, observe: 0, expect: undefined };
       const grant = await readGrant(backend, request, plan.probe, signal);
       const record = deadSuccessors.find((one) => one === valueOf(grant.read.holders)?.[0]?.record);
-      if (record === undefined || !seemsDead(grant.read.evidence)) break;
+      if (record === undefined || !seemsDead(grant.read)) break;
       const bound = { ...grant, request: { ...request, expect: grant.read.identity?.expect } };
       const next = evaluatePlan(
         backend,

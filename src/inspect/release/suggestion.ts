@@ -1,7 +1,6 @@
 /** Decides which commands to suggest for a lock, from the preview and the guards of their plans. */
 import { expectedError } from '../../domain/errors.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
-import type { ReleasePreview } from '../../domain/lock/release.ts';
 import type { RowAlternative, RowEdit } from '../../domain/lock/row.ts';
 import type { Text } from '../../domain/text.ts';
 import type { Backend } from '../../locks/backend.ts';
@@ -60,7 +59,7 @@ export async function suggest(
       candidates: preview.row.candidates,
     }),
   };
-  return { clean, release, ...objectionsTo({ evidence: [], facts: {}, ...lock }, preview) };
+  return { clean, release, ...objectionsTo({ evidence: [], facts: {}, ...lock }) };
 }
 
 /** The blocker has its own plan: it can have waiters that the blocked lock does not show. */
@@ -73,14 +72,11 @@ async function endBlocker(backend: Backend, name: Text, signal: AbortSignal): Pr
     isBlocker: true,
     endSession: true,
   } as const;
-  return { release, ...objectionsTo(detail, plannedRelease(backend, detail, {}).preview) };
+  return { release, ...objectionsTo(detail) };
 }
 
-function objectionsTo(
-  detail: LockDetail,
-  preview: ReleasePreview,
-): Pick<Suggestion, 'dataLoss' | 'working'> {
-  return { dataLoss: noDataLoss({ detail }), working: signsOfWork(detail, preview)[0] };
+function objectionsTo(detail: LockDetail): Pick<Suggestion, 'dataLoss' | 'working'> {
+  return { dataLoss: noDataLoss({ detail }), working: signsOfWork(detail)[0] };
 }
 
 function refToRelease({

@@ -120,7 +120,7 @@ function judge(
   if (blocked !== undefined)
     return { ...(seen ?? { outcome: 'free', forMs: 0, note: 'free' }), stillBlocked: blocked.text };
   if (seen !== undefined)
-    return seemsDead(now.evidence)
+    return seemsDead(now)
       ? { ...seen, stillBlocked: 'that holder has probably stopped too' }
       : seen;
   const waiter = now.notes.find(({ code }) => code === 'unsubscribed-waiter');

@@ -7,7 +7,6 @@ import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef } from '../../domain/lock/lock.ts';
 import { valueOf } from '../../domain/known.ts';
 import { watchedLease } from '../../domain/lock/lock-now.ts';
-import { latestDeadlineMs, outlivesDeadline } from './deadline.ts';
 import { requireExpected, type PlanRequest } from './plan.ts';
 import { inspectAgain, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 
@@ -29,7 +28,6 @@ export async function waitForExpiry(
   request: PlanRequest,
   signal: AbortSignal,
   onProgress: (leftMs: number) => void,
-  until: 'expiry' | 'expiry-or-renewal' = 'expiry',
 ): Promise<WaitedExpiry> {
   const { ref } = request;
   const first = await inspectHeld(backend, ref, signal);
@@ -42,7 +40,6 @@ export async function waitForExpiry(
   while (performance.now() < deadlineAt) {
     onProgress(Math.max(0, startedAt + lease.ttlMs - performance.now()));
     await delay(Math.min(250, lease.ttlMs + 20), undefined, { signal });
-    const sentAtMs = performance.now();
     const now = await inspectAgain(backend, { ...first, ref }, signal);
     if (now === undefined || hasEnded(first, now, ref)) {
       return {
@@ -51,8 +48,6 @@ export async function waitForExpiry(
       };
     }
     latest = watchedLease({ ...now, ref });
-    const isRenewed = outlivesDeadline(now, sentAtMs, latestDeadlineMs(first, startedAt));
-    if (isRenewed && until === 'expiry-or-renewal') break;
   }
   throw stillHeld(first, latest);
 }

@@ -5,7 +5,7 @@ import { mayBeData, type LockRef } from '../../domain/lock/lock.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { alternativeWords } from '../release/edit-flags.ts';
 import { suggest, type SuggestedRelease, type Suggestion } from '../release/suggestion.ts';
-import type { Subject } from './observe.ts';
+import { type Subject, withNewTimes } from './observe.ts';
 
 export interface Cure extends Partial<SuggestedRelease> {
   readonly action: StuckCause['action'];
@@ -26,9 +26,9 @@ export async function withDetail(
   if (detail instanceof Error) return subject;
   const isSameGrant =
     lock.identity === undefined || lock.identity.expect === detail?.identity?.expect;
-  return detail !== undefined && isSameGrant
-    ? { ...subject, detail }
-    : { ...subject, hasMoved: true };
+  if (detail === undefined || !isSameGrant) return { ...subject, hasMoved: true };
+  const current = withNewTimes(lock, subject.readAtMs, detail);
+  return { ...subject, detail, lock: current, readAtMs: performance.now() };
 }
 
 /** Falls back to `show` if the usual fix would be refused, or if the record may not be a lock. */
@@ -51,13 +51,12 @@ export async function cureOf(
   return { action: 'show', ref: lock.ref };
 }
 
-function releaseCure(
-  { lock, isRenewed }: Subject,
-  { release, dataLoss, working }: Suggestion,
-): Cure {
+function releaseCure({ lock, sample }: Subject, { release, dataLoss, working }: Suggestion): Cure {
   const show = { action: 'show', ref: lock.ref } as const;
   if (release === undefined) return show;
-  const objection = (dataLoss ?? working)?.text ?? (isRenewed && 'the holder renews its lease');
+  const objection =
+    (dataLoss ?? working)?.text ??
+    (sample?.outcome === 'renewed' ? 'the holder renews its lease' : undefined);
   if (objection !== undefined)
     return { ...show, advice: `A release of ${release.ref.name} would be refused: ${objection}` };
   const choices = [alternativeWords(release.alternatives), ...(release.candidates ?? [])];

@@ -13,6 +13,8 @@ import { everyLock, type Backend, type TrackingStatus } from '../../locks/backen
 import { valueOf } from '../../domain/known.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
 import { grantOf, type Subject } from './observe.ts';
+import { serverToken } from '../../domain/lock/lock-now.ts';
+import { timesOf } from '../../domain/lock/times.ts';
 
 const inspectionsInFlight = 4;
 
@@ -22,11 +24,11 @@ export function hasHoldLimit(lock: LockSnapshot): boolean {
   return (lock.state === 'held' || lock.state === 'no-ttl') && !isElection(lock);
 }
 
-/** For a record that stores the time of its grant. */
+/** For a hold whose length, or a lower bound of it, is known. */
 export function withStoredExcess(lock: LockSnapshot, maxHoldMs: number): LockSnapshot {
-  const { heldForMs } = lock;
-  return hasHoldLimit(lock) && heldForMs.kind === 'known' && heldForMs.value > maxHoldMs
-    ? withExcess(lock, `held for ${formatDuration(heldForMs.value)}, which exceeds --max-hold`)
+  const heldMs = timesOf(lock).held?.minMs ?? 0;
+  return heldMs > maxHoldMs && hasHoldLimit(lock)
+    ? withExcess(lock, `held for ${formatDuration(heldMs)}, which exceeds --max-hold`)
     : lock;
 }
 
@@ -45,13 +47,13 @@ export async function observeHolds(
   try {
     const before = await unchanged(subjects, backend, signal);
     if (before.size === 0) return;
-    const tokenless = [...before.values()].filter((lock) => grantToken(lock) === undefined);
+    const tokenless = [...before.values()].filter((lock) => serverToken(lock) === undefined);
     const finish = await trackWrites(tokenless, backend, AbortSignal.any([signal, end.signal]));
     await sleep(maxHoldMs, signal);
     const after = await unchanged([...before.keys()], backend, signal);
     const unwritten = await finish();
     for (const [subject, lock] of after) {
-      if (grantToken(lock) === undefined && !unwritten.has(lock.ref.name)) continue;
+      if (serverToken(lock) === undefined && !unwritten.has(lock.ref.name)) continue;
       if (mayBeRetaken(before.get(subject), lock)) continue;
       const text = `one grant was observed for over ${formatDuration(maxHoldMs)} (--max-hold)`;
       subject.lock = withExcess(subject.lock, text);
@@ -64,13 +66,6 @@ export async function observeHolds(
 /** A permanent record keeps its token if clients take and free it by rewriting its value. */
 function mayBeRetaken(before: LockSnapshot | undefined, after: LockSnapshot): boolean {
   return after.lease.kind === 'never' && before?.identity?.expect !== after.identity?.expect;
-}
-
-/** Only a token that the server issues is certain to change with each grant. */
-function grantToken({ fence }: LockSnapshot): bigint | undefined {
-  return fence.kind === 'token' && ['create-revision', 'czxid'].includes(fence.source)
-    ? fence.token
-    : undefined;
 }
 
 async function unchanged(

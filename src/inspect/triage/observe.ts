@@ -3,17 +3,20 @@ import pLimit from 'p-limit';
 import { FencepostError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
 import {
-  blocksForUnknownTime,
+  blocksOthers,
   diagnoseHolder,
   isElection,
   warning,
   withNotes,
 } from '../../domain/lock/diagnosis.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
-import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
+import type { LockDetail, LockSnapshot, Marker } from '../../domain/lock/lock.ts';
 import { sleep } from '../../domain/waiting.ts';
 import type { UndecidedCode } from '../../reports/locks/stuck.ts';
 import type { Backend } from '../../locks/backend.ts';
+import { lockNow } from '../../domain/lock/lock-now.ts';
+import { narrowed } from '../../domain/lock/times.ts';
+import { compareReads } from '../release/deadline.ts';
 
 export type ObserveOption = number | 'auto' | 'off';
 
@@ -22,19 +25,28 @@ export interface Subject {
   /** The index of its target. */
   readonly target: number;
   lock: LockSnapshot;
+  /** The monotonic time that `lock` describes. */
+  readAtMs: number;
   /** Why the holder is not known to be healthy. */
   undecided: UndecidedCode | undefined;
   detail?: LockDetail;
   isGone?: true;
-  isRenewed?: true;
+  sample?: RenewalSample;
   /** The listed grant has ended. */
   hasMoved?: true;
+  /** A cheaper read than an inspection no longer found the listed grant. */
+  seemsMoved?: true;
   /** Its age alone would make it stuck, so it is observed for signs of work. */
   readonly isOld?: boolean;
   isInCycle?: boolean;
+  /** Set if the record is not recognized as a lock. It is ranked, but not observed. */
+  readonly marker?: Marker;
 }
 
-const defaultPeriodMs = 3000;
+export function periodMsOf(observe: ObserveOption): number {
+  return typeof observe === 'number' ? observe : 3000;
+}
+
 /** A longer lease is unlikely to be renewed within the default period. */
 const maxAutoTtlMs = 60_000;
 const inspectionsInFlight = 4;
@@ -75,7 +87,7 @@ export class Observer {
 
   #canDecide({ lock, isInCycle, isOld }: Subject): boolean {
     if (this.#observe === 'off') return false;
-    const hasQueue = lock.state === 'held' && blocksForUnknownTime(lock);
+    const hasQueue = lock.state === 'held' && blocksOthers(lock);
     return (
       isInCycle === true || isOld === true || hasQueue || hasObservableLease(lock, this.#observe)
     );
@@ -111,19 +123,27 @@ export class Observer {
       (detail.chain?.length ?? 0) > 1 ? withNewChain(lock, detail) : lock,
       detail.notes,
     );
-    subject.lock = diagnoseHolder(current, detail.evidence, undefined);
+    subject.lock = diagnoseHolder(
+      withNewTimes(current, subject.readAtMs, detail),
+      detail.evidence,
+      undefined,
+    );
+    subject.readAtMs = performance.now();
     return true;
   }
 
   async #watch(subject: Subject, backend: Backend): Promise<void> {
-    const periodMs = typeof this.#observe === 'number' ? this.#observe : defaultPeriodMs;
+    const periodMs = periodMsOf(this.#observe);
     const { detail } = subject;
     const canSample = subject.isOld === true || hasObservableLease(subject.lock, this.#observe);
     if (detail?.identity !== undefined && canSample) {
       const sample = await backend.sample(detail, periodMs, this.#signal);
-      subject.lock = diagnoseHolder(subject.lock, detail.evidence, sample);
+      const nowMs = performance.now();
+      const lock = lockNow(subject.lock, sample, subject.readAtMs, nowMs);
+      subject.lock = diagnoseHolder(lock, detail.evidence, sample);
+      subject.readAtMs = nowMs;
+      subject.sample = sample;
       recordSample(subject, sample);
-      if (sample.outcome === 'renewed') subject.isRenewed = true;
       if (sample.outcome === 'not-renewed') recordStall(subject);
       return;
     }
@@ -138,6 +158,22 @@ export function grantOf({ holders, fence, identity }: LockSnapshot): string {
   if (identity?.isTransaction === true) return identity.expect;
   const owners = (valueOf(holders) ?? []).map(({ owner, record }) => record ?? owner).sort();
   return [fence.kind === 'token' ? fence.token : '', ...owners].join('\n');
+}
+
+/** The listing may have reset the idle time, so its bounds are kept while they hold. */
+export function withNewTimes(
+  lock: LockSnapshot,
+  readAtMs: number,
+  detail: LockDetail,
+): LockSnapshot {
+  const nowMs = performance.now();
+  const sample = compareReads(lock, readAtMs, detail, nowMs);
+  const now = lockNow(lock, sample, readAtMs, nowMs);
+  const sinceRenewal = narrowed(detail.bounds?.sinceRenewal, sample && now.bounds?.sinceRenewal);
+  return {
+    ...now,
+    bounds: { held: narrowed(detail.bounds?.held, now.bounds?.held), sinceRenewal },
+  };
 }
 
 /** These notes describe the waits of one moment. */
@@ -162,7 +198,7 @@ function recordProgress(subject: Subject, isGone: boolean): void {
 }
 
 function recordStall(subject: Subject): void {
-  if (!blocksForUnknownTime(subject.detail ?? subject.lock)) return;
+  if (!blocksOthers({ ...subject.lock, waiters: (subject.detail ?? subject.lock).waiters })) return;
   if (subject.lock.notes.some(({ code }) => code === 'blocker')) return;
   const note = warning('stalled-queue', 'the queue did not advance during the observation');
   subject.lock = withNotes(subject.lock, [note]);

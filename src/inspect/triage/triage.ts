@@ -1,4 +1,4 @@
-/** Selects the locks of a listing that need attention. Most other locks are only counted. */
+/** Selects the locks of a listing that need attention, and the most suspicious others. The rest are only counted. */
 import {
   causeOf,
   needsAttention,
@@ -14,13 +14,25 @@ import {
   type UndecidedCode,
 } from '../../reports/locks/stuck.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { hasObservableLease, Observer, type ObserveOption, type Subject } from './observe.ts';
+import {
+  hasObservableLease,
+  Observer,
+  type ObserveOption,
+  type Subject,
+  periodMsOf,
+} from './observe.ts';
 import { findWaitCycles } from './wait-cycles.ts';
 import { oldAge } from './verdict.ts';
 import { hasHoldLimit, observeHolds, withStoredExcess } from './max-hold.ts';
+import { lookAgain } from './second-look.ts';
+import { suspicionOf } from './suspicion.ts';
+import { sleep } from '../../domain/waiting.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import type { Sightings } from '../sightings/sightings.ts';
 
 /** Each observed lock is polled, so this bounds the requests in flight. */
 const maxObserved = 100;
+const maxReread = 1000;
 const maxNamed = 5;
 /** A longer `--max-hold` is compared only with stored times. */
 const maxObservedHoldMs = 300_000;
@@ -28,12 +40,15 @@ const maxObservedHoldMs = 300_000;
 export class Triage {
   readonly #observe: ObserveOption;
   readonly #maxHoldMs: number;
+  readonly #sightings: Sightings | undefined;
   readonly #subjects: Subject[] = [];
   readonly #undecided = new Map<UndecidedCode, Undecided>();
   #checked = 0;
-  #withoutSymptoms = 0;
+  /** The most suspicious locks that have neither a symptom nor waiters. */
+  readonly #quiet: { readonly subject: Subject; readonly suspicion: number }[] = [];
 
-  constructor(observe: ObserveOption, maxHoldMs = Infinity) {
+  constructor(observe: ObserveOption, maxHoldMs = Infinity, sightings?: Sightings) {
+    this.#sightings = sightings;
     this.#maxHoldMs = maxHoldMs;
     this.#observe = observe;
   }
@@ -41,38 +56,50 @@ export class Triage {
   /** @param listed a result of `diagnose` */
   add(listed: LockSnapshot, target: number): void {
     if (isOtherRecord(listed)) return;
-    const lock = withStoredExcess(listed, this.#maxHoldMs);
+    // What an earlier command saw can rank a lock, but does not make it stuck.
+    const checked = withStoredExcess(listed, this.#maxHoldMs);
+    const lock = this.#sightings?.listed(checked) ?? checked;
     this.#checked += 1;
     const subject = {
       lock,
       target,
+      readAtMs: performance.now(),
       isOld: oldAge(lock) !== undefined,
       undecided: this.#initialDoubt(lock),
     };
     if (needsAttention(lock) || waiterCount(lock) > 0) this.#subjects.push(subject);
-    else if (!hasObservableLease(lock, this.#observe) && !this.#needsTiming(lock))
-      this.#count(lock, subject.undecided);
-    else if (this.#withoutSymptoms++ < maxObserved) this.#subjects.push(subject);
-    else this.#count(lock, 'too-many');
+    else if (lock.state !== 'free') this.#quiet.push({ subject, suspicion: suspicionOf(subject) });
+    if (this.#quiet.length >= 2 * maxObserved) this.#dropLeastSuspicious();
   }
 
-  /** Observes the locks, and returns those that need attention, worst first. */
+  #dropLeastSuspicious(): void {
+    this.#quiet.sort((a, b) => b.suspicion - a.suspicion);
+    for (const { subject } of this.#quiet.splice(maxObserved)) {
+      const { lock, undecided } = subject;
+      const isObservable = hasObservableLease(lock, this.#observe) || this.#needsTiming(lock);
+      this.#count(lock, isObservable ? 'too-many' : undecided);
+    }
+  }
+
+  /** Observes the locks, and returns those that are still held, with the worst symptoms first. */
   async finish(
     backends: readonly (Backend | undefined)[],
     signal: AbortSignal,
-  ): Promise<{ readonly stuck: readonly Subject[]; readonly summary: StuckSummary }> {
+  ): Promise<{ readonly subjects: readonly Subject[]; readonly summary: StuckSummary }> {
+    this.#dropLeastSuspicious();
+    this.#subjects.push(...this.#quiet.map(({ subject }) => subject));
     for (const [subject] of inCycles(this.#subjects)) subject.isInCycle = true;
     const sampledMs = await new Observer(backends, this.#observe, signal).run(this.#select());
-    const observedMs = sampledMs + (await this.#timeHolds(backends, signal));
+    const waitedMs = await this.#lookAgain(backends, sampledMs, signal);
+    const observedMs = sampledMs + waitedMs + (await this.#timeHolds(backends, signal));
     // A listing is not atomic. A cycle counts only if none of its locks has changed hands since.
     for (const [subject, note] of inCycles(this.#subjects.filter((one) => one.isInCycle === true)))
       subject.lock = withNotes(subject.lock, [note]);
     const ranked: { subject: Subject; rank: number; waiters: number }[] = [];
     for (const subject of this.#subjects.filter(({ isGone }) => isGone !== true)) {
       const { lock } = subject;
-      if (needsAttention(lock))
-        ranked.push({ subject, rank: rankOf(causeOf(lock).code), waiters: waiterCount(lock) });
-      else this.#count(lock, subject.undecided);
+      ranked.push({ subject, rank: rankOf(causeOf(lock).code), waiters: waiterCount(lock) });
+      if (!needsAttention(lock)) this.#count(lock, subject.undecided);
     }
     ranked.sort(
       (a, b) =>
@@ -81,14 +108,38 @@ export class Triage {
         (a.subject.lock.ref.name < b.subject.lock.ref.name ? -1 : 1),
     );
     return {
-      stuck: ranked.map(({ subject }) => subject),
+      subjects: ranked.map(({ subject }) => subject),
       summary: { checked: this.#checked, observedMs, undecided: [...this.#undecided.values()] },
     };
   }
 
+  /**
+   * Tells healthy locks from their twins, so it is skipped if there is nothing to order.
+   * @returns how long it waited for the end of the period
+   */
+  async #lookAgain(
+    backends: readonly (Backend | undefined)[],
+    sampledMs: number,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const unpolled = this.#subjects
+      .filter(({ detail, hasMoved }) => detail === undefined && hasMoved !== true)
+      .filter(({ target }) => typeof backends[target]?.follow === 'function')
+      .slice(0, maxReread);
+    if (this.#observe === 'off' || this.#subjects.length < 2 || unpolled.length === 0) return 0;
+    const waitMs = Math.max(0, periodMsOf(this.#observe) - sampledMs);
+    await sleep(waitMs, signal);
+    for (const [target, own] of groupBy(unpolled, (one) => one.target)) {
+      const backend = backends[target];
+      if (backend !== undefined) await lookAgain(own, backend, signal);
+    }
+    return waitMs;
+  }
+
   #needsTiming(lock: LockSnapshot): boolean {
     const canWait = this.#observe !== 'off' && this.#maxHoldMs <= maxObservedHoldMs;
-    return canWait && hasHoldLimit(lock) && lock.heldForMs.kind !== 'known';
+    const isOver = lock.notes.some(({ code }) => code === 'over-max-hold');
+    return canWait && hasHoldLimit(lock) && lock.heldForMs.kind !== 'known' && !isOver;
   }
 
   /** @returns the duration of the observation */

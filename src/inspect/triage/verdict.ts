@@ -2,9 +2,10 @@
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
-import type { StuckDiagnosis } from '../../reports/locks/stuck.ts';
+import { type StuckDiagnosis, noEvidence } from '../../reports/locks/stuck.ts';
 import type { Subject } from './observe.ts';
 import { oldHoldMs } from '../../domain/lock/diagnosis.ts';
+import { hasSignOfLife, renewalReasons, type HolderFacts } from '../../domain/lock/liveness.ts';
 
 type Verdict = Pick<StuckDiagnosis, 'verdict' | 'evidence'>;
 
@@ -41,7 +42,7 @@ const unbounded: ReadonlySet<string> = new Set(['no-ttl', 'implausible-ttl', 'mi
 
 export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   const { lock } = subject;
-  if (subject.hasMoved)
+  if (subject.hasMoved || (subject.seemsMoved && subject.detail === undefined))
     return { verdict: 'undecided', evidence: 'the holder has changed since the listing' };
   const fault = warningIn(lock, faults) ?? queueFault(lock);
   if (fault !== undefined) return { verdict: 'stuck', evidence: fault };
@@ -50,7 +51,7 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   const evidence =
     signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock, nowMs);
   return evidence === undefined
-    ? { verdict: 'undecided', evidence: 'nothing shows that the holder has stopped' }
+    ? { verdict: 'undecided', evidence: noEvidence }
     : { verdict: 'stuck', evidence };
 }
 
@@ -69,18 +70,24 @@ function queueFault(lock: LockSnapshot): string | undefined {
   return waitsForIdle ? warningIn(lock, new Set(['holder-blocked'])) : undefined;
 }
 
-function signOfWork({ detail, isRenewed }: Subject): string | undefined {
-  if (isRenewed) return 'the holder was active during the observation';
-  const isAlive = detail?.evidence.some(
-    ({ points }) => points === 'alive' || points === 'likely-alive',
-  );
-  return isAlive === true ? 'the holder seems to be running' : undefined;
+function holderFacts({ lock, detail }: Subject): HolderFacts {
+  return { ...lock, evidence: detail?.evidence ?? [] };
 }
 
-function signOfDeath({ lock, detail }: Subject): string | undefined {
-  if (!lock.notes.some(({ code }) => code === 'dead-holder')) return undefined;
-  const sign = detail?.evidence.find(({ points }) => points === 'dead' || points === 'likely-dead');
-  return sign && valueOf(sign.finding);
+/** The finding that supports a verdict about the holder, or else what its renewals show. */
+function supportOf(subject: Subject): string | undefined {
+  const sign = subject.detail?.evidence.find(({ points }) => points !== 'none');
+  return (sign && valueOf(sign.finding)) ?? renewalReasons(subject.lock, subject.sample).at(-1);
+}
+
+function signOfWork(subject: Subject): string | undefined {
+  if (subject.sample?.outcome === 'renewed') return 'the holder was active during the observation';
+  return hasSignOfLife(holderFacts(subject), subject.sample) ? supportOf(subject) : undefined;
+}
+
+function signOfDeath(subject: Subject): string | undefined {
+  const isDead = subject.lock.notes.some(({ code }) => code === 'dead-holder');
+  return isDead ? supportOf(subject) : undefined;
 }
 
 /** The hold time of a session that has waiters is the time since its last statement. */
@@ -93,7 +100,7 @@ function idleBlocker(lock: LockSnapshot): string | undefined {
 }
 
 export function oldAge(lock: LockSnapshot, nowMs = Date.now()): string | undefined {
-  const heldMs = valueOf(lock.heldForMs);
+  const heldMs = storedHoldMs(lock);
   // A claim has already been compared with the other rows of its table.
   if (lock.notes.some(({ code }) => code === 'not-overdue')) return undefined;
   const claim = warningIn(lock, new Set(['old-claim']));
@@ -105,6 +112,12 @@ export function oldAge(lock: LockSnapshot, nowMs = Date.now()): string | undefin
   return storedMs >= oldHoldMs
     ? `its newest timestamp is at least ${formatDuration(storedMs)} old`
     : undefined;
+}
+
+/** Data that is only named like a lock also stays in a recording for hours. */
+function storedHoldMs({ heldForMs, recorded }: LockSnapshot): number | undefined {
+  const heldMs = valueOf(heldForMs);
+  return recorded?.grant && valueOf(recorded.grant.heldForMs) === heldMs ? undefined : heldMs;
 }
 
 function hasRunningLease({ lease, notes }: LockSnapshot): boolean {

@@ -9,6 +9,7 @@ import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import { schemaVersion } from '../../platform/terminal/json.ts';
 import type { ListedLock, ListSummary } from './list.ts';
+import { heldForMs, timesJson } from './times.ts';
 
 /** One lock of a listing. */
 function lockJson(lock: LockSnapshot, target: string, context?: string): object {
@@ -26,7 +27,9 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
     chain: lock.chain,
     blockedBy: lock.blockedBy,
     fence: fenceJson(lock.fence),
-    heldForMs: lock.heldForMs,
+    heldForMs: heldForMs(lock),
+    times: timesJson(lock),
+    recorded: lock.recorded,
     helpers: lock.helpers,
     notes: lock.notes,
     holder: lock.ref.holder,
@@ -85,7 +88,7 @@ export function detailJson(
     ...lockJson(lock, target),
     liveness,
     sample,
-    evidence: lock.evidence,
+    evidence: lock.evidence.map((one) => ({ ...one, clients: undefined })),
     copies: lock.copies,
     row: lock.row,
     content: lock.content,

@@ -6,7 +6,6 @@ import { tablesOf, type ClaimSearch } from '../../domain/lock/row.ts';
 import { claimLines } from './claims.ts';
 import {
   fenceWord,
-  heldForWord,
   knownWord,
   leaseWord,
   ownerWord,
@@ -25,11 +24,13 @@ import { worstFirst } from '../../domain/lock/diagnosis.ts';
 import {
   markerLines,
   stuckHeadline,
-  undecidedLine,
   type StuckDiagnosis,
   type StuckSummary,
-  undecidedAdvice,
+  briefEvidence,
+  evidenceOf,
+  unobservedLines,
 } from './stuck.ts';
+import { heldForWord, renewedWord, waitedWord } from './times.ts';
 
 /** A lock, and where it was found. */
 export interface ListedLock {
@@ -51,8 +52,8 @@ export interface ListLayout {
   readonly brief: boolean;
   /** The width of the terminal. */
   readonly width?: number | undefined;
-  /** Show the short cause of `--stuck` instead of the state and the note. */
-  readonly withCause?: boolean;
+  /** The table of `--stuck`, which has verdicts and their evidence. */
+  readonly isRanked?: boolean;
   /** Local time at which the locks were read, for the absolute times of `wide`. */
   readonly nowMs: () => number;
   readonly paint: Paint;
@@ -60,10 +61,50 @@ export interface ListLayout {
 
 export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
   const columns = lockColumns(layout);
-  if (layout.withCause !== true) return columns;
+  return layout.isRanked === true ? rankedColumns(columns, layout) : columns;
+}
+
+const renewedColumn: Column<ListedLock> = {
+  title: 'RENEWED',
+  cell: ({ lock }) => renewedWord(lock),
+  dropRank: 7,
+};
+const waitedColumn: Column<ListedLock> = {
+  title: 'WAITED',
+  cell: ({ lock }) => waitedWord(lock),
+  dropRank: 5,
+};
+
+function rankedColumns(
+  usual: readonly Column<ListedLock>[],
+  { wide, brief, paint }: ListLayout,
+): readonly Column<ListedLock>[] {
+  const pick = (...titles: string[]): Column<ListedLock>[] =>
+    usual.filter(({ title }) => titles.includes(title));
+  const verdict: Column<ListedLock> = {
+    title: 'VERDICT',
+    cell: ({ diagnosis }) => (diagnosis?.verdict === 'stuck' ? 'STUCK' : 'undecided'),
+    paint: (text, { diagnosis }) => (diagnosis?.verdict === 'stuck' ? paint.bad(text) : text),
+  };
+  const evidence: Column<ListedLock> = {
+    title: 'EVIDENCE',
+    cell: ({ lock, diagnosis }) =>
+      diagnosis === undefined
+        ? ''
+        : (brief && !wide ? briefEvidence : evidenceOf)({ lock, diagnosis }),
+    shrinkTo: 16,
+  };
+  if (wide) return [...usual.filter(({ title }) => title !== 'NOTE'), verdict, evidence];
   return [
-    ...columns.filter(({ title }) => title !== 'STATE' && title !== 'NOTE'),
-    { title: 'CAUSE', cell: ({ diagnosis }) => diagnosis?.cause ?? '' },
+    ...pick('CONTEXT', 'TARGET', 'NAME'),
+    verdict,
+    ...pick('OWNER').map((column) => ({ ...column, dropRank: 1 })),
+    ...pick('TTL'),
+    ...pick('HELD').map((column) => ({ ...column, dropRank: 8 })),
+    renewedColumn,
+    ...pick('WAITERS'),
+    waitedColumn,
+    evidence,
   ];
 }
 
@@ -132,6 +173,8 @@ const wideColumns: readonly Column<ListedLock>[] = [
   },
   { title: 'SERVER', cell: ({ lock }) => serverWord(lock.server) },
   { title: 'EXPECT', cell: ({ lock }) => lock.identity?.expect ?? '–' },
+  renewedColumn,
+  waitedColumn,
 ];
 
 function serverWord(server: ServerView): string {
@@ -314,8 +357,7 @@ export function tailLines({
     ),
     ...holes.map((gap) => `incomplete: ${gap}`),
     ...cures,
-    ...(stuck?.undecided ?? []).map(undecidedLine),
-    ...undecidedAdvice(stuck?.undecided ?? []),
+    ...unobservedLines(stuck?.undecided ?? []),
   ];
 }
 

@@ -41,6 +41,10 @@ export interface ShownPlan {
   readonly chain?: readonly ChainLink[] | undefined;
   /** Guards that the operator's confirmation covers. */
   readonly unverified?: readonly ShownGuard[];
+  /** Why the holder is not known to have stopped. */
+  readonly doubt?: string | undefined;
+  /** The operator has yet to say that it has. */
+  readonly needsStatement?: boolean;
   /** What a second step would do. */
   readonly afterwards: string | undefined;
   readonly wakes: readonly string[];
@@ -75,11 +79,16 @@ type ShownVerdict = Pick<
   | 'refusedBy'
   | 'overrides'
   | 'asks'
+  | 'needsStatement'
   | 'executing'
   | 'server'
   | 'columns'
   | 'next'
 >;
+
+function doubtLines({ doubt }: ShownPlan, paint: Paint): readonly string[] {
+  return doubt === undefined ? [] : [paint.warn(doubt)];
+}
 
 function heading({ lock, holders, server, executing }: ShownPlan, paint: Paint): string {
   const only = executing ? '' : ' Nothing is changed without --execute.';
@@ -123,6 +132,7 @@ export function briefPlanLines(plan: ShownPlan, paint: Paint): readonly string[]
   const { afterwards, check, evidence = '', routineWarnings = [], columns } = plan;
   const warnings = plan.warnings.filter((text) => !routineWarnings.includes(text));
   const lines = [
+    ...doubtLines(plan, paint),
     heading(plan, paint),
     ...changeLines(plan, true),
     ...(afterwards === undefined ? [] : [paint.warn(`Then would ${afterwards}.`)]),
@@ -188,7 +198,7 @@ export function planLines(plan: ShownPlan, paint: Paint): readonly string[] {
   const broken = (line: string): readonly string[] => hang(line, 2, plan.columns);
 
   return [
-    ...broken(heading(plan, paint)),
+    ...[...doubtLines(plan, paint), heading(plan, paint)].flatMap(broken),
     ...(evidence === '' ? [] : broken(`Evidence: ${evidence}.`)),
     ...chainLines(plan.chain ?? []).flatMap((line) => hang(`    ${line}`, 8, plan.columns)),
     ...guardLines(plan, paint),
@@ -236,6 +246,11 @@ function guardLine(guard: ShownGuard, plan: ShownVerdict, width: number, paint: 
 function verdict(plan: ShownVerdict, paint: Paint): readonly string[] {
   const { refusedBy, columns } = plan;
   if (refusedBy.length === 0 || plan.asks === true) {
+    if (plan.needsStatement === true) {
+      return plan.executing
+        ? hang(paint.warn(`The release on ${plan.server} needs your answer.`), 2, columns)
+        : ['If the holder has stopped, replace "…" with what you checked:', `  ${plan.next}`];
+    }
     // Repeat the server before the prompt, because the first line may have scrolled away.
     if (plan.executing) return hang(paint.good(`Ready to execute on ${plan.server}.`), 2, columns);
     return [`${paint.good('Ready to execute.')} Next:`, `  ${plan.next}`];

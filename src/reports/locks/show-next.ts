@@ -94,6 +94,8 @@ function unrecognizedLines(
 function planning(lock: LockDetail, liveness: Liveness | undefined): readonly string[] {
   if (lock.blockedBy !== undefined)
     return ['the holder waits behind another session; preview ending that session (dry run):'];
+  if (lock.notes.some(({ code }) => code === 'wait-cycle'))
+    return ['waiting will not help: stop one of the clients, or preview the release (dry run):'];
   const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
   // Every string fits the plain convention, so selecting it confirms nothing.
   const isAnyString = lock.recognition.forced && lock.recognition.convention === 'plain';

@@ -5,7 +5,7 @@ import { hasLapsed } from '../../domain/lock/lock-now.ts';
 import type { Holder } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
-import type { LivenessVerdict } from '../../domain/lock/liveness.ts';
+import { type LivenessVerdict, renewalReasons } from '../../domain/lock/liveness.ts';
 import type { LockDetail, ServerCopy } from '../../domain/lock/lock.ts';
 import type { FilledLink } from '../../domain/lock/owner-link.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -29,6 +29,8 @@ import { noteLines, waiterLines } from './show-queue.ts';
 import { foldedTable } from './fitted-table.ts';
 import { introduced, nextLines, type NextSteps } from './show-next.ts';
 import { contentLines, firstLines, rowLines } from './show-record.ts';
+import type { LikelyClient } from '../../domain/lock/likely-client.ts';
+import { heldSentence, renewedSentence, waitSentence } from './times.ts';
 
 export interface ShownHistory {
   /** The newest few, oldest first. */
@@ -64,6 +66,7 @@ export interface ShownLock extends NextSteps {
   readonly recorded: ShownRecording | undefined;
   /** The context's owner links. */
   readonly links: readonly FilledLink[];
+  readonly likelyClient?: LikelyClient | undefined;
   readonly verbose: boolean;
 }
 
@@ -124,12 +127,14 @@ function sectionsOf(shown: ShownLock, paint: Paint, width: number | undefined): 
     verbose ? lines : firstLines(lines, max);
   const records = shown.history.records.slice(verbose ? 0 : -briefLines);
   const sections: readonly Section[] = [
+    ['address', addressLines(shown)],
     ['owner', cut(holderLines(lock, verbose), briefHolders)],
     ['row', cut(rowLines(lock, verbose ? 0 : (width ?? pipedRowWidth)))],
     ['links', shown.links.map(linkLine)],
     lease,
     ['held', [heldLine(lock)]],
-    ['waiters', waiterLines(lock, width, verbose)],
+    ['renewed', [renewedSentence(lock) ?? []].flat()],
+    ['waiters', [waiterLines(lock, width, verbose), waitSentence(lock) ?? []].flat()],
     ['chain', chainLines(lock.chain ?? [])],
     ['fence', [fenceLine(lock)]],
     ['history', historyLines({ ...shown.history, records }, width)],
@@ -144,10 +149,11 @@ function sectionsOf(shown: ShownLock, paint: Paint, width: number | undefined): 
 
 function briefSections(
   sections: readonly Section[],
-  { lock: { heldForMs, waiters, chain = [] }, history }: ShownLock,
+  { lock, history }: ShownLock,
 ): readonly Section[] {
+  const { waiters, chain = [] } = lock;
   const unknowns = [
-    ...(heldForMs.kind === 'unknown' ? ['held'] : []),
+    ...(heldSentence(lock) === undefined ? ['held'] : []),
     ...(waiters.kind === 'unknown' && waiters.remedy === undefined ? ['waiters'] : []),
   ];
   // The chain has the waiters too.
@@ -300,11 +306,20 @@ function leaseLine(lock: LockDetail): string {
   return `${leaseSentence(lease)}; ${others}`;
 }
 
-function heldLine({ heldForMs, holders }: LockDetail): string {
+function heldLine(lock: LockDetail): string {
+  const { heldForMs, holders } = lock;
   if (valueOf(holders)?.length === 0) return 'not held';
-  if (heldForMs.kind === 'unknown') return unknownSentence(heldForMs);
-  const min = heldForMs.kind === 'partial' ? `or longer (${heldForMs.reason})` : '';
-  return `for ${formatDuration(heldForMs.value)} ${min}`.trimEnd();
+  if (heldForMs.kind === 'unknown') return heldSentence(lock) ?? unknownSentence(heldForMs);
+  const reason = heldForMs.kind === 'partial' ? ` (${heldForMs.reason})` : '';
+  return `${heldSentence(lock) ?? ''}${reason}`;
+}
+
+function addressLines({ likelyClient }: ShownLock): readonly string[] {
+  if (likelyClient === undefined) return [];
+  const { address, name, others } = likelyClient;
+  const which =
+    others === 0 ? 'the only connection that was' : `one of ${others + 1} connections that were`;
+  return [`likely ${address}${name === '' ? '' : ` (${name})`}: ${which} active at the renewal`];
 }
 
 function fenceLine({ fence }: LockDetail): string {
@@ -347,8 +362,7 @@ function livenessLines(
   const watched =
     sample === undefined ? ['the lease was not watched for renewals (--observe off)'] : [];
   if (verbose) return [verdict, ...liveness.reasons, ...watched];
-  // The reasons end with one for each piece of evidence.
-  const observed = liveness.reasons.slice(0, liveness.reasons.length - lock.evidence.length);
+  const observed = renewalReasons(lock, sample);
   const findings = lock.evidence
     .filter(
       ({ name, points }) => points !== 'none' || (name !== 'idle-time' && lock.chain === undefined),

@@ -7,11 +7,13 @@ import {
   type LockDetail,
   type LockSnapshot,
   type Marker,
+  isOtherRecord,
 } from '../../domain/lock/lock.ts';
 import { chainLines } from './chain.ts';
 import { groupBy } from '../../domain/group-by.ts';
-import { valueOf } from '../../domain/known.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';
+import { needsAttention } from '../../domain/lock/diagnosis.ts';
+import { timesJson } from './times.ts';
 
 export const undecidedReasons = {
   'not-observed': 'not observed',
@@ -45,6 +47,8 @@ export interface StuckSummary {
   /** Rows that have been claimed for unusually long, in tables that were not listed. */
   readonly oldClaims?: number;
   readonly markers?: { readonly count: number; readonly likeliest: readonly Marker[] } | undefined;
+  /** The rows of the table. */
+  readonly ranking?: readonly RankedJson[];
   /** The locks without a symptom. */
   readonly undecided: readonly Undecided[];
 }
@@ -65,7 +69,44 @@ export interface DiagnosedLock {
   readonly diagnosis: StuckDiagnosis;
 }
 
+interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'command'> {
+  readonly target: string;
+  readonly name: string;
+  readonly times: object;
+}
+
+export function rankedJson(row: DiagnosedLock & { readonly target: string }): RankedJson {
+  const { target, lock, diagnosis } = row;
+  const { verdict, command } = diagnosis;
+  return {
+    target,
+    name: lock.ref.name,
+    verdict,
+    evidence: evidenceOf(row),
+    times: timesJson(lock),
+    command,
+  };
+}
+
+export const noEvidence = 'nothing shows that the holder has stopped';
+
+/** The symptom, how the hold compares with earlier ones, and what is known about the holder. */
+export function evidenceOf({ lock, diagnosis: { text, evidence } }: DiagnosedLock): string {
+  const unusual = lock.notes.find(({ code }) => code === 'unusual-hold')?.text;
+  return [...new Set([needsAttention(lock) ? text : [], unusual ?? [], evidence].flat())].join(
+    '; ',
+  );
+}
+
+/** A terminal has room only for the cause. The lines below the table have the rest. */
+export function briefEvidence({ lock, diagnosis: { cause, evidence } }: DiagnosedLock): string {
+  if (isOtherRecord(lock)) return 'may be data';
+  if (needsAttention(lock)) return cause;
+  return evidence === noEvidence ? 'none' : evidence.replace(/^the holder (?:was |has )?/, '');
+}
+
 const maxPrinted = 10;
+const maxChecked = 3;
 
 export function stuckHeadline(
   listed: number,
@@ -82,29 +123,37 @@ export function stuckHeadline(
   return `${countWord(confirmed)} of ${total} ${confirmed === 1 ? 'is' : 'are'} stuck${more}${observed}`;
 }
 
-export function undecidedLine({ count, names, reason }: Undecided): string {
-  const more = count > names.length ? ', …' : '';
-  return `undecided: ${amount(count, 'lock')} (${names.join(', ')}${more}): ${reason}`;
+/** The table cannot rank these locks well. */
+export function unobservedLines(undecided: readonly Undecided[]): readonly string[] {
+  return undecided
+    .filter(({ code }) => code === 'too-many' || code === 'failed')
+    .map(({ count, names, reason }) => {
+      const more = count > names.length ? ', …' : '';
+      return `not observed: ${amount(count, 'lock')} (${names.join(', ')}${more}): ${reason}`;
+    });
 }
 
+/** Names the markers that have no row in the table. */
 export function markerLines(
   summary: StuckSummary | undefined,
   targetFlags: readonly string[] = [],
 ): readonly string[] {
-  const { count = 0, likeliest = [] } = summary?.markers ?? {};
+  const { count = 0, likeliest: all = [] } = summary?.markers ?? {};
+  const inTable = new Set(summary?.ranking?.map(({ name }) => name));
+  const likeliest = all.filter(({ name }) => !inTable.has(name));
   const [first] = likeliest;
   if (first === undefined) return [];
   const names = likeliest.map(
     (one) =>
       `${one.name} (${one.holds}${one.count > 1 ? `, and ${countWord(one.count - 1)} similar` : ''})`,
   );
-  const rest = likeliest.reduce((left, one) => left - one.count, count);
+  const rest = all.reduce((left, one) => left - one.count, count);
   const more = rest > 0 ? ` and ${countWord(rest)} more` : '';
   const flags = [...targetFlags, ...(first.holds === 'owner' ? [] : ['--convention plain'])];
   const name = shellQuote(first.name);
   const words = first.name.startsWith('-') ? [...flags, '--', name] : [name, ...flags];
   return [
-    `undecided: ${names.join(', ')}${more}: no TTL, and a value that a lock could have; may be application data`,
+    `not ranked: ${names.join(', ')}${more}: no TTL, and a value that a lock could have; may be application data`,
     `  fencepost show ${words.join(' ')}`,
   ];
 }
@@ -114,9 +163,9 @@ export function cureLines(locks: readonly DiagnosedLock[]): readonly string[] {
   const groups = groupBy(locks.slice(0, maxPrinted), ({ diagnosis }) => diagnosis.advice);
   return [
     ...[...groups].flatMap(([advice, group]) => [
-      ...group.flatMap(({ lock, diagnosis: { text, evidence } }) => [
-        `stuck: ${labelOf(lock)}: ${text}${evidence === text ? '' : `; ${evidence}`}`,
-        ...indentedChain(lock),
+      ...group.flatMap((one) => [
+        `stuck: ${labelOf(one.lock)}: ${evidenceOf(one)}`,
+        ...indentedChain(one.lock),
       ]),
       advice,
       ...new Set(group.flatMap(commandLines)),
@@ -125,35 +174,19 @@ export function cureLines(locks: readonly DiagnosedLock[]): readonly string[] {
   ];
 }
 
-/** One entry for each symptom, with the command for its first lock. Each chain of waits has its own. */
+/** The whole evidence and the next command, for the first undecided lock and the next ones with a symptom. */
 export function doubtLines(locks: readonly DiagnosedLock[]): readonly string[] {
-  const groups = groupBy(locks, ({ lock, diagnosis }) =>
-    [diagnosis.cause, diagnosis.evidence, lock.chain?.[0]?.session].join(),
-  );
-  return [
-    ...[...groups.values()].slice(0, maxPrinted).flatMap(doubtEntry),
-    ...(groups.size > maxPrinted ? ['For the other undecided locks, use -o json.'] : []),
-  ];
-}
-
-function doubtEntry(group: readonly DiagnosedLock[]): readonly string[] {
-  const heldMs = ({ lock }: DiagnosedLock): number => valueOf(lock.heldForMs) ?? 0;
-  const named = group.toSorted((a, b) => heldMs(b) - heldMs(a)).slice(0, maxPrinted);
-  const [first] = named;
-  if (first === undefined) return [];
-  const { cause, text, evidence } = first.diagnosis;
-  const names = named.map(
-    (one) => labelOf(one.lock) + (heldMs(one) > 0 ? ` (${formatDuration(heldMs(one))})` : ''),
-  );
-  const more =
-    group.length > named.length ? ` and ${countWord(group.length - named.length)} more` : '';
-  const symptom = group.every(({ diagnosis }) => diagnosis.text === text) ? text : cause;
-  const data = group.every(({ lock }) => mayBeData(lock)) ? '; may be application data' : '';
-  return [
-    `undecided: ${names.join(', ')}${more}: ${symptom}; ${evidence}${data}`,
-    ...indentedChain(first.lock),
-    ...commandLines(first),
-  ];
+  return locks
+    .filter(({ lock }, at) => at === 0 || needsAttention(lock))
+    .slice(0, maxChecked)
+    .flatMap((one) => {
+      const data = mayBeData(one.lock) ? '; may be application data' : '';
+      return [
+        `undecided: ${labelOf(one.lock)}: ${evidenceOf(one)}${data}`,
+        ...indentedChain(one.lock),
+        ...commandLines(one),
+      ];
+    });
 }
 
 /** An ID alone does not say what is locked. */
@@ -180,11 +213,4 @@ export function suspectLines(
     'these connections recently ran a command that can renew this lock or any other',
     ...suspects,
   ];
-}
-
-/** Only the operator can know that the holder of such a lock has stopped. */
-export function undecidedAdvice(undecided: readonly Undecided[]): readonly string[] {
-  return undecided.some(({ code }) => code === 'long-lease' || code === 'open-session')
-    ? ['to check a holder and get the command that releases it, run `fencepost show NAME`']
-    : [];
 }

@@ -9,6 +9,7 @@ import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
+import { heldForMs } from './times.ts';
 
 const unknownWord = '?';
 const notApplicable = '–';
@@ -86,10 +87,6 @@ export function leaseCell(lease: Lease): string {
   }
 }
 
-export function heldForWord(lock: LockSnapshot): string {
-  return isNobody(lock) ? notApplicable : knownWord(lock.heldForMs, formatDuration);
-}
-
 /** When the lease expires unless renewed, on the clock of `nowMs`. */
 export function untilWord(lock: LockSnapshot, nowMs: number): string {
   const word = leaseWord(lock);
@@ -102,10 +99,10 @@ export function untilWord(lock: LockSnapshot, nowMs: number): string {
 
 /** When the lock was acquired. `≤` marks an upper bound. */
 export function sinceWord(lock: LockSnapshot, nowMs: number): string {
-  const { heldForMs } = lock;
+  const held = heldForMs(lock);
   if (isNobody(lock)) return notApplicable;
-  if (heldForMs.kind === 'unknown') return unknownWord;
-  return (heldForMs.kind === 'partial' ? '≤' : '') + instant(nowMs - heldForMs.value);
+  if (held.kind === 'unknown') return unknownWord;
+  return (held.kind === 'partial' ? '≤' : '') + instant(nowMs - held.value);
 }
 
 /** RFC 3339 in UTC, to the second. */

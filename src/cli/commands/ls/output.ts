@@ -73,7 +73,7 @@ export async function openListing(
         withTarget: place.withTarget,
         brief: io.outIsTerminal,
         width: io.columns,
-        withCause: options.stuck === true && options.output === 'table' && io.outIsTerminal,
+        isRanked: options.stuck === true,
         nowMs: readAt(place),
         paint: await paintFor(io),
       });

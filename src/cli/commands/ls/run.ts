@@ -19,6 +19,7 @@ import { Totals } from './totals.ts';
 import { diagnose } from '../../../domain/lock/diagnosis.ts';
 import type { StuckListing } from './stuck.ts';
 import { writeNotes } from '../../fitted-output.ts';
+import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
 /**
  * Lists the locks of every target, or of a capture. A failed target is reported on stderr and does
@@ -67,17 +68,20 @@ async function listTargets(
 ): Promise<ExitCode> {
   const targets = await openEach(options, io);
   const backends = targets.flatMap((one) => ('failure' in one ? [] : [one.backend]));
+  const sightings = new Sightings(io.env);
   try {
     const stuck =
-      options.stuck && new (await import('./stuck.ts')).StuckListing(targets, options, io);
-    if (options.save === undefined) return await listAll(targets, { pattern, options, io, stuck });
+      options.stuck &&
+      new (await import('./stuck.ts')).StuckListing(targets, options, io, sightings);
+    if (options.save === undefined)
+      return await listAll(targets, { pattern, options, io, stuck, sightings });
     const { saving } = await import('./save.ts');
     const query = savedQuery(pattern, targets, options);
     return await saving(options.save, { options, query, backends, io }, (save) =>
-      listAll(targets, { pattern, options, io, save, stuck }),
+      listAll(targets, { pattern, options, io, save, stuck, sightings }),
     );
   } finally {
-    await Promise.allSettled(backends.map((backend) => backend.close()));
+    await Promise.allSettled([sightings.save(), ...backends.map((backend) => backend.close())]);
   }
 }
 
@@ -114,6 +118,7 @@ interface Listing {
   readonly io: Io;
   readonly save?: SavedListing;
   readonly stuck: StuckListing | undefined;
+  readonly sightings: Sightings;
 }
 
 async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise<ExitCode> {
@@ -237,7 +242,7 @@ async function listMatching(
   { backend, context }: OpenedTarget,
   index: number,
   pattern: string | undefined,
-  { options, io, sink, totals, progress, save, stuck }: ListContext,
+  { options, io, sink, totals, progress, save, stuck, sightings }: ListContext,
 ): Promise<number> {
   let found = 0;
   const listing = backend.list(
@@ -263,7 +268,11 @@ async function listMatching(
       if (options.state?.includes(lock.state) === false) continue;
       if (totals.full()) break;
       totals.count(lock);
-      await sink.lock({ target: backend.display, context: context?.name, lock });
+      await sink.lock({
+        target: backend.display,
+        context: context?.name,
+        lock: sightings.listed(lock),
+      });
     }
     const { server } = listing.tally;
     if (server !== undefined) warn({ server });
@@ -272,6 +281,7 @@ async function listMatching(
     await ticking(progress, () => readWords(listing.tally.read), take);
   } finally {
     totals.add(listing.tally);
+    stuck?.addMarkers(listing.tally, index);
     save?.add(index, listing.tally);
   }
   if (found === 0 && listing.tally.hidden > 0) await backend.checkLogin?.(io.signal);

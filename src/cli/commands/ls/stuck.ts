@@ -1,6 +1,6 @@
-/** `ls --stuck`: buffers a listing, then prints the locks that need attention and their fixes. */
-import { causeOf, type StuckCause } from '../../../domain/lock/diagnosis.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+/** `ls --stuck`: buffers a listing, then ranks its locks and prints their fixes. */
+import { causeOf, type StuckCause, needsAttention } from '../../../domain/lock/diagnosis.ts';
+import { type LockSnapshot, isOtherRecord, type LockRef } from '../../../domain/lock/lock.ts';
 import { editFlags } from '../../../inspect/release/edit-flags.ts';
 import {
   cureOf,
@@ -9,11 +9,16 @@ import {
   withoutRelease,
   type Cure,
 } from '../../../inspect/triage/cure.ts';
-import type { Backend } from '../../../locks/backend.ts';
+import type { Backend, ListTally } from '../../../locks/backend.ts';
 import type { Subject } from '../../../inspect/triage/observe.ts';
 import { Triage } from '../../../inspect/triage/triage.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
-import { cureLines, doubtLines, type DiagnosedLock } from '../../../reports/locks/stuck.ts';
+import {
+  cureLines,
+  doubtLines,
+  type DiagnosedLock,
+  rankedJson,
+} from '../../../reports/locks/stuck.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import type { Io } from '../../io.ts';
 import { refFlags } from '../../lock-ref.ts';
@@ -26,8 +31,12 @@ import type { SavedListing } from './save.ts';
 import type { Totals } from './totals.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
 import { verdictOf } from '../../../inspect/triage/verdict.ts';
-import { groupBy } from '../../../domain/group-by.ts';
 import { hasHoldLimit } from '../../../inspect/triage/max-hold.ts';
+import type { ListedLock } from '../../../reports/locks/list.ts';
+import { lockNow } from '../../../domain/lock/lock-now.ts';
+import { deservesRow, markerSubject, ranked } from '../../../inspect/triage/ranking.ts';
+import { unknown } from '../../../domain/known.ts';
+import { maxSightings, type Sightings } from '../../../inspect/sightings/sightings.ts';
 
 /** A target. One read from a capture has only `display`. */
 interface Source {
@@ -35,6 +44,8 @@ interface Source {
   readonly backend?: Backend;
   readonly context?: Context | undefined;
 }
+
+type Row = ListedLock & DiagnosedLock & { readonly cure: Cure | undefined };
 
 interface Output {
   readonly sink: ListingSink;
@@ -44,6 +55,8 @@ interface Output {
 
 /** Each of the first locks is read again, for the evidence about its holder. */
 const maxInspected = 20;
+/** Without `--limit`, the table ends after this many undecided locks. */
+const maxUndecidedRows = 15;
 const maxRememberedNames = 50_000;
 
 export class StuckListing {
@@ -51,16 +64,20 @@ export class StuckListing {
   readonly #options: ListOptions;
   readonly #io: Io;
   readonly #triage: Triage;
+  readonly #sightings: Sightings | undefined;
+  readonly #markers: Subject[] = [];
   /** By target and name: whether several locks have the name, so that it needs a convention. */
   readonly #isShared = new Map<string, boolean>();
 
-  constructor(sources: readonly Source[], options: ListOptions, io: Io) {
+  constructor(sources: readonly Source[], options: ListOptions, io: Io, sightings?: Sightings) {
+    this.#sightings = sightings;
     this.#sources = sources;
     this.#options = options;
     this.#io = io;
     this.#triage = new Triage(
       options.from === undefined ? (options.observe ?? 'auto') : 'off',
       options.maxHold,
+      sightings,
     );
   }
 
@@ -71,41 +88,90 @@ export class StuckListing {
       this.#isShared.set(name, this.#isShared.has(name));
   }
 
-  async print({ sink, totals, save }: Output): Promise<void> {
+  addMarkers({ markers, server }: ListTally, target: number): void {
+    const origin = server ?? { endpoint: this.#origin(target).target, role: unknown('not read') };
+    for (const marker of markers?.likeliest().filter(deservesRow) ?? [])
+      this.#markers.push(markerSubject(marker, origin, target));
+  }
+
+  async print(output: Output): Promise<void> {
+    const { sink, totals, save } = output;
     const backends = this.#sources.map(({ backend }) => backend);
-    const { stuck, summary } = await withProgress('observing the locks', this.#io, () =>
+    const { subjects, summary } = await withProgress('observing the locks', this.#io, () =>
       this.#triage.finish(backends, this.#io.signal),
     );
-    const wanted = stuck.filter(({ lock }) => this.#options.state?.includes(lock.state) !== false);
-    const isTable = ['table', 'wide'].includes(this.#options.output);
-    const found: Record<'stuck' | 'undecided', DiagnosedLock[]> = { stuck: [], undecided: [] };
-    let allNeedRelease = true;
-    for (const subject of stuckFirst(await this.#withDetails(stuckFirst(wanted)))) {
-      if (totals.full()) break;
-      const { lock, target } = subject;
-      const { diagnosis, cure } = await this.#diagnose(subject);
-      allNeedRelease &&= fitsBulkRelease(subject, cure);
-      found[diagnosis.verdict].push({ lock, diagnosis });
-      totals.count(lock);
-      await save?.lock(lock, target);
-      if (diagnosis.verdict === 'stuck' || !isTable)
-        await sink.lock({ ...this.#origin(target), lock, diagnosis });
-    }
+    const wanted = [...subjects, ...this.#markers].filter(
+      ({ lock }) => this.#options.state?.includes(lock.state) !== false,
+    );
+    const ordered = ranked(await this.#withDetails(ranked(wanted)));
+    this.#remember(ordered);
+    const listed = await this.#listSymptoms(ordered, output);
+    const rows = await this.#rowsOf(ordered, listed);
+    if (this.#isTable) for (const row of rows) await sink.lock(row);
+    const stuck = [...listed.values()].filter(isStuck);
+    const undecided = rows.filter((row) => !isStuck(row));
+    const allNeedRelease = [...listed].every(([subject, { cure }]) =>
+      fitsBulkRelease(subject, cure),
+    );
     const lacksVerdicts = save !== undefined || this.#options.output === 'name';
-    totals.setStuck({ ...summary, confirmed: found.stuck.length }, [
-      ...cureLines(found.stuck),
-      ...(allNeedRelease && wanted.length > 1 ? this.#bulkCure() : []),
-      ...doubtLines(found.undecided),
-      ...this.#maxHoldHint(found.undecided),
-      ...(lacksVerdicts && found.undecided.length > 0
-        ? ['--save and -o name include these undecided locks; check each holder before a release']
+    totals.setStuck({ ...summary, confirmed: stuck.length, ranking: rows.map(rankedJson) }, [
+      ...(this.#isTable && ordered.length > rows.length
+        ? [`the table has the ${rows.length} most suspicious locks; --limit N shows more`]
+        : []),
+      ...cureLines(stuck),
+      ...(allNeedRelease && listed.size > 1 ? this.#bulkCure() : []),
+      ...doubtLines(undecided),
+      ...this.#maxHoldHint(undecided),
+      ...(lacksVerdicts && listed.size > stuck.length
+        ? ['--save and -o name include undecided locks; check each holder before a release']
         : []),
     ]);
+  }
+
+  get #isTable(): boolean {
+    return ['table', 'wide'].includes(this.#options.output);
+  }
+
+  /** Programs may release what they read, so other formats and captures get only the locks with a symptom. */
+  async #listSymptoms(
+    ordered: readonly Subject[],
+    { sink, totals, save }: Output,
+  ): Promise<ReadonlyMap<Subject, Row>> {
+    const listed = new Map<Subject, Row>();
+    for (const subject of ordered.filter(hasSymptom)) {
+      if (totals.full()) break;
+      const row = await this.#diagnose(subject);
+      listed.set(subject, row);
+      totals.count(row.lock);
+      await save?.lock(row.lock, subject.target);
+      if (!this.#isTable) await sink.lock(row);
+    }
+    return listed;
+  }
+
+  async #rowsOf(
+    ordered: readonly Subject[],
+    listed: ReadonlyMap<Subject, Row>,
+  ): Promise<readonly Row[]> {
+    const count =
+      this.#options.limit ?? [...listed.values()].filter(isStuck).length + maxUndecidedRows;
+    const rows: Row[] = [];
+    for (const subject of ordered.slice(0, count))
+      rows.push(listed.get(subject) ?? (await this.#diagnose(subject)));
+    return rows;
+  }
+
+  #remember(ordered: readonly Subject[]): void {
+    for (const { lock, sample, readAtMs, hasMoved } of ordered.slice(0, maxSightings)) {
+      if (hasMoved !== true)
+        this.#sightings?.note(lockNow(lock, undefined, readAtMs, performance.now()), sample);
+    }
   }
 
   #maxHoldHint(undecided: readonly DiagnosedLock[]): readonly string[] {
     const { maxHold, from } = this.#options;
     const canDecide = ({ lock }: DiagnosedLock): boolean =>
+      !isOtherRecord(lock) &&
       hasHoldLimit(lock) &&
       (lock.heldForMs.kind === 'known' ||
         this.#sources.some((one) => one.backend?.hasTables !== true));
@@ -118,24 +184,34 @@ export class StuckListing {
     const detailed: Subject[] = [];
     for (const subject of subjects.slice(0, maxInspected)) {
       const backend = this.#sources[subject.target]?.backend;
-      detailed.push(backend ? await withDetail(subject, backend, this.#io.signal) : subject);
+      detailed.push(
+        backend && !subject.marker ? await withDetail(subject, backend, this.#io.signal) : subject,
+      );
     }
     return [...detailed, ...subjects.slice(maxInspected)];
   }
 
-  async #diagnose(
-    subject: Subject,
-  ): Promise<Pick<DiagnosedLock, 'diagnosis'> & { readonly cure: Cure | undefined }> {
-    const backend = this.#sources[subject.target]?.backend;
-    const { code, text, advice } = causeOf(subject.lock);
+  async #diagnose(subject: Subject): Promise<Row> {
+    const { lock, target } = subject;
+    const { code, text, advice } = causeOf(lock);
     const { verdict, evidence } = verdictOf(subject);
-    const usual = backend && (await cureOf(subject, backend, this.#io.signal));
+    const usual = await this.#usualCure(subject);
     const cure = verdict === 'stuck' ? usual : usual && withoutRelease(usual, subject);
     const command = cure && this.#command(subject, cure);
     return {
+      ...this.#origin(target),
+      lock,
       diagnosis: { cause: code, text, verdict, evidence, advice: usual?.advice ?? advice, command },
       cure,
     };
+  }
+
+  async #usualCure(subject: Subject): Promise<Cure | undefined> {
+    const { lock, target } = subject;
+    const backend = this.#sources[target]?.backend;
+    if (backend === undefined) return undefined;
+    if (hasSymptom(subject)) return cureOf(subject, backend, this.#io.signal);
+    return { action: 'show', ref: lock.ref };
   }
 
   #origin(target: number): { readonly target: string; readonly context: string | undefined } {
@@ -143,16 +219,14 @@ export class StuckListing {
     return { target: backend?.display ?? display, context: context?.name };
   }
 
-  #command(
-    { lock, target }: Subject,
-    { action, ref, expect, endSession = false, edit }: Cure,
-  ): string {
+  #command(subject: Subject, { action, ref, expect, endSession = false, edit }: Cure): string {
+    const { target } = subject;
     const context = this.#sources[target]?.context;
     const { pattern = [] } = this.#options;
-    const isShared = ref.name === lock.ref.name && this.#isShared.get(`${target} ${ref.name}`);
-    const selection = isShared === true ? { convention: lock.recognition.convention } : {};
+    const selection = this.#selection(subject, ref);
     // Production requires a reason on the command line, so the plan comes first.
-    const execution = context?.production === true ? '--reason "…"' : '--execute';
+    const reason = action === 'release' ? '--holder-stopped "…"' : '--reason "…"';
+    const execution = context?.production === true ? reason : '--execute';
     return aboutLock(action, ref.name, [
       ...this.#targetFlags(target, action),
       ...(action === 'clean' ? [] : recordingFlag(this.#options)),
@@ -161,6 +235,13 @@ export class StuckListing {
       ...(endSession ? ['--end-session'] : []),
       ...(action === 'show' ? [] : [...expectFlag(expect), execution]),
     ]);
+  }
+
+  /** The convention, if the name alone would not select the record as a lock. */
+  #selection({ lock, target, marker }: Subject, { name }: LockRef): Pick<LockRef, 'convention'> {
+    if (marker !== undefined) return marker.holds === 'owner' ? {} : { convention: 'plain' };
+    const isShared = name === lock.ref.name && this.#isShared.get(`${target} ${name}`);
+    return isShared === true ? { convention: lock.recognition.convention } : {};
   }
 
   #targetFlags(index: number, action: StuckCause['action']): readonly string[] {
@@ -188,7 +269,10 @@ export class StuckListing {
   }
 }
 
-function stuckFirst(subjects: readonly Subject[]): readonly Subject[] {
-  const byVerdict = groupBy(subjects, (subject) => verdictOf(subject).verdict);
-  return [...(byVerdict.get('stuck') ?? []), ...(byVerdict.get('undecided') ?? [])];
+function hasSymptom({ lock, marker }: Subject): boolean {
+  return marker === undefined && needsAttention(lock);
+}
+
+function isStuck({ diagnosis }: Row): boolean {
+  return diagnosis.verdict === 'stuck';
 }

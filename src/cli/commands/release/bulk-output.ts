@@ -162,7 +162,8 @@ function bulkJson(
   return `${toJsonText(document)}\n`;
 }
 
-function remedyOf({ name, level, text, remedy = text }: Guard): string {
+function remedyOf({ name, level, text, remedy = text, settledBy }: Guard): string {
+  if (settledBy !== undefined) return `${remedy} (--holder-stopped "…" applies to every lock)`;
   return level === 'soft' ? `${remedy} (--override ${name}="…" applies to every lock)` : remedy;
 }
 

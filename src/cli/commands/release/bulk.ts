@@ -15,6 +15,7 @@ import { bulkRows, showBulkOutcome, showBulkPlan, type BulkRow } from './bulk-ou
 import type { ReleaseCommandOptions } from './options.ts';
 import { askMissingReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
+import { holderNotConfirmed, isYes, withHolderStopped } from './questions.ts';
 
 /** The target comes from the options. An address in the file is never connected to. */
 export async function runBulkRelease(
@@ -83,11 +84,14 @@ function checkConfirmOption(
 
 async function confirmTyped(plan: BulkPlan, io: Io): Promise<BulkPlan> {
   const count = String(plan.ready.length);
+  const undecided = plan.ready.filter(({ unanswered }) => unanswered.length > 0).length;
+  const question = `Have you checked that each holder has stopped (${undecided} undecided)? [y/N] `;
+  if (undecided > 0 && !isYes(await askLine(question, io))) throw holderNotConfirmed();
   const reason = await askMissingReason(plan.ready, io);
   const typed = await askLine(`Type the number of locks to release (${count}): `, io);
   if (typed.trim() !== count)
     throw notConfirmed('the number typed does not match the plan', `the number is ${count}`);
-  return { ...plan, ready: plan.ready.map((one) => withReason(one, reason)) };
+  return { ...plan, ready: plan.ready.map((one) => withReason(withHolderStopped(one), reason)) };
 }
 
 function notConfirmed(message: string, hint: string): GuardRefused {

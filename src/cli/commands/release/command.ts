@@ -19,13 +19,12 @@ Examples:
   fencepost release --from stuck.jsonl --execute
   fencepost release exports:17 --set status=queued --set locked_by=NULL
   fencepost release report:eod --expect r1.5be2c07d --confirm report:eod \\
-    --override owner-connection="pod batch-7 is gone" --execute
+    --holder-stopped "pod batch-7 is gone" --execute
 
-On a terminal, you give a reason and type the lock's name. That covers checks
-that are impossible for this kind of lock. Evidence against the release, such as
-a renewal, requires --override. So does a lock that expires within five minutes.
-Scripts and production contexts require --expect and an override for every guard
-that blocks. Scripts also require --confirm.
+If fencepost cannot tell whether the holder has stopped, you must say so: answer
+y on a terminal, or pass --holder-stopped. The lease is still observed. Evidence
+against the release, such as a renewal, requires --override. Scripts and
+production contexts require --expect. Scripts also require --confirm.
 
 Exit codes: 0 released, or the plan can be executed; 3 outcome unknown, or the
 old holder came back; 5 refused; 6 the lock changed hands or was already gone.`;
@@ -40,6 +39,7 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
     )
     .argument('[name]', 'lock name as printed by `ls`, or CONTEXT/NAME; patterns are not allowed');
   addReleaseOptions(command);
+  addSideEffectOptions(command);
   addGuardedActOptions(command);
   addOutputOption(command, ['text', 'json']);
   addRecordingOption(command);
@@ -78,7 +78,15 @@ function addReleaseOptions(command: Command): void {
       new Option(
         '--undo <log-id>',
         'put back the lock that this entry of `fencepost log` released',
-      ).conflicts([...singleLockOptions, 'from', 'set', 'deleteRow', 'endSession', 'notify']),
+      ).conflicts([
+        ...singleLockOptions,
+        'from',
+        'set',
+        'deleteRow',
+        'endSession',
+        'notify',
+        'holderStopped',
+      ]),
     )
     .option('--verbose', 'print every warning and step of the plan')
     .option(
@@ -88,6 +96,10 @@ function addReleaseOptions(command: Command): void {
     .option(
       '--confirm <name>',
       "confirm without a prompt: give the lock's name or, with --from, the number of locks",
+    )
+    .option(
+      '--holder-stopped <reason>',
+      'state that the holder has stopped, and how you know; a renewal still refuses the release',
     )
     .option('--holder <owner>', 'the holder to release, if there are several')
     .option(
@@ -102,7 +114,6 @@ function addReleaseOptions(command: Command): void {
       durationValue,
     )
     .option('--wait-expiry', 'wait for the lease to expire instead of releasing');
-  addSideEffectOptions(command);
 }
 
 /** Options for what a release does besides removing the lock. */

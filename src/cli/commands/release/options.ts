@@ -3,6 +3,7 @@ import type { ActOptions } from '../../release-consent.ts';
 
 export interface ReleaseCommandOptions extends ActOptions {
   readonly observe: number | 'auto' | 'off';
+  readonly holderStopped?: string;
   readonly hold?: number;
   readonly set?: readonly string[];
   readonly deleteRow?: true;

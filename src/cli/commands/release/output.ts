@@ -1,7 +1,7 @@
 /** Prints the plan of `release`. */
 import { exactDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
-import { seemsDead } from '../../../domain/lock/liveness.ts';
+import { seemsDead, seemsAlive } from '../../../domain/lock/liveness.ts';
 import { mayBeData } from '../../../domain/lock/lock.ts';
 import type { RowEdit } from '../../../domain/lock/row.ts';
 import { editFlags } from '../../../inspect/release/edit-flags.ts';
@@ -27,6 +27,7 @@ import type { ReleaseCommandOptions } from './options.ts';
 import { canAsk } from './questions.ts';
 import { commandArgument } from '../../output-redactor.ts';
 import { targetFlag } from '../../target-options.ts';
+import { timeSentences, timesJson } from '../../../reports/locks/times.ts';
 
 export async function showPlan(
   plan: ReleasePlan,
@@ -47,6 +48,8 @@ export async function showPlan(
       row: plan.preview.row,
       chain: plan.detail.chain,
       unverified: plan.unverified,
+      doubt: doubtLine(plan),
+      needsStatement: plan.unanswered.length > 0,
       afterwards: plan.preview.afterwards,
       wakes: plan.preview.wakes,
       atomicity: plan.preview.atomicity,
@@ -66,10 +69,29 @@ export async function showPlan(
   await io.out(asLines(lines));
 }
 
+/** Says first that the holder is not known to have stopped, and why. */
+function doubtLine({
+  unverified,
+  refusedBy,
+  detail,
+  sample,
+  request,
+}: ReleasePlan): string | undefined {
+  const doubts = unverified.filter(({ settledBy }) => settledBy !== undefined);
+  const isContradicted = seemsAlive(detail, sample) && refusedBy.length > 0;
+  if (doubts.length === 0 || isContradicted) return undefined;
+  const verdict = seemsDead(detail, sample)
+    ? 'LIKELY DEAD: the holder seems to have stopped'
+    : 'UNDECIDED: fencepost cannot tell whether the holder has stopped';
+  const stated =
+    request.holderStopped === undefined ? '' : ` You stated: ${request.holderStopped}.`;
+  return `${verdict}: ${doubts.map(({ text }) => text).join('; ')}.${stated}`;
+}
+
 function checkLine({ detail, preview, sample }: ReleasePlan): string {
   if (preview.endsSession === true)
     return 'the client of this session must no longer need it, or any lock that it takes meanwhile.';
-  if (seemsDead(detail.evidence, sample))
+  if (seemsDead(detail, sample))
     return 'the holder seems to have stopped. If it is only paused, it can still write.';
   const what =
     mayBeData(detail) && preview.row === undefined
@@ -91,10 +113,8 @@ function evidenceLine({ guards, detail }: ReleasePlan): string {
     'fence',
     'notify',
   ];
-  return guards
-    .filter(({ name, state }) => state === 'ok' && names.includes(name))
-    .map(({ text }) => text)
-    .join('; ');
+  const passed = guards.filter(({ name, state }) => state === 'ok' && names.includes(name));
+  return [...timeSentences(detail), ...passed.map(({ text }) => text)].join('; ');
 }
 
 /** If there are several holders, returns only the selected one. */
@@ -129,13 +149,22 @@ function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOpt
 
 /** Repeats the given reasons, with a `…` placeholder for each one that a refused plan lacks. */
 export function reasonFlags(
-  { request: { reason, overrides }, refusedBy }: Pick<ReleasePlan, 'request' | 'refusedBy'>,
+  { request, refusedBy }: Pick<ReleasePlan, 'request' | 'refusedBy'>,
   overridden: readonly Guard[] = refusedBy,
 ): readonly string[] {
-  const soft = overridden.filter(({ level, name }) => level === 'soft' && name !== 'row-state');
-  const why = reason === undefined ? '"…"' : shellQuote(reason);
+  const { reason, overrides, holderStopped } = request;
+  const soft = overridden.filter(
+    ({ level, name, settledBy }) => level === 'soft' && name !== 'row-state' && !settledBy,
+  );
+  const states = holderStopped !== undefined || overridden.some(({ settledBy }) => settledBy);
+  // The statement also serves as the reason.
+  const hasReason =
+    reason === undefined ? !states && refusedBy.length > 0 : reason !== holderStopped;
+  const word = (text: string | undefined): string =>
+    text === undefined ? '"…"' : shellQuote(text);
   return [
-    ...(reason === undefined && refusedBy.length === 0 ? [] : ['--reason', why]),
+    ...(hasReason ? ['--reason', word(reason)] : []),
+    ...(states ? ['--holder-stopped', word(holderStopped)] : []),
     ...[...overrides].map(([guard, given]) => `--override ${shellQuote(`${guard}=${given}`)}`),
     ...soft.map((guard) => `--override ${guard.name}="…"`),
   ];
@@ -152,7 +181,7 @@ function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string 
   return releaseCommand(detail, { ...options, ...named }, [
     ...expectFlag(detail.identity?.expect),
     ...editFlags(nextEdit(plan), (pair, at) => commandArgument(pair, `SET_${at + 1}`)),
-    ...reasonFlags(plan, refusedBy),
+    ...reasonFlags(plan, [...refusedBy, ...plan.unanswered]),
     ...observeFlag(options, plan),
     ...(request.holdMs === undefined ? [] : ['--hold', exactDuration(request.holdMs)]),
     ...((plan.preview.endsSession ?? request.endSession) ? ['--end-session'] : []),
@@ -193,7 +222,8 @@ function observeFlag(
   if (observe === 'auto') return [];
   if (observe === 'off') return ['--observe', observe];
   const overridden =
-    request.overrides.has('no-renewal') || refusedBy.some(({ name }) => name === 'no-renewal');
+    request.overrides.has('no-renewal') ||
+    refusedBy.some(({ name, settledBy }) => name === 'no-renewal' && !settledBy);
   return overridden ? [] : ['--observe', exactDuration(observe)];
 }
 
@@ -213,12 +243,15 @@ export function planJson(plan: ReleasePlan): object {
     chain: plan.detail.chain,
     blockedBy: plan.detail.blockedBy,
     lease: plan.detail.lease,
+    times: timesJson(plan.detail),
+    recorded: plan.detail.recorded,
     liveness: plan.liveness,
     sample: plan.sample,
     preview: plan.preview,
     deadSuccessors: plan.detail.deadSuccessors,
     guards: plan.guards,
     overrides: Object.fromEntries(plan.request.overrides),
+    holderStopped: plan.request.holderStopped,
     refusedBy: plan.refusedBy.map((guard) => guard.name),
     executed: false,
     ...(plan.request.execute ? { outcome: 'refused' } : {}),

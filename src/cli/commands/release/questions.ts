@@ -1,11 +1,13 @@
 /** On a terminal, asks for the consent and the overrides that a plan lacks, instead of refusing it. */
 import { requireUnrefused } from '../../../inspect/release/act.ts';
 import type { Guard } from '../../../inspect/release/guard.ts';
-import { worthWatchingMs } from '../../../inspect/release/guards/owner.ts';
+import { renewalDueInMs } from '../../../inspect/release/guards/owner.ts';
 import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import type { ReleaseCommandOptions } from './options.ts';
+import { formatDuration } from '../../../domain/duration.ts';
+import { GuardRefused } from '../../../domain/errors.ts';
 
 /** These guards need a decision. Their refusal is no evidence that the holder is working. */
 const decisions: readonly string[] = [
@@ -20,14 +22,12 @@ const decisions: readonly string[] = [
 
 /** Whether the operator's answers can settle every refusal of the plan. */
 export function canAsk(
-  { request, refusedBy, detail }: ReleasePlan,
+  { request, refusedBy }: ReleasePlan,
   { asksForOverrides }: ReleaseCommandOptions,
 ): boolean {
   if (asksForOverrides) return false;
-  // Waiting for a short lease is safer than any answer.
-  const canWait = (worthWatchingMs(detail) ?? 0) > 0;
   const isQuestion = ({ name, state }: Guard): boolean =>
-    decisions.includes(name) || (state === 'unknown' && name !== 'no-renewal' && !canWait);
+    decisions.includes(name) || (state === 'unknown' && name !== 'no-renewal');
   return request.dialogue === true && request.execute && refusedBy.every(isQuestion);
 }
 
@@ -43,10 +43,57 @@ export async function askQuestions(plan: ReleasePlan, io: Io): Promise<ReleasePl
     const question = isSession
       ? 'End the session?'
       : `${guard.name}: ${guard.remedy ?? guard.text}. Continue?`;
-    if (!/^y(?:es)?$/i.test((await askLine(`${question} [y/N] `, io)).trim()))
-      requireUnrefused([guard]);
+    if (!isYes(await askLine(`${question} [y/N] `, io))) requireUnrefused([guard]);
     if (isSession) endSession = true;
-    else overrides.set(guard.name, 'confirmed at the prompt');
+    else overrides.set(guard.name, confirmed);
   }
   return { ...plan, request: { ...plan.request, overrides, endSession }, refusedBy: [] };
+}
+
+const confirmed = 'confirmed at the prompt';
+
+export function isYes(answer: string): boolean {
+  return /^y(?:es)?$/i.test(answer.trim());
+}
+
+/**
+ * Asks whether the holder has stopped. The operator can choose to watch the lease first.
+ * @throws {GuardRefused} if the operator declines
+ */
+export async function askAboutHolder(
+  plan: ReleasePlan,
+  io: Io,
+): Promise<ReleasePlan | { readonly watchMs: number }> {
+  if (plan.unanswered.length === 0) return plan;
+  if (plan.preview.endsSession === true) return askAboutSession(plan, io);
+  const watchMs = renewalDueInMs(plan);
+  if (watchMs !== undefined)
+    io.err(`To watch until a renewal is due, for up to ${formatDuration(watchMs)}, answer w.\n`);
+  const answer = await askLine('Have you checked that the holder has stopped? [y/N] ', io);
+  if (watchMs !== undefined && /^w(?:atch)?$/i.test(answer.trim())) return { watchMs };
+  if (!isYes(answer)) throw holderNotConfirmed();
+  return withHolderStopped(plan);
+}
+
+/** Ending a session is a decision about its holder, so one answer covers both. */
+async function askAboutSession(plan: ReleasePlan, io: Io): Promise<ReleasePlan> {
+  if (!isYes(await askLine('Its client may still be running. End the session? [y/N] ', io)))
+    throw holderNotConfirmed();
+  return withHolderStopped({
+    ...plan,
+    request: { ...plan.request, endSession: true },
+    refusedBy: plan.refusedBy.filter(({ name }) => name !== 'end-session'),
+  });
+}
+
+export function withHolderStopped(plan: ReleasePlan): ReleasePlan {
+  if (plan.unanswered.length === 0) return plan;
+  return { ...plan, request: { ...plan.request, holderStopped: confirmed }, unanswered: [] };
+}
+
+export function holderNotConfirmed(): GuardRefused {
+  return new GuardRefused('the release was canceled, because the holder may still be running', {
+    code: 'guard-refused',
+    hint: 'nothing was deleted; check the holder’s process, and run the command again',
+  });
 }

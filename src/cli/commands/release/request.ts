@@ -8,13 +8,13 @@ import type { RowEdit } from '../../../domain/lock/row.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { ExecuteOptions } from '../../../inspect/release/execute.ts';
 import { soonMs } from '../../../inspect/release/guards/owner.ts';
-import { observationFile } from '../../../inspect/release/last-observation.ts';
 import type { PlanRequest } from '../../../inspect/release/plan.ts';
 import type { ChosenTarget } from '../../chosen-targets.ts';
 import type { FenceKeyRule } from '../../config/contexts-schema.ts';
 import type { Io } from '../../io.ts';
-import { operator, requestedAction, userName } from '../../release-consent.ts';
+import { operator, requestedAction, userName, requireReason } from '../../release-consent.ts';
 import type { ReleaseCommandOptions } from './options.ts';
+import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
 /** The `--notify` command may have to reach several resources. */
 const notifyMs = 30_000;
@@ -56,15 +56,19 @@ function fenceKeyOf(name: Text, keys: readonly FenceKeyRule[]): Text | undefined
 }
 
 export function toRequest(name: string, options: ReleaseCommandOptions, io: Io): RequestedRelease {
+  const action = requestedAction(name, options, io);
+  const holderStopped = requireReason('--holder-stopped', options.holderStopped, options);
   return {
-    ...requestedAction(name, options, io),
+    ...action,
+    reason: action.reason ?? holderStopped,
+    holderStopped,
     holdMs: options.hold,
     edit: editOf(options),
     endSession: options.endSession === true,
     fenceFloor: options.fenceFloor === undefined ? undefined : parseText(options.fenceFloor),
     notify: options.notify,
     observe: options.observe,
-    observationFile: observationFile(io.env),
+    sightings: new Sightings(io.env),
     holdOwner: stringToText(
       `${operatorHoldPrefix}${userName()}@${hostname()}:${randomBytes(8).toString('hex')}`,
     ),

@@ -22,13 +22,13 @@ import {
   typeName,
 } from '../../release-consent.ts';
 import { withTarget } from '../../target-options.ts';
-import { offerToWatch } from './keep-watching.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { showOutcome } from './outcome.ts';
 import { planJson, showPlan } from './output.ts';
-import { askQuestions, canAsk } from './questions.ts';
+import { askQuestions, canAsk, askAboutHolder } from './questions.ts';
 import { askMissingReason, askOptionalReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
+import { lockNow } from '../../../domain/lock/lock-now.ts';
 
 /**
  * Plans a release and, with `--execute`, performs it.
@@ -58,13 +58,47 @@ export async function runRelease(
       if (options.output === 'json') await tellChange(error, backend, request, io);
       throw error;
     });
-    if (options.execute !== true || (plan.refusedBy.length > 0 && !canAsk(plan, options))) {
-      if (!(await offerToWatch(plan, io))) return showPlanOnly(plan, options, io);
-      const sameGrant = { ...request, expect: plan.detail.identity?.expect };
-      return wait(backend, sameGrant, options, io, 'expiry-or-renewal');
-    }
-    return execute(backend, plan, log, options, io);
+    return carryOut(backend, plan, log, options, io);
   });
+}
+
+/** Shows the plan and, if it can be executed, asks for what it lacks and executes it. */
+async function carryOut(
+  backend: Backend,
+  plan: ReleasePlan,
+  log: AuditLog,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<ExitCode> {
+  if (options.execute !== true || (plan.refusedBy.length > 0 && !canAsk(plan, options)))
+    return showPlanOnly(plan, options, io);
+  if (!mustType(plan.request, options, io)) return execute(backend, plan, log, options, io);
+  if (options.output !== 'json') await showPlan(plan, options, io);
+  const answered = await askAboutHolder(plan, io);
+  if (!('watchMs' in answered))
+    return execute(backend, await confirmTyped(answered, options, io), log, options, io);
+  const next = await watchLonger(backend, plan, answered.watchMs, log, io);
+  return next === undefined ? exitCodes.ok : carryOut(backend, next, log, options, io);
+}
+
+/** Plans the release of the same grant again. Undefined if the grant has ended by itself. */
+async function watchLonger(
+  backend: Backend,
+  { request, detail, sample, evaluatedAtMs }: ReleasePlan,
+  atMostMs: number,
+  log: AuditLog,
+  io: Io,
+): Promise<ReleasePlan | undefined> {
+  // The next plan can then see a renewal that came while the operator was reading this one.
+  request.sightings?.note(lockNow(detail, undefined, evaluatedAtMs, performance.now()), sample);
+  const longer = { ...request, expect: detail.identity?.expect, observe: { atMostMs } };
+  try {
+    return await makePlan(backend, longer, log, io);
+  } catch (error) {
+    if (!(error instanceof LockChanged)) throw error;
+    await io.out(`ended by itself   ${error.message}; nothing was deleted\n`);
+    return undefined;
+  }
 }
 
 function makePlan(
@@ -112,14 +146,11 @@ async function showPlanOnly(
 
 async function execute(
   backend: Backend,
-  planned: ReleasePlan,
+  plan: ReleasePlan,
   log: AuditLog,
   options: ReleaseCommandOptions,
   io: Io,
 ): Promise<ExitCode> {
-  const plan = mustType(planned.request, options, io)
-    ? await confirmTyped(planned, options, io)
-    : planned;
   const how = executeOptions(plan.request, options);
   const report = await withProgress('releasing', io, (say) => {
     const onPoll = (seen: string, elapsedMs: number, totalMs: number): void => {
@@ -131,13 +162,12 @@ async function execute(
   return report.exitCode;
 }
 
-/** Shows the plan, then prompts for the reason and the lock name. */
+/** Prompts for the remaining decisions, the reason and the lock name. */
 async function confirmTyped(
   plan: ReleasePlan,
   options: ReleaseCommandOptions,
   io: Io,
 ): Promise<ReleasePlan> {
-  if (options.output !== 'json') await showPlan(plan, options, io);
   const answered = await askQuestions(plan, io);
   const reason =
     givenReason(await options.askReason?.()) ??
@@ -157,18 +187,11 @@ async function wait(
   request: PlanRequest,
   options: ReleaseCommandOptions,
   io: Io,
-  until?: 'expiry-or-renewal',
 ): Promise<ExitCode> {
   const waited = await withProgress('reading the lock', io, (say) =>
-    waitForExpiry(
-      backend,
-      request,
-      io.signal,
-      (leftMs) => {
-        say(`waiting for the lease to expire: ${formatDuration(leftMs)} left…`);
-      },
-      until,
-    ),
+    waitForExpiry(backend, request, io.signal, (leftMs) => {
+      say(`waiting for the lease to expire: ${formatDuration(leftMs)} left…`);
+    }),
   );
   const lock = request.ref.name;
   if (options.output === 'json') {

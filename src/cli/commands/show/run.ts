@@ -1,17 +1,10 @@
 /** Implements `show`: read the lock, observe its lease, read its fencing tokens, render. */
-import { observationFile, saveObservation } from '../../../inspect/release/last-observation.ts';
 import type { Backend } from '../../../locks/backend.ts';
-import {
-  exitCodes,
-  expectedError,
-  FencepostError,
-  LockChanged,
-  type ExitCode,
-} from '../../../domain/errors.ts';
+import { exitCodes, FencepostError, LockChanged, type ExitCode } from '../../../domain/errors.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { unknown, valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
-import { judgeLiveness, sampleBefore } from '../../../domain/lock/liveness.ts';
+import { judgeLiveness, sampleBefore, seemsAlive } from '../../../domain/lock/liveness.ts';
 import { unrecognized, type LockDetail, type LockRef } from '../../../domain/lock/lock.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
 import { fillOwnerLink, type FilledLink, type OwnerLink } from '../../../domain/lock/owner-link.ts';
@@ -53,6 +46,8 @@ import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
 import { claimConvention } from '../../../domain/lock/row.ts';
 import { rowLines } from '../../../reports/locks/show-record.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
+import { findRenewer } from './renewer.ts';
+import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
 export interface ShowOptions extends TargetOptions, LockRefOptions {
   /** A number is in milliseconds. */
@@ -72,26 +67,34 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
   const { name, options } = await namedLock(word, given, io);
   return withTarget(options, io, async (backend, { context }) => {
     const ref = lockRef(name, options);
-    const lock = await withProgress('reading the lock', io, () => backend.inspect(ref, io.signal));
-    if (lock === undefined) {
+    const read = await withProgress('reading the lock', io, () => backend.inspect(ref, io.signal));
+    if (read === undefined) {
       if (options.output === 'text') await printUnclaimedRow(ref, backend, io);
       throw await noSuchLock(ref, backend, io);
     }
     const readAtMs = performance.now();
+    const sightings = new Sightings(io.env);
+    const lock = sightings.recall(read);
     if (options.output === 'name') {
       await io.out(`${lock.ref.name}\n`);
       return exitCodes.ok;
     }
     const sample = await watchLease(backend, lock, options, io);
-    if (sample !== undefined) await saveObservation(observationFile(io.env), lock, sample);
-    const evidence = await evidenceAtRenewal(backend, { ...lock, ref }, sample, io.signal);
+    const { evidence, likelyClient } = await findRenewer(
+      backend,
+      { ...lock, ref },
+      sample,
+      io.signal,
+    );
     const recorded = await recordedHold(lock, { backend, context }, options, io);
     const hasChanged = sample?.outcome === 'gone' || sample?.outcome === 'changed-hands';
     const history = await withProgress('reading the lock history', io, () =>
-      latestFences(backend, ref, io.signal, hasChanged ? undefined : lock),
+      latestFences(backend, ref, io.signal, hasChanged ? undefined : read),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const now = lockNow(lock, sample, readAtMs, performance.now());
+    if (!hasChanged) sightings.noteWatch(now, sample);
+    await sightings.save();
     const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);
     const shown = {
       lock: withContent({ ...diagnosed, evidence }),
@@ -99,29 +102,12 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
       history,
       recorded,
       links,
+      likelyClient,
     };
     const other = context?.release === undefined ? {} : ({ passwordIsReadOnly: true } as const);
     await render(shown, backend, { ...options, ...other }, io);
     return exitCodes.ok;
   });
-}
-
-/** Just after a renewal, the holder is among the most recently active clients. */
-async function evidenceAtRenewal(
-  backend: Backend,
-  { ref, evidence, identity }: LockDetail,
-  sample: RenewalSample | undefined,
-  signal: AbortSignal,
-): Promise<LockDetail['evidence']> {
-  if (sample?.outcome !== 'renewed' || evidence.every(({ suspects }) => suspects === undefined))
-    return evidence;
-  const now = await backend.inspect(ref, signal).catch(expectedError);
-  if (now instanceof Error || now?.identity?.expect !== identity?.expect) return evidence;
-  return evidence.map(
-    (old) =>
-      now?.evidence.find(({ name, suspects }) => name === old.name && suspects !== undefined) ??
-      old,
-  );
 }
 
 /** An unrecognized record with a single value has it among its facts. */
@@ -252,12 +238,13 @@ async function nextCommands(
 > {
   const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
+  const isAlive = seemsAlive(lock, sample);
   const command = waitCommand(lock, options);
   return {
-    releaseCommand: release && planReleaseCommand(release, options),
+    releaseCommand: release && planReleaseCommand(release, options, isAlive),
     alternatives: release?.alternatives?.map((edit) => ({
       purpose: edit.purpose,
-      command: planReleaseCommand({ ...release, edit }, options),
+      command: planReleaseCommand({ ...release, edit }, options, isAlive),
     })),
     candidates: release?.candidates,
     cleanCommand: clean && cleanCommand(lock, withConvention(options, clean)),
@@ -280,13 +267,13 @@ function selectCommand({ ref, content }: LockDetail, options: ShowOptions): stri
 }
 
 async function render(
-  seen: Pick<ShownLock, 'lock' | 'sample' | 'history' | 'recorded' | 'links'>,
+  seen: Pick<ShownLock, 'lock' | 'sample' | 'history' | 'recorded' | 'links' | 'likelyClient'>,
   backend: Backend,
   options: ShowOptions,
   io: Io,
 ): Promise<void> {
   const { lock, sample, history } = seen;
-  const liveness = lock.identity === undefined ? undefined : judgeLiveness(lock.evidence, sample);
+  const liveness = lock.identity === undefined ? undefined : judgeLiveness(lock, sample);
   if (options.output === 'text') {
     const shown = {
       ...seen,
@@ -306,7 +293,7 @@ async function render(
   };
   const detail = detailJson(lock, backend.display, liveness, sample, grants);
   const links = seen.links.length === 0 ? undefined : seen.links;
-  const document = { ...detail, links, recording: seen.recorded };
+  const document = { ...detail, likelyClient: seen.likelyClient, links, recording: seen.recorded };
   const form = options.output === 'json' ? toJsonText : toJsonLine;
   await io.out(`${form(document)}\n`);
 }

@@ -167,6 +167,7 @@ export function singleHold({ detail }: GuardInput): Guard {
         state: 'refused',
         text: `the holder acquired it ${holds} times (reentrant lock): a release ends all of these holds`,
         remedy: 'make sure that the holder is no longer running code that needs the lock',
+        settledBy: 'holder-stopped',
       }
     : { ...base, state: 'ok', text: onceWords(all.length - holders.length) };
 }

@@ -1,20 +1,31 @@
 /** Guards that check whether the owner is alive and whether the lease expires soon. */
-import { formatDuration } from '../../../domain/duration.ts';
+import { formatDuration, longestTimerMs } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
-import { isOverdue, oldHoldMs } from '../../../domain/lock/diagnosis.ts';
+import { isOverdue } from '../../../domain/lock/diagnosis.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import {
-  explainSilence,
   hasStoppedRenewing,
   judgeLiveness,
+  renewalReasons,
+  standingRenewal,
 } from '../../../domain/lock/liveness.ts';
 import type { LockDetail, OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { hasLapsed, watchedLease } from '../../../domain/lock/lock-now.ts';
-import type { ReleasePreview } from '../../../domain/lock/release.ts';
 import { blocks, type Guard, type GuardInput } from '../guard.ts';
+import { expiryMarginMs } from '../../../locks/lease-sampler.ts';
 
 /** If a lease expires within this time, waiting is better than releasing. */
 export const soonMs = 10_000;
+
+const settledBy = 'holder-stopped';
+
+/** The holder may be running, and nothing that was read shows whether it is. */
+const undecided = {
+  state: 'unknown',
+  remedy: 'check that the holder’s process has stopped, and say so with --holder-stopped',
+  unverifiable: true,
+  settledBy,
+} as const;
 
 type LeaseInput = Pick<GuardInput, 'detail' | 'sample' | 'soonMs'>;
 
@@ -28,6 +39,7 @@ export function expiresSoon(input: LeaseInput): Guard {
       state: 'refused',
       text: `the lock expires in ${formatDuration(soon)} unless it is renewed`,
       remedy: 'add --wait-expiry to wait for the lease to expire',
+      settledBy,
     };
   }
   if (hasExpired(input.detail))
@@ -39,7 +51,7 @@ export function expiresSoon(input: LeaseInput): Guard {
   if (lease.kind === 'unknown') {
     // `no-renewal` covers a lease that may end soon.
     const state = lease.minTtlMs === undefined ? 'unknown' : 'warn';
-    return { ...base, state, text: `lease unknown: ${lease.reason}` };
+    return { ...base, state, text: `lease unknown: ${lease.reason}`, settledBy };
   }
   return {
     ...base,
@@ -102,9 +114,8 @@ export function noRenewal({ detail, sample }: Omit<LeaseInput, 'soonMs'>): Guard
         remedy: 'let it finish, or stop its process first',
       };
     case 'not-renewed':
-      return silenceGuard(detail, sample);
     case 'not-applicable':
-      return { ...base, state: 'warn', text: note };
+      return silenceGuard(detail, sample);
     case 'discarded':
       return { ...base, state: 'unknown', text: note, remedy: 'run the command again' };
     case 'changed-hands':
@@ -119,47 +130,45 @@ export function noRenewal({ detail, sample }: Omit<LeaseInput, 'soonMs'>): Guard
   }
 }
 
-/** Checking the holder's process is quicker than observing for longer than this. */
-const maxAdvisedWindowMs = 300_000;
+/** After this time, an earlier renewal no longer contradicts the statement that the holder has stopped. */
+const recentRenewalMs = 90_000;
 
-/** The time left, if it is short enough to wait for. A live holder would renew within it. */
-export function worthWatchingMs(detail: LockDetail): number | undefined {
-  const leftMs = leftOf({ detail });
-  return leftMs !== undefined && leftMs <= maxAdvisedWindowMs ? leftMs : undefined;
+/** For how much longer an earlier renewal refuses the release. */
+export function renewalRefusesForMs(detail: LockDetail, sample?: RenewalSample): number {
+  const standing = standingRenewal(detail, sample);
+  if (standing === undefined) return 0;
+  return Math.max(0, Math.min(standing.overdueInMs, recentRenewalMs - standing.agoMs));
+}
+
+/** How much longer to observe until a live holder must have renewed. Undefined if none has to. */
+export function renewalDueInMs({ detail, sample }: Omit<LeaseInput, 'soonMs'>): number | undefined {
+  const standing = standingRenewal(detail, sample);
+  if (standing !== undefined) return standing.overdueInMs;
+  const neededMs = sample === undefined ? 0 : (valueOf(sample.neededMs) ?? 0) - sample.windowMs;
+  if (neededMs > 0) return neededMs;
+  const { lease } = detail;
+  const leftMs = (lease.kind === 'unknown' ? lease.minTtlMs : leftOf({ detail })) ?? 0;
+  return leftMs > 0 ? leftMs + expiryMarginMs : undefined;
 }
 
 function silenceGuard(detail: LockDetail, sample: RenewalSample): Guard {
-  const text = `${sample.note}; ${explainSilence(sample)}`;
+  const text = renewalReasons(detail, sample).join('; ');
   const base = { name: 'no-renewal', level: 'soft', text } as const;
-  if (hasStoppedRenewing(sample) || isOverdue(detail)) return { ...base, state: 'ok' };
-  const neededMs = valueOf(sample.neededMs) ?? Infinity;
-  if (neededMs <= maxAdvisedWindowMs && sample.mayBeFixedLease !== true) {
-    const remedy = `observe for longer: --observe ${Math.ceil(neededMs / 1000)}s`;
-    return { ...base, state: 'unknown', remedy };
+  const refusesForMs = renewalRefusesForMs(detail, sample);
+  if (refusesForMs > 0) {
+    const remedy = `let it finish; or stop its process and add --holder-stopped, which watches for up to ${formatDuration(refusesForMs)} unless you set --observe`;
+    return { ...base, state: 'refused', remedy };
   }
-  const { lease } = detail;
-  const minLeftMs = lease.kind === 'unknown' ? lease.minTtlMs : leftOf({ detail });
-  if (minLeftMs === undefined || minLeftMs > maxAdvisedWindowMs)
-    return { ...base, state: 'unknown', remedy: checkProcess, unverifiable: true };
-  if (minLeftMs <= 0 && lease.kind !== 'unknown')
-    return { ...base, state: 'unknown', remedy: 'the lease has just ended: run the command again' };
-  const expires = lease.kind === 'unknown' ? 'may expire' : 'expires';
-  return {
-    ...base,
-    state: 'unknown',
-    remedy: `unless it is renewed, the lock ${expires} in ${formatDuration(minLeftMs)}: observe until then with --observe ${Math.ceil(minLeftMs / 1000) + 1}s`,
-  };
+  if (sample.outcome === 'not-applicable') return { ...base, state: 'warn' };
+  if (hasStoppedRenewing(detail, sample) || isOverdue(detail)) return { ...base, state: 'ok' };
+  const dueInMs = renewalDueInMs({ detail, sample });
+  if (dueInMs === undefined || dueInMs > longestTimerMs) return { ...base, ...undecided };
+  const observe = `observe until a renewal is due, with --observe ${Math.ceil(dueInMs / 1000)}s`;
+  return { ...base, ...undecided, remedy: `${observe}, or ${undecided.remedy}` };
 }
 
-const checkProcess = 'confirm that the holder’s process has stopped, then override this guard';
-
 /** Covers all evidence of a live owner other than renewals. */
-export function ownerGone({
-  detail,
-  liveness,
-  preview,
-  sample,
-}: Pick<GuardInput, 'detail' | 'liveness' | 'preview' | 'sample'>): Guard {
+export function ownerGone({ detail, liveness }: Pick<GuardInput, 'detail' | 'liveness'>): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
   const relevant = detail.evidence.filter((item) => item.name !== 'idle-time');
   const alive = relevant.find((item) => item.points === 'alive' || item.points === 'likely-alive');
@@ -173,32 +182,15 @@ export function ownerGone({
   }
   const dead = relevant.find((item) => item.points === 'dead' || item.points === 'likely-dead');
   if (dead !== undefined) return { ...base, state: 'ok', text: sentence(dead) };
-  // `no-renewal` does not protect a short lease whose renewals cannot be observed.
-  const leftMs = sample?.outcome === 'not-applicable' ? (worthWatchingMs(detail) ?? 0) : 0;
-  if (leftMs > 0) {
-    const remedy = `the lock expires in ${formatDuration(leftMs)}: wait for that with --wait-expiry`;
-    return { ...base, state: 'unknown', ...missingEvidence(relevant, true), remedy };
-  }
-  const missing = missingEvidence(relevant, isObservable(detail, preview));
-  if (missing.unverifiable && isRecent(detail) && !hasStoppedRenewing(sample)) {
-    const text =
-      'the lock has not been held for unusually long, so its holder may still be working';
-    return { ...base, state: 'unknown', text, remedy: 'confirm that the holder has stopped' };
-  }
-  return { ...base, state: 'unknown', ...missing };
-}
-
-/** A session-bound node has a connection that could have been checked. */
-function isObservable({ lease }: LockDetail, { endsSession }: ReleasePreview): boolean {
-  return lease.kind === 'session' && endsSession !== true;
-}
-
-/** The age of the lock is known, and too low for `ls --stuck` to call it stuck. */
-function isRecent(detail: LockDetail): boolean {
-  const { heldForMs, notes } = detail;
-  if (notes.some(({ code }) => code === 'recent-claim' || code === 'not-overdue')) return true;
-  if (notes.some(({ code }) => code === 'old-claim')) return false;
-  return heldForMs.kind === 'known' && heldForMs.value < oldHoldMs && !hasExpired(detail);
+  const text =
+    relevant.map(sentence).join('; ') || 'the server does not report the holder’s connection';
+  // A permission or an option may provide the evidence.
+  const [remedy] = relevant.flatMap(({ finding }) =>
+    finding.kind === 'unknown' ? (finding.remedy ?? []) : [],
+  );
+  return remedy === undefined
+    ? { ...base, ...undecided, text }
+    : { ...base, state: 'unknown', text, remedy, settledBy };
 }
 
 /** Separate from `owner-connection`, which every scripted release of a row has to override. */
@@ -211,21 +203,6 @@ export function noMigration({ detail }: Pick<GuardInput, 'detail'>): Guard | und
     state: 'refused',
     text: `a migration may be running: ${note.text}`,
     remedy: 'let it finish; after a release, a second process can run the same migration',
-  };
-}
-
-/** Evidence that a permission or an option would provide is missing, but not unverifiable. */
-function missingEvidence(
-  evidence: readonly OwnerEvidence[],
-  observable: boolean,
-): Pick<Guard, 'text' | 'remedy' | 'unverifiable'> {
-  const remedy = evidence
-    .map(({ finding }) => (finding.kind === 'unknown' ? finding.remedy : undefined))
-    .find((one) => one !== undefined);
-  return {
-    text: evidence.map(sentence).join('; ') || 'the server does not report the holder’s connection',
-    remedy: remedy ?? checkProcess,
-    ...(observable || remedy !== undefined ? {} : { unverifiable: true }),
   };
 }
 
@@ -247,12 +224,8 @@ export function stuckThread({ request }: GuardInput): Guard {
 }
 
 /** The guards that have evidence of a working holder, without an observation. */
-export function signsOfWork(
-  detail: LockDetail,
-  preview: ReleasePreview,
-  sample?: RenewalSample,
-): readonly Guard[] {
-  const input = { detail, preview, sample, liveness: judgeLiveness(detail.evidence, sample) };
+export function signsOfWork(detail: LockDetail, sample?: RenewalSample): readonly Guard[] {
+  const input = { detail, liveness: judgeLiveness(detail, sample) };
   return [noMigration(input) ?? [], ownerGone(input)]
     .flat()
     .filter(({ state }) => state === 'refused');

@@ -11,6 +11,8 @@ import { otherKeyFinding } from './other-keys.ts';
 import type { Recognized } from './recognize.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
+import { atLeast } from '../../../domain/lock/times.ts';
+import type { Lease } from '../../../domain/lock/lease.ts';
 
 export interface SnapshotContext {
   readonly clusterId: string;
@@ -33,6 +35,10 @@ export function toSnapshot(
   const decoded = withMaskedOwners(decodeRecord(record, recognized));
   const isFree = decoded.state === 'free' || decoded.state === 'orphan-waiters';
   const holder = isFree ? undefined : holderOf(record);
+  const lease: Lease =
+    holder === undefined
+      ? { kind: 'unknown', reason: 'the lock is free' }
+      : toLease(holder.lease, states, record);
   return {
     ref:
       recognized === undefined
@@ -42,13 +48,11 @@ export function toSnapshot(
     recognition: toRecognition(recognized),
     mode: decoded.mode,
     holders: decoded.holders,
-    lease:
-      holder === undefined
-        ? { kind: 'unknown', reason: 'the lock is free' }
-        : toLease(holder.lease, states, record),
+    lease,
     waiters: withLeases(decoded.waiters, record, states),
     fence: decoded.fence,
     heldForMs: decoded.heldForMs,
+    bounds: boundsOf(lease),
     helpers: decoded.helpers,
     notes: decoded.notes.concat(endedNotes(holder, states), extraNotes),
     identity:
@@ -57,6 +61,14 @@ export function toSnapshot(
         : toIdentity(context.clusterId, recognized.convention.id, record, holder),
     server: context.server,
   };
+}
+
+const ttlResolutionMs = 1000;
+
+/** An election resets the TTL as a renewal does, so the used part of a lease is only a lower bound. */
+function boundsOf(lease: Lease): LockSnapshot['bounds'] {
+  if (lease.kind !== 'ttl' || lease.grantedMs.kind !== 'known') return undefined;
+  return { sinceRenewal: atLeast(lease.grantedMs.value - lease.ttlMs - ttlResolutionMs) };
 }
 
 function decodeRecord(record: EtcdRecord, recognized: Recognized | undefined): Decoded {

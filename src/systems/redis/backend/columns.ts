@@ -8,7 +8,7 @@ export const redisColumns: ColumnMeanings = {
   OWNER:
     "The key's value or hash field. @HOST comes from the value or from CLIENT LIST; a random token identifies no host.",
   TTL: 'The key\'s PTTL. "never" means that it has no TTL.',
-  HELD: 'Shown only if the record contains its acquisition time. The TTL is not used, because renewals reset it.',
+  HELD: 'From the acquisition time in the record, or from a recording. Otherwise OBJECT IDLETIME gives a lower bound (≥), which every client that reads the key resets.',
   WAITERS:
     'Queue entries (Redisson fair locks) or channel subscribers. "?" means that waiters poll, so the server cannot count them.',
   FENCE:

@@ -4,46 +4,18 @@
  * permission.
  */
 import { formatDuration } from '../../../domain/duration.ts';
-import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import { known, mapKnown, unknown, valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot, OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { Sender } from '../client/connection.ts';
-import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';
 import { clientsUnknown } from '../client/refusals.ts';
+import type { IdleTime } from './idle-time.ts';
+import { suspectList } from '../../../domain/lock/likely-client.ts';
 
 interface Context {
   readonly sender: Sender;
   readonly signal: AbortSignal;
-}
-
-/** Milliseconds since any client last accessed the key. */
-export type IdleTime = Known<number>;
-
-/**
- * Call this before reading the keys. A read resets the idle time (unavoidably, before Redis 7.2).
- */
-export async function idleTime(
-  context: Context,
-  keys: readonly Text[],
-): Promise<ReadonlyMap<Text, IdleTime>> {
-  const answers = await context.sender.sendAll(
-    keys.map((key) => ['OBJECT', 'IDLETIME', textToBuffer(key)]),
-    { signal: context.signal },
-  );
-  return new Map(keys.map((key, index) => [key, toIdleTime(answers[index])]));
-}
-
-function toIdleTime(answer: unknown): IdleTime {
-  if (typeof answer === 'number') return known(answer * 1000);
-  if (answer === null) return unknown('there is no such key');
-  if (isAclRefusal(answer)) return unknown('OBJECT IDLETIME was refused', 'grant +object|idletime');
-  if (answer instanceof Error && answer.message.includes('LFU')) {
-    return unknown('the server does not track idle times under an LFU maxmemory-policy');
-  }
-  if (answer instanceof Error && !isUnknownCommand(answer)) return unknown(answer.message);
-  return unknown('the server does not report idle times');
 }
 
 export async function gatherEvidence(
@@ -101,13 +73,13 @@ async function connectionEvidence(
 }
 
 const renewalCommand = /^(?:eval(?:sha)?|fcall|p?expire(?:at)?|set|p?setex|getex|zadd|exec|wait)$/;
-const maxSuspects = 10;
+const maxCompared = 200;
 
 /** Recently active clients whose last command can extend a lease, most recent first. */
 function renewalSuspects(
   rows: readonly ClientRow[],
   { lease }: LockSnapshot,
-): Pick<OwnerEvidence, 'suspects'> {
+): Pick<OwnerEvidence, 'suspects' | 'clients'> {
   if (lease.kind !== 'ttl') return {};
   const idleMs = ({ row }: ClientRow): number => Number(row.get('idle') ?? 0) * 1000;
   const command = ({ row }: ClientRow): string => row.get('cmd') ?? '';
@@ -116,11 +88,16 @@ function renewalSuspects(
   const active = rows
     .filter((one) => renewalCommand.test(command(one)) && idleMs(one) <= maxIdleMs)
     .sort((a, b) => idleMs(a) - idleMs(b));
-  const suspects = active
-    .slice(0, maxSuspects)
-    .map((one) => `${describeClient(one)}, last command ${command(one)}`);
-  if (active.length > maxSuspects) suspects.push(`and ${active.length - maxSuspects} more`);
-  return suspects.length === 0 ? {} : { suspects };
+  const clients = active.slice(0, maxCompared).map((one) => ({
+    address: stringToText(one.address),
+    name: stringToText(one.name),
+    idleMs: idleMs(one),
+    mayBePolling: command(one) === 'set',
+    description: `${describeClient(one)}, last command ${command(one)}`,
+  }));
+  return clients.length === 0
+    ? { clients }
+    : { suspects: suspectList(clients, active.length), clients };
 }
 
 const addressIn = /(?:\d{1,3}\.){3}\d{1,3}/;

@@ -6,7 +6,7 @@ import { forcedMatch } from '../../../locks/conventions/recognition.ts';
 import type { Sender } from '../client/connection.ts';
 import { isAclRefusal } from '../client/errors.ts';
 import { isCounterOf } from './counters.ts';
-import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
+import { gatherEvidence } from './evidence.ts';
 import { findField, lockFieldsOf } from './field-locks.ts';
 import { leftoversIn } from './release/leftovers.ts';
 import type { RecordReader, PartialPage } from './reader.ts';
@@ -23,6 +23,8 @@ import type {
 } from '../conventions/types.ts';
 import { contentOf } from './content.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
+import { idleTime, type IdleTime } from './idle-time.ts';
+import { valueOf } from '../../../domain/known.ts';
 
 export interface InspectContext {
   readonly sender: Sender;
@@ -58,10 +60,15 @@ export async function toDetail(
   ref: LockRef,
 ): Promise<LockDetail> {
   const { record, recognized, idle, notes } = found;
-  const snapshot = toSnapshot(backendContext.context, record, recognized, {
-    notes,
-    holder: ref.holder,
-  });
+  const snapshot = toSnapshot(
+    backendContext.context,
+    { ...record, idleMs: valueOf(idle) },
+    recognized,
+    {
+      notes,
+      holder: ref.holder,
+    },
+  );
   return {
     ...snapshot,
     key: record.key,

@@ -36,6 +36,7 @@ import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
 import { mayLimitWork } from '../conventions/member.ts';
 import { MarkerFamilies } from '../../../locks/markers.ts';
+import { minIdleMs } from './idle-time.ts';
 
 export interface ListContext {
   readonly sender: Sender;
@@ -272,7 +273,8 @@ class Chooser {
       isClaimed: isClaimed || mayLimitWork(record),
     });
     const holds = this.#query.withMarkers === true ? markerContent(record) : undefined;
-    if (holds !== undefined) (this.#tally.markers ??= new MarkerFamilies()).add(record.key, holds);
+    if (holds !== undefined)
+      (this.#tally.markers ??= new MarkerFamilies()).add(record.key, holds, minIdleMs(record));
   }
 
   #isLock(record: RedisRecord, recognized: Candidate['recognized']): boolean {

@@ -41,7 +41,7 @@ export function absentRecord(key: Text, serverTimeMs: Known<number>): RedisRecor
 
 /** Parses the reply of a page or keys script. Packed strings come first. */
 export function parsePage(reply: unknown, timeAfter?: unknown): Page {
-  const [cursor, scanned, hidden, time, flat, heads, bodies, discarded = 0] = asArray(
+  const [cursor, scanned, hidden, time, flat, heads, bodies, discarded = 0, idle = []] = asArray(
     reply,
     'a page script',
   );
@@ -65,8 +65,26 @@ export function parsePage(reply: unknown, timeAfter?: unknown): Page {
     discarded: asNumber(discarded, 'SCAN'),
     serverMs: elapsedMs(time, timeAfter),
     serverTimeMs,
-    records,
+    records: withIdleTimes(records, parseIdleTimes(asArray(idle, 'a page script'))),
   };
+}
+
+function parseIdleTimes(flat: readonly unknown[]): ReadonlyMap<Text, Known<number>> {
+  const times = new Map<Text, Known<number>>();
+  for (let at = 0; at + 1 < flat.length; at += 2)
+    times.set(asText(flat[at], 'SCAN'), known(asNumber(flat[at + 1], 'OBJECT IDLETIME') * 1000));
+  return times;
+}
+
+export function withIdleTimes(
+  records: readonly RedisRecord[],
+  times: ReadonlyMap<Text, Known<number>>,
+): readonly RedisRecord[] {
+  if (times.size === 0) return records;
+  return records.map((record) => {
+    const idle = times.get(record.key);
+    return idle?.kind === 'known' ? { idleMs: idle.value, ...record } : record;
+  });
 }
 
 /** Undefined if TIME was refused or the clock did not advance. */

@@ -6,12 +6,13 @@ import type { Known } from '../../../domain/known.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
-import { parseTime, toRecord, typeNamed, type Page } from './page.ts';
+import { parseTime, toRecord, typeNamed, type Page, withIdleTimes } from './page.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { contentLimits, hashSample } from './scripts/read.ts';
 import type { KeyFilter } from './scan/key-filter.ts';
 import type { RedisRecord, RedisType } from '../conventions/types.ts';
 import { sendWithEquivalents } from '../client/equivalents.ts';
+import { idleTime } from './idle-time.ts';
 
 /** Runs one SCAN and reads its keys. */
 export async function pipelinedPage(
@@ -20,6 +21,7 @@ export async function pipelinedPage(
     readonly cursor: string;
     readonly filter: KeyFilter | undefined;
     readonly count: number;
+    readonly keepMarkers: boolean;
   },
   how: RequestOptions,
 ): Promise<Page> {
@@ -33,8 +35,13 @@ export async function pipelinedPage(
   const found = asArray(keys, 'SCAN')
     .map((key) => asBuffer(key, 'SCAN'))
     .filter((key) => filter?.accepts(key) ?? true);
+  const idle = await idleTime(
+    { ...how, sender },
+    request.keepMarkers ? found.map(bytesToText) : [],
+  );
   const page = await pipelinedKeys(sender, found, how, false);
-  return { ...page, cursor: asBuffer(next, 'SCAN').toString(), scanned: count };
+  const records = withIdleTimes(page.records, idle);
+  return { ...page, records, cursor: asBuffer(next, 'SCAN').toString(), scanned: count };
 }
 
 /** Reads named keys. With `members`, also reads lists, and more than one member of each set. */

@@ -17,6 +17,8 @@ import type { Recognized } from './recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { maskSecrets, withMaskedOwners } from '../../../locks/owner-secrets.ts';
+import { atLeast } from '../../../domain/lock/times.ts';
+import { minIdleMs } from './idle-time.ts';
 
 export interface SnapshotContext extends GrantSource {
   readonly server: ServerView;
@@ -45,6 +47,7 @@ export function toSnapshot(
     waiters: decoded.waiters,
     fence: decoded.fence,
     heldForMs: decoded.heldForMs,
+    bounds: boundsOf(record, decoded, recognized?.convention),
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
     // The leftovers of an ended hold are not a grant.
@@ -57,6 +60,18 @@ export function toSnapshot(
         ? context.server
         : { ...context.server, slot: context.slotOf(record.key) },
   };
+}
+
+/** A lock with a part for each holder can be granted and renewed in its other keys. */
+function boundsOf(
+  record: RedisRecord,
+  { state, mode }: Decoded,
+  convention: RedisConvention | undefined,
+): LockSnapshot['bounds'] {
+  const idle = atLeast(minIdleMs(record));
+  if (idle === undefined || convention === undefined || state === 'free') return undefined;
+  if (convention.grantOf !== undefined && mode !== 'exclusive') return undefined;
+  return { held: idle, sinceRenewal: record.ttlMs === undefined ? undefined : idle };
 }
 
 function hasGrant({ state, holders }: Decoded, named: Text | undefined): boolean {

@@ -17,6 +17,8 @@ export interface RedisRecord extends RedisSibling {
   readonly unread?: ReadonlyMap<Text, string>;
   /** The server's time at the read, in epoch ms, for conventions that store absolute times. */
   readonly serverTimeMs: Known<number>;
+  /** OBJECT IDLETIME before this read, if it was queried. */
+  readonly idleMs?: number | undefined;
 }
 
 export type RedisType = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream' | 'other' | 'none';

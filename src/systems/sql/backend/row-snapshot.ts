@@ -21,6 +21,7 @@ import {
 } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
+import { atLeast, exactly } from '../../../domain/lock/times.ts';
 
 export interface Origin {
   readonly clusterId: string;
@@ -82,6 +83,7 @@ export function rowSnapshot(
     fence: fenceOf(table, row),
     heldForMs: heldFor(table, row),
     renewalStamp: lease.kind === 'unknown' ? (row.renewal ?? undefined) : undefined,
+    bounds: isHeld ? heartbeatBounds(table, row) : undefined,
     helpers: [],
     notes: [
       ...(state === 'unknown' ? [zoneNote] : []),
@@ -185,6 +187,15 @@ function heldFor(table: LeaseTable, { acquired, acquiredMs = NaN }: LeaseRow): K
   );
   const minMs = minOffsetMs - acquiredMs;
   return minMs > 0 ? partial(minMs, reason, zoneRemedy) : unknown(reason, zoneRemedy);
+}
+
+function heartbeatBounds(table: LeaseTable, row: LeaseRow): LockSnapshot['bounds'] {
+  const { column, atMs = NaN } = leaseStart(table, row) ?? {};
+  if (column === undefined || column !== table.columns.heartbeat || !Number.isFinite(atMs))
+    return undefined;
+  return {
+    sinceRenewal: hasKnownZone(table, column) ? exactly(-atMs) : atLeast(minOffsetMs - atMs),
+  };
 }
 
 function endedNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {

@@ -8,7 +8,7 @@ export const zookeeperColumns: ColumnMeanings = {
   OWNER:
     "The node's data, or its session if it has none. @HOST is the session's address, from the AdminServer or cons.",
   TTL: '"session": the node lasts as long as its client\'s session, and has no TTL.',
-  HELD: 'Unknown unless the data contains a timestamp. ZooKeeper stores when a node was created, not when it became the holder.',
+  HELD: "The age of the holder's node, by this machine's clock. If the holder may have waited first, that is an upper bound (≤).",
   WAITERS: 'Later contenders, sorted by their sequence number and not by their names.',
   FENCE:
     "czxid of the holder's node: grows with every write of the ensemble. The sequence number starts again when the parent is created again.",

@@ -24,6 +24,8 @@ import { withNamedHolder } from '../../../locks/named-holder.ts';
 import type { ZooKeeperRecord } from '../conventions/types.ts';
 import { chrootOf } from '../client/chroot.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
+import { silenceMs } from './times.ts';
+import { formatDuration } from '../../../domain/duration.ts';
 
 export interface InspectContext extends FindContext {
   readonly target: Target;
@@ -127,15 +129,21 @@ function evidenceOf(
   return [connectionEvidence(node.ephemeralOwner, connections)];
 }
 
+const pingDelayMs = 1000;
+
 function connectionEvidence(sessionId: bigint, connections: Connections): OwnerEvidence {
   const base = { name: 'owner-connection', source: 'AdminServer or cons' } as const;
   const seen = valueOf(connections)?.get(sessionId);
   if (seen !== undefined) {
     const last = seen.lastOperation === '' ? '' : `, last operation ${seen.lastOperation ?? '?'}`;
+    const silentMs = silenceMs(sessionId, connections) ?? 0;
+    // The connection of a frozen process stays open. A running one pings after a third of the timeout.
+    const hasMissedPing = silentMs > (seen.timeoutMs ?? Infinity) / 3 + pingDelayMs;
+    const silence = hasMissedPing ? `, but silent for ${formatDuration(silentMs)}` : last;
     return {
       ...base,
-      points: 'likely-alive',
-      finding: known(`connected from ${seen.address} to ${seen.member}${last}`),
+      points: hasMissedPing ? 'none' : 'likely-alive',
+      finding: known(`connected from ${seen.address} to ${seen.member}${silence}`),
     };
   }
   return connections.kind === 'known'

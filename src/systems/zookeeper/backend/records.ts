@@ -33,6 +33,8 @@ export function toChild(name: string, data: Buffer, stat: NodeStat): ZooKeeperCh
     data: bytesToText(data.subarray(0, maxDataBytes)),
     dataBytes: stat.dataLength,
     czxid: stat.czxid,
+    ctimeMs: stat.ctimeMs,
+    pzxid: stat.pzxid,
     version: stat.version,
     ephemeralOwner: stat.ephemeralOwner,
   };

@@ -3,7 +3,7 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { known, valueOf, type Known, mapKnown } from '../../../domain/known.ts';
 import type { LeaseObservation, RenewalSample } from '../../../domain/lock/lease.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { autoLimitMs, type SampleRequest } from '../../../locks/lease-sampler.ts';
+import { autoLimitMs, type SampleRequest, windowLengthMs } from '../../../locks/lease-sampler.ts';
 import { readIdentity } from './identity.ts';
 import type { InspectContext } from './inspect.ts';
 import { readGrantState, type GrantState } from './grant-state.ts';
@@ -23,11 +23,12 @@ export async function sampleSession(
   const identity = readIdentity(seen.identity);
   // Clients ping at a third of the timeout: two thirds of silence is a missed ping.
   const neededMs = mapKnown(seen.lease.timeoutMs, (ms) => Math.ceil((ms * 2) / 3));
-  const totalMs = windowMs(forMs, neededMs);
+  const totalMs = windowLengthMs(forMs, autoWindowMs(neededMs));
   const startedAt = performance.now();
   const observations: LeaseObservation[] = [];
   const sessionId = BigInt(seen.lease.sessionId);
   let first: Heard | undefined;
+  let silentAtMs = startedAt;
   for (;;) {
     const elapsedMs = performance.now() - startedAt;
     const now = await readGrantState(context, identity, seen);
@@ -39,16 +40,18 @@ export async function sampleSession(
     first ??= heard;
     const packets = packetsBetween(first, heard);
     if (heard.kind === 'unknown' || elapsedMs >= totalMs || packets !== 0) {
-      const sample = uncounted(first, heard, packets) ?? counted(packets, elapsedMs, neededMs);
+      const sample =
+        uncounted(first, heard, packets) ?? counted(packets, elapsedMs, neededMs, silentAtMs);
       return { ...sample, windowMs: elapsedMs, observations };
     }
+    silentAtMs = startedAt + elapsedMs;
     onProgress?.(elapsedMs, totalMs);
     await sleep(Math.min(500, Math.max(20, totalMs - elapsedMs)), signal);
   }
 }
 
-function windowMs(forMs: number | 'auto', neededMs: Known<number>): number {
-  return forMs === 'auto' ? Math.min(valueOf(neededMs) ?? 3_000, autoLimitMs) : forMs;
+function autoWindowMs(neededMs: Known<number>): number {
+  return Math.min(valueOf(neededMs) ?? 3_000, autoLimitMs);
 }
 
 function endOfGrant(now: GrantState): RenewalSample | undefined {
@@ -104,6 +107,7 @@ function counted(
   packets: number,
   elapsedMs: number,
   neededMs: Known<number>,
+  silentAtMs: number,
 ): Omit<RenewalSample, 'windowMs' | 'observations'> {
   const window = formatDuration(elapsedMs);
   const note =
@@ -111,5 +115,7 @@ function counted(
       ? `the holder's session sent ${packets} packet${packets === 1 ? '' : 's'} in ${window}: the client is alive, but its work may be stuck`
       : `the holder's session sent no packets in ${window}`;
   const outcome = packets > 0 ? 'renewed' : 'not-renewed';
-  return { neededMs, renewals: known(packets), outcome, note };
+  const lastRenewal =
+    packets > 0 ? { afterMs: silentAtMs, beforeMs: performance.now() } : undefined;
+  return { neededMs, renewals: known(packets), lastRenewal, outcome, note };
 }

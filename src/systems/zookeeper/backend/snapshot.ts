@@ -20,6 +20,8 @@ import { childPath } from '../lock-reader.ts';
 import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { childNamed } from '../conventions/children.ts';
 import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
+import { atLeast } from '../../../domain/lock/times.ts';
+import { ageMs, heldSpan, silenceMs } from './times.ts';
 
 export interface Recognized {
   readonly convention: ZooKeeperConvention;
@@ -69,10 +71,25 @@ export function toSnapshot(input: SnapshotInput): LockSnapshot {
       record,
     ),
     heldForMs: decoded.heldForMs,
+    bounds: boundsOf(meant, decoded, input),
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...backendNotes(input, decoded, valueOf(holders) ?? [])],
     identity: meant === undefined ? undefined : identityOf(meant, input, valueOf(holders) ?? []),
     server: input.server,
+  };
+}
+
+function boundsOf(
+  meant: Text | undefined,
+  { holders }: Decoded,
+  { record, connections }: SnapshotInput,
+): LockSnapshot['bounds'] {
+  const node = nodeOf(meant, record);
+  const isWaiter = valueOf(holders)?.every((one) => one.record !== meant) === true;
+  if (node === undefined || isWaiter) return undefined;
+  return {
+    held: heldSpan(node, record),
+    sinceRenewal: atLeast(silenceMs(node.ephemeralOwner, connections)),
   };
 }
 
@@ -141,7 +158,7 @@ function withWaiterSessions(decoded: Decoded, input: SnapshotInput): LockSnapsho
         place: sessionPlace(node, input.connections),
       };
       sessions.set(node.ephemeralOwner, session);
-      return Object.assign({}, waiter, session);
+      return Object.assign({}, waiter, session, { waitedMs: ageMs(node) });
     }),
   };
 }

@@ -1,5 +1,5 @@
 /** Matches watches to waiters. A waiter without a watch is stranded. */
-import { orderContenders, predecessorsOf } from '../conventions/queue.ts';
+import { orderContenders, predecessorsOf, type Contender } from '../conventions/queue.ts';
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -9,6 +9,7 @@ import { rawPath } from './records.ts';
 import { childPath } from '../lock-reader.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { childNamed } from '../conventions/children.ts';
+import { warning } from '../../../domain/lock/diagnosis.ts';
 
 export interface WatchedQueue {
   readonly record: ZooKeeperRecord;
@@ -23,7 +24,8 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
   if (snapshot.waiters.kind !== 'exact') return snapshot;
   const { watches } = queue;
   const { children, read } = contendersOf(queue);
-  const predecessors = predecessorsOf(orderContenders({ children }, read));
+  const ordered = orderContenders({ children }, read);
+  const predecessors = predecessorsOf(ordered);
   const watchOf = watchFinder(queue);
   const stranded: LockNote[] = [];
   const list = snapshot.waiters.list.map((waiter): Waiter => {
@@ -44,9 +46,37 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
     }
     return { watches: known(seen), ...waiter };
   });
-  const notes = [...snapshot.notes, ...stranded];
+  const notes = [...snapshot.notes, ...stranded, ...waitingHolderNotes(queue, ordered, watchOf)];
   return { ...snapshot, waiters: { kind: 'exact', list }, notes };
 }
+
+/** A first contender that watches a node behind it does not know that it has the lock. */
+function waitingHolderNotes(
+  { record }: WatchedQueue,
+  [first, ...behind]: readonly Contender[],
+  watchOf: WatchFinder,
+): readonly LockNote[] {
+  if (first === undefined || record.gate !== undefined) return [];
+  const { ephemeralOwner: session, name } = first.node;
+  // The watch may be that of another thread, or of a cache that watches every node.
+  if (behind.some(({ node }) => node.ephemeralOwner === session)) return [];
+  const watched = watchOf(session, name);
+  const at = behind.findIndex(({ node }) => node.name === watched);
+  const awaited = behind[at];
+  if (awaited === undefined) return [];
+  const text = `the first contender watches ${awaited.node.name}, which waits behind it`;
+  // A thread that gave up leaves its watch behind, and also a gap in the sequence numbers.
+  const created = (record.cversion + record.children.length) / 2;
+  const hasNobodyLeft = created - awaited.sequence === behind.length - at;
+  return hasNobodyLeft
+    ? [warning('wait-cycle', `${text}, so neither client has the lock`)]
+    : [warning('holder-waits', `${text}, so it may not know that it has the lock`)];
+}
+
+type WatchFinder = (
+  session: bigint | undefined,
+  preferred: Text | undefined,
+) => Text | 'nothing' | undefined;
 
 /** If the lock has a gate, its waiters watch each other there. */
 function contendersOf({ record, convention }: WatchedQueue): {
@@ -80,9 +110,7 @@ function gapOf(watches: Known<Watches>): Known<never> {
  * Finds a session's watch: its predecessor, another contender, the parent or nothing. The result is
  * undefined if none was found but some members did not report.
  */
-function watchFinder(
-  queue: WatchedQueue,
-): (session: bigint | undefined, before: Text | undefined) => Text | 'nothing' | undefined {
+function watchFinder(queue: WatchedQueue): WatchFinder {
   const { watches, chroot } = queue;
   const { parent, children } = contendersOf(queue);
   const parentPath = chroot + rawPath(parent);

@@ -25,6 +25,10 @@ export interface ZooKeeperChild {
   /** Known before the data is read. */
   readonly dataBytes?: number;
   readonly czxid: bigint;
+  /** The creation time by the leader's clock, in epoch ms. Missing if only the name was read. */
+  readonly ctimeMs?: number;
+  /** The last creation or deletion of one of its children. */
+  readonly pzxid?: bigint;
   readonly version: number;
   /** 0n for a persistent node. */
   readonly ephemeralOwner: bigint;

@@ -49,6 +49,7 @@ local function withoutData(keys, keepMarkers)
     local key, named = keys[i], false
     keyEnd = keyEnd + #key + 1
     while offsets[nextOffset] < keyEnd do named, nextOffset = true, nextOffset + 1 end
+    if keepMarkers then noteIdle(key) end
     -- TYPE comes first because a failed GETRANGE would count in the server's error statistics.
     local value = not named and pcall('TYPE', key).ok == 'string'
       and call('GETRANGE', key, '0', '${maxBytes}')

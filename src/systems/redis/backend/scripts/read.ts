@@ -105,13 +105,28 @@ local time = pcall('TIME')
 if time.err then time = 0 end
 `;
 
+/** Each idle time costs a call, so a listing without markers reads only this many in one page. */
+const maxIdleTimes = 100;
+
+/** Defines `noteIdle(key)`. Call it before a read, which resets the time on Redis before 7.2. */
+const defineIdle = `
+local idle, idleLeft = {}, ARGV[3] == '2' and math.huge or ${maxIdleTimes}
+local function noteIdle(key)
+  if idle[key] or idleLeft == 0 then return end
+  local seconds = pcall('OBJECT', 'IDLETIME', key)
+  if type(seconds) == 'number' then idle[key], idleLeft = seconds, idleLeft - 1
+  elseif seconds and not string.find(seconds.err or '', 'access', 1, true) then idleLeft = 0 end
+end
+`;
+
 /**
  * KEYS: none; SCAN chooses the keys.
  * ARGV: 1 cursor; 2 keys to scan; 3 '1' to discard plain data, or '2' to keep its markers;
  * 4 MATCH; 5… `KeyFilter.luaParts`.
- * Returns {cursor, keys scanned, keys hidden by the ACL, TIME or 0, out, heads, bodies, discarded}.
+ * Returns {cursor, keys scanned, keys hidden by the ACL, TIME or 0, out, heads, bodies, discarded,
+ * {key, idle seconds, …}}.
  */
-export const pageScript = `${describe}${definePlainData(contentLimits.stringBytes)}
+export const pageScript = `${describe}${defineIdle}${definePlainData(contentLimits.stringBytes)}
 local globs = {}
 for i = 5, #ARGV do
   if string.sub(ARGV[i], 1, 1) == '^' then globs[#globs + 1] = {} end
@@ -137,6 +152,7 @@ local function accepted(keys)
   return kept
 end
 local cursor, wanted, scanned, discarded = ARGV[1], tonumber(ARGV[2]), 0, 0
+local idleTimes = {}
 repeat
   local count = math.min(wanted - scanned, ${maxScanCount})
   local page = call('SCAN', cursor, 'COUNT', count, 'MATCH', ARGV[4])
@@ -145,10 +161,17 @@ repeat
     local kept = withoutData(keys, ARGV[3] == '2')
     keys, discarded = kept, discarded + #keys - #kept
   end
-  for i = 1, #keys do add(keys[i], false) end
+  for _, key in ipairs(keys) do
+    noteIdle(key)
+    if (idle[key] or 0) > 0 then
+      table.insert(idleTimes, key)
+      table.insert(idleTimes, idle[key])
+    end
+    add(key, false)
+  end
   cursor, scanned = page[1], scanned + count
 until cursor == '0' or scanned >= wanted or strings + n / 4 >= ${maxPageRecords}
-return {cursor, scanned, hidden, time, out, table.concat(heads), table.concat(bodies), discarded}
+return {cursor, scanned, hidden, time, out, table.concat(heads), table.concat(bodies), discarded, idleTimes}
 `;
 
 /**

@@ -61,10 +61,17 @@ export function combine(views: readonly NodeView[], named?: Text): LockSnapshot 
     state: stateOf(views, votes, lease) ?? base.lock.state,
     holders: holdersOf(views, shown),
     lease,
+    bounds: boundsOf(copies.map(({ lock }) => lock)),
     notes: [...base.lock.notes, ...notesOf(views, votes[0])],
     identity: identityOf(views, selected),
     server: serverOf(views),
   };
+}
+
+/** A holder may reach only some of the servers, so the copy with the latest access counts. */
+function boundsOf(copies: readonly LockSnapshot[]): LockSnapshot['bounds'] {
+  const idleMs = ({ bounds }: LockSnapshot): number => bounds?.held?.minMs ?? 0;
+  return copies.toSorted((a, b) => idleMs(a) - idleMs(b))[0]?.bounds;
 }
 
 /** A holder that one server selected by itself does not apply to the others. */

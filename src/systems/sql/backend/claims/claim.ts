@@ -37,6 +37,7 @@ import { withRowView } from './row-view.ts';
 import { readPeers } from './samples.ts';
 import type { TableField } from './shapes.ts';
 import { claimWords } from './vocabulary.ts';
+import { atLeast, exactly } from '../../../../domain/lock/times.ts';
 
 export interface ClaimTable {
   readonly roles: ClaimRoles;
@@ -184,6 +185,7 @@ export function claimDetail(
     waiters: { kind: 'unknown', reason: 'the table does not record who waits' },
     fence: { kind: 'none' },
     heldForMs: heldForMsOf(age),
+    bounds: { sinceRenewal: (age.isEstimate ? atLeast : exactly)(age.heartbeatMs) },
     helpers: [],
     notes: notesOf(claim),
     identity: { expect: `s1.${token}`, record: toIdentityRecord({ name }) },

@@ -1,0 +1,161 @@
+/** What one command saw of a grant, and what a later read of the same grant can conclude from it. Pure. */
+import { formatDuration } from '../../domain/duration.ts';
+import { known, unknown, valueOf } from '../../domain/known.ts';
+import type { RenewalSample, SeenRenewal } from '../../domain/lock/lease.ts';
+import { serverToken, ttlMsOf } from '../../domain/lock/lock-now.ts';
+import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
+import { atLeast, narrowed } from '../../domain/lock/times.ts';
+
+/** Instants are epoch milliseconds. */
+export interface Sighting {
+  /** When the command last read the lock. */
+  readonly atMs: number;
+  readonly deadlineMs?: number | undefined;
+  /** The grant is at least this old. */
+  readonly heldSinceMs: number;
+  /** There was no renewal between this instant and `atMs`. */
+  readonly silentSinceMs: number;
+  readonly renewedAtMs?: number | undefined;
+  readonly intervalMs?: number | undefined;
+  /** The start of an observation that `release` may continue. */
+  readonly watchedSinceMs?: number | undefined;
+  /** How long that observation must last to show that the holder has stopped. */
+  readonly neededMs?: number | undefined;
+}
+
+/** Covers TTLs and idle times in whole seconds. */
+export const toleranceMs = 1500;
+/** After this much silence, a renewal moves the deadline by more than the tolerance. */
+const minWindowMs = 3000;
+/** After a longer time, a moved deadline says too little about when the renewal was. */
+const maxComparedAgeMs = 120_000;
+
+/** @param lock as it was at `atMs`, after the observation */
+export function sightingOf(
+  lock: LockSnapshot,
+  sample: RenewalSample | undefined,
+  atMs: number,
+): Sighting {
+  const { held, sinceRenewal } = lock.bounds ?? {};
+  const ttlMs = ttlMsOf(lock);
+  const silentMs = sinceRenewal?.minMs ?? 0;
+  const renewal: SeenRenewal | undefined =
+    sample?.outcome === 'renewed'
+      ? { agoMs: silentMs, intervalMs: intervalMsOf(lock, sample) }
+      : lock.seenRenewal;
+  return {
+    atMs,
+    deadlineMs: ttlMs === undefined ? undefined : atMs + ttlMs,
+    heldSinceMs: atMs - (held?.minMs ?? 0),
+    silentSinceMs: atMs - silentMs,
+    renewedAtMs: renewal && atMs - renewal.agoMs,
+    intervalMs: renewal?.intervalMs,
+  };
+}
+
+/** The client of a session pings after a third of its timeout. */
+function intervalMsOf({ lease }: LockSnapshot, sample: RenewalSample): number | undefined {
+  const timeoutMs = lease.kind === 'session' ? valueOf(lease.timeoutMs) : undefined;
+  return timeoutMs === undefined ? sample.lastRenewal?.intervalMs : timeoutMs / 3;
+}
+
+/** Lets a release continue a silent observation, instead of repeating it. */
+export function withWatch(
+  sighting: Sighting,
+  { copies, recognition }: LockDetail,
+  { outcome, windowMs, neededMs, mayBeFixedLease, lastRenewal }: RenewalSample,
+): Sighting {
+  // A Redlock can be renewed on a minority of its servers without a change of its TTL.
+  if (outcome !== 'not-renewed' || windowMs < minWindowMs || copies !== undefined) return sighting;
+  // A schedule that rests on --convention may not apply to the release.
+  const hasSchedule = recognition.confidence === 'high' && mayBeFixedLease !== true;
+  return {
+    ...sighting,
+    watchedSinceMs: lastRenewal ? sighting.silentSinceMs : sighting.atMs - windowMs,
+    neededMs: hasSchedule ? valueOf(neededMs) : undefined,
+  };
+}
+
+/** By how much the deadline has moved. Undefined if the lock has no running lease. */
+function extensionMs(
+  { deadlineMs }: Sighting,
+  lock: LockSnapshot,
+  nowMs: number,
+): number | undefined {
+  const ttlMs = ttlMsOf(lock) ?? 0;
+  return deadlineMs === undefined || ttlMs <= 0 ? undefined : nowMs + ttlMs - deadlineMs;
+}
+
+function isUnmoved(sighting: Sighting, lock: LockSnapshot, nowMs: number): boolean {
+  return Math.abs(extensionMs(sighting, lock, nowMs) ?? Infinity) <= toleranceMs;
+}
+
+/** An equal owner value does not show one long hold, because the owner may have taken the lock again. */
+function isSameHold(sighting: Sighting, lock: LockSnapshot, nowMs: number): boolean {
+  if (serverToken(lock) !== undefined) return true;
+  if (lock.lease.kind !== 'never') return isUnmoved(sighting, lock, nowMs);
+  // Nobody has accessed the record since our own read.
+  return (lock.bounds?.held?.minMs ?? 0) >= nowMs - sighting.atMs - 2 * toleranceMs;
+}
+
+export function withSighting<L extends LockSnapshot>(
+  lock: L,
+  sighting: Sighting,
+  nowMs: number,
+): L {
+  const { held, sinceRenewal } = lock.bounds ?? {};
+  const { atMs, heldSinceMs, silentSinceMs } = sighting;
+  // A grant or a renewal just after the previous one would move the deadline too little to be seen.
+  const isHeld = atMs - heldSinceMs >= minWindowMs && isSameHold(sighting, lock, nowMs);
+  const isSilent = atMs - silentSinceMs >= minWindowMs && isUnmoved(sighting, lock, nowMs);
+  return {
+    ...lock,
+    bounds: {
+      held: isHeld ? narrowed(held, atLeast(nowMs - heldSinceMs)) : held,
+      sinceRenewal: isSilent
+        ? narrowed(sinceRenewal, atLeast(nowMs - silentSinceMs))
+        : sinceRenewal,
+    },
+    seenRenewal: lastRenewal(sighting, lock, nowMs),
+  };
+}
+
+function lastRenewal(
+  sighting: Sighting,
+  lock: LockSnapshot,
+  nowMs: number,
+): SeenRenewal | undefined {
+  const { atMs, renewedAtMs, intervalMs } = sighting;
+  const movedMs = extensionMs(sighting, lock, nowMs) ?? 0;
+  if (movedMs <= toleranceMs || nowMs - atMs > maxComparedAgeMs)
+    return renewedAtMs === undefined ? undefined : { agoMs: nowMs - renewedAtMs, intervalMs };
+  // The new renewal is as much later than the previous one as the deadline has moved.
+  const agoMs = nowMs - (renewedAtMs ?? sighting.silentSinceMs) - movedMs;
+  return {
+    agoMs: Math.max(agoMs, lock.bounds?.sinceRenewal?.minMs ?? 0),
+    intervalMs: intervalMs ?? movedMs,
+  };
+}
+
+/** An unmoved deadline extends the earlier observation up to now. */
+export function continuedSample(
+  sighting: Sighting,
+  lock: LockSnapshot,
+  nowMs: number,
+): RenewalSample | undefined {
+  const { atMs, watchedSinceMs, neededMs } = sighting;
+  if (watchedSinceMs === undefined || nowMs - atMs > maxComparedAgeMs) return undefined;
+  if (!isUnmoved(sighting, lock, nowMs)) return undefined;
+  const windowMs = nowMs - watchedSinceMs;
+  return {
+    windowMs,
+    neededMs:
+      neededMs === undefined
+        ? unknown('the client’s renewal schedule is unknown')
+        : known(neededMs),
+    observations: [],
+    renewals: known(0),
+    outcome: 'not-renewed',
+    note: `no renewal in the ${formatDuration(windowMs)} since \`show\` began to watch`,
+  };
+}

@@ -1,0 +1,73 @@
+/** The order of the rows of `ls --stuck`. Pure. */
+import { unrecognized, type Marker, type ServerView } from '../../domain/lock/lock.ts';
+import { atLeast } from '../../domain/lock/times.ts';
+import { namesData } from '../../locks/conventions/lock-names.ts';
+import { doubtOf } from '../../locks/markers.ts';
+import type { Subject } from './observe.ts';
+import { suspicionOf, suspicionOfMarker } from './suspicion.ts';
+import { verdictOf } from './verdict.ts';
+
+/** Each lock is compared with this many others. */
+const maxPeers = 200;
+
+/** Stuck locks keep their order, and come first. The others follow by suspicion. */
+export function ranked(subjects: readonly Subject[]): readonly Subject[] {
+  const peers = subjects.slice(-maxPeers);
+  const scoreOf = (subject: Subject): number => {
+    if (subject.marker !== undefined) return suspicionOfMarker(subject.marker);
+    if (verdictOf(subject).verdict === 'stuck') return Number.MAX_VALUE;
+    // Locks that differ only by the moment of their read keep their order.
+    return Math.round(20 * suspicionOf(subject, peers)) / 20;
+  };
+  return subjects
+    .map((subject) => ({ subject, score: scoreOf(subject) }))
+    .sort((a, b) => b.score - a.score)
+    .map(({ subject }) => subject);
+}
+
+const maxSignsOfData = 2.5;
+
+/** Other markers are only named below the table. */
+export function deservesRow(marker: Marker): boolean {
+  return !namesData(marker.name) && doubtOf(marker) <= maxSignsOfData;
+}
+
+/** The value of a marker may be a credential, so its row has no owner. */
+export function markerSubject(marker: Marker, server: ServerView, target: number): Subject {
+  const gap = { kind: 'unknown', reason: 'not recognized as a lock' } as const;
+  const title = 'possible lock';
+  return {
+    target,
+    marker,
+    readAtMs: performance.now(),
+    undecided: undefined,
+    lock: {
+      ref: { name: marker.name },
+      state: 'no-ttl',
+      recognition: {
+        convention: unrecognized,
+        title,
+        confidence: 'low',
+        candidates: [],
+        forced: false,
+      },
+      mode: 'exclusive',
+      holders: gap,
+      lease: { kind: 'never' },
+      waiters: gap,
+      fence: gap,
+      heldForMs: gap,
+      bounds: { held: atLeast(marker.idleMs) },
+      helpers: [],
+      notes: [
+        {
+          code: 'no-ttl',
+          severity: 'warn',
+          text: 'never expires, and has a value that a lock could have',
+        },
+      ],
+      identity: undefined,
+      server,
+    },
+  };
+}

@@ -1,0 +1,47 @@
+/**
+ * Reads the locks that are not polled once more, in batches, at the end of the observation. That
+ * shows which of them were renewed or have changed hands, at a fraction of the cost.
+ */
+import { expectedError } from '../../domain/errors.ts';
+import { lockNow } from '../../domain/lock/lock-now.ts';
+import type { LockSnapshot } from '../../domain/lock/lock.ts';
+import type { Text } from '../../domain/text.ts';
+import { everyLock, type Backend } from '../../locks/backend.ts';
+import { compareReads } from '../release/deadline.ts';
+import { grantOf, type Subject } from './observe.ts';
+
+const batchSize = 50;
+
+export async function lookAgain(
+  subjects: readonly Subject[],
+  backend: Backend,
+  signal: AbortSignal,
+): Promise<void> {
+  if ('unsupported' in backend.follow) return;
+  const follower = backend.follow({ ...everyLock, all: true });
+  for (let at = 0; at < subjects.length; at += batchSize) {
+    const batch = subjects.slice(at, at + batchSize);
+    const notes = { absent: new Map(), unread: new Set<Text>() };
+    const sentAtMs = performance.now();
+    const refs = batch.map(({ lock }) => lock.ref);
+    const locks = await follower.reread(refs, signal, notes).catch(expectedError);
+    if (locks instanceof Error) return;
+    for (const subject of batch) {
+      const { name } = subject.lock.ref;
+      if (notes.unread.has(name)) continue;
+      const now = locks.find(
+        (one) => one.ref.name === name && grantOf(one) === grantOf(subject.lock),
+      );
+      if (now === undefined) subject.seemsMoved = true;
+      else compare(subject, now, sentAtMs);
+    }
+  }
+}
+
+function compare(subject: Subject, now: LockSnapshot, sentAtMs: number): void {
+  const sample = compareReads(subject.lock, subject.readAtMs, now, sentAtMs);
+  if (sample === undefined) return;
+  subject.sample = sample;
+  subject.lock = lockNow(subject.lock, sample, subject.readAtMs, sentAtMs);
+  subject.readAtMs = sentAtMs;
+}

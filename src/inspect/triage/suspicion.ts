@@ -1,0 +1,99 @@
+/** Orders the locks that cannot be decided, the likeliest to be stuck first. The order decides nothing. Pure. */
+import { valueOf } from '../../domain/known.ts';
+import { compareHold, isElection, symptomsOf, waiterCount } from '../../domain/lock/diagnosis.ts';
+import { standingRenewal } from '../../domain/lock/liveness.ts';
+import { ttlMsOf } from '../../domain/lock/lock-now.ts';
+import type { LockSnapshot, Marker } from '../../domain/lock/lock.ts';
+import { timesOf } from '../../domain/lock/times.ts';
+import { doubtOf } from '../../locks/markers.ts';
+import type { Subject } from './observe.ts';
+
+/** For comparison, a lock that is ten times as old as another gets two more points. */
+const points = {
+  unusualHold: 10,
+  missedRenewal: 5,
+  symptom: 3,
+  waiters: 2,
+  signOfData: -2,
+  election: -3,
+  renewed: -3,
+  usualHold: -4,
+  moved: -20,
+} as const;
+
+/** A session ends within about this time after its client. */
+const usualSessionMs = 30_000;
+/** A longer lease or hold adds nothing. */
+const dayMs = 86_400_000;
+/** Data is idle for much longer than any lock, so the age of a doubtful record counts only up to here. */
+const maxDoubtfulAgeMs = 30_000;
+
+/** @param peers the other locks of the listing */
+export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): number {
+  const { lock, hasMoved, seemsMoved, sample } = subject;
+  const signs: Readonly<Record<keyof typeof points, boolean>> = {
+    unusualHold: compareHold(lock) === 'unusual' && !isElection(lock),
+    missedRenewal: hasMissedRenewal(subject),
+    symptom: symptomsOf(lock).some((code) => !queueSymptoms.includes(code)),
+    waiters: waiterCount(lock) > 0,
+    signOfData: lock.recognition.confidence === 'low',
+    election: isElection(lock),
+    renewed: sample?.outcome === 'renewed' || standingRenewal(lock, sample) !== undefined,
+    usualHold: compareHold(lock) === 'usual',
+    moved: hasMoved === true || seemsMoved === true,
+  };
+  const leaseMs = likelyLeaseMs(lock, peers);
+  const ageMs = Math.max(knownAgeMs(lock), (leaseMs - (ttlMsOf(lock) ?? leaseMs)) / 4);
+  const names = Object.keys(points) as (keyof typeof points)[];
+  return names.reduce(
+    (sum, name) => sum + (signs[name] ? points[name] : 0),
+    magnitude(leaseMs) +
+      2 * magnitude(signs.signOfData ? Math.min(ageMs, maxDoubtfulAgeMs) : ageMs),
+  );
+}
+
+/** They only repeat that the lock has waiters. */
+const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue'];
+
+export function suspicionOfMarker(marker: Marker): number {
+  const ageMs = Math.min(marker.idleMs ?? 0, maxDoubtfulAgeMs);
+  return (
+    points.symptom + magnitude(dayMs) + 2 * magnitude(ageMs) + points.signOfData * doubtOf(marker)
+  );
+}
+
+/** 0 for no time, 1 for about ten seconds, 5 for a day. */
+function magnitude(ms: number): number {
+  return Math.log10(1 + Math.min(ms, dayMs) / 1000);
+}
+
+function knownAgeMs(lock: LockSnapshot): number {
+  const { held = {}, sinceRenewal = {}, longestWait = {} } = timesOf(lock);
+  const lowerBounds = [held, sinceRenewal, longestWait].map(({ minMs = 0 }) => minMs);
+  return Math.max(...lowerBounds, (held.maxMs ?? 0) / 2);
+}
+
+/** Redis does not store the lease. A similar lock with more time left suggests how long it was. */
+function likelyLeaseMs(lock: LockSnapshot, peers: readonly Subject[]): number {
+  const { lease, recognition } = lock;
+  if (lease.kind !== 'ttl') return lease.kind === 'never' ? dayMs : usualSessionMs;
+  const ttlMs = Math.max(0, ttlMsOf(lock) ?? 0);
+  const ownMs = ttlMs + (timesOf(lock).sinceRenewal?.minMs ?? 0);
+  const similarMs = peers
+    .filter((peer) => peer.lock.recognition.convention === recognition.convention)
+    .map((peer) => ttlMsOf(peer.lock) ?? 0)
+    .filter((ms) => ms < 2 * ttlMs);
+  return valueOf(lease.grantedMs) ?? Math.max(ownMs, ...similarMs);
+}
+
+/** Most clients that renew do so after a third of the lease. */
+function hasMissedRenewal({ lock, detail }: Subject): boolean {
+  const leaseMs = storedLeaseMs(detail ?? lock) ?? Infinity;
+  const intervalMs = lock.recorded?.grant?.renewals?.intervals?.longestMs ?? leaseMs / 3;
+  return (timesOf(lock).sinceRenewal?.minMs ?? 0) > intervalMs + 1000;
+}
+
+function storedLeaseMs({ lease }: LockSnapshot): number | undefined {
+  if (lease.kind === 'ttl') return valueOf(lease.grantedMs);
+  return lease.kind === 'session' ? valueOf(lease.timeoutMs) : undefined;
+}

@@ -1,0 +1,97 @@
+/** Prints the times of a lock. `≥` and `≤` mark a bound. */
+import { amount } from '../../domain/amount.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import { known, partial, valueOf, type Known } from '../../domain/known.ts';
+import { earlierHoldsSentence, waiterCount } from '../../domain/lock/diagnosis.ts';
+import type { LockSnapshot } from '../../domain/lock/lock.ts';
+import type { RecordedRenewals } from '../../domain/lock/recorded.ts';
+import { exactMs, timesOf, type LockTimes, type Span } from '../../domain/lock/times.ts';
+
+/** Of two bounds, a cell has the lower one. */
+function spanWord(span: Span | undefined): string {
+  const { minMs = 0, maxMs } = span ?? {};
+  if (exactMs(span) !== undefined) return formatDuration(minMs);
+  if (minMs > 0) return `≥${formatDuration(minMs)}`;
+  return maxMs === undefined ? '?' : `≤${formatDuration(maxMs)}`;
+}
+
+function spanWords(span: Span): string {
+  const { minMs = 0, maxMs } = span;
+  return minMs > 0 && maxMs !== undefined && exactMs(span) === undefined
+    ? `${formatDuration(minMs)} to ${formatDuration(maxMs)}`
+    : spanWord(span);
+}
+
+function isUnheld({ holders }: LockSnapshot): boolean {
+  return valueOf(holders)?.length === 0;
+}
+
+export function heldForWord(lock: LockSnapshot): string {
+  return isUnheld(lock) ? '–' : spanWord(timesOf(lock).held);
+}
+
+export function renewedWord(lock: LockSnapshot): string {
+  const { sinceRenewal } = timesOf(lock);
+  const isNeverRenewed = lock.lease.kind === 'never' && sinceRenewal === undefined;
+  return isUnheld(lock) || isNeverRenewed ? '–' : spanWord(sinceRenewal);
+}
+
+export function waitedWord(lock: LockSnapshot): string {
+  const hasNoWaiter = lock.waiters.kind !== 'unknown' && waiterCount(lock) === 0;
+  return hasNoWaiter ? '–' : spanWord(timesOf(lock).longestWait);
+}
+
+/** Continues "held", as in "for 14m; the longest of 212 earlier holds was 3s". */
+export function heldSentence(lock: LockSnapshot): string | undefined {
+  const { held } = timesOf(lock);
+  const earlier = lock.recorded?.earlier;
+  if (earlier === undefined) return held && `for ${spanWords(held)}`;
+  return `for ${held ? spanWords(held) : 'an unknown time'}; ${earlierHoldsSentence(earlier)}`;
+}
+
+/** Continues "renewed", as in "every 30s until 02:41:07Z, 14m ago". */
+export function renewedSentence(lock: LockSnapshot): string | undefined {
+  const { sinceRenewal } = timesOf(lock);
+  if (sinceRenewal === undefined) return undefined;
+  const { minMs = 0, maxMs } = sinceRenewal;
+  const renewals = lock.recorded?.grant?.renewals;
+  const ago =
+    maxMs === undefined
+      ? `not in the last ${formatDuration(minMs)}`
+      : `${spanWords(sinceRenewal)} ago`;
+  if (renewals === undefined) return ago;
+  const clock = new Date(Date.now() - minMs).toISOString().slice(11, 19);
+  const last = exactMs(sinceRenewal) === undefined ? ', most recently' : ` until ${clock}Z,`;
+  return `${scheduleWords(renewals)}${last} ${ago}`;
+}
+
+function scheduleWords({ count, intervals }: RecordedRenewals): string {
+  return intervals ? `every ${formatDuration(intervals.usualMs)}` : amount(count, 'time');
+}
+
+export function waitSentence(lock: LockSnapshot): string | undefined {
+  const { longestWait } = timesOf(lock);
+  return longestWait && `the longest wait is ${spanWords(longestWait)}`;
+}
+
+/** For a release plan, whose guards report the observation. */
+export function timeSentences(lock: LockSnapshot): readonly string[] {
+  const held = heldSentence(lock);
+  const renewed = renewedSentence(lock)?.replace(/^(not )?/, '$1renewed ');
+  return [held === undefined ? [] : `held ${held}`, renewed ?? [], waitSentence(lock) ?? []].flat();
+}
+
+export function timesJson(lock: LockSnapshot): Readonly<Record<keyof LockTimes, Span | null>> {
+  const { held = null, sinceRenewal = null, longestWait = null } = timesOf(lock);
+  return { held, sinceRenewal, longestWait };
+}
+
+/** The time held as one number, which cannot express an upper bound. */
+export function heldForMs(lock: LockSnapshot): Known<number> {
+  if (lock.bounds?.held === undefined) return lock.heldForMs;
+  const { held } = timesOf(lock);
+  if (held?.minMs === undefined) return lock.heldForMs;
+  return exactMs(held) === undefined
+    ? partial(held.minMs, 'the server shows only a lower bound')
+    : known(held.minMs);
+}

@@ -1,0 +1,46 @@
+/** The time since any client accessed a key. A grant and a renewal are such accesses. */
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import type { Text } from '../../../domain/text.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
+import type { RequestOptions, Sender } from '../client/connection.ts';
+import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
+import type { RedisRecord } from '../conventions/types.ts';
+
+/** Milliseconds since any client last accessed the key. */
+export type IdleTime = Known<number>;
+
+/**
+ * Call this before reading the keys. A read resets the idle time (unavoidably, before Redis 7.2).
+ */
+export async function idleTime(
+  context: RequestOptions & { readonly sender: Sender },
+  keys: readonly Text[],
+): Promise<ReadonlyMap<Text, IdleTime>> {
+  const answers = await context.sender.sendAll(
+    keys.map((key) => ['OBJECT', 'IDLETIME', textToBuffer(key)]),
+    { signal: context.signal },
+  );
+  return new Map(keys.map((key, index) => [key, toIdleTime(answers[index])]));
+}
+
+function toIdleTime(answer: unknown): IdleTime {
+  if (typeof answer === 'number') return known(answer * 1000);
+  if (answer === null) return unknown('there is no such key');
+  if (isAclRefusal(answer)) return unknown('OBJECT IDLETIME was refused', 'grant +object|idletime');
+  if (answer instanceof Error && answer.message.includes('LFU')) {
+    return unknown('the server does not track idle times under an LFU maxmemory-policy');
+  }
+  if (answer instanceof Error && !isUnknownCommand(answer)) return unknown(answer.message);
+  return unknown('the server does not report idle times');
+}
+
+const resolutionMs = 1000;
+/** Keys with the same small integer share one object, and therefore one idle time. */
+const sharedInteger = /^\d{1,4}$/;
+
+/** For how long the key has certainly not been accessed. */
+export function minIdleMs({ idleMs = 0, value }: RedisRecord): number | undefined {
+  return idleMs <= resolutionMs || sharedInteger.test(value ?? '')
+    ? undefined
+    : idleMs - resolutionMs;
+}
