@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { UsageError } from '../domain/errors.ts';
 import type { ReleaseEffect } from '../domain/lock/effect.ts';
-import type { ReleaseResult } from '../domain/lock/release.ts';
+import type { Preflight, ReleaseResult } from '../domain/lock/release.ts';
 import { holderChanged, refusedRelease } from './release-results.ts';
 
 /** `partly-restored`: data is known to be missing or different. */
@@ -33,6 +33,17 @@ export const takenSince: ReleaseResult = holderChanged(
 export const leaseRanOut: ReleaseResult = refusedRelease(
   'the lease of the released holder has run out since',
 );
+
+/** Converts the check of an undo's permissions to `Restoration.obstacle`. */
+export function deniedUndo(check: Preflight): ReleaseResult | undefined {
+  return check.result === 'denied' ? refusedRelease(check.reason, check.remedy) : undefined;
+}
+
+/** Converts the same check to `Preflight.undoProblem`. */
+export function undoProblemOf(check: Preflight): string | undefined {
+  if (check.result !== 'denied') return undefined;
+  return (check.remedy ?? '') === '' ? check.reason : `${check.reason} (${check.remedy})`;
+}
 
 /** @throws {UsageError} `no-undo` */
 export function parseUndo<T>(schema: z.ZodType<T>, saved: unknown): T {

@@ -19,6 +19,7 @@ import { etcdListing } from './etcd-listing.ts';
 import { proxies } from './proxies.ts';
 import { redisCache, redisDistant } from './redis-cache.ts';
 import { redisListing } from './redis-listing.ts';
+import { recordedListing } from './recorded-listing.ts';
 import { redisWatch } from './redis-watch.ts';
 import { toJson, toTable } from './report.ts';
 import { sqlBlockers, sqlClaims, sqlListing } from './sql-listing.ts';
@@ -37,6 +38,7 @@ const benches: readonly Bench[] = [
   redisCache,
   redisDistant,
   redisWatch,
+  recordedListing,
   etcdListing,
   zooKeeperListing,
   zooKeeperQueue,

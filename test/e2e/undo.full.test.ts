@@ -13,7 +13,7 @@ import { conventionsFile, inSeconds, jobsConvention } from '../contract/systems/
 import { redisDo } from '../helpers/redis.ts';
 import { until } from '../helpers/until.ts';
 
-const { redis, postgres, subjects } = useUndoSubjects();
+const { redis, postgres, mysql, subjects } = useUndoSubjects();
 const guards = ['owner-connection', 'no-renewal', 'format-recognised', 'expires-soon'];
 
 /** @returns a function that runs the printed undo command */
@@ -28,13 +28,14 @@ async function release(
     expect: string;
   };
   const values = edit?.deletes ? ['--delete-row'] : (edit?.set ?? []).map((one) => `--set=${one}`);
-  const { undoCommand } = JSON.parse(
+  const { undoCommand, preview } = JSON.parse(
     await operator.release(lock, guards, ...common, ...values),
-  ) as { undoCommand: string };
+  ) as { undoCommand: string; preview: { undo: object } };
   const words = undoCommand.replaceAll("'", '').split(' ').slice(1);
   return {
     ...operator,
     words,
+    promise: preview.undo,
     undo: async (...more: string[]) => (await operator.run(...words, ...more)).code,
   };
 }
@@ -50,7 +51,8 @@ describe.each(Object.entries(subjects))('%s', (_, open) => {
   test('is put back exactly, and only once', async () => {
     const subject = await held(open);
     const before = await subject.read();
-    const { undo, run } = await release(subject);
+    const { undo, run, promise } = await release(subject);
+    expect(promise).toEqual({ can: true });
     expect(await subject.read()).not.toBe(before);
     expect(await undo()).toBe(0);
     expect(await subject.read()).toBe(before);
@@ -82,6 +84,49 @@ test('requires --execute, the name, the same server and a logged release', async
     expect(await undo(wrong), wrong).toBe(5);
   expect(await undo('--undo=2020-01-01#1')).toBe(2);
   expect(await subject.read()).not.toContain(oldOwner);
+});
+
+test.each([
+  ['a Redis string', 'set'],
+  ['a fenced Redis lock', 'hset'],
+  ['a fenced Redis lock', 'eval'],
+  ['a Redis hash with an index', 'zadd'],
+] as const)('no undo of %s is promised without +%s', async (kind, command) => {
+  const subject = await held(subjects[kind]);
+  await redisDo(redis, [
+    'ACL',
+    'SETUSER',
+    'releaser',
+    'on',
+    '>drill-only',
+    '~*',
+    '&*',
+    '+@all',
+    `-${command}`,
+  ]);
+  const { promise, run, words, undo } = await release({
+    ...subject,
+    target: redis.target.replace('//', '//releaser:drill-only@'),
+  });
+  expect(promise).toEqual({ can: false, reason: expect.stringContaining(`+${command}`) as string });
+  expect(await run(...words)).toMatchObject({
+    code: 5,
+    stdout: expect.stringContaining(`+${command}`) as string,
+  });
+  expect(await undo(`--target=${redis.target}`)).toBe(0);
+});
+
+test.each([
+  ['a deleted PostgreSQL row', postgres],
+  ['a deleted MySQL row', mysql],
+] as const)('no undo of %s is promised without INSERT', async (kind, database) => {
+  const subject = await held(subjects[kind]);
+  await database.query('GRANT SELECT, DELETE, TRIGGER ON app_locks TO reader');
+  const { promise, undo } = await release({ ...subject, target: database.url('reader') });
+  expect(promise).toEqual({ can: false, reason: expect.stringContaining('denied') as string });
+  expect(await undo()).toBe(5);
+  await database.query('GRANT INSERT ON app_locks TO reader');
+  expect(await undo()).toBe(0);
 });
 
 test('a holder that came and went shows in the history of etcd', async () => {

@@ -85,6 +85,8 @@ export type PreviewOptions = Pick<ReleaseOptions, 'hold' | 'endSession' | 'fence
 export type Preflight = {
   /** Replaces the text of the preview if the server requires another method. */
   readonly atomicity?: string | undefined;
+  /** Why the server would reject an undo by this account. */
+  readonly undoProblem?: string | undefined;
 } & (
   | { readonly result: 'ok' }
   | {

@@ -29,6 +29,8 @@ export interface ServerInfo {
   readonly topology: Known<string>;
   /** Run id, etcd cluster id or ZooKeeper ensemble fingerprint: proves which cluster this is. */
   readonly clusterId: Known<string>;
+  /** Set if a failover changes `clusterId`. See `Backend.lineage`. */
+  readonly lineage?: readonly string[];
   /** The server that handles writes, and its role. */
   readonly server: ServerView;
   /** Whether writes go to the writable side (primary, quorum with a leader). */

@@ -59,7 +59,7 @@ export class WatchRecorder {
     this.#file = new RecordingFile(file, options.limitBytes ?? defaultLimitBytes);
     this.#facts = facts;
     this.#options = options;
-    this.#timer = setInterval(() => void this.#flush(), flushEveryMs).unref();
+    this.#timer = setInterval(() => void this.flush(), flushEveryMs).unref();
   }
 
   /**
@@ -110,7 +110,7 @@ export class WatchRecorder {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#push({ kind: 'stopped', at: new Date().toISOString() });
-    await this.#flush();
+    await this.flush();
   }
 
   #push(fields: LineFields | Change): string {
@@ -127,7 +127,7 @@ export class WatchRecorder {
   }
 
   /** Never rejects. After a failure, recording continues and the next flush retries. */
-  #flush(): Promise<void> {
+  flush(): Promise<void> {
     this.#flushing = this.#flushing.then(async () => {
       try {
         await this.#write();

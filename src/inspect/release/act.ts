@@ -143,6 +143,7 @@ export function requestFacts(
 ): Pick<AuditEntry, 'clusterId'> & Readonly<Record<string, unknown>> {
   return {
     clusterId: clusterIdOf(probe),
+    lineage: probe.lineage,
     ...operator,
     target: display,
     context: request.context,

@@ -4,7 +4,7 @@ import { valueOf } from '../../domain/known.ts';
 import type { ReleaseEffect } from '../../domain/lock/effect.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
-import type { ReleasePreview } from '../../domain/lock/release.ts';
+import type { Preflight, ReleasePreview } from '../../domain/lock/release.ts';
 import type { Ability } from '../../domain/lock/server-info.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
@@ -70,6 +70,10 @@ export function undoAbility(
   if (!undo.can || lasting.length === 0) return undo;
   const kinds = [...new Set(lasting.map(({ kind }) => kind))].join(', ');
   return { can: false, reason: `--undo does not reverse its other effects (${kinds})` };
+}
+
+export function permittedUndo(undo: Ability, { undoProblem }: Preflight): Ability {
+  return undo.can && undoProblem !== undefined ? { can: false, reason: undoProblem } : undo;
 }
 
 /** An effect that the operator has not seen, and that would have changed the plan's promises. */

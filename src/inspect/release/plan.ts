@@ -18,7 +18,7 @@ import type {
 } from '../../domain/lock/release.ts';
 import { stringToText } from '../../domain/text.ts';
 import { latestDeadlineMs } from './deadline.ts';
-import { observedEffects, undoAbility } from './effects.ts';
+import { observedEffects, permittedUndo, undoAbility } from './effects.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
 import { formatMismatch } from './guards/lock.ts';
@@ -206,7 +206,7 @@ export function evaluatePlan(
     preview: {
       ...preview,
       atomicity: preflight.atomicity ?? preview.atomicity,
-      undo: undoAbility(backend, request, preview, detail),
+      undo: permittedUndo(undoAbility(backend, request, preview, detail), preflight),
     },
     guards,
     ...settle(standing(guards, request.overrides), request),

@@ -17,13 +17,14 @@ import {
   type LogResult,
   type Operator,
 } from './act.ts';
-import type { AuditLog } from './audit-log.ts';
+import type { AuditLine, AuditLog } from './audit-log.ts';
 import type { Guard } from './guard.ts';
 import { auditWritable, nameConfirmed, reasonGiven } from './guards/operator.ts';
 import { clusterHealthy, rightCluster, writableSide } from './guards/server.ts';
 import { sideEffects } from './guards/side-effects.ts';
 import { checkOverrides, standing } from './overrides.ts';
 import { clusterIdOf, type PlanRequest } from './plan.ts';
+import { isSameTarget } from '../../locks/lineage.ts';
 
 interface LastingEffect extends Pick<ReleaseEffect, 'text'> {
   readonly harm?: string | undefined;
@@ -39,10 +40,16 @@ const loggedEffects = lazySchema((z) =>
   ),
 );
 
+interface ReleaseServer {
+  readonly clusterId: string | undefined;
+  readonly target: string;
+  readonly lineage: readonly unknown[];
+}
+
 export interface LoggedRelease {
   readonly place: string;
   readonly lock: Text;
-  readonly clusterId: string | undefined;
+  readonly server: ReleaseServer;
   readonly saved: unknown;
   /** The effects of the release that an undo does not reverse. */
   readonly lasting: readonly LastingEffect[];
@@ -85,19 +92,37 @@ export function loggedRelease({ lines }: AuditLog, place: string): LoggedRelease
       `entry ${place} of the release log cannot be undone`,
       'it released nothing, its kind of lock cannot be restored, or an earlier version of fencepost wrote it',
     );
-  const { lock, clusterId } = line;
+  const { lock } = line;
+  const server = serverOf(line, lines);
   const later = lines
     .slice(lines.indexOf(line) + 1)
-    .filter((one) => one.lock === lock && isSameCluster(one.clusterId, clusterId));
+    .filter((one) => one.lock === lock && isSameService(serverOf(one, lines), server));
   return {
     place,
     lock: parseText(lock),
-    clusterId,
+    server,
     saved: line['undo'],
     lasting: lastingEffects(lines.find((one) => one.place === line.intent)?.['effects']),
     isSuperseded:
       line.outcome !== 'released' || later.some(({ outcome }) => showsHolder.includes(outcome)),
   };
+}
+
+function serverOf(line: AuditLine, lines: readonly AuditLine[]): ReleaseServer {
+  const { target, lineage } = lines.find(({ place }) => place === line.intent) ?? line;
+  return {
+    clusterId: line.clusterId,
+    target: String(target),
+    lineage: Array.isArray(lineage) ? lineage : [],
+  };
+}
+
+/** A detached copy also descends from the old primary, so a successor must have the same URL. */
+function isSameService(one: ReleaseServer, other: ReleaseServer): boolean {
+  return (
+    isSameCluster(one.clusterId, other.clusterId) ||
+    (isSameTarget(one.target, other.target) && one.lineage.some((id) => other.lineage.includes(id)))
+  );
 }
 
 function lastingEffects(logged: unknown): readonly LastingEffect[] {
@@ -128,7 +153,12 @@ export async function planUndo(
   signal: AbortSignal,
 ): Promise<UndoPlan> {
   const probe = await backend.probe(signal);
-  if (backend.restoration === undefined || !isSameCluster(logged.clusterId, clusterIdOf(probe)))
+  const server = {
+    clusterId: clusterIdOf(probe),
+    target: backend.display,
+    lineage: probe.lineage ?? [],
+  };
+  if (backend.restoration === undefined || !isSameService(logged.server, server))
     throw new GuardRefused(
       `refused by right-cluster: ${logged.place} was released on another server, or before a restart`,
       {

@@ -71,3 +71,21 @@ test('tokens are compared with each other and with the counter', () => {
   expect(counterSentence(9n, holds)).toContain('after token 3');
   expect(counterSentence(1n, holds)).toContain('below');
 });
+
+test('a release that etcd has compacted away comes before the grants that it still has', () => {
+  const fence = (token: bigint) => ({ kind: 'token', token, source: 'create-revision' }) as const;
+  const kept: FenceRecord = {
+    fence: fence(7n),
+    owner: known(parseText('A')),
+    grantedAt: unknown('not stored'),
+    ended: { how: 'deleted' },
+    source: 'etcd revisions',
+  };
+  const release = {
+    at: at(1),
+    outcome: 'released',
+    owners: ['A'],
+    fence: fence(4n),
+  } as unknown as AuditRecord;
+  expect(withReleases([kept], [release])).toMatchObject([{ fence: fence(4n) }, kept]);
+});

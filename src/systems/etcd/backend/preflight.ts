@@ -22,6 +22,15 @@ export async function preflightRelease(
     ...(how.fenceFloor === undefined ? [] : [how.fenceFloor]),
     ...(valueOf(previewRelease(conventions, seen, how).alsoFalls) ?? []),
   ];
+  return preflightWrites(connection, keys, signal);
+}
+
+/** One permission covers both the deletion of a key and its undo. */
+export async function preflightWrites(
+  connection: EtcdContext['connection'],
+  keys: readonly Text[],
+  signal: AbortSignal,
+): Promise<Preflight> {
   const denied: Text[] = [];
   for (const key of new Set(keys)) {
     try {

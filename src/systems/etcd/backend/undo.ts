@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { bytesToText, parseText } from '../../../domain/text.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import {
+  deniedUndo,
   parseUndo,
   restoredResult,
   takenSince,
@@ -15,6 +16,7 @@ import { replayEvents } from '../client/watch.ts';
 import type { EtcdContext } from './context.ts';
 import type { StoredGrant } from './identity.ts';
 import { readKey } from './range.ts';
+import { preflightWrites } from './preflight.ts';
 
 const text = z.string().transform(parseText);
 const savedKey = z.object({
@@ -68,7 +70,9 @@ export async function keyRestoration(
   };
   return {
     change: `create ${key} again with its old value, if the lock is still free`,
-    obstacle: (await wasTaken()) ? takenSince : undefined,
+    obstacle: (await wasTaken())
+      ? takenSince
+      : deniedUndo(await preflightWrites(connection, [key], signal)),
     async apply() {
       if (await wasTaken()) return takenSince;
       const { succeeded } = await connection.write((api, options) => api.kv.txn(request, options), {

@@ -1,4 +1,4 @@
-/** The commands that scripts/release.ts and scripts/clean.ts run for a plan, with placeholder values. */
+/** The commands that the scripts that release, restore and clean run for a plan, with placeholder values. */
 import { type Text, parseText } from '../../../domain/text.ts';
 import type { StoredLeftovers } from './release/leftovers.ts';
 import { writtenKeys } from './release/written-keys.ts';
@@ -86,6 +86,26 @@ function notifying({ publish, push, queue }: RedisRelease): Needed[] {
 
 function headChannel(channel: Text): Text {
   return parseText(`${channel}:<waiter>`);
+}
+
+export interface RestoredKeys {
+  readonly key: Text;
+  readonly kind: string;
+  readonly expires: boolean;
+  readonly fenceKey: Text | undefined;
+  readonly indexKey: Text | undefined;
+}
+
+/** Each write has an invalid argument, which the server rejects after it has checked the ACL. */
+export function restoreNeeds({ key, kind, expires, fenceKey, indexKey }: RestoredKeys): Needs {
+  const required: Needed[] = [
+    kind === 'field' ? ['HEXISTS', key, 'f'] : ['EXISTS', key],
+    kind === 'string' ? ['SET', key, 'v', 'PX', 'invalid'] : ['HSET', key, 'f', 'v', 'invalid'],
+  ];
+  if (expires) required.push(['TIME'], ['PEXPIRE', key, 'invalid']);
+  if (fenceKey !== undefined) required.push(['GET', fenceKey]);
+  if (indexKey !== undefined) required.push(['ZADD', indexKey, 'invalid', 'm']);
+  return { required, notifying: [] };
 }
 
 export function cleanNeeds({ lock, entries, counter, wake }: StoredLeftovers): Needs {

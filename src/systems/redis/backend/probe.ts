@@ -6,7 +6,13 @@ import { toAbility } from '../../../locks/ability.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime } from './page.ts';
-import { infoUnknown, readServerFacts, toServerView, type ServerFacts } from './server-view.ts';
+import {
+  infoUnknown,
+  lineageOf,
+  readServerFacts,
+  toServerView,
+  type ServerFacts,
+} from './server-view.ts';
 import { scriptlessMethods } from './scriptless/availability.ts';
 
 /** @throws {TargetError | PermissionError} if the server is unreachable or the login fails */
@@ -22,6 +28,7 @@ export async function probeServer(
     version: productOf(facts),
     topology: topologyOf(facts),
     clusterId: facts.runId,
+    lineage: lineageOf(facts),
     server,
     writable,
     healthy: healthOf(facts),

@@ -1,13 +1,16 @@
 /** Puts back the values that the release of a row has saved. */
 import { LockChanged } from '../../../domain/errors.ts';
 import { valueOf } from '../../../domain/known.ts';
+import type { Preflight } from '../../../domain/lock/release.ts';
 import { parseText, stringToText } from '../../../domain/text.ts';
 import { holderChanged } from '../../../locks/release-results.ts';
 import {
+  deniedUndo,
   leaseRanOut,
   parseUndo,
   restoredResult,
   takenSince,
+  undoProblemOf,
   type Restoration,
   type UndoResult,
 } from '../../../locks/restoration.ts';
@@ -29,6 +32,9 @@ import type { SqlContext } from './context.ts';
 import { behaviorOf, countQuery } from './effects/reads.ts';
 import { indexedColumns } from './effects/release-effects.ts';
 import { writeEffects } from './effects/write-effects.ts';
+import type { RowChange } from './claims/row-change.ts';
+import { preflightRow } from './release.ts';
+import { rowUndoAbility, undoneFields } from './undo.ts';
 
 const savedRow = lazySchema((z) => {
   const cells = z.array(z.tuple([z.string(), z.string().nullable()]));
@@ -74,7 +80,8 @@ export async function rowRestoration(context: SqlContext, saved: unknown): Promi
     change: inserts
       ? `insert ${shown} into ${shape.name}, if no row has its key`
       : `write ${shown} to the row of ${shape.name}, if it is as the release left it`,
-    obstacle: await findObstacle(),
+    obstacle:
+      (await findObstacle()) ?? deniedUndo(await preflightUndo(context, statement, inserts)),
     effects: await writeEffects(context, {
       table: shape,
       event: inserts ? 'INSERT' : 'UPDATE',
@@ -98,6 +105,34 @@ export async function rowRestoration(context: SqlContext, saved: unknown): Promi
       return (await findObstacle()) ?? takenSince;
     },
   };
+}
+
+/** Before a release: why the database would reject its undo. */
+export async function rowUndoProblem(
+  context: SqlContext,
+  change: RowChange | undefined,
+): Promise<string | undefined> {
+  if (change === undefined || !rowUndoAbility(change).can) return undefined;
+  const { view, deletes } = change;
+  const statement = await restoringStatement(context, {
+    shape: view.roles.shape,
+    fields: await undoneFields(context, change),
+    cells: view.cells,
+    condition: rowCondition(context.dialect.syntax, view),
+    digest: deletes ? undefined : '',
+    expiresAtMs: Number.MAX_SAFE_INTEGER,
+  });
+  return undoProblemOf(await preflightUndo(context, statement, deletes));
+}
+
+async function preflightUndo(
+  context: SqlContext,
+  statement: string,
+  inserts: boolean,
+): Promise<Preflight> {
+  const check = await preflightRow(context, statement);
+  const remedy = `an undo requires ${inserts ? 'INSERT' : 'UPDATE'} on the table`;
+  return check.result === 'denied' ? { ...check, remedy } : check;
 }
 
 async function bindSavedRow(context: SqlContext, saved: unknown): Promise<SavedRow> {

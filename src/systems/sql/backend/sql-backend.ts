@@ -46,7 +46,7 @@ import { inspectLock } from './inspect.ts';
 import { listPages } from './list.ts';
 import { noHold, previewRelease } from './preview.ts';
 import { endSession, preflightRow, releaseRow, rereadRow, type RowRelease } from './release.ts';
-import { rowRestoration } from './row-restoration.ts';
+import { rowRestoration, rowUndoProblem } from './row-restoration.ts';
 import { releaseStatement } from './row-statements.ts';
 import { noLease, sampleClaim, sampleRow } from './sample.ts';
 import { remainingBlocker, sampleSession } from './session-progress.ts';
@@ -246,11 +246,11 @@ export class SqlBackend implements Backend {
       return this.#dialect.sessions.mayEnd(context, grant.session);
     const release = this.#rowRelease(seen, how);
     // Without values there is no statement to check, and the guard `row-state` refuses.
-    return release
-      ? preflightRow(context, release.statement)
-      : rowViewOf(seen)
-        ? { result: 'ok' }
-        : { result: 'denied', ...noGrant };
+    if (release === undefined)
+      return rowViewOf(seen) ? { result: 'ok' } : { result: 'denied', ...noGrant };
+    const check = await preflightRow(context, release.statement);
+    if (check.result === 'denied') return check;
+    return { ...check, undoProblem: await rowUndoProblem(context, release.change) };
   }
 
   async effects(

@@ -6,7 +6,7 @@ import { cellOf } from './claims/marks.ts';
 import type { RowChange } from './claims/row-change.ts';
 import { isSecretCell, maxCellChars, shownPair, writeAndReadImage } from './claims/row-image.ts';
 import { rowCondition } from './claims/row-view.ts';
-import type { TableField } from './claims/shapes.ts';
+import type { TableField, TableShape } from './claims/shapes.ts';
 import { claimWords } from './claims/vocabulary.ts';
 import type { SqlContext } from './context.ts';
 import { behaviorOf } from './effects/reads.ts';
@@ -70,10 +70,7 @@ export async function writeRowChange(context: SqlContext, change: RowChange): Pr
     const { changedRows } = await context.connection.write(statement, context.signal);
     return { changedRows, undo: savedValues(change, [], undefined) };
   }
-  const columns = valueOf(await behaviorOf(context, shape))?.columns ?? [];
-  const autoUpdated = shape.fields.filter((field) =>
-    columns.some(({ sql, isAutoUpdated }) => isAutoUpdated === true && sql === field.sql),
-  );
+  const autoUpdated = await autoUpdatedFields(context, shape);
   const hasKey = rowCondition(context.dialect.syntax, view);
   const { changedRows, image } = await writeAndReadImage(context, statement, shape, hasKey);
   if (image === undefined) return { changedRows };
@@ -86,6 +83,27 @@ export async function writeRowChange(context: SqlContext, change: RowChange): Pr
     stored: changed.map((field) => shownPair(view.roles, field, image.cells)),
     altered: alteredValues(change, image.cells),
   };
+}
+
+async function autoUpdatedFields(
+  context: SqlContext,
+  shape: TableShape,
+): Promise<readonly TableField[]> {
+  const columns = valueOf(await behaviorOf(context, shape))?.columns ?? [];
+  return shape.fields.filter((field) =>
+    columns.some(({ sql, isAutoUpdated }) => isAutoUpdated === true && sql === field.sql),
+  );
+}
+
+/** The columns that an undo of this change would write. */
+export async function undoneFields(
+  context: SqlContext,
+  change: RowChange,
+): Promise<readonly TableField[]> {
+  const autoUpdated = change.deletes
+    ? []
+    : await autoUpdatedFields(context, change.view.roles.shape);
+  return [...new Set([...restoredFields(change), ...autoUpdated])];
 }
 
 /** `rowRestoration` reads this from the log. */

@@ -108,5 +108,5 @@ export function useUndoSubjects() {
     'an updated MySQL row': () => rowSubject(mysql, false),
     'a deleted MySQL row': () => rowSubject(mysql, true),
   };
-  return { redis, postgres, subjects };
+  return { redis, postgres, mysql, subjects };
 }

@@ -5,8 +5,15 @@ import type { Command, RedisConnection } from '../../client/connection.ts';
 import { isAclRefusal, isUnknownCommand, tolerated } from '../../client/errors.ts';
 import { readIdentity } from './identity.ts';
 import { readLeftovers } from './leftovers.ts';
-import { cleanNeeds, releaseNeeds, type Needed, type Needs } from '../needed-commands.ts';
-import { planFor, type RecordRelease } from './preview.ts';
+import {
+  cleanNeeds,
+  releaseNeeds,
+  restoreNeeds,
+  type Needed,
+  type Needs,
+  type RestoredKeys,
+} from '../needed-commands.ts';
+import { planFor, recordUndoAbility, type RecordRelease } from './preview.ts';
 import type { ReleaseContext } from './release.ts';
 import { asArray } from '../../client/replies.ts';
 import { preflightScript } from '../scripts/preflight.ts';
@@ -17,6 +24,7 @@ import type { RedisGrant } from '../../conventions/types.ts';
 import { dryRun } from '../scriptless/availability.ts';
 import { isPlainDelete, probeDeleteIfEqual } from '../scriptless/conditional-delete.ts';
 import { collectionCommands } from '../scriptless/release-writes.ts';
+import { undoProblemOf } from '../../../../locks/restoration.ts';
 
 export async function preflightRelease(
   { connection, conventions }: ReleaseContext,
@@ -31,10 +39,46 @@ export async function preflightRelease(
   const needs = { required: [...required, ...counterRepair(plan)], notifying };
   const { grant } = plan;
   const plain = how.hold === undefined && isPlainDelete(grant, plan.release);
-  return (
+  const check =
     (await checkScript(connection, grant.key, needs, signal)) ??
-    checkWithoutScript(connection, { grant, plain }, needs, signal)
+    (await checkWithoutScript(connection, { grant, plain }, needs, signal));
+  if (check.result === 'denied' || !recordUndoAbility(plan).can) return check;
+  const undo = await preflightRestore(connection, restoredKeys(plan), signal);
+  return { ...check, undoProblem: undoProblemOf(undo) };
+}
+
+function restoredKeys({ stored: { record }, release }: RecordRelease): RestoredKeys {
+  return {
+    key: record.key,
+    kind: record.field === undefined ? record.type : 'field',
+    expires: record.ttlMs !== undefined,
+    fenceKey: release.fenceKey,
+    indexKey: release.tidy?.[0]?.key,
+  };
+}
+
+export async function preflightRestore(
+  connection: RedisConnection,
+  keys: RestoredKeys,
+  signal: AbortSignal,
+): Promise<Preflight> {
+  const needs = restoreNeeds(keys);
+  const scripted = await checkScript(connection, keys.key, needs, signal);
+  if (scripted !== undefined && scripted.result !== 'unchecked') return scripted;
+  const isPlain = keys.kind === 'string' && (keys.fenceKey ?? keys.indexKey) === undefined;
+  if (scripted === undefined && !isPlain) {
+    return {
+      result: 'denied',
+      reason: `restoring this lock requires a script, which this account cannot run on ${connection.endpoint}`,
+      remedy: 'grant +eval',
+    };
+  }
+  // Without a script, SET also sets the TTL.
+  const checks = checksOf(needs).filter(
+    ({ needed }) => scripted !== undefined || needed[0] !== 'PEXPIRE',
   );
+  const replies = await connection.sendAll(checks.map(toCommand), { signal });
+  return summarize(checks, replies.map(answerOf), connection.endpoint);
 }
 
 async function checkWithoutScript(

@@ -5,6 +5,7 @@ import { parseText, type Text } from '../../../../domain/text.ts';
 import { neverAborted } from '../../../../domain/waiting.ts';
 import { refusedRelease } from '../../../../locks/release-results.ts';
 import {
+  deniedUndo,
   leaseRanOut,
   parseUndo,
   restoredResult,
@@ -20,6 +21,7 @@ import type { Command, Sender } from '../../client/session.ts';
 import { parseTime } from '../page.ts';
 import { restoreScript } from '../scripts/restore.ts';
 import { recordUndoAbility, type RecordRelease } from './preview.ts';
+import { preflightRestore } from './preflight.ts';
 
 const savedRecord = lazySchema((z) => {
   const text = z.string().transform(parseText);
@@ -92,10 +94,20 @@ export async function recordRestoration(
 ): Promise<Restoration> {
   const record = parseUndo(savedRecord(), saved);
   const connection = await serverOf(record.key);
+  const { key, kind, expiresAtMs, fence, index } = record;
+  const keys = {
+    key,
+    kind,
+    expires: expiresAtMs !== undefined,
+    fenceKey: fence?.key,
+    indexKey: index?.key,
+  };
   const lease = record.expiresAtMs === undefined ? 'no TTL' : 'the rest of its TTL';
   return {
     change: `put back ${record.key} with ${record.content.join(' ')} and ${lease}, if the lock is still free`,
-    obstacle: await obstacleTo(connection, record, signal),
+    obstacle:
+      (await obstacleTo(connection, record, signal)) ??
+      deniedUndo(await preflightRestore(connection, keys, signal)),
     apply: () => restore(connection, record, signal),
   };
 }
