@@ -1,5 +1,5 @@
 /** The guards that ask a cluster for its members, a context's own faults, and `heal` without a journal. */
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { listJournals } from '../../src/chaos/recovery/undo-journal.ts';
@@ -68,6 +68,19 @@ for (const kind of ['etcd', 'zookeeper'] as const) {
       const { code, stderr } = await heal(staging(), '--context', 'staging');
       expect([code, await staging().isWhole()], stderr).toEqual([0, true]);
     });
+
+    if (kind === 'zookeeper') {
+      test('loses no member once weights have been added to its configuration', async () => {
+        const { servers, folder } = staging();
+        for (const { name } of servers) {
+          await staging().act('kill', name);
+          appendFileSync(join(folder, name, 'conf'), '\ngroup.1=1:2:3\nweight.3=0\n');
+        }
+        await Promise.all(servers.map(({ name }) => staging().act('start', name)));
+        await until('it is whole', () => staging().isWhole(), 60_000);
+        await expectRefusal(staging(), /UNKNOWN +membership.*weight\.3=0/);
+      });
+    }
   });
 }
 
@@ -120,12 +133,6 @@ for (const [kind, setting, value, replicas] of [
     });
   });
 }
-
-describeConcurrently('ZooKeeper with weights', () => {
-  const staging = useStaging('zookeeper', { config: ['group.1=1:2:3', 'weight.3=0'] });
-
-  test('loses no member', () => expectRefusal(staging(), /UNKNOWN +membership.*weight\.3=0/));
-});
 
 describeConcurrently("a context's own fault", () => {
   const staging = useStaging('moving');

@@ -206,8 +206,16 @@ function whyNotOnCopy(
     return `this fault requires ${needsServers} servers, but the Compose file has ${copy.servers}`;
   if (needsReplica === true && !copy.hasReplicas)
     return 'this fault requires a replica in a container of its own, but the Compose file has none';
-  const actions = fault.actions?.(place.kind, options) ?? [];
-  return copy.health && faultHazards(fault, actions, copy.health)[0]?.reason;
+  return whyNotSurvived(fault, place, options);
+}
+
+function whyNotSurvived(
+  fault: FaultOn<never>,
+  { kind, copy }: FaultPlace,
+  options: FaultOptions,
+): string | undefined {
+  if (copy?.health === undefined) return undefined;
+  return faultHazards(fault, fault.actions?.(kind, options) ?? [], copy.health)[0]?.reason;
 }
 
 /** Why a whole cluster would not survive these actions of a fault, on whichever shard the lock is. */

@@ -14,7 +14,7 @@ import { ClockMeter } from './clock-meter.ts';
 import { LagMeter, type SilentTime } from './lag-meter.ts';
 import { isCustomCheck } from '../resource/scenario-checks.ts';
 import { coded, withProblems, type ExecutionProblem } from './problems.ts';
-import { runScenarioSteps, stepsNotRun, type StepsResult } from './step-runner.ts';
+import { runScenarioSteps, stepsNotRun, type PerformedSteps } from './step-runner.ts';
 import { prepareEnvironment, type ExecutionEnvironment } from './environment.ts';
 import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
@@ -62,7 +62,7 @@ export async function runExecution(
 }
 
 interface Executed {
-  readonly stepsResult: StepsResult;
+  readonly stepsResult: PerformedSteps;
   /** Custom checks that failed before the first step. If there are any, no step ran. */
   readonly initialFailures: readonly string[];
   readonly schedulerLagMs: number;
@@ -185,7 +185,7 @@ function runSteps(
   { scenario, protocol }: ExecutionRequest,
   context: ExecutionContext,
   environment: ExecutionEnvironment,
-): Promise<StepsResult> {
+): Promise<PerformedSteps> {
   const limit = timeoutSignal(scenario.limits.runMs);
   return runScenarioSteps({
     scenario,

@@ -50,7 +50,7 @@ export interface Performed {
   readonly result: ResultMessage;
 }
 
-export interface StepsResult {
+export interface PerformedSteps {
   readonly steps: readonly StepReport[];
   readonly performed: readonly Performed[];
   /** Set if the scenario ended because the deployment refused a lock that it could have lost. */
@@ -71,7 +71,7 @@ interface Parked {
 }
 
 /** Runs the scenario. Step failures are part of the result. Only unexpected errors are thrown. */
-export async function runScenarioSteps(context: StepsContext): Promise<StepsResult> {
+export async function runScenarioSteps(context: StepsContext): Promise<PerformedSteps> {
   const runner = new StepRunner(context);
   const steps: StepReport[] = [];
   let failed = false;
@@ -91,7 +91,7 @@ export async function runScenarioSteps(context: StepsContext): Promise<StepsResu
 }
 
 /** The result of a scenario that never started. */
-export function stepsNotRun({ steps, lock }: Scenario): StepsResult {
+export function stepsNotRun({ steps, lock }: Scenario): PerformedSteps {
   return { steps: steps.map(notReached), performed: [], leaseMs: lock.leaseMs };
 }
 

@@ -152,20 +152,31 @@ function checkedVoters(
   );
 }
 
-/** Reads the leader's configuration, which is outside any chroot. */
+/**
+ * Reads /zookeeper/config, which is outside any chroot. After a change of zoo.cfg, the leader can
+ * serve the old node from its snapshot. The other members rewrite theirs when they synchronize.
+ */
 async function readQuorumConfig(
   target: Target,
   members: readonly Member[],
   modes: readonly (string | undefined)[],
 ): Promise<QuorumConfig | undefined> {
-  const member = members[modes.indexOf('leader')] ?? members[0];
-  if (member === undefined || modes.includes('standalone')) return { servers: [] };
-  const node = await onMember({ ...target, path: '' }, member.endpoint, (connection) =>
-    connection.getData('/zookeeper/config'),
+  if (members.length === 0 || modes.includes('standalone')) return { servers: [] };
+  const asked = members.length === 1 ? members : members.filter((_, at) => modes[at] !== 'leader');
+  const configs = await Promise.all(
+    asked.map(async ({ endpoint }) => {
+      const node = await onMember({ ...target, path: '' }, endpoint, (connection) =>
+        connection.getData('/zookeeper/config'),
+      );
+      return node?.data.toString('utf8').split('\n') ?? [];
+    }),
   );
-  const lines = node?.data.toString('utf8').split('\n') ?? [];
-  const servers = lines.filter((line) => line.startsWith('server.'));
-  const others = lines.filter((line) => !/^(?:server\.|version=|$)/.test(line));
+  const [servers = []] = configs
+    .map((lines) => lines.filter((line) => line.startsWith('server.')))
+    .sort((a, b) => b.length - a.length);
+  const others = [...new Set(configs.flat())].filter(
+    (line) => !/^(?:server\.|version=|$)/.test(line),
+  );
   if (servers.length === 0) return undefined;
   return { servers, otherRule: others.length > 0 ? stringToText(others.join(', ')) : undefined };
 }
