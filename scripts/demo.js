@@ -42,15 +42,14 @@ async function showLocks(target) {
   const { locks } = JSON.parse(await outputOf(onEtcd('ls -o json')));
   const release = (name) =>
     `release ${name} --expect ${locks.find((lock) => lock.name === name).expect} --confirm ${name} --execute`;
-  await show(onEtcd('ls'));
+  await show(onEtcd('ls --stuck'));
   await show(onEtcd('history /locks/report'));
   say('payout-1 still renews its lease, so its lock is not released.');
   await show(onEtcd(release('/locks/payout')), 5);
   say(
     'etcd cannot show that batch-7 is dead. The operator has checked that, and the log records it.',
   );
-  const overrides = "--override 'no-renewal=pod is gone' --override 'owner-connection=pod is gone'";
-  await show(onEtcd(`${release('/locks/report')} ${overrides}`));
+  await show(onEtcd(`${release('/locks/report')} --holder-stopped 'pod is gone'`));
 }
 
 async function onCall() {

@@ -28,6 +28,7 @@ afterAll(() => {
 async function ls(target: string, ...args: string[]) {
   const { code, stdout, stderr } = await fencepost(['ls', '-o', 'json', ...args], {
     FENCEPOST_TARGET: target,
+    XDG_STATE_HOME: folder,
   });
   expect(code, stderr).toBe(0);
   return { ...(JSON.parse(stdout) as Listing), stderr };
@@ -46,7 +47,7 @@ describe('Redis', () => {
     ['ZADD', `redisson_lock_timeout:{${name}}`, String(Date.now() + inMs), owner],
   ];
 
-  test('lists causes worst first without waiting, and saves only those locks', async () => {
+  test('lists causes worst first, and saves only those locks', async () => {
     await redisDo(
       lab,
       ['SET', 'lock:forever', randomUUID()],
@@ -56,7 +57,7 @@ describe('Redis', () => {
       ...waiter('skewed', `${randomUUID()}:1`, 1e9),
     );
     const file = join(folder, 'stuck.jsonl');
-    const found = await ls(lab.target, '--stuck', '--save', file);
+    const found = await ls(lab.target, ...briefly, '--save', file);
     expect(causes(found)).toEqual([
       'skewed implausible-deadline',
       'dead dead-waiter',
@@ -65,8 +66,7 @@ describe('Redis', () => {
     ]);
     expect(found.summary.stuck).toMatchObject({
       checked: 5,
-      observedMs: 0,
-      undecided: [{ code: 'long-lease', names: ['lock:fine'] }],
+      undecided: [{ code: 'no-renewal-seen', names: ['lock:fine'] }],
     });
     expect(found.stderr).toContain('fencepost show lock:forever');
     expect(found.stderr).toMatch(/fencepost clean dead --expect c1\.\w+ --execute/);
@@ -77,6 +77,24 @@ describe('Redis', () => {
     const plain = await ls(lab.target);
     for (const { name, notes } of found.locks)
       expect(plain.locks.find((one) => one.name === name)?.notes).toEqual(notes);
+  });
+
+  test('ranks an idle lock above its twins, also after a listing has reset its idle time', async () => {
+    const client = new Redis(lab.target);
+    onTestFinished(() => {
+      client.disconnect();
+    });
+    await client.flushall();
+    for (const name of ['lock:a', 'lock:b', 'lock:z'])
+      await client.set(name, randomUUID(), 'EX', 900);
+    const dump = await client.dumpBuffer('lock:z');
+    await client.call('RESTORE', 'lock:z', 900_000, dump, 'REPLACE', 'IDLETIME', 841);
+    await ls(lab.target);
+    const { locks, summary } = await ls(lab.target, ...briefly);
+    expect(locks).toEqual([]);
+    const [first, ...others] = summary.stuck.ranking ?? [];
+    expect([first?.name, first?.verdict, others.length]).toEqual(['lock:z', 'undecided', 2]);
+    expect(first?.times.held?.minMs).toBeGreaterThanOrEqual(840_000);
   });
 
   test('finds a cycle of fair locks and a renewed lock; show names the suspected client', async () => {

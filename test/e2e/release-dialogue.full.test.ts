@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { until } from '../helpers/until.ts';
-import { answer, operatorOf } from './release-dialogue.ts';
+import { answer, operatorOf, confirmStopped } from './release-dialogue.ts';
 import { nextToken, token, useReleaseStage } from './release-stage.ts';
 
 const stage = useReleaseStage();
@@ -28,13 +28,45 @@ describe('one lock', () => {
   test('a lease of a few minutes is watched until its holder renews it', async () => {
     await stage.raw.set('lock:job', token, 'EX', 290);
     const session = operator().terminal('release', 'lock:job', '--execute');
-    await session.shows('Keep watching?');
+    await session.shows('[y/N]');
     expect(session.shown()).not.toContain('REFUSED');
-    session.type('\r');
-    await session.shows('waiting for the lease');
+    session.type('w\r');
+    await session.shows(' of 4m');
     await stage.raw.expire('lock:job', 900);
     expect(await session.ended()).toBe(5);
     expect(await stage.raw.get('lock:job')).toBe(token);
+  });
+
+  test('a long lease is not released without a yes, and the plan begins with the doubt', async () => {
+    await stage.raw.set('lock:job', token, 'EX', 86_400);
+    const session = operator().terminal('release', 'lock:job', '--execute', '--observe=50ms');
+    await session.shows('[y/N]');
+    expect(session.shown()).toMatch(/UNDECIDED.*Plan for/s);
+    session.type('\r');
+    expect([await session.ended(), await stage.raw.get('lock:job')]).toEqual([5, token]);
+  });
+
+  test('--holder-stopped is logged, and settles only what was not seen', async () => {
+    await stage.raw.set('lock:job', token, 'EX', 600);
+    await stage.raw.set('lock:dead', nextToken, 'EX', 600);
+    const { script, log } = operator();
+    const release = async (name: string, statement: string) => {
+      const flags = ['--holder-stopped', statement, '--observe=50ms', '--verify=0s'];
+      return (await script('release', name, ...(await stage.consent(name)), ...flags)).code;
+    };
+    // Each renewal moves the deadline as if the holder renewed once a minute.
+    let ttlS = 600;
+    const renewal = setInterval(() => void stage.raw.expire('lock:job', (ttlS += 60)), 200);
+    const shown = await script('show', 'lock:job');
+    clearInterval(renewal);
+    expect(shown.stdout).toMatch(/address +likely 127\.0\.0\.1:.*ALIVE/s);
+    await script('show', 'lock:dead', '--observe=50ms');
+    expect(await release('lock:job', 'pod is gone')).toBe(5);
+    expect(await release('lock:dead', '…')).toBe(2);
+    expect(await release('lock:dead', 'pod is gone')).toBe(0);
+    expect(await log()).toMatchObject([
+      { lock: 'lock:dead', reason: 'pod is gone', holderStopped: 'pod is gone' },
+    ]);
   });
 
   test('an empty listing names a lock in an unknown format', async () => {
@@ -56,7 +88,7 @@ describe('one lock', () => {
   test('a renewal during the dialog refuses the release', async () => {
     await stage.raw.set('lock:job', token, 'EX', 600);
     const session = operator().terminal('release', 'lock:job', '--execute', '--observe', '50ms');
-    await session.shows('Reason (');
+    await session.shows('[y/N]');
     await stage.raw.expire('lock:job', 900);
     await answer(session, 'lock:job');
     expect(await session.ended()).toBe(5);
@@ -68,6 +100,7 @@ describe('one lock', () => {
     const { terminal, script } = operator();
     const release = ['release', 'lock:job', '--execute'];
     const silent = terminal(...release);
+    await confirmStopped(silent);
     await silent.shows('Reason (');
     silent.type('\r');
     expect(await silent.ended()).toBe(5);
@@ -93,7 +126,7 @@ describe('a capture', () => {
     const taken = names.slice(0, 50);
     await stage.raw.set('lock:job:0', nextToken);
     const session = bulk();
-    await session.shows('Reason (');
+    await session.shows('[y/N]');
     await stage.raw.set('lock:job:1', nextToken);
     await answer(session, '199');
     for (const [index, name] of taken.slice(2).entries()) {
@@ -169,7 +202,7 @@ describe('a capture', () => {
         ...flags,
       );
     const count = ['--confirm', '3'];
-    const override = ['--override', 'owner-connection=checked'];
+    const override = ['--holder-stopped', 'checked'];
     const elsewhere = [...count, ...override, '--target', `${stage.lab.target}/3`];
     for (const flags of [count, override]) expect((await release(...flags)).code).toBe(5);
     const { code, stderr } = await release(...elsewhere);

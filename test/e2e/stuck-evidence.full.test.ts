@@ -135,7 +135,7 @@ describe('Redis', () => {
     await redisDo(lab, ['HSET', name, '1'.repeat(24), String(Date.now() / 1000 - 600)]);
     const env = { XDG_STATE_HOME: operatorOf(lab.target).folder, FENCEPOST_TARGET: lab.target };
     const terminal = onTerminal(['release', name, '--execute'], env);
-    await terminal.shows('has stopped. Continue?');
+    await terminal.shows('has stopped? [y/N]');
     terminal.type('n\r');
     expect(await terminal.ended()).toBe(5);
   });

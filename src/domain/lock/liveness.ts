@@ -44,7 +44,7 @@ function decide(facts: HolderFacts, sample: RenewalSample | undefined): Liveness
 }
 
 function weigh(facts: HolderFacts, sample: RenewalSample | undefined): LivenessVerdict {
-  const points = strongestPoints(facts.evidence ?? []);
+  const points = strongestPoints(evidenceAfter(facts, sample));
   const alive = points.alive ?? (standingRenewal(facts, sample) && 'likely-alive');
   const dead = points.dead ?? (hasStoppedRenewing(facts, sample) ? 'likely-dead' : undefined);
   if (alive !== undefined && dead !== undefined) return 'undecided';
@@ -63,7 +63,9 @@ export function seemsAlive(facts: HolderFacts, sample?: RenewalSample): boolean 
 
 /** Also true if other evidence contradicts it, so that the verdict is `undecided`. */
 export function hasSignOfLife(facts: HolderFacts, sample?: RenewalSample): boolean {
-  return seemsAlive(facts, sample) || strongestPoints(facts.evidence ?? []).alive !== undefined;
+  return (
+    seemsAlive(facts, sample) || strongestPoints(evidenceAfter(facts, sample)).alive !== undefined
+  );
 }
 
 /** What the observation and the earlier renewals show, as sentences. */
@@ -93,7 +95,7 @@ export function standingRenewal(
   const { agoMs = Infinity, intervalMs = assumedIntervalMs } = lastRenewal(facts) ?? {};
   const overdueInMs = 1.5 * intervalMs + renewalDelayMs - agoMs;
   if (overdueInMs <= 0 || renewalIsOverdue(sample)) return undefined;
-  return strongestPoints(facts.evidence ?? []).dead ? undefined : { agoMs, overdueInMs };
+  return strongestPoints(evidenceAfter(facts, sample)).dead ? undefined : { agoMs, overdueInMs };
 }
 
 function lastRenewal({ seenRenewal, recorded }: HolderFacts): SeenRenewal | undefined {
@@ -122,6 +124,17 @@ function recordedLapse({ recorded }: HolderFacts): string | undefined {
   return isRegular && silentMs > 2 * longestMs + renewalDelayMs
     ? `renewed every ${formatDuration(usualMs)}, but not in the last ${formatDuration(silentMs)}`
     : undefined;
+}
+
+/** The evidence that was read before an observation, without the signs of life that its silence has ended. */
+export function evidenceAfter(
+  { evidence = [] }: HolderFacts,
+  sample: RenewalSample | undefined,
+): readonly OwnerEvidence[] {
+  const silentMs = sample?.outcome === 'not-renewed' ? sample.windowMs : 0;
+  return evidence.map((one) =>
+    silentMs > (one.lapsesAfterMs ?? Infinity) ? { ...one, points: 'none' } : one,
+  );
 }
 
 function strongestPoints(evidence: readonly OwnerEvidence[]): {

@@ -167,6 +167,8 @@ export interface OwnerEvidence {
   readonly points: 'alive' | 'likely-alive' | 'likely-dead' | 'dead' | 'none';
   /** A sentence, or the reason it is unavailable. */
   readonly finding: Known<string>;
+  /** If the holder stays silent for this much longer, the finding is no longer a sign of life. */
+  readonly lapsesAfterMs?: number;
   /** Connections that may be renewing the lock. They do not count as evidence. */
   readonly suspects?: readonly string[];
   /** The same connections, for comparison with a later read. */

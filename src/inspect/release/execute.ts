@@ -193,13 +193,13 @@ function lateRefusal(text: string): ReleaseResult {
 
 /** A holder that was idle during the plan may be working now. */
 function lateActivity(
-  { request, sample, guards }: ReleasePlan,
+  { request, guards }: ReleasePlan,
   now: LockDetail,
 ): ReleaseResult | undefined {
   const isNew = (name: string): boolean =>
     !request.overrides.has(name) &&
     !guards.some((one) => one.name === name && one.state === 'refused');
-  const objection = signsOfWork(now, sample).find(({ name }) => isNew(name));
+  const objection = signsOfWork(now).find(({ name }) => isNew(name));
   return objection && lateRefusal(objection.text);
 }
 

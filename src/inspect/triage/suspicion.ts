@@ -25,6 +25,8 @@ const points = {
 const usualSessionMs = 30_000;
 /** A longer lease or hold adds nothing. */
 const dayMs = 86_400_000;
+/** Every lock that outlasts the observation is about this old, even if no bound shows it. */
+const minAgeMs = 4000;
 /** Data is idle for much longer than any lock, so the age of a doubtful record counts only up to here. */
 const maxDoubtfulAgeMs = 30_000;
 
@@ -56,7 +58,7 @@ export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): n
 const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue'];
 
 export function suspicionOfMarker(marker: Marker): number {
-  const ageMs = Math.min(marker.idleMs ?? 0, maxDoubtfulAgeMs);
+  const ageMs = Math.min(Math.max(minAgeMs, marker.idleMs ?? 0), maxDoubtfulAgeMs);
   return (
     points.symptom + magnitude(dayMs) + 2 * magnitude(ageMs) + points.signOfData * doubtOf(marker)
   );
@@ -70,7 +72,7 @@ function magnitude(ms: number): number {
 function knownAgeMs(lock: LockSnapshot): number {
   const { held = {}, sinceRenewal = {}, longestWait = {} } = timesOf(lock);
   const lowerBounds = [held, sinceRenewal, longestWait].map(({ minMs = 0 }) => minMs);
-  return Math.max(...lowerBounds, (held.maxMs ?? 0) / 2);
+  return Math.max(minAgeMs, ...lowerBounds, (held.maxMs ?? 0) / 2);
 }
 
 /** Redis does not store the lease. A similar lock with more time left suggests how long it was. */

@@ -52,6 +52,11 @@ const wideOnly: readonly ExplainedColumn[] = [
   wide('COULD-BE', 'Other conventions that also match the record.'),
   wide('SERVER', 'The server that responded, and its role.'),
   wide('EXPECT', 'A token that identifies this grant. Pass it to `release --expect`.'),
+  wide(
+    'RENEWED',
+    'The time since the last renewal or ping, or since the grant if there was none. ≥ and ≤ mark a bound.',
+  ),
+  wide('WAITED', 'The longest time for which one of the present waiters has waited.'),
 ];
 
 const words =

@@ -284,7 +284,7 @@ const manyLocks = 20;
 /** Suggests `--stuck` for a long listing. */
 export function stuckHint({ locks, needAttention }: ListSummary): readonly string[] {
   if (locks < manyLocks || needAttention === locks || needAttention === 0) return [];
-  return ['to list only the locks that need attention, add --stuck'];
+  return ['to list the locks that need attention first, add --stuck'];
 }
 
 /** `3 locks, 1 needs attention` */

@@ -72,7 +72,7 @@ export interface DiagnosedLock {
 interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'command'> {
   readonly target: string;
   readonly name: string;
-  readonly times: object;
+  readonly times: ReturnType<typeof timesJson>;
 }
 
 export function rankedJson(row: DiagnosedLock & { readonly target: string }): RankedJson {

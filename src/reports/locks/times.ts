@@ -56,7 +56,7 @@ export function renewedSentence(lock: LockSnapshot): string | undefined {
   const { minMs = 0, maxMs } = sinceRenewal;
   const renewals = lock.recorded?.grant?.renewals;
   const ago =
-    maxMs === undefined
+    maxMs === undefined && minMs >= 1000
       ? `not in the last ${formatDuration(minMs)}`
       : `${spanWords(sinceRenewal)} ago`;
   if (renewals === undefined) return ago;

@@ -54,7 +54,7 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
     )
     .option(
       '--stuck',
-      'list only locks that need attention, worst first, with the cause and a suggested command',
+      'rank the locks, the most likely to be stuck first, with evidence and a suggested command',
     )
     .option(
       '--observe <duration>',

@@ -8,6 +8,7 @@ import {
   judgeLiveness,
   renewalReasons,
   standingRenewal,
+  evidenceAfter,
 } from '../../../domain/lock/liveness.ts';
 import type { LockDetail, OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { hasLapsed, watchedLease } from '../../../domain/lock/lock-now.ts';
@@ -168,9 +169,13 @@ function silenceGuard(detail: LockDetail, sample: RenewalSample): Guard {
 }
 
 /** Covers all evidence of a live owner other than renewals. */
-export function ownerGone({ detail, liveness }: Pick<GuardInput, 'detail' | 'liveness'>): Guard {
+export function ownerGone({
+  detail,
+  sample,
+  liveness,
+}: Pick<GuardInput, 'detail' | 'sample' | 'liveness'>): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
-  const relevant = detail.evidence.filter((item) => item.name !== 'idle-time');
+  const relevant = evidenceAfter(detail, sample).filter((item) => item.name !== 'idle-time');
   const alive = relevant.find((item) => item.points === 'alive' || item.points === 'likely-alive');
   if (alive !== undefined) {
     return {
@@ -224,8 +229,8 @@ export function stuckThread({ request }: GuardInput): Guard {
 }
 
 /** The guards that have evidence of a working holder, without an observation. */
-export function signsOfWork(detail: LockDetail, sample?: RenewalSample): readonly Guard[] {
-  const input = { detail, liveness: judgeLiveness(detail, sample) };
+export function signsOfWork(detail: LockDetail): readonly Guard[] {
+  const input = { detail, sample: undefined, liveness: judgeLiveness(detail) };
   return [noMigration(input) ?? [], ownerGone(input)]
     .flat()
     .filter(({ state }) => state === 'refused');

@@ -138,11 +138,12 @@ function connectionEvidence(sessionId: bigint, connections: Connections): OwnerE
     const last = seen.lastOperation === '' ? '' : `, last operation ${seen.lastOperation ?? '?'}`;
     const silentMs = silenceMs(sessionId, connections) ?? 0;
     // The connection of a frozen process stays open. A running one pings after a third of the timeout.
-    const hasMissedPing = silentMs > (seen.timeoutMs ?? Infinity) / 3 + pingDelayMs;
+    const lapsesAfterMs = Math.round((seen.timeoutMs ?? Infinity) / 3 + pingDelayMs - silentMs);
+    const hasMissedPing = lapsesAfterMs < 0;
     const silence = hasMissedPing ? `, but silent for ${formatDuration(silentMs)}` : last;
     return {
       ...base,
-      points: hasMissedPing ? 'none' : 'likely-alive',
+      ...(hasMissedPing ? { points: 'none' } : { points: 'likely-alive', lapsesAfterMs }),
       finding: known(`connected from ${seen.address} to ${seen.member}${silence}`),
     };
   }

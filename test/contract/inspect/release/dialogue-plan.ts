@@ -1,4 +1,4 @@
-/** Release plans as an operator on a terminal gets them: the confirmation covers unverifiable guards. */
+/** Release plans as an operator on a terminal gets them, who has said that the holder has stopped. */
 import { parseText } from '../../../../src/domain/text.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { planRelease, type PlanRequest } from '../../../../src/inspect/release/plan.ts';
@@ -31,7 +31,7 @@ export function dialoguePlan(backend: Backend, name: string, request: Partial<Pl
   const ref = { name: parseText(name) };
   return planRelease(
     backend,
-    { ...calm, ref, dialogue: true, observe: 0, ...request },
+    { ...calm, ref, dialogue: true, holderStopped: 'checked', observe: 0, ...request },
     memory,
     forever,
   );
@@ -40,6 +40,15 @@ export function dialoguePlan(backend: Backend, name: string, request: Partial<Pl
 /** The guards that require an override. */
 export async function objections(...asked: Parameters<typeof dialoguePlan>) {
   return (await dialoguePlan(...asked)).refusedBy.map(({ name }) => name);
+}
+
+/** The guards that require the operator's statement about the holder. */
+export async function doubts(backend: Backend, name: string, request: Partial<PlanRequest> = {}) {
+  const { unanswered } = await dialoguePlan(backend, name, {
+    ...request,
+    holderStopped: undefined,
+  });
+  return unanswered.map((guard) => guard.name);
 }
 
 /** The guard `format-recognised` of a release with `--convention`. */

@@ -9,7 +9,7 @@ import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
-import { formatGuard, objections } from '../../inspect/release/dialogue-plan.ts';
+import { formatGuard, doubts } from '../../inspect/release/dialogue-plan.ts';
 import { openTarget, RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
 import { checkExpectation, readFixtures, resolveTime, type Fixture } from './fixture.ts';
 
@@ -176,7 +176,7 @@ test('releasing a ShedLock writes a past timestamp and keeps the node', async ()
 test('a ShedLock that expires within five minutes requires an override', async () => {
   const data = new Date(Date.now() + 240_000).toISOString();
   await seed([{ path: '/shedlock/nightly', data, ephemeral: false }]);
-  expect(await objections(backend, '/shedlock/nightly')).toEqual(['owner-connection']);
+  expect(await doubts(backend, '/shedlock/nightly')).toEqual(['owner-connection']);
 });
 
 test('a ShedLock reacquired on the same node is a new grant', async () => {

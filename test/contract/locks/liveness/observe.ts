@@ -42,6 +42,6 @@ export async function observe(
     hook ??= afterFirstPoll?.();
   });
   await hook;
-  const { verdict } = judgeLiveness(lock.evidence, sample);
+  const { verdict } = judgeLiveness(lock, sample);
   return { verdict, outcome: sample.outcome, guard: noRenewal({ detail: lock, sample }).state };
 }

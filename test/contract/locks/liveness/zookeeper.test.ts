@@ -24,6 +24,60 @@ test('a holder connected to a member that the target omits is not dead', async (
   });
 });
 
+test('a member that is named twice, or has the AdminServer of another, does not make a holder dead', async () => {
+  const holder = await RawZooKeeper.open(memberUrl(0));
+  onTestFinished(() => holder.close());
+  await holder.create('/c-lock', 'w1', 'ephemeral');
+  const [a, b, c] = ensemble.lab.servers.map(({ port }) => port);
+  const verdictAt = async (url: string) => (await observe(url, '/c-lock', { forMs: 0 })).verdict;
+  const twice = `zk://localhost:${b},127.0.0.1:${b},127.0.0.1:${c}?admin=off`;
+  expect(await verdictAt(twice)).toBe('undecided');
+  const admin = ensemble.lab.servers[1]?.otherPorts.admin;
+  const oneAdmin = `zk://127.0.0.1:${a},127.0.0.1:${b},127.0.0.1:${c}?admin=${admin}`;
+  expect(await verdictAt(oneAdmin)).toMatch(/alive/);
+});
+
+async function queueOfTwo(path: string) {
+  const [first, second] = [
+    await RawZooKeeper.open(memberUrl(0)),
+    await RawZooKeeper.open(memberUrl(0)),
+  ];
+  const backend = await openTarget(ensemble.target);
+  onTestFinished(async () => {
+    await Promise.all([first.close(), second.close(), backend.close()]);
+  });
+  await first.makePath(path);
+  const join = (client: RawZooKeeper) => client.create(`${path}/lock-`, '', 'ephemeral-sequential');
+  const nodes = [await join(first), await join(second)] as const;
+  await second.watch(nodes[0]);
+  return { first, nodes, join, read: () => backend.inspect({ name: parseText(path) }, forever) };
+}
+
+test('a holder that watches its waiter is in a cycle, unless another of its threads may have set the watch', async () => {
+  const { first, nodes, join, read } = await queueOfTwo('/cycle-lock');
+  const codes = async () =>
+    (await read())?.notes.map(({ code }) => code).filter((code) => /^wait-|-waits$/.test(code));
+  expect(await codes()).toEqual([]);
+  await first.watch(nodes[1]);
+  expect(await codes()).toEqual(['wait-cycle']);
+  const thread = await join(first);
+  expect(await codes()).toEqual([]);
+  await first.removeTree(thread);
+  expect(await codes()).toEqual(['holder-waits']);
+});
+
+test('the age of a node is its hold, but only an upper bound for a promoted waiter', async () => {
+  const startMs = Date.now();
+  const { first, nodes, read } = await queueOfTwo('/timed-lock');
+  const held = (await read())?.bounds?.held;
+  expect(held?.maxMs).toBeLessThanOrEqual(Date.now() - startMs);
+  expect(held?.minMs).toBe(held?.maxMs);
+  await first.removeTree(nodes[0]);
+  const promoted = (await read())?.bounds?.held;
+  expect(promoted?.minMs).toBeUndefined();
+  expect(promoted?.maxMs).toBeGreaterThan(0);
+});
+
 test('a disconnected holder is likely dead, and alive once it reconnects', async () => {
   const way = await gate(ensemble.lab.servers[0]?.port ?? 0);
   onTestFinished(() => way.stop());

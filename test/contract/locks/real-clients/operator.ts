@@ -85,7 +85,7 @@ export function useOperator(lab: LabHandle): Operator {
       const neededMs = (brief && valueOf(brief.neededMs)) ?? Infinity;
       const settled = neededMs > autoLimitMs || brief?.outcome === 'renewed';
       const sample = settled ? brief : await backend?.sample(seen, 'auto', forever);
-      return judgeLiveness(seen.evidence, sample).verdict;
+      return judgeLiveness(seen, sample).verdict;
     },
     plan: async (seen) => planSchema.parse(await release(seen, 5, [])),
     async execute(seen, overrides) {

@@ -14,7 +14,7 @@ import { dialect as postgres } from '../../../../src/systems/sql/postgres/backen
 import { relay } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
-import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
+import { dialoguePlan, objections, doubts } from '../../inspect/release/dialogue-plan.ts';
 import {
   inspect,
   listAll,
@@ -155,7 +155,7 @@ export function describeEvidence(server: TestDatabase) {
 
     test('a lease that may end within five minutes requires an override', async () => {
       await write('nightly', -5, 200);
-      expect(await objections(await database.backend(), 'nightly')).toEqual(['no-renewal']);
+      expect(await doubts(await database.backend(), 'nightly')).toContain('no-renewal');
     });
 
     test.each([-10, -3.5, 0, 5.75, 14])(

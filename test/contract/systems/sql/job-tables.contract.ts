@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { causeOf, diagnose, isOverdue } from '../../../../src/domain/lock/diagnosis.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { objections } from '../../inspect/release/dialogue-plan.ts';
+import { objections, doubts } from '../../inspect/release/dialogue-plan.ts';
 import { operatorOf } from './command-line.ts';
 import { inspect, listAll, useOwnDatabase, type TestDatabase } from './database.ts';
 
@@ -48,7 +48,7 @@ export function describeJobTables(server: TestDatabase, withCommands = true) {
         });
         expect(await objections(backend, 'hangfire:recurring')).toEqual([]);
         // The job has used only a third of its lease.
-        expect(await objections(backend, 'hangfire.jobqueue:1')).toEqual(['owner-connection']);
+        expect(await doubts(backend, 'hangfire.jobqueue:1')).toContain('owner-connection');
         for (const name of ['hangfire:recurring', 'hangfire.jobqueue:1']) {
           await backend.release(await inspect(backend, name), how, forever);
         }

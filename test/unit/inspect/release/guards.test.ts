@@ -246,17 +246,41 @@ describe('guards', () => {
     expect(new Set(soft)).toEqual(new Set(overridable));
   });
 
-  test.each([
-    [5_000, undefined],
-    [600_000, undefined],
-    [7_200_000, true],
-  ])('for a grant of %i ms ago, the unknown owner is unverifiable: %s', (heldMs, unverifiable) => {
-    const input = guardInput({
-      detail: { heldForMs: known(heldMs), evidence: [], lease: { kind: 'never' } },
-      sample: sample({ outcome: 'not-applicable' }),
-    });
-    const guard = judgeGuards(input).find(({ name }) => name === 'owner-connection');
-    expect([guard?.state, guard?.unverifiable]).toEqual(['unknown', unverifiable]);
+  const unsettled = (change: InputChange) =>
+    judgeGuards(guardInput(change))
+      .filter((guard) => blocks(guard) && guard.settledBy === undefined)
+      .map(({ name }) => name);
+  const silence = sample({ neededMs: unknown('no schedule') });
+
+  test.each([5_000, 60_000, 600_000, 86_400_000])(
+    'with %i ms left, a silent holder needs the statement and nothing else',
+    (ttlMs) => {
+      const lease = { kind: 'ttl', ttlMs, grantedMs: known(ttlMs) } as const;
+      const change = { detail: { lease, evidence: [] }, sample: silence };
+      expect(judged(change, 'no-renewal').state).toBe('unknown');
+      expect(unsettled(change)).toEqual([]);
+    },
+  );
+
+  const renewedAgo = (agoMs: number, intervalMs: number): InputChange => ({
+    detail: { evidence: [], seenRenewal: { agoMs, intervalMs } },
+    sample: silence,
+  });
+  const connected = (lapsesAfterMs: number): InputChange => ({
+    detail: { evidence: [evidence({ points: 'likely-alive', lapsesAfterMs })] },
+  });
+
+  test.each<[string, InputChange, string[]]>([
+    ['a renewal', { sample: sample({ outcome: 'renewed' }) }, ['no-renewal']],
+    ['a skipped observation', { sample: 'none' }, ['no-renewal']],
+    ['an interrupted observation', { sample: sample({ outcome: 'discarded' }) }, ['no-renewal']],
+    ['a renewal that show saw', renewedAgo(10_000, 30_000), ['no-renewal']],
+    ['a renewal whose successor is overdue', renewedAgo(50_000, 30_000), []],
+    ['a renewal of minutes ago', renewedAgo(120_000, 600_000), []],
+    ['a connected holder', connected(30_000), ['owner-connection']],
+    ['a connected holder that has missed its ping', connected(3000), []],
+  ])('after the statement and %s, the guards that block are known', (_, change, names) => {
+    expect(unsettled(change)).toEqual(names);
   });
 
   test('expires-soon passes for a renewed lease with little time left', () => {

@@ -5,10 +5,11 @@ import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
 import type { Subject } from '../../../../src/inspect/triage/observe.ts';
 import { verdictOf } from '../../../../src/inspect/triage/verdict.ts';
 import { lockOf } from '../../../helpers/looks.ts';
+import { noSample } from '../../../../src/domain/lock/liveness.ts';
 
 function verdict(code: string, more: Partial<LockSnapshot> = {}, seen: Partial<Subject> = {}) {
   const lock = { ...lockOf({}), notes: [warning(code, code)], ...more };
-  return verdictOf({ lock, target: 0, undecided: undefined, ...seen }).verdict;
+  return verdictOf({ lock, target: 0, readAtMs: 0, undecided: undefined, ...seen }).verdict;
 }
 
 const old = { heldForMs: known(7_200_000) };
@@ -19,7 +20,7 @@ test.each(['no-ttl', 'implausible-ttl', 'migration-lock'])(
     expect(verdict(code)).toBe('undecided');
     expect(verdict(code, { heldForMs: known(60_000) })).toBe('undecided');
     expect(verdict(code, old)).toBe('stuck');
-    expect(verdict(code, old, { isRenewed: true })).toBe('undecided');
+    expect(verdict(code, old, { sample: noSample('renewed', 'renewed once') })).toBe('undecided');
     expect(verdict(code, old, { hasMoved: true })).toBe('undecided');
   },
 );

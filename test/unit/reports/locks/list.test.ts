@@ -189,7 +189,7 @@ test('among many locks the summary says how to list those that need a person', (
   };
   expect(summaryLines(summary)).toEqual([
     '71 locks, 9 need attention · 71 records read in 0.1 s',
-    'to list only the locks that need attention, add --stuck',
+    'to list the locks that need attention first, add --stuck',
   ]);
   expect(summaryLines({ ...summary, locks: 9 })).toHaveLength(1);
 });

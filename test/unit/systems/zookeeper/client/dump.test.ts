@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { parseTarget } from '../../../../../src/systems/registry.ts';
+import { expect, test } from 'vitest';
 import {
   readEphemerals,
   readSessionTable,
 } from '../../../../../src/systems/zookeeper/client/dump.ts';
-import { listen } from '../../../../helpers/tcp.ts';
+import { fakeMember, httpReply, ownConnection } from '../fake-member.ts';
 
 const text =
   'SessionTracker dump:\nGlobal Sessions(2):\n0x1\t4000ms\n0x2\t4000ms\n' +
@@ -27,17 +26,12 @@ test.each([
   ['text truncated in the paths', {}, cutAt('\t/b'), [sessions, unknown]],
   ['missing AdminServer fields', {}, '', [unknown, unknown]],
   ['only the AdminServer of a follower', follower, '', [unknown, paths]],
+  ['the AdminServer of another server', { ...follower, connections: [] }, '', [unknown, unknown]],
   ['both sources of a follower', follower, text, [sessions, paths]],
 ])('reads a dump with %s', async (_, body, word, expected) => {
-  const member = await listen((socket) => {
-    socket.once('data', (request) =>
-      socket.end(
-        String(request) === 'dump' ? word : `HTTP/1.0 200 OK\r\n\r\n${JSON.stringify(body)}`,
-      ),
-    );
-  });
-  onTestFinished(() => member.stop());
-  const target = parseTarget(`zk://127.0.0.1:${member.port}?admin=${member.port}`);
+  const target = await fakeMember((request) =>
+    request === 'dump' ? word : httpReply({ connections: [ownConnection], ...body }),
+  );
   expect([
     await readSessionTable(target, 10_000),
     await readEphemerals(target, 2n, 10_000),

@@ -1,7 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { parseTarget } from '../../../../../src/systems/registry.ts';
 import { SessionTrack } from '../../../../../src/systems/zookeeper/protocols/sessions.ts';
-import { listen } from '../../../../helpers/tcp.ts';
+import { fakeMember, httpReply, ownConnection } from '../fake-member.ts';
 
 const [observer, holder] = [1n, 2n];
 
@@ -12,6 +11,7 @@ const members = {
       ? { expiry_time_to_session_ids: { 500: [], 1000: live.map(Number) } }
       : {
           connections: [
+            ownConnection,
             {
               session_id: Number(holder),
               session_timeout: 60_000,
@@ -19,7 +19,7 @@ const members = {
             },
           ],
         };
-    return `HTTP/1.0 200 OK\r\n\r\n${JSON.stringify(body)}`;
+    return httpReply(body);
   },
   'four-letter words': (request: string, live: bigint[], port: number) =>
     request.startsWith('dump')
@@ -38,15 +38,10 @@ for (const [source, reply] of Object.entries(members)) {
     `${source}: a session is %s on its %s connection if the session table %s`,
     async (fate, connection, _, live) => {
       let clientPort = 50_774;
-      const member = await listen((socket) => {
-        socket.on('error', () => undefined);
-        socket.once('data', (request) => socket.end(reply(String(request), live, clientPort)));
-      });
-      const target = parseTarget(`zk://127.0.0.1:${member.port}?admin=${member.port}`);
+      const target = await fakeMember((request) => reply(request, live, clientPort));
       const track = new SessionTrack(target, 10_000);
-      onTestFinished(async () => {
+      onTestFinished(() => {
         track.close();
-        await member.stop();
       });
       const nowMs = performance.now();
       const answered = { session: observer, afterMs: nowMs };

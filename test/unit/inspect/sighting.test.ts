@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { known, unknown } from '../../../src/domain/known.ts';
+import { judgeLiveness } from '../../../src/domain/lock/liveness.ts';
+import type { LockSnapshot } from '../../../src/domain/lock/lock.ts';
+import { sightingOf, withSighting } from '../../../src/inspect/sightings/sighting.ts';
+import { guardInput, sample } from './release/guard-input.ts';
+
+function lock(ttlMs: number | undefined, idleMs?: number): LockSnapshot {
+  const idle = idleMs === undefined ? undefined : { minMs: idleMs };
+  return guardInput({
+    detail: {
+      evidence: [],
+      lease:
+        ttlMs === undefined ? { kind: 'never' } : { kind: 'ttl', ttlMs, grantedMs: unknown('') },
+      bounds: { held: idle, sinceRenewal: idle },
+    },
+  }).detail;
+}
+
+test.each([
+  ['an unmoved deadline', lock(600_000, 50_000), lock(580_000), 70_000],
+  ['a moved deadline', lock(600_000, 50_000), lock(600_000), undefined],
+  ['no TTL and no access since', lock(undefined, 50_000), lock(undefined, 19_000), 70_000],
+  ['no TTL and an access since', lock(undefined, 50_000), lock(undefined, 4000), 4000],
+])('the hold after %s', (_, before, now, minMs) => {
+  const sighting = sightingOf(before, undefined, 0);
+  expect(withSighting(now, sighting, 20_000).bounds?.held?.minMs).toBe(minMs);
+});
+
+test.each([
+  [10_000, 590_000, 'likely-alive'],
+  [50_000, 550_000, 'undecided'],
+  [50_000, 580_000, 'likely-alive'],
+])('%i ms after a renewal every 30 s, a TTL of %i ms is %s', (nowMs, ttlMs, verdict) => {
+  const lastRenewal = { afterMs: 0, beforeMs: 0, intervalMs: 30_000 };
+  const sighting = sightingOf(lock(600_000), sample({ outcome: 'renewed', lastRenewal }), 0);
+  expect(judgeLiveness(withSighting(lock(ttlMs), sighting, nowMs)).verdict).toBe(verdict);
+});
+
+test.each([
+  ['on schedule', { lastAgoMs: 20_000, silentMs: 20_000 }, 'likely-alive'],
+  ['two missed renewals', {}, 'likely-dead'],
+  ['a stopped recorder', { silentMs: 0 }, 'undecided'],
+  ['too few renewals', { count: 2 }, 'undecided'],
+  ['irregular renewals', { intervals: { usualMs: 3000, longestMs: 31_000 } }, 'undecided'],
+])('a recording with %s', (_, change, verdict) => {
+  const intervals = { usualMs: 30_000, longestMs: 31_000 };
+  const renewals = { count: 9, intervals, lastAgoMs: 70_000, silentMs: 70_000, ...change };
+  const recorded = { grant: { heldForMs: known(900_000), renewals } };
+  expect(judgeLiveness({ recorded }).verdict).toBe(verdict);
+});
