@@ -26,7 +26,11 @@ async function answer(target: string, name: string, replies: Record<string, stri
   return terminal.ended();
 }
 
-const agree = (name: string) => ({ '[y/N]': 'y', 'Reason (': 'INC-1', "Type the lock's": name });
+const agree = (name: string, question = '[y/N]') => ({
+  [question]: 'y',
+  'Reason (': 'INC-1',
+  "Type the lock's": name,
+});
 
 describe('Redis', () => {
   const lab = useLab({ system: 'redis' });
@@ -93,7 +97,9 @@ describe('Redis', () => {
     await run('show', 'seen:lock');
     expect(await polls()).toMatchObject({ outcome: 'not-renewed', observations: [] });
     await redisDo(lab, ['EXPIRE', 'seen:lock', '600']);
-    expect(await polls()).toMatchObject({ outcome: 'renewed' });
+    expect((await run('release', 'seen:lock', '--observe=1ms')).stdout).toMatch(
+      /REFUSED +no-renewal/,
+    );
   });
 
   test('a host in a document, a stored expiry and a marker of work are read', async () => {
@@ -119,7 +125,9 @@ describe('Redis', () => {
     const name = 'resque:lock:SomeJob:1';
     await redisDo(lab, ['SET', name, 'true']);
     expect(await answer(lab.target, name, { '[y/N]': '' })).toBe(5);
-    expect(await answer(lab.target, name, agree(name))).toBe(0);
+    expect(
+      await answer(lab.target, name, { 'stopped? [y/N]': 'y', ...agree(name, 'Continue?') }),
+    ).toBe(0);
     expect((await operatorOf(lab.target).ls(name)).locks).toEqual([]);
   });
 });

@@ -84,14 +84,16 @@ test('a password in the name of a lock does not reach the copy of the log', asyn
   expect(readFileSync(copy, 'utf8')).not.toContain('hunter2');
 });
 
-test('undecided locks stay out of the table, and share one entry without a release', async () => {
+test('undecided locks are in the table, and get no release command', async () => {
   await stage.raw.mset('a:lock', token, 'b:lock', nextToken);
-  const { stdout, stderr } = await operatorOf(stage.lab.target).run('ls', '--stuck');
-  expect(stdout).toBe('');
-  expect(stderr.split('\n').slice(1)).toEqual([
-    expect.stringMatching(/^undecided: a:lock, b:lock: /),
-    '  fencepost show a:lock',
-    expect.stringContaining('--max-hold'),
-    '',
+  const { stdout, stderr } = await operatorOf(stage.lab.target).run(
+    'ls',
+    '--stuck',
+    '--observe=off',
+  );
+  expect(stdout.match(/^[ab]:lock +undecided /gm)).toHaveLength(2);
+  expect(stderr.match(/fencepost .*/g)?.sort()).toEqual([
+    'fencepost show a:lock',
+    'fencepost show b:lock',
   ]);
 });

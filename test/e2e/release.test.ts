@@ -17,7 +17,7 @@ describe('a release plan', () => {
     expect(plan.stdout).toContain('Nothing is changed without --execute.');
     expect(plan.stdout).toMatch(/UNKNOWN +owner-connection/);
     expect(plan.stdout).toContain('REFUSED by owner-connection.');
-    expect(plan.stdout).toContain('--override owner-connection=');
+    expect(plan.stdout).toContain('--holder-stopped "…"');
     expect(plan.stdout).toContain(`its value is still ${token}`);
     expect(plan.stdout).toContain('does not stop it');
     expect(await stage.raw.get('lock:job')).toBe(token);

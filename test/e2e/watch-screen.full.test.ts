@@ -8,6 +8,7 @@ import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onTerminal, type TerminalSession } from '../helpers/terminal.ts';
 import { until } from '../helpers/until.ts';
+import { confirmStopped } from './release-dialogue.ts';
 
 const redis = useLab({ system: 'redis' });
 const entered = '\u001b[?1049h';
@@ -73,6 +74,7 @@ describe('the live screen', () => {
     session.type('OPS-1\r');
     await session.shows('Safety check to override');
     session.type('owner-distinct=the pod list was checked\r');
+    await confirmStopped(session);
     await session.shows("Type the lock's name to release it");
     expect(await redisDo(redis, ['EXISTS', 'lock:s2:job'])).toEqual([':1']);
     session.type('lock:s2:job\r');

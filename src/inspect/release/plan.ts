@@ -218,16 +218,20 @@ export function evaluatePlan(
 /** Separates the blocking guards that the operator can answer for from those that refuse. */
 function settle(
   blocking: readonly Guard[],
-  { dialogue = false, holderStopped }: PlanRequest,
+  { dialogue = false, holderStopped, overrides }: PlanRequest,
 ): Pick<ReleasePlan, 'refusedBy' | 'unverified' | 'unanswered'> {
   const isStated = holderStopped !== undefined;
   const unverified = blocking.filter(({ settledBy, unverifiable }) =>
     settledBy === undefined ? dialogue && unverifiable === true : dialogue || isStated,
   );
+  // The override of one guard about the holder also answers for the evidence that the other lacks.
+  const isVouchedFor = overrides.has('no-renewal') || overrides.has('owner-connection');
+  const needsAnswer = ({ settledBy, unverifiable }: Guard): boolean =>
+    settledBy !== undefined && !isStated && !(isVouchedFor && unverifiable === true);
   return {
     refusedBy: blocking.filter((guard) => !unverified.includes(guard)),
     unverified,
-    unanswered: isStated ? [] : unverified.filter(({ settledBy }) => settledBy !== undefined),
+    unanswered: unverified.filter(needsAnswer),
   };
 }
 

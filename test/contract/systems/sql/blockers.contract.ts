@@ -295,10 +295,11 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
       await block(waiter, lockRow);
       const triage = new Triage(1);
       for (const lock of locks) triage.add(lock, 0);
-      expect(await triage.finish([backend], forever)).toMatchObject({
-        stuck: [],
-        summary: { undecided: [] },
-      });
+      const { subjects, summary } = await triage.finish([backend], forever);
+      expect([subjects.filter(({ lock }) => needsAttention(lock)), summary.undecided]).toEqual([
+        [],
+        [],
+      ]);
       expect(await backend.release(seen, ending, forever)).toMatchObject({
         outcome: 'changed-hands',
       });

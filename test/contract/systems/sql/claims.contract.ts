@@ -204,7 +204,7 @@ export function describeClaims(server: TestDatabase) {
       `${exportsTable}; UPDATE exports SET status = 'failed' WHERE id = 1`,
     );
     const { stdout } = await database.run('show', 'exports:3', ...quick);
-    expect(stdout).toContain(`${flags} --reason`);
+    expect(stdout).toContain(`${flags} --holder-stopped`);
     const lock = { name: 'exports:3', expect: /--expect (\S+)/.exec(stdout)?.[1] ?? '' };
     expect(
       await database.release(lock, ['owner-connection'], ...quick, ...flags.split(' ')),

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { until } from '../../../helpers/until.ts';
-import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
+import { dialoguePlan, objections, doubts } from '../../inspect/release/dialogue-plan.ts';
 import { execute, overriding } from '../../inspect/release/in-process.ts';
 import { operatorOf } from './command-line.ts';
 import { connect, openSql, type Session, type TestDatabase } from './database.ts';
@@ -214,12 +214,12 @@ export function testEffects(server: TestDatabase) {
     });
   });
 
-  test('a recent claim requires an override, as does one whose worker writes to another table', async () => {
+  test('a recent claim requires a statement, and one whose worker writes to another table an override', async () => {
     const { backend, admin } = await seeded(jobs, ledger);
     const observed = objections(backend, 'jobs:3', { ...requeue(), observe: 1500 });
     expect(await whileRunning(admin, entry, observed)).toEqual(['no-renewal']);
     await admin.query("UPDATE jobs SET locked_at = now() WHERE id = '3'");
-    expect(await objections(backend, 'jobs:3', requeue())).toEqual(['owner-connection']);
+    expect(await doubts(backend, 'jobs:3', requeue())).toEqual(['owner-connection']);
   });
 
   test('a transaction is not ended while it runs statements, or if it has run one since the plan', async () => {

@@ -296,8 +296,11 @@ export function describeEvidence(server: TestDatabase) {
     test('sessions that the account cannot see are missing evidence', async () => {
       await lockAs('deploy (192.0.2.1)');
       await database.query(`GRANT SELECT, UPDATE ON ${name} TO stranger`);
-      const { refusedBy } = await dialoguePlan(await database.backend(undefined, 'stranger'), name);
-      expect(refusedBy).toMatchObject([
+      const { unverified } = await dialoguePlan(
+        await database.backend(undefined, 'stranger'),
+        name,
+      );
+      expect(unverified).toMatchObject([
         { name: 'owner-connection', remedy: expect.stringMatching(/^grant /) as string },
       ]);
     });
