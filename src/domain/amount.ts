@@ -12,3 +12,12 @@ export function countWord(count: number): string {
 export function amount(count: number, noun: string): string {
   return `${countWord(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
+
+const maxNames = 12;
+
+/** Joins distinct names, and counts those beyond the first dozen. */
+export function listOf(all: readonly string[]): string {
+  const names = [...new Set(all)];
+  const rest = names.length > maxNames ? ` and ${names.length - maxNames} more` : '';
+  return `${names.slice(0, maxNames).join(', ')}${rest}`;
+}

@@ -57,6 +57,7 @@ import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export interface Baseline
   extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
+  readonly namedFaults: FaultSelection['namedFaults'];
   /** The requests of A's work, before B started. */
   readonly work: readonly Exchange[];
   readonly furtherRuns: FurtherRuns;
@@ -132,6 +133,7 @@ export class BaselineRuns {
       ...replyPoints(first, instance),
       ...this.#facts(),
       ...waiterFacts(this.#testbed, selection, model, faultFree),
+      namedFaults: selection.namedFaults,
       leaderWork: settings.leaderWork,
       recoveryMs: file.app.takeover ?? file.app.timeout,
       work: workOf(first),

@@ -1,16 +1,10 @@
 /** The best evidence for each violated invariant: its shortest schedule, its fix, and how to repeat it. */
 import type { Finding, TrialReport } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
 import { bestFindings } from '../../domain/run/app-verdicts.ts';
 import { actionText } from '../file/actions.ts';
 import type { AppFile } from '../file/read.ts';
 import { fixFor } from './fixes.ts';
-
-/** A shortened lease does not advance A's clock, so it can defeat a correct deadline check. */
-export function isConfirmed(trial: TrialReport, { cause, alreadySent }: Violation): boolean {
-  if (trial.expiry !== 'shortened' || cause?.code === 'lease-too-long') return true;
-  return trial.unrepeated !== undefined && alreadySent === true;
-}
+import { isConfirmed } from '../../domain/result/trial.ts';
 
 /** @param command the `fencepost test` command line, without `--only` */
 export function findingsOf(

@@ -4,6 +4,7 @@ import type { Action, Breakpoint, Condition } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { ProgramFacts, Script } from './strategy.ts';
+import { proofProblem } from '../../domain/result/proof.ts';
 
 export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action<'wait'> {
   return { type: 'wait', instance, until, ...(withinMs !== undefined && { withinMs }) };
@@ -97,13 +98,9 @@ export function* succeed(state: TrialState): Script {
 export function requireProof(
   { evidence }: Pick<TrialState, 'evidence'>,
   { fault }: TrialSpec,
-  hint = 'Run the test again. To leave this fault out, list the others under "faults".',
+  hint?: string,
 ): void {
-  const missing = evidence.find(({ holds }) => !holds);
-  if (missing === undefined && evidence.length > 0) return;
-  throw new Inconclusive(
-    'fault-not-proven',
-    `cannot confirm that the fault ${fault} took effect: ${missing?.fact ?? 'there is no evidence'}`,
-    hint,
-  );
+  const problem = proofProblem(fault, evidence);
+  if (problem !== undefined)
+    throw new Inconclusive(problem.code, problem.message, hint ?? problem.hint);
 }

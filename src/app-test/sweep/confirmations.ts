@@ -1,8 +1,7 @@
 /** Chooses the trials to repeat with natural expiry, because they ran with a shortened lease. */
 import type { TrialReport, Unrepeated } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
-import { isConfirmed } from '../explain/findings.ts';
 import { priority } from '../strategies/points.ts';
+import { failures } from '../../domain/result/trial.ts';
 
 /** Each attempt waits for a whole lease. */
 const maxConfirmationsPerInvariant = 4;
@@ -13,13 +12,6 @@ export function whyNotRepeat(leaseMs: number | undefined, leftMs: number): Unrep
   if (leaseMs === undefined) return 'unknown-lease';
   if (leaseMs >= maxWaitMs) return 'long-lease';
   return leaseMs >= leftMs ? 'deadline' : undefined;
-}
-
-/** The violations that fail the test. */
-export function failures(trials: readonly TrialReport[]): readonly Violation[] {
-  return trials.flatMap((trial) =>
-    trial.violations.filter((one) => one.tolerated === undefined && isConfirmed(trial, one)),
-  );
 }
 
 /** `--fail-fast` goes on past any other failure, because the user could not act on it. */

@@ -1,6 +1,6 @@
 /** Ends the search for further bugs in two operations that are already known to race. */
 import type { TrialReport } from '../../domain/run/app-report.ts';
-import { failures } from './confirmations.ts';
+import { failures } from '../../domain/result/trial.ts';
 
 const maxFruitlessPairs = 10;
 

@@ -1,7 +1,6 @@
 /** What the parts of a test show together about its pairs of operations. */
-import { amount } from '../../domain/amount.ts';
-import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
-import { isAcceptable, untestedFaults } from '../../domain/run/app-verdicts.ts';
+import { amount, listOf } from '../../domain/amount.ts';
+import type { AppProblem } from '../../domain/run/app-report.ts';
 import {
   operationName,
   pairName,
@@ -9,8 +8,6 @@ import {
   isOfSecondCaller,
 } from '../../domain/run/operation-pairs.ts';
 import { codeText, isError } from '../verdict/outcomes.ts';
-import { listOf } from '../verdict/serial-findings.ts';
-import { failures } from './confirmations.ts';
 import type { PartResult } from './part.ts';
 import { type TestRequest, type TestState, runOf } from './test-state.ts';
 import type { PlannedPair } from './test-plan.ts';
@@ -26,11 +23,10 @@ export function acrossPairs<T>(
   const begun = runs.filter((run) => run.isFinished || run.baseline);
   const groups = new Map<string, { readonly item: T; readonly names: Set<string> }>();
   for (const run of begun) {
-    const pair = run.part.file.pair ?? plan?.pairs?.find(({ part }) => part === run.part);
     for (const item of itemsOf(run)) {
       const group = groups.get(textOf(item)) ?? { item, names: new Set<string>() };
       groups.set(textOf(item), group);
-      group.names.add(pair ? pairName(pair) : '');
+      group.names.add(combinationOf(run, plan) ?? '');
     }
   }
   return [...groups].map(([text, { item, names }]) => [
@@ -41,45 +37,25 @@ export function acrossPairs<T>(
   ]);
 }
 
-/** A pair passes only if a trial of it has run to its end. For shards, the merge checks that. */
-export function problemsOfPart(
-  run: PartResult,
-  { shard, lockSystem, namedFaults }: TestRequest,
-): readonly AppProblem[] {
-  const { baseline, scheduler, trials, failure, isFinished, part } = run;
+/** The name of a part under `operations` in the report. */
+export function combinationOf({ part }: PartResult, plan: TestState['plan']): string | undefined {
+  const pair = part.file.pair ?? plan?.pairs?.find((one) => one.part === part);
+  return pair && pairName(pair);
+}
+
+/** What went wrong outside its trials. */
+export function problemsOfPart(run: PartResult): readonly AppProblem[] {
+  const { baseline, failure, maskedWork, part } = run;
   const blind = part.surveyed === undefined ? run.blindness : undefined;
-  const all = [failure, baseline?.problems, trials.map(({ problem }) => problem), blind]
-    .flat()
-    .filter((one) => one !== undefined);
-  const isOpen =
-    isFinished &&
-    scheduler !== undefined &&
-    shard === undefined &&
-    all.length === 0 &&
-    !trials.some(isOpenViolation);
-  const required = baseline?.faults.filter(
-    (fault) =>
-      namedFaults.includes(fault) ||
-      (fault !== 'waiter' && (fault !== 'pause' || lockSystem !== undefined)),
-  );
-  return isOpen ? untestedFaults(required ?? [], trials) : all;
+  return [failure, maskedWork, baseline?.problems, blind].flat().filter((one) => one !== undefined);
 }
 
-function isOpenViolation({ violations }: TrialReport): boolean {
-  return violations.some(({ tolerated }) => tolerated === undefined);
-}
-
-export function pairReports(
-  request: TestRequest,
-  state: TestState,
-): readonly PairReport[] | undefined {
+/** `judgeCombinations` adds what their trials show. */
+export function pairReports(state: TestState): readonly PairReport[] | undefined {
   const outcomeOf = (run: PartResult | undefined): PairReport['outcome'] => {
     if (run === undefined) return 'not-run';
-    if (failures(run.scheduler?.results ?? []).length > 0) return 'violated';
-    if (run.trials.some(isOpenViolation) || (run.scheduler && !run.isFinished))
-      return 'inconclusive';
-    if (problemsOfPart(run, request).length > 0) return 'inconclusive';
-    return run.trials.some(isAcceptable) ? 'passed' : 'not-run';
+    const wasCutShort = run.scheduler !== undefined && !run.isFinished;
+    return wasCutShort || problemsOfPart(run).length > 0 ? 'inconclusive' : 'not-run';
   };
   const { pairs, unsurveyed = [] } = state.plan ?? {};
   const labels = [pairs?.[0]?.A ?? '', ...unsurveyed];
@@ -96,7 +72,7 @@ export function pairReports(
 
 /** What prevents a pass of the `operations` as a whole. */
 export function problemsOfOperations(
-  { file, shard, listOnly }: TestRequest,
+  { file }: TestRequest,
   { plan, runs }: TestState,
 ): readonly AppProblem[] {
   if (!plan || plan.unsurveyed || !file.app.operations) return [];
@@ -107,10 +83,7 @@ export function problemsOfOperations(
   if (refusals.length > 0) return refusals;
   if (plan.parts.length === 0) return [nothingToRace(Object.keys(file.app.operations).length)];
   const blind = runs.every(({ blindness }) => blindness) ? runs[0]?.blindness : undefined;
-  const untried = plan.selection.faults.filter(
-    (fault) => !runs.some(({ part }) => part.selection.faults.includes(fault)),
-  );
-  return [blind ?? [], shard === undefined && !listOnly ? untestedFaults(untried, []) : []].flat();
+  return blind === undefined ? [] : [blind];
 }
 
 function nothingToRace(operations: number): AppProblem {

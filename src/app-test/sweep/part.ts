@@ -39,6 +39,8 @@ export interface PartResult {
   failure?: AppProblem | undefined;
   /** Set if `serial` compares nothing that these operations change. */
   blindness?: AppProblem | undefined;
+  /** Set if `serial` cannot compare the work, because it varies between runs. */
+  maskedWork?: AppProblem | undefined;
   isFinished: boolean;
 }
 
@@ -87,17 +89,26 @@ export async function runPart(
         Array.from({ length: jobs }, async (_, index) => (index === 0 ? pool : openPool(index))),
       );
     }
-    // A later serial run may have shown that more of the compared data varies.
-    const { reference } = baseline.serialRuns.basis;
-    if (baseline.problems.length === 0)
-      result.blindness = serialProblem(reference, baseline.faults);
-    result.failure = maskedWorkProblem(reference, baseline.faults);
     await keepForNextPart(carryOver, part, pool);
   } catch (error) {
     if (!(error instanceof Inconclusive) || (await servers.testbedAt(0)).signal.aborted)
       throw error;
     result.failure = error.problem;
+  } finally {
+    checkComparison(result);
   }
   result.isFinished = true;
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
+}
+
+/**
+ * A later serial run may have shown that more of the compared data varies. That also concerns the
+ * faults that had finished when a test ended early.
+ */
+function checkComparison(result: PartResult): void {
+  const { baseline } = result;
+  if (baseline === undefined) return;
+  const { reference } = baseline.serialRuns.basis;
+  if (baseline.problems.length === 0) result.blindness = serialProblem(reference, baseline.faults);
+  result.maskedWork = maskedWorkProblem(reference, baseline.faults);
 }

@@ -5,7 +5,7 @@ import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { TrialReport } from '../../domain/run/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { failures } from './confirmations.ts';
+import { failures } from '../../domain/result/trial.ts';
 
 interface FaultCounts {
   /** The trials that are known so far. */

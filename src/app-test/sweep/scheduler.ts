@@ -39,6 +39,7 @@ import { runTrial } from './trial.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { mayWait, isStrictWithWaiter } from './implied-waiter.ts';
 import { findPlan } from './find-plan.ts';
+import type { TestProgress } from '../../domain/run/test-progress.ts';
 
 export interface SchedulerOptions extends TrialLimits {
   readonly shard: Shard | undefined;
@@ -69,6 +70,10 @@ export class Scheduler {
   /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
   readonly expected: string[] = [];
   readonly equivalent = { count: 0, points: [] as string[] };
+  /** The faults whose selected trials and confirmations have all run. */
+  readonly finishedFaults = new Set<AppFaultName>();
+  readonly untestedPairs: TestProgress['untestedPairs'][number][] = [];
+  readonly #stoppedFaults = new Set<AppFaultName>();
   readonly #testbed: Testbed;
   readonly #baseline: Baseline;
   readonly #options: SchedulerOptions & SharedState;
@@ -124,7 +129,7 @@ export class Scheduler {
       for (const fault of faults) {
         // The earlier faults show whether the program waits for its lock, and whether it needs it.
         const ready = Promise.all([announced, ...(fault === 'waiter' ? runs : [])]);
-        runs.push(ready.then(() => this.#runFault(fault)));
+        runs.push(ready.then(() => this.#finishFault(fault)));
       }
       await this.#settle([...opened, ...runs]);
     } finally {
@@ -148,6 +153,12 @@ export class Scheduler {
   #show(activity = this.#progress.activity): void {
     this.#progress.activity = activity;
     this.#testbed.onProgress(this.#progress.text());
+  }
+
+  async #finishFault(fault: AppFaultName): Promise<void> {
+    await this.#runFault(fault);
+    if (!this.#stoppedFaults.has(fault) && !this.#testbed.signal.aborted)
+      this.finishedFaults.add(fault);
   }
 
   async #runFault(fault: AppFaultName): Promise<void> {
@@ -204,6 +215,7 @@ export class Scheduler {
       const batch = new DistinctTrials(plans, finished);
       if (arePairs) batch.limit(maxPairs);
       finished.push(...(await this.#runEach(fault, noun, batch)));
+      if (arePairs) this.#noteUntestedPairs(fault, batch.excluded + batch.pending.length);
       if (batch.pending.length > 0) return;
       this.#noteLimit(batch.excluded, plans.length, `${fault} ${noun}`, '--max-pairs');
     }
@@ -237,8 +249,10 @@ export class Scheduler {
       this.equivalent.count += skipped.length;
       this.equivalent.points.push(...skipped.filter(({ pair }) => !pair).map(trialId));
       const reason = this.#reasonToStop(fault) ?? 'the test ended early';
-      if (pending.length > 0)
+      if (pending.length > 0) {
+        this.#stoppedFaults.add(fault);
         this.notCovered.push(`${amount(pending.length, `${fault} ${noun}`)} not run (${reason}).`);
+      }
     }
   }
 
@@ -346,6 +360,10 @@ export class Scheduler {
     }
   }
 
+  #noteUntestedPairs(fault: AppFaultName, count: number): void {
+    if (count > 0) this.untestedPairs.push({ fault, count });
+  }
+
   #noteLimit(left: number, total: number, noun: string, flag: string): void {
     const note = `${left} of ${amount(total, noun)} not run. Raise ${flag} to include them.`;
     if (left > 0) this.notCovered.push(note);
@@ -357,6 +375,7 @@ export class Scheduler {
       .flatMap(({ outcome: { pairs = [] } }) =>
         this.#baseline.points.filter((point) => !pairs.some((one) => isSamePoint(one, point))),
       );
+    this.#noteUntestedPairs(fault, unreached.length);
     if (unreached.length > 0)
       this.notCovered.push(
         `${amount(unreached.length, `${fault} pair`)} not reached: instance B did not send the expected request, or was blocked.`,

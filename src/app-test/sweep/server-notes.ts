@@ -3,7 +3,7 @@ import { ignoreExpected } from '../../domain/errors.ts';
 import type { TestedServer } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { DirectConnection } from '../../services/services.ts';
-import { listOf } from '../verdict/serial-findings.ts';
+import { listOf } from '../../domain/amount.ts';
 
 export interface ServerNotes {
   readonly servers: readonly TestedServer[];

@@ -1,14 +1,8 @@
-/** Makes the report of a test from the results of its parts. */
+/** Collects the facts of a test from its parts. `domain/result` judges them. */
 import { actionText } from '../file/actions.ts';
-import {
-  unrepeatedTexts,
-  type AppProblem,
-  type AppReport,
-  type TestScope,
-  type Finding,
-} from '../../domain/run/app-report.ts';
-import { invariantVerdicts, isAcceptable, isFailure } from '../../domain/run/app-verdicts.ts';
-import { amount } from '../../domain/amount.ts';
+import type { AppProblem, AppReport, TestScope } from '../../domain/run/app-report.ts';
+import { invariantVerdicts } from '../../domain/run/app-verdicts.ts';
+import { amount, listOf } from '../../domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
 import { invariantsOf, serialRules } from '../file/schema.ts';
 import { planTrials } from '../strategies/registry.ts';
@@ -18,16 +12,17 @@ import {
   pairReports,
   problemsOfOperations,
   problemsOfPart,
+  combinationOf,
 } from './pair-results.ts';
 import type { PartResult } from './part.ts';
 import type { TestRequest, TestState } from './test-state.ts';
-import { listOf } from '../verdict/serial-findings.ts';
 import { coverageGaps } from './coverage.ts';
 import { restartHints } from './speed-hints.ts';
-import { withTestOutcome, type TestEnding, type TestFacts } from '../../domain/result/of-test.ts';
-import { withoutUnusedWaiter } from './implied-waiter.ts';
+import { withTestOutcome, type TestEnding } from '../../domain/result/of-test.ts';
 import { lockAnswers } from '../../domain/run/app-answers.ts';
 import { processTable } from '../../platform/processes/system-table.ts';
+import type { TestFacts } from '../../domain/result/test-facts.ts';
+import type { PartProgress, TestProgress } from '../../domain/run/test-progress.ts';
 
 export function reportOf(
   request: TestRequest,
@@ -36,13 +31,14 @@ export function reportOf(
     undoFailed: false,
   },
 ): AppReport {
-  const { file, runId, tool } = request;
+  const { file, runId, tool, shard, listOnly } = request;
+  const progress = testProgress(request, state);
   const { startedAt, runs } = state;
   const schedulers = runs.flatMap(({ scheduler }) => scheduler ?? []);
   const trials = runs.flatMap((run) => run.trials);
   const confirmations = schedulers.flatMap((scheduler) => scheduler.confirmations);
   const findings = findingsOf([...trials, ...confirmations], request.command, file.app);
-  const problems = problemsOf(request, state, findings);
+  const problems = problemsOf(request, state);
   const invariants = invariantsOf(file);
   const equivalent = {
     count: schedulers.reduce((sum, scheduler) => sum + scheduler.equivalent.count, 0),
@@ -64,6 +60,8 @@ export function reportOf(
     findings,
     problems,
     scope: requestedScope(file),
+    progress,
+    ...(shard && !listOnly && { shard: { ...shard, planned: progress.expectedTrials } }),
     servers: state.serverNotes?.servers,
     notCovered: [...gapsOf(request, state)],
     notChecked: unobservable(),
@@ -78,15 +76,13 @@ export function reportOf(
     ],
     trials,
     equivalent: schedulers.length > 0 ? equivalent : undefined,
-    operations: pairReports(request, state),
+    operations: pairReports(state),
     confirmations,
   };
-  const report = withTestOutcome(
-    { ...facts, ...withoutUnusedWaiter(facts, trials, request), answers: lockAnswers(facts) },
-    { isInterrupted: request.signal.aborted, undoFailed },
+  return withTestOutcome(
+    { ...facts, answers: lockAnswers(facts) },
+    { isInterrupted: request.signal.aborted, undoFailed, isListing: listOnly },
   );
-  if (request.listOnly && report.outcome === 'passed') return { ...report, outcome: 'listed' };
-  return withShard(report, request, state);
 }
 
 function requestedScope(file: TestRequest['file']): TestScope {
@@ -131,16 +127,6 @@ function* leftOut({ plan, runs }: TestState): Iterable<string> {
     yield `Operations not run (the test ended early): ${listOf(plan.unsurveyed)}.`;
 }
 
-function withShard(report: AppReport, { shard }: TestRequest, { runs }: TestState): AppReport {
-  if (shard === undefined) return report;
-  const isEmpty = report.outcome === 'passed' && !report.trials.some(isAcceptable);
-  return {
-    ...report,
-    outcome: isEmpty ? 'empty' : report.outcome,
-    shard: { ...shard, planned: runs.flatMap(({ scheduler }) => scheduler?.expected ?? []) },
-  };
-}
-
 function scopeOf(
   request: TestRequest,
   { plan, runs, leaseSystem = 'none' }: TestState,
@@ -167,51 +153,46 @@ function unobservable(): readonly string[] | undefined {
   return missed.length === 0 ? undefined : missed;
 }
 
-/** Correct programs can leave other data after these, so the checks of the lock are enough. */
-const abortingFaults: readonly string[] = ['error', 'crash', 'stop', 'lose-reply', 'waiter'];
-
-/** A fault that the user named cannot pass on the lock alone, if the file asks for a check of the data. */
-function uncheckedFaults({
-  file,
-  namedFaults,
-  only,
-  listOnly,
-}: TestRequest): readonly AppProblem[] {
-  const rules = serialRules(file);
-  const [rule] = rules;
-  const hasOther = file.invariants.some((one) => (one.serial ?? one['no-errors']) === undefined);
-  if (rule === undefined || hasOther || listOnly || only !== undefined) return [];
-  return namedFaults
-    .filter((fault) => !abortingFaults.includes(fault))
-    .filter((fault) => !rules.some(({ under }) => under.includes(fault)))
-    .map((fault) => ({
-      code: 'invariant-unchecked',
-      message: `no invariant checks the data under ${fault}`,
-      hint: `Add an invariant that must be satisfied after this fault, or set in ${rule.name}: under: [${[...rule.under, fault].join(', ')}]`,
-    }));
+function testProgress(request: TestRequest, state: TestState): TestProgress {
+  const { file, namedFaults, isDefault = false, lockSystem } = request;
+  const schedulers = state.runs.flatMap(({ scheduler }) => scheduler ?? []);
+  const isSerialOnly = file.invariants.every(
+    (one) => (one.serial ?? one['no-errors']) !== undefined,
+  );
+  return {
+    namedFaults,
+    isDefault,
+    hasLockService: lockSystem !== undefined,
+    serialOnly: isSerialOnly ? serialRules(file).map(({ name, under }) => ({ name, under })) : [],
+    parts: state.runs.map((run) => partProgress(run, request, state)),
+    expectedTrials: schedulers.flatMap(({ expected }) => expected),
+    untestedPairs: schedulers.flatMap(({ untestedPairs }) => untestedPairs),
+  };
 }
 
-function problemsOf(
-  request: TestRequest,
-  state: TestState,
-  findings: readonly Finding[],
-): readonly AppProblem[] {
-  const unconfirmed = findings
-    .filter(({ confirmed, tolerated }) => !confirmed && tolerated === undefined)
-    .map(({ invariant, unrepeated }): AppProblem => ({
-      code: 'shortened-lease-only',
-      message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed${unrepeated === undefined ? ' with natural expiry' : `: ${unrepeatedTexts[unrepeated]}`}`,
-      hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'run the test with --natural-expiry'}.`,
-    }));
-  const own = (run: PartResult): readonly AppProblem[] => problemsOfPart(run, request);
-  const ofParts = acrossPairs(state, own, ({ message }) => message);
-  const problems = [
+function partProgress(run: PartResult, request: TestRequest, { plan }: TestState): PartProgress {
+  const { part, baseline, scheduler, isFinished } = run;
+  const { faults } = baseline ?? part.selection;
+  // `problemsOfOperations` concerns every fault, and needs all combinations.
+  const awaitsChecks =
+    request.file.app.operations !== undefined && (!isFinished || plan?.unsurveyed !== undefined);
+  return {
+    combination: combinationOf(run, plan),
+    operations: part.file.pair,
+    faults,
+    unfinishedFaults: awaitsChecks
+      ? request.faults
+      : faults.filter((fault) => scheduler?.finishedFaults.has(fault) !== true),
+  };
+}
+
+/** What went wrong outside the trials. */
+function problemsOf(request: TestRequest, state: TestState): readonly AppProblem[] {
+  const ofParts = acrossPairs(state, problemsOfPart, ({ message }) => message);
+  return [
     ...state.problems,
     ...problemsOfOperations(request, state),
     ...(state.plan?.problems ?? []),
     ...ofParts.map(([message, problem]) => ({ ...problem, message })),
-    ...unconfirmed,
   ];
-  if (problems.length === 0 && !findings.some(isFailure)) return uncheckedFaults(request);
-  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 }

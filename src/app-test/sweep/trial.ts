@@ -33,6 +33,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { withCommentFrames } from '../locate/comments.ts';
 import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
 import { strategyOf } from '../strategies/registry.ts';
+import { showsNotApplicable } from '../../domain/result/trial.ts';
 
 export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'> {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
@@ -79,7 +80,7 @@ function execute(
   const trial = new TrialExecutor(testbed, baseline, { ...options, fault: plan.fault, folder });
   trial.observer = options.observer;
   return trial.run(plan.variant === 'same-process' ? ['A'] : ['A', 'B'], async () => {
-    const outcome = await play(trial, plan);
+    const outcome = await play(trial, plan, baseline);
     const facts = {
       ...completed(recordTrial(trial), outcome),
       maxLeaseMs: options.maxLeaseMs,
@@ -149,7 +150,11 @@ function isOrderly(
   return isPlain && outcome === 'passed' && problem === undefined && !trial.hasUnexplainedWait;
 }
 
-async function play(trial: TrialExecutor, plan: TrialSpec): Promise<StrategyResult> {
+async function play(
+  trial: TrialExecutor,
+  plan: TrialSpec,
+  { namedFaults }: Baseline,
+): Promise<StrategyResult> {
   try {
     const script = strategyOf(plan.fault).run(plan, trial.baseline);
     let step = script.next();
@@ -161,12 +166,12 @@ async function play(trial: TrialExecutor, plan: TrialSpec): Promise<StrategyResu
     return step.value;
   } catch (error) {
     if (!(error instanceof Inconclusive)) throw error;
-    // Another program may recover the jobs of a worker, whose file promises no takeover.
-    if (error.problem.code === 'no-takeover' && trial.testbed.lock === undefined)
-      return notReached(error.problem.message);
-    if (plan.fault === 'waiter' && trial.baseline.namesWaiter !== true)
-      return notReached(error.problem.message);
-    return { outcome: 'inconclusive', problem: error.problem };
+    const { problem } = error;
+    const isNamed = namedFaults.includes(plan.fault);
+    const hasLockService = trial.testbed.lock !== undefined;
+    return showsNotApplicable(problem, plan.fault, { isNamed, hasLockService })
+      ? notReached(problem.message)
+      : { outcome: 'inconclusive', problem };
   }
 }
 

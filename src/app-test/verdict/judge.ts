@@ -14,10 +14,11 @@ import { exercisedInvariants, leaseViolations } from './lock-invariants.ts';
 import { codeText, isError } from './outcomes.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
-import { listOf, responseFields, serialViolation, undecidedProblem } from './serial-findings.ts';
+import { responseFields, serialViolation, undecidedProblem } from './serial-findings.ts';
 import { judgeSerial, SerialCheck } from './serial.ts';
 import type { ViolationCause } from '../../domain/run/violation.ts';
 import { breachesOf, isLackOfProgress } from './contract.ts';
+import { listOf } from '../../domain/amount.ts';
 
 export interface TrialVerdict extends Pick<
   TrialReport,

@@ -11,10 +11,10 @@ import {
   rulesUnder,
 } from '../record/result.ts';
 import type { Reference } from './reference.ts';
-import { listOf } from './serial-findings.ts';
 import { columnsOf, idOf, notIgnored, tablesOf } from './tables.ts';
 import { remainders } from './variation.ts';
 import { writtenBy } from './writes.ts';
+import { listOf } from '../../domain/amount.ts';
 
 type Runs = Reference['repeats'][number];
 

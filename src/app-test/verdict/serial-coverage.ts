@@ -3,8 +3,8 @@ import type { AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { type SerialRule, rulesUnder } from '../record/result.ts';
 import type { Reference } from './reference.ts';
-import { listOf } from './serial-findings.ts';
 import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
+import { listOf } from '../../domain/amount.ts';
 
 type Treatment = 'masked' | 'lock' | 'renamed';
 

@@ -1,7 +1,7 @@
 /** Words the result of a `serial` invariant. */
 import { groupBy } from '../../domain/group-by.ts';
 import { isHttpWrite, shownRow, valueDifferences, type Reveal } from './differences.ts';
-import { amount } from '../../domain/amount.ts';
+import { amount, listOf } from '../../domain/amount.ts';
 import { type AppProblem, type InstanceName, otherInstance } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { mailText } from '../../domain/run/mail-text.ts';
@@ -16,12 +16,6 @@ import { writtenBy } from './writes.ts';
 
 const maxRows = 10;
 const maxNames = 12;
-
-export function listOf(all: readonly string[]): string {
-  const names = [...new Set(all)];
-  const rest = names.length > maxNames ? ` and ${names.length - maxNames} more` : '';
-  return `${names.slice(0, maxNames).join(', ')}${rest}`;
-}
 
 export function serialViolation(
   check: SerialCheck,

@@ -43,7 +43,7 @@ export function mergeShards(shards: readonly SavedShard[]): StoredRun {
         folder: first.folder,
         report: { ...combineScenarios(first, runs, header.merged), ...header },
       }
-    : { ...combineTrials(first, tests, problems), ...header };
+    : { ...combineTrials(first, tests, header.merged), ...header };
 }
 
 export function notShards(message: string): UsageError {

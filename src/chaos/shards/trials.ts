@@ -1,4 +1,4 @@
-/** Combines the results in the shards of `test`. */
+/** Combines the facts in the shards of `test`. `domain/result` judges them as it does a whole test. */
 import { mergedPairs } from '../../domain/run/operation-pairs.ts';
 import { exitCodes } from '../../domain/errors.ts';
 import {
@@ -7,16 +7,14 @@ import {
   type AppReport,
   type TrialSpec,
 } from '../../domain/run/app-report.ts';
-import { shardName, type ShardProblem, type ShardRecord } from '../../domain/run/shard.ts';
+import { shardName, type ShardRecord, type Merge } from '../../domain/run/shard.ts';
 import { isInShard } from './share.ts';
-import {
-  bestFindings,
-  invariantVerdicts,
-  isFailure,
-  untestedFaults,
-} from '../../domain/run/app-verdicts.ts';
+import { bestFindings, invariantVerdicts } from '../../domain/run/app-verdicts.ts';
 import { withTestOutcome } from '../../domain/result/of-test.ts';
 import { lockAnswers } from '../../domain/run/app-answers.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import { progressOf } from '../../domain/result/test-facts.ts';
+import type { PartProgress, TestProgress } from '../../domain/run/test-progress.ts';
 
 export type TrialShard = AppReport & { readonly shard: ShardRecord<string> };
 
@@ -27,28 +25,31 @@ function unique<T>(items: readonly T[], keyOf: (item: T) => string = String): re
 export function combineTrials(
   firstShard: TrialShard,
   shards: readonly TrialShard[],
-  shardProblems: readonly ShardProblem[],
+  merged: Merge,
 ): AppReport {
   const first = shards.find(({ planned }) => planned.length > 0) ?? firstShard;
   const trials = shards.flatMap((shard) => shard.trials);
   const findings = bestFindings(shards.flatMap((shard) => shard.findings));
-  const problems: AppProblem[] = [...shardProblems, ...shards.flatMap((shard) => shard.problems)];
-  // Only a shard that has seen the program wait reports `waiter`.
+  // A shard leaves out an optional fault that none of its own trials reached.
   const faults = unique([first, ...shards].flatMap((shard) => shard.faults));
-  if (problems.length === 0 && !findings.some(isFailure))
-    problems.push(...lostTrials(shards), ...untestedFaults(faults, trials));
-  if (problems.length === 0) problems.push(...interruptions(shards));
+  const skippedFaults = unique(
+    [...shards, first].flatMap((shard) => shard.skippedFaults),
+    ({ fault }) => fault,
+  );
   const undoFailed = shards.some(({ exitCode }) => exitCode === exitCodes.undo);
   const notChecked = unique(shards.flatMap((shard) => shard.notChecked ?? []));
   const facts = {
     ...first,
+    shard: undefined,
+    merged,
+    progress: combinedProgress(first, shards),
     faults,
-    skippedFaults: first.skippedFaults.filter(({ fault }) => !faults.includes(fault)),
+    skippedFaults: skippedFaults.filter(({ fault }) => !faults.includes(fault)),
     ...(notChecked.length > 0 && { notChecked }),
     ...coverageOf(shards),
     verdicts: first.verdicts && invariantVerdicts(first.verdicts, { trials, findings }),
     findings,
-    problems: unique(problems, ({ message }) => message),
+    problems: [...merged.problems, ...shards.flatMap(problemsOf)],
     trials,
     equivalent: first.equivalent && {
       count: shards.reduce((sum, { equivalent }) => sum + (equivalent?.count ?? 0), 0),
@@ -66,31 +67,39 @@ export function combineTrials(
   );
 }
 
-function interruptions(shards: readonly TrialShard[]): readonly AppProblem[] {
-  return shards
-    .filter(({ outcome }) => outcome === 'interrupted')
-    .map(({ shard }) => ({
-      code: 'not-finished',
-      message: `shard ${shardName(shard)} was interrupted`,
-      hint: 'Run that shard again.',
-    }));
+/** Ctrl-C after the last trial leaves no problem in the shard's report. */
+function problemsOf({ outcome, problems, shard }: TrialShard): readonly AppProblem[] {
+  if (outcome !== 'interrupted' || problems.some(({ faults }) => faults === undefined))
+    return problems;
+  const message = `shard ${shardName(shard)} was interrupted`;
+  return [...problems, { code: 'not-finished', message, hint: 'Run that shard again.' }];
 }
 
-/** Trials that one shard expected and their own shard did not run. */
-function lostTrials(shards: readonly TrialShard[]): readonly AppProblem[] {
-  const ran = new Set(
-    shards.flatMap(({ trials, equivalent }) => [
-      ...trials.map(({ id }) => id),
-      ...(equivalent?.points ?? []),
-    ]),
+function combinedProgress(first: TrialShard, shards: readonly TrialShard[]): TestProgress {
+  const all = shards.map(progressOf);
+  const parts = groupBy(
+    all.flatMap((one) => one.parts),
+    ({ combination }) => combination ?? '',
   );
-  return unique(shards.flatMap(({ shard }) => shard.planned))
-    .filter((id) => !ran.has(id))
-    .map((id) => ({
-      code: 'shard-mismatched',
-      message: `no shard ran trial ${id}, because the program sent different requests on different shards`,
-      hint: 'Make the program do the same work on every machine, or run without --shard.',
-    }));
+  return {
+    ...progressOf(first),
+    namedFaults: unique(all.flatMap(({ namedFaults }) => namedFaults)),
+    parts: [...parts.values()].map((shares) => combinedPart(shares, shards.length)),
+    expectedTrials: unique(shards.flatMap(({ shard }) => shard.planned)),
+    untestedPairs: all.flatMap(({ untestedPairs }) => untestedPairs),
+  };
+}
+
+/** A fault is known to have finished only if every shard says so. */
+function combinedPart(shares: readonly PartProgress[], shardCount: number): PartProgress {
+  const unfinished = shares
+    .map(({ unfinishedFaults }) => unfinishedFaults)
+    .filter((one) => one !== undefined);
+  return {
+    ...shares[0],
+    faults: unique(shares.flatMap(({ faults }) => faults)),
+    unfinishedFaults: unfinished.length === shardCount ? unique(unfinished.flat()) : undefined,
+  };
 }
 
 function coverageOf(
@@ -100,7 +109,9 @@ function coverageOf(
     shards.flatMap((shard) => shard.planned),
     trialId,
   );
+  const ran = new Set(shards.flatMap(({ trials }) => trials.map(({ id }) => id)));
   const isUnseen = (spec: TrialSpec): boolean =>
+    !ran.has(trialId(spec)) &&
     shards.some(
       (owner) =>
         isInShard(spec, owner.shard) && !owner.planned.map(trialId).includes(trialId(spec)),

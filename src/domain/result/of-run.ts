@@ -14,6 +14,8 @@ import {
 import { schemeOf } from '../run/provenance.ts';
 import type { Circumstance } from '../faults/traits.ts';
 import { traitsOf } from '../faults/table.ts';
+import { controlProblems } from './controls.ts';
+import { isProven } from './proof.ts';
 
 type RunFacts = Omit<RunReport, 'outcome' | 'exitCode'>;
 
@@ -67,7 +69,7 @@ function caseOf(cell: CellReport, report: RunFacts, ownWorkers: readonly string[
   const { main, situation, outcome, column } = cell;
   const subject = subjectOf(cell);
   const verdicts = main === undefined ? [] : caseVerdicts(main);
-  const problems = [...cell.problems, ...missingEvidence(cell)];
+  const problems = [...new Set([...cell.problems, ...missingEvidence(cell)])];
   if (outcome !== 'passed' && caseOutcome({ verdicts, problems }) === 'passed')
     problems.push(`it was recorded as ${outcome}`);
   return {
@@ -111,12 +113,16 @@ export function caseVerdicts(main: ExecutionReport): readonly CaseVerdict[] {
     });
 }
 
-function missingEvidence({ main, situation }: CellReport): readonly string[] {
+function missingEvidence({ main, situation, controls }: CellReport): readonly string[] {
   if (main === undefined) return ['its steps did not run'];
-  if (main.protection !== undefined) return [];
+  const problems = [...main.problems, ...controlProblems(main, controls)];
+  if (main.protection !== undefined) return problems;
   const needsFault = situation?.fault !== undefined;
   return [
-    ...main.faults.flatMap(({ fault, proven }) => (proven ? [] : `${fault} is not proven`)),
+    ...problems,
+    ...main.faults.flatMap(({ fault, proven, evidence }) =>
+      proven && isProven(evidence) ? [] : `${fault} is not proven`,
+    ),
     ...(needsFault && main.faults.length === 0 ? ['its fault was not injected'] : []),
     ...(main.invariants.length === 0 ? ['no invariant was checked'] : []),
   ];

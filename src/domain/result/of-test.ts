@@ -6,8 +6,8 @@ import {
   type AppReport,
   type Finding,
   type TrialReport,
+  type AppProblem,
 } from '../run/app-report.ts';
-import { isAcceptable } from '../run/app-verdicts.ts';
 import { isLeftBroken } from '../run/cluster-report.ts';
 import { judgeResult } from './outcome.ts';
 import {
@@ -19,38 +19,95 @@ import {
 } from './result.ts';
 import type { Circumstance } from '../faults/traits.ts';
 import { traitsOf } from '../faults/table.ts';
-
-export type TestFacts = Omit<AppReport, 'outcome' | 'exitCode'>;
+import { isAcceptable } from './trial.ts';
+import { amount } from '../amount.ts';
+import type { RunOutcome } from '../run/run-report.ts';
+import { judgeCombinations } from './combinations.ts';
+import { withoutUnusedFaults } from './left-out.ts';
+import { isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
+import { coveredTrials, problemsOfTest } from './test-problems.ts';
 
 export interface TestEnding {
   readonly isInterrupted: boolean;
   readonly undoFailed: boolean;
+  /** `--list` found the points, and ran no trial. */
+  readonly isListing?: boolean;
 }
 
-export function withTestOutcome(facts: TestFacts, ending: TestEnding): AppReport {
-  const { outcome, exitCode } = judgeResult(resultOf(facts, ending));
-  const words = { failed: 'violated', unreachable: 'inconclusive' } as const;
-  const word = outcome === 'failed' || outcome === 'unreachable' ? words[outcome] : outcome;
-  return { ...facts, outcome: word, exitCode };
+/** Judges a whole test, one shard, or the combined facts of all shards. */
+export function withTestOutcome(reported: TestFacts, ending: TestEnding): AppReport {
+  const { isListing = false } = ending;
+  const facts = withoutUnusedFaults(reported);
+  const problems = problemsOfTest(facts, isListing);
+  const { outcome, exitCode } = judgeResult(resultOf(facts, problems.all, ending));
+  const words: Readonly<Record<RunOutcome, AppReport['outcome']>> = {
+    passed: isListing ? 'listed' : passedWord(facts),
+    failed: 'violated',
+    inconclusive: 'inconclusive',
+    unreachable: 'inconclusive',
+    interrupted: 'interrupted',
+  };
+  const operations = isListing ? facts.operations : judgeCombinations(facts);
+  return { ...facts, problems: problems.shown, operations, outcome: words[outcome], exitCode };
 }
 
+function passedWord({ shard, trials }: TestFacts): AppReport['outcome'] {
+  return shard === undefined || trials.some(isAcceptable) ? 'passed' : 'empty';
+}
+
+/** A stored pass must follow from the facts, and no other stored outcome becomes a pass. */
 export function resultOfTest(report: AppReport): ChaosResult {
-  return resultOf(report, {
-    isInterrupted: report.outcome === 'interrupted',
-    undoFailed: report.exitCode === exitCodes.undo,
+  const { outcome, exitCode } = report;
+  const ending = {
+    isInterrupted: outcome === 'interrupted',
+    undoFailed: exitCode === exitCodes.undo,
+  };
+  const result = resultOf(report, problemsOfTest(report, outcome === 'listed').all, ending);
+  if (outcome === 'passed' || judgeResult(result).outcome !== 'passed') return result;
+  return { ...result, problems: [`it was recorded as ${outcome}`] };
+}
+
+/** An early end affects the faults that it left open. If there is none, it affects all. */
+function casesOf(
+  test: TestFacts,
+  problems: readonly AppProblem[],
+  isInterrupted: boolean,
+): readonly Case[] {
+  const inconclusive = problems.flatMap(({ faults = [] }) => faults);
+  const faults = [
+    ...new Set([...test.faults, ...test.findings.map(({ fault }) => fault), ...inconclusive]),
+  ];
+  const open = faults.filter((fault) => isUnfinished(test, fault) || inconclusive.includes(fault));
+  return faults.map((fault) => {
+    const wasCutShort = open.length === 0 || open.includes(fault);
+    const own = problems.filter((one) => one.faults?.includes(fault));
+    const ends = wasCutShort ? problems.filter(isEarlyEnd) : [];
+    return {
+      ...caseOf(test, fault),
+      problems: [...new Set([...own, ...ends].map(({ message }) => message))],
+      endedAs: wasCutShort && isInterrupted ? 'interrupted' : undefined,
+    };
   });
 }
 
-function resultOf(test: TestFacts, { isInterrupted, undoFailed }: TestEnding): ChaosResult {
+function isEarlyEnd({ code, faults }: AppProblem): boolean {
+  return code === 'not-finished' && faults === undefined;
+}
+
+function resultOf(
+  test: TestFacts,
+  problems: readonly AppProblem[],
+  { isInterrupted, undoFailed }: TestEnding,
+): ChaosResult {
   const { runId, startedAt, merged, cluster, notChecked = [] } = test;
-  const faults = new Set([...test.faults, ...test.findings.map(({ fault }) => fault)]);
-  const endedAs = isInterrupted ? 'interrupted' : undefined;
   return {
     runId,
     startedAt,
     lastStartedAt: merged?.lastStartedAt ?? startedAt,
-    cases: [...faults].map((fault) => ({ ...caseOf(test, fault), endedAs })),
-    problems: test.problems.map(({ message }) => message),
+    cases: casesOf(test, problems, isInterrupted),
+    problems: problems
+      .filter((one) => one.faults === undefined && !isEarlyEnd(one))
+      .map(({ message }) => message),
     // `test` does not start if a fault that the user named cannot run.
     omissions: test.skippedFaults.map(({ fault, reason, lacksPermission }) => ({
       name: fault,
@@ -63,22 +120,25 @@ function resultOf(test: TestFacts, { isInterrupted, undoFailed }: TestEnding): C
   };
 }
 
-function caseOf(test: TestFacts, fault: string): Case {
+function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
   const { name, origin } = test;
   const trials = test.trials.filter((trial) => trial.fault === fault);
   const findings = test.findings.filter((finding) => finding.fault === fault);
   const passed = trials.filter(({ outcome }) => outcome === 'passed').length;
-  const limits = test.notCovered.filter((note) => note.includes(`${fault} pair`));
+  const untestedPairs = progressOf(test)
+    .untestedPairs.filter((one) => one.fault === fault)
+    .reduce((sum, { count }) => sum + count, 0);
+  const limit =
+    untestedPairs === 0 ? '' : ` (${amount(untestedPairs, 'more pair')} not run or not reached)`;
   return {
     subject: name,
-    title: [`${passed} of ${trials.length} trials passed`, ...limits].join('. '),
+    title: `${passed} of ${trials.length} trials passed${limit}`,
     code: origin?.example === false ? 'program' : 'example',
     source: origin?.source,
     servers: serversOf(test),
     fault,
     circumstances: circumstancesOf(test, fault, trials),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
-    problems: [],
     isPartial: !isComplete(test, fault),
   };
 }
@@ -167,11 +227,12 @@ function hasLateRelease({ points }: TestFacts, trials: readonly TrialReport[]): 
   return tested.includes('release') && (!renews || tested.includes('renew'));
 }
 
-function isComplete({ origin, planned, trials, equivalent }: TestFacts, fault: string): boolean {
-  const ran = new Set([...trials.map(({ id }) => id), ...(equivalent?.points ?? [])]);
+function isComplete(test: TestFacts, fault: string): boolean {
+  const covered = coveredTrials(test);
   return (
-    origin?.only === undefined &&
-    planned.every((spec) => spec.fault !== fault || ran.has(trialId(spec)))
+    test.origin?.only === undefined &&
+    !progressOf(test).parts.some(({ unfinishedFaults }) => unfinishedFaults?.includes(fault)) &&
+    test.planned.every((spec) => spec.fault !== fault || covered.has(trialId(spec)))
   );
 }
 

@@ -12,6 +12,7 @@ import type { CodeFrame, Violation, ViolationCause, LockAnswers } from './violat
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestedSource } from './provenance.ts';
 import type { FaultNeed } from '../faults/traits.ts';
+import type { TestProgress } from './test-progress.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -75,6 +76,8 @@ export interface AppProblem {
   readonly message: string;
   /** The remedy. Reports of earlier versions may lack it. */
   readonly hint: string;
+  /** Set if it affects only the results of these faults. */
+  readonly faults?: readonly AppFaultName[];
 }
 
 /** What a request did to the sender's own lock. */
@@ -329,6 +332,8 @@ export interface AppReport extends Sharded<string> {
   readonly problems: readonly AppProblem[];
   /** Absent in older reports. */
   readonly scope?: TestScope | undefined;
+  /** Absent in older reports. */
+  readonly progress?: TestProgress | undefined;
   /** Absent in older reports. */
   readonly servers?: readonly TestedServer[] | undefined;
   /** Absent in older reports. */

@@ -1,13 +1,7 @@
 /** What the trials of a test, or of all its shards, show together. */
 import { raceOf } from './operation-pairs.ts';
 import { amount } from '../amount.ts';
-import type {
-  AppProblem,
-  AppReport,
-  Finding,
-  InvariantVerdict,
-  TrialReport,
-} from './app-report.ts';
+import type { AppReport, Finding, InvariantVerdict, TrialReport } from './app-report.ts';
 import type { CauseCode } from './violation.ts';
 import { needs, type FaultNeed } from '../faults/traits.ts';
 import { testTraitsOf } from '../faults/table.ts';
@@ -91,71 +85,10 @@ export function invariantVerdicts(
   });
 }
 
-/** Whether a trial ran to its end and violated nothing but accepted risks. */
-export function isAcceptable({ outcome, violations, note }: TrialReport): boolean {
-  if (outcome !== 'violated') return outcome === 'passed';
-  return note === undefined && violations.every(({ tolerated }) => tolerated !== undefined);
-}
-
-/** A test passes only if each of its faults has an acceptable trial that exercised an invariant. */
-export function untestedFaults(
-  faults: readonly string[],
-  trials: readonly TrialReport[],
-): readonly AppProblem[] {
-  return faults.flatMap((fault) => {
-    const own = trials.filter((trial) => trial.fault === fault);
-    if (own.some((trial) => isAcceptable(trial) && trial.exercised?.length !== 0)) return [];
-    if (own.some(isAcceptable)) return nothingChecked(own);
-    return fault === 'waiter' ? noWaiter(own) : nothingTested(own);
-  });
-}
-
-function noWaiter([first]: readonly TrialReport[]): AppProblem {
-  return {
-    code: 'point-not-reached',
-    message: `no waiter trial was conclusive: ${first?.note ?? 'the program does not release its lock'}`,
-    hint: 'This fault requires a program that waits for a busy lock, and releases it after its work. To leave it out, list the others under "faults".',
-  };
-}
-
-function nothingChecked([first]: readonly TrialReport[]): AppProblem {
-  const fault = first?.fault ?? '';
-  return {
-    code: 'invariant-unchecked',
-    message: `no ${fault} trial exercised an invariant`,
-    hint: `Add an invariant that must be satisfied after this fault, or add ${fault} to "under" of the serial invariant.`,
-  };
-}
-
 /** The warnings of the trials, each with the number of trials that have it. */
 export function warningsOf(trials: readonly TrialReport[]): readonly string[] {
   const all = trials.flatMap(({ warnings = [] }) => warnings);
   return [...new Set(all)].map(
     (text) => `In ${amount(all.filter((one) => one === text).length, 'trial')}, ${text}.`,
   );
-}
-
-function nothingTested(trials: readonly TrialReport[]): AppProblem {
-  const [first] = trials;
-  if (first === undefined)
-    return {
-      code: 'no-work',
-      message: 'the program sent no request while it held the lock',
-      hint: 'Give it work to do in "setup", and declare the servers that it writes to under "dependencies".',
-    };
-  const takesOver = first.point.anywhere !== true && first.outcome !== 'violated';
-  if (takesOver && !trials.some(({ takeover }) => takeover))
-    return {
-      code: 'no-takeover',
-      message: `no other instance took over the lock in any ${first.fault} trial: ${first.note ?? ''}`,
-      hint: 'If B recovers the work on a timer, add the time that it needs under "app", such as "takeover: 5m".',
-    };
-  return {
-    code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
-    message: `no ${first.fault} trial was conclusive: ${first.note ?? ''}`,
-    hint:
-      first.outcome === 'not-delivered'
-        ? 'Raise the idle timeouts of that server for the test.'
-        : 'Make "setup" give the program the same work in every trial. To leave this fault out, list the others under "faults".',
-  };
 }

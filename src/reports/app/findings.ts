@@ -13,6 +13,7 @@ import { table, type TextSpan, type Table, type TonedText } from '../model.ts';
 import { concernsClient } from '../../domain/run/app-answers.ts';
 import { needs, type FaultNeed } from '../../domain/faults/traits.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
+import { isUntested } from '../../domain/result/trial.ts';
 
 const needTitles: Readonly<Record<FaultNeed, string>> = {
   'no-fault': 'With no fault',
@@ -31,8 +32,7 @@ interface NeedGroup extends TonedText {
 /** In the order in which to fix them. A group that was tested is shown even without a violation. */
 export function needGroups({ findings, trials, skippedFaults }: AppReport): readonly NeedGroup[] {
   const applied = trials.filter(
-    (trial) =>
-      !skippedFaults.some(({ fault }) => fault === trial.fault) || trial.outcome !== 'not-reached',
+    (trial) => !skippedFaults.some(({ fault }) => fault === trial.fault) || !isUntested(trial),
   );
   return needs.flatMap((need) => {
     const own = findings

@@ -16,6 +16,7 @@ import type { FindFault } from '../faults/catalog.ts';
 import { participantOf } from '../faults/participant.ts';
 import type { ResultMessage } from '../workers/worker-protocol.ts';
 import { stringToText } from '../../domain/text.ts';
+import { isProven } from '../../domain/result/proof.ts';
 
 type FaultStep = Step & { kind: 'fault' };
 
@@ -307,10 +308,6 @@ function divide({ proxies }: Actor, sideOf: SideOf | undefined, isIsolated: bool
 function eventOf(step: FaultStep, { target }: ActiveFault) {
   const { fault, id: faultId } = step;
   return { kind: 'fault', process: 'nemesis', source: 'driver', fault, faultId, target } as const;
-}
-
-function isProven(evidence: readonly EvidenceReport[]): boolean {
-  return evidence.length > 0 && evidence.every(({ holds }) => holds);
 }
 
 function toReport(

@@ -18,6 +18,7 @@ import { joinVerdicts, type CheckResult } from '../../domain/run/verdict.ts';
 import type { ReportedEnd } from '../../chaos/early-end.ts';
 import { caseOutcome } from '../../domain/result/outcome.ts';
 import { caseVerdicts } from '../../domain/result/of-run.ts';
+import { controlProblems } from '../../domain/result/controls.ts';
 
 /** One report per invariant of the scenario, in its order. */
 export function invariantReports(
@@ -82,36 +83,6 @@ export function judgeControl(control: ControlSpec, execution: ExecutionReport): 
     .join('; ');
   return { mutate, result, note: `${name} is ${verdict}, not ${expected}: ${why}`, arm: execution };
 }
-
-/** Returns the reasons why the controls do not prove that a violation would be detected. */
-export function controlProblems(
-  main: ExecutionReport | undefined,
-  controls: readonly ControlReport[],
-): readonly string[] {
-  const broken = controls
-    .filter(({ result }) => !['went-red', 'not-needed', 'prevented'].includes(result))
-    .map(({ mutate, result, note }) => `control ${mutate} ${controlWords[result]}: ${note}`);
-  const red = controls.some(({ result }) => result === 'went-red' || result === 'not-needed');
-  // A violation in the main execution also proves detection.
-  const seen = main?.invariants.some(
-    ({ verdict, expected, reportOnly }) =>
-      verdict === 'violated' && (expected === 'violated' || !reportOnly),
-  );
-  if (red || seen === true || broken.length > 0 || main?.protection !== undefined) return broken;
-  return [
-    'no control run (the scenario with one protection removed) failed as expected, so it is unknown whether a violation would be detected',
-  ];
-}
-
-/** The display text of each control result. */
-export const controlWords: Readonly<Record<ControlReport['result'], string>> = {
-  'went-red': 'failed as expected',
-  'not-needed': 'violated nothing',
-  'stayed-green': 'did not fail',
-  prevented: 'prevented by design',
-  'not-run': 'was not run',
-  inconclusive: 'is inconclusive',
-};
 
 /**
  * Combines the executions of one cell.

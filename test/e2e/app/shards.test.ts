@@ -109,7 +109,7 @@ test('the checklist credits only what the trials tested', () => {
     }),
   ).toEqual(['idle', 'unknown']);
   expect(states('fence-checked', { ...merged, trials: merged.trials.slice(1) })).toEqual([
-    'unknown',
+    'missing',
   ]);
   expect(states('owner', { ...merged, startedAt: '2020-01-01T00:00:00Z' })).toEqual(['stale']);
   expect(states('owner', { ...merged, origin: { example: true } })).toEqual([]);
@@ -129,6 +129,7 @@ test.each([
       ...merged,
       ...{
         faults: ['overlap'],
+        progress: undefined,
         planned: [],
         findings,
         origin: { example: false, distinctB: true },

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
-import { untestedFaults } from '../../../src/domain/run/app-verdicts.ts';
 import { knownVerdicts, savedRecords, type SavedTest } from '../../helpers/known-verdicts.ts';
 import { judgeSaved } from './judge-saved.ts';
+import { untestedFaults } from '../../../src/domain/result/untested.ts';
 
 function judge(saved: SavedTest, change: object = {}) {
   const verdicts = judgeSaved(saved, change);

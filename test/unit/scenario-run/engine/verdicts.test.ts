@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { retryReasons } from '../../../../src/scenario-run/engine/scheduling.ts';
 import {
   cellOutcome,
-  controlProblems,
   judgeCell,
   judgeControl,
 } from '../../../../src/scenario-run/engine/verdicts.ts';
@@ -13,6 +12,7 @@ import {
   type InvariantReport,
 } from '../../../../src/domain/run/run-report.ts';
 import type { Verdict } from '../../../../src/domain/run/verdict.ts';
+import { controlProblems } from '../../../../src/domain/result/controls.ts';
 
 function invariant(verdict: Verdict, expected: Verdict = 'held'): InvariantReport {
   return {

@@ -1,0 +1,37 @@
+/** A fault that may be left out, and that turned out not to apply, is reported as skipped. */
+import { testTraitsOf } from '../faults/table.ts';
+import { isFailure } from '../run/app-verdicts.ts';
+import { isRequired, isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
+import { isUntested } from './trial.ts';
+
+export function withoutUnusedFaults(test: TestFacts): TestFacts {
+  const { isDefault } = progressOf(test);
+  const unused = test.faults.filter((fault) => isUnused(test, fault));
+  const skipped = unused.map((fault) => {
+    const first = test.trials.find((trial) => trial.fault === fault);
+    const reason = first?.note ?? 'the program was not seen to wait for its lock';
+    return { fault, reason, lacksPermission: false };
+  });
+  // Most programs never wait, and a default test needs no line about that.
+  const isWorthNaming = (fault: string): boolean =>
+    !isDefault ||
+    testTraitsOf(fault).mayBeLeftOut !== 'always' ||
+    test.trials.some((trial) => trial.fault === fault);
+  return {
+    ...test,
+    faults: test.faults.filter((fault) => !unused.includes(fault)),
+    skippedFaults: [...test.skippedFaults, ...skipped].filter(({ fault }) => isWorthNaming(fault)),
+    planned: test.planned.filter(({ fault }) => !unused.includes(fault)),
+  };
+}
+
+function isUnused(test: TestFacts, fault: string): boolean {
+  if (isRequired(fault, progressOf(test))) return false;
+  const trials = test.trials.filter((trial) => trial.fault === fault);
+  // Its remaining trials might apply. After a violation, they no longer matter.
+  const isPending = isUnfinished(test, fault) && test.planned.some((spec) => spec.fault === fault);
+  if (isPending && !test.findings.some(isFailure)) return false;
+  return trials.length === 0
+    ? testTraitsOf(fault).mayBeLeftOut === 'always'
+    : trials.every(isUntested);
+}

@@ -1,0 +1,56 @@
+/** What one trial of `test` counts for. */
+import { testTraitsOf } from '../faults/table.ts';
+import type { AppProblem, TrialReport } from '../run/app-report.ts';
+import type { Violation } from '../run/violation.ts';
+import { proofProblem } from './proof.ts';
+
+/** Why the trial cannot count towards a pass. Its stored outcome is not trusted without its proof. */
+export function trialProblem(trial: TrialReport): AppProblem | undefined {
+  const { fault, outcome, evidence, problem } = trial;
+  if (problem !== undefined || !isAcceptable(trial)) return problem;
+  // A deadlock ends a trial before it has evidence, and the file may tolerate that.
+  if (outcome === 'violated' && evidence.length === 0) return undefined;
+  return proofProblem(fault, evidence);
+}
+
+export function preventsPass(trial: TrialReport): boolean {
+  return (
+    trialProblem(trial) !== undefined ||
+    trial.violations.some(({ tolerated }) => tolerated === undefined)
+  );
+}
+
+/** The program did not behave as the trial requires, so the trial says nothing about it. */
+export function isUntested({ outcome }: TrialReport): boolean {
+  return outcome === 'not-reached' || outcome === 'not-delivered';
+}
+
+/** Whether a problem only shows that the fault does not apply. The trial is then `not-reached`. */
+export function showsNotApplicable(
+  { code }: AppProblem,
+  fault: string,
+  { isNamed, hasLockService }: Readonly<Record<'isNamed' | 'hasLockService', boolean>>,
+): boolean {
+  // Another program may recover the jobs of a worker, whose file promises no takeover.
+  if (code === 'no-takeover' && !hasLockService) return true;
+  return testTraitsOf(fault).mayBeLeftOut === 'always' && !isNamed;
+}
+
+/** Whether a trial ran to its end and violated nothing but accepted risks. */
+export function isAcceptable({ outcome, violations, note }: TrialReport): boolean {
+  if (outcome !== 'violated') return outcome === 'passed';
+  return note === undefined && violations.every(({ tolerated }) => tolerated !== undefined);
+}
+
+/** A shortened lease does not advance A's clock, so it can defeat a correct deadline check. */
+export function isConfirmed(trial: TrialReport, { cause, alreadySent }: Violation): boolean {
+  if (trial.expiry !== 'shortened' || cause?.code === 'lease-too-long') return true;
+  return trial.unrepeated !== undefined && alreadySent === true;
+}
+
+/** The violations that fail the test. */
+export function failures(trials: readonly TrialReport[]): readonly Violation[] {
+  return trials.flatMap((trial) =>
+    trial.violations.filter((one) => one.tolerated === undefined && isConfirmed(trial, one)),
+  );
+}

@@ -1,0 +1,63 @@
+/** Explains why the trials of a fault tested nothing. */
+import type { AppProblem, TrialReport } from '../run/app-report.ts';
+import { isAcceptable } from './trial.ts';
+import { testTraitsOf } from '../faults/table.ts';
+
+/** A test passes only if each of its faults has an acceptable trial that exercised an invariant. */
+export function untestedFaults(
+  faults: readonly string[],
+  trials: readonly TrialReport[],
+): readonly AppProblem[] {
+  return faults.flatMap((fault) => {
+    const own = trials.filter((trial) => trial.fault === fault);
+    if (own.some((trial) => isAcceptable(trial) && trial.exercised?.length !== 0)) return [];
+    return { ...whyUntested(fault, own), faults: [fault] };
+  });
+}
+
+function whyUntested(fault: string, trials: readonly TrialReport[]): AppProblem {
+  if (trials.some(isAcceptable)) return nothingChecked(trials);
+  return testTraitsOf(fault).need === 'wait' ? noWaiter(trials) : nothingTested(trials);
+}
+
+function noWaiter([first]: readonly TrialReport[]): AppProblem {
+  return {
+    code: 'point-not-reached',
+    message: `no waiter trial was conclusive: ${first?.note ?? 'the program does not release its lock'}`,
+    hint: 'This fault requires a program that waits for a busy lock, and releases it after its work. To leave it out, list the others under "faults".',
+  };
+}
+
+function nothingChecked([first]: readonly TrialReport[]): AppProblem {
+  const fault = first?.fault ?? '';
+  return {
+    code: 'invariant-unchecked',
+    message: `no ${fault} trial exercised an invariant`,
+    hint: `Add an invariant that must be satisfied after this fault, or add ${fault} to "under" of the serial invariant.`,
+  };
+}
+
+function nothingTested(trials: readonly TrialReport[]): AppProblem {
+  const [first] = trials;
+  if (first === undefined)
+    return {
+      code: 'no-work',
+      message: 'the program sent no request while it held the lock',
+      hint: 'Give it work to do in "setup", and declare the servers that it writes to under "dependencies".',
+    };
+  const takesOver = first.point.anywhere !== true && first.outcome !== 'violated';
+  if (takesOver && !trials.some(({ takeover }) => takeover))
+    return {
+      code: 'no-takeover',
+      message: `no other instance took over the lock in any ${first.fault} trial: ${first.note ?? ''}`,
+      hint: 'If B recovers the work on a timer, add the time that it needs under "app", such as "takeover: 5m".',
+    };
+  return {
+    code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
+    message: `no ${first.fault} trial was conclusive: ${first.note ?? ''}`,
+    hint:
+      first.outcome === 'not-delivered'
+        ? 'Raise the idle timeouts of that server for the test.'
+        : 'Make "setup" give the program the same work in every trial. To leave this fault out, list the others under "faults".',
+  };
+}

@@ -1,0 +1,32 @@
+/** What a test was asked to run, and how far it got. `domain/result` judges its trials against this. */
+import type { AppFaultName } from './app-faults.ts';
+import type { OperationPair } from './operation-pairs.ts';
+
+/** A test has one part for each combination of operations, or else a single one. */
+export interface PartProgress {
+  /** Its name under `operations` in the report, such as `pay/refund`. */
+  readonly combination?: string | undefined;
+  /** Equal to that of its trials. */
+  readonly operations?: OperationPair | undefined;
+  readonly faults: readonly AppFaultName[];
+  /** Those with trials or checks left when the test ended. Undefined if an older shard does not say. */
+  readonly unfinishedFaults: readonly AppFaultName[] | undefined;
+}
+
+export interface TestProgress {
+  readonly namedFaults: readonly AppFaultName[];
+  /** The user selected no faults. */
+  readonly isDefault: boolean;
+  /** False if any lock was only found in a dependency. */
+  readonly hasLockService: boolean;
+  /** The `serial` invariants, if no other kind checks the data. */
+  readonly serialOnly: readonly {
+    readonly name: string;
+    readonly under: readonly AppFaultName[];
+  }[];
+  readonly parts: readonly PartProgress[];
+  /** The IDs of the selected trials, of any shard, whose points do not depend on timing. */
+  readonly expectedTrials: readonly string[];
+  /** Pairs that were over the limit, did not run or were not reached. A fault can have several entries. */
+  readonly untestedPairs: readonly { readonly fault: AppFaultName; readonly count: number }[];
+}
