@@ -1,4 +1,4 @@
-/** The application files, trial IDs and run folders of 0.2.0 and 0.3.0 keep working. */
+/** The application files, trial IDs and run folders of 0.2.0, 0.3.0 and 0.6.0 keep working. */
 import { readFileSync, symlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
@@ -29,6 +29,14 @@ test.each([
   ['tolerated-shards', 'runs/tolerated', 1],
 ])('%s: report %s', async (name, folder, code) => {
   expectJson(name, await workspace.run(`report ${folder} -o json`), code, /^(?!\.seal)/);
+});
+
+test.each([
+  ['worker-run-folder', 'runs/worker/run', 0],
+  ['worker-shards', 'runs/worker-shards', 3],
+])('%s: report %s keeps its outcome', async (name, folder, code) => {
+  const values = /\.(?:outcome|exitCode|code|verdict|faults\[\])$/;
+  expectJson(name, await workspace.run(`report ${folder} -o json`), code, values);
 });
 
 test.each(['table', 'md', 'html', 'junit'])('a saved violation is shown as %s', async (format) => {

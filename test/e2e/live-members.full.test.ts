@@ -5,7 +5,15 @@ import { expect, test } from 'vitest';
 import { listJournals } from '../../src/chaos/recovery/undo-journal.ts';
 import { describeConcurrently } from '../helpers/concurrent-suites.ts';
 import { fencepost } from '../helpers/fencepost.ts';
-import { editedScenario, expectOn, startOn, stateOf, useStaging } from '../helpers/live-runs.ts';
+import { mailerOn } from './app/topology-apps.ts';
+import {
+  appFile,
+  editedScenario,
+  expectOn,
+  startOn,
+  stateOf,
+  useStaging,
+} from '../helpers/live-runs.ts';
 import type { Staging } from '../helpers/staging.ts';
 import { until } from '../helpers/until.ts';
 
@@ -173,6 +181,16 @@ describeConcurrently("a context's own fault", () => {
       faults: [{ fault: 'slow', target: 'r2', proven: true }],
     });
     expect(isActive()).toBe(false);
+  });
+
+  test('is injected by test too, if it is allowed', async () => {
+    const file = appFile(staging().folder, { ...mailerOn('redis'), faults: ['slow'] });
+    const args = ['test', file, '--max-points', '1'];
+    await expectOn(staging(), 2, ...args);
+    await expectOn(staging(), 2, ...args, '--fault', 'slov', '--allow', 'slow');
+    const { trials } = await expectOn(staging(), 0, ...args, '--allow', 'slow');
+    expect([isActive(), trials]).toMatchObject([false, [{ fault: 'slow', outcome: 'passed' }]]);
+    expect(trials?.[0]?.evidence.filter(({ source }) => source === 'r2')).toHaveLength(4);
   });
 
   test.each([{ proof: 'true' }, { proof: 'no-such-program' }, { end: 'false' }])(

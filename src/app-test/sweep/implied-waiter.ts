@@ -1,6 +1,7 @@
 /** Unless the user names it, `waiter` applies only to a program that waits for its lock. */
 import type { AppReport } from '../../domain/run/app-report.ts';
 import type { FinishedTrial, ProgramFacts } from '../strategies/strategy.ts';
+import { showsNeedForLock } from '../../domain/result/trial.ts';
 
 /** @param overlaps a shard may have none in which the lock was busy */
 export function mayWait(
@@ -19,9 +20,5 @@ export function isStrictWithWaiter(
   { namesWaiter }: ProgramFacts,
   earlier: AppReport['trials'],
 ): boolean {
-  const needsLock = earlier.some(
-    ({ need, violations }) =>
-      need === 'lost-lease' && violations.some(({ kind }) => kind !== 'lock'),
-  );
-  return namesWaiter === true || needsLock;
+  return namesWaiter === true || earlier.some(showsNeedForLock);
 }

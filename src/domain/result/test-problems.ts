@@ -13,7 +13,7 @@ import {
   trialsOf,
   type TestFacts,
 } from './test-facts.ts';
-import { preventsPass, trialProblem } from './trial.ts';
+import { preventsPass, trialProblem, showsNeedForLock } from './trial.ts';
 import { untestedFaults } from './untested.ts';
 
 export interface TestProblems {
@@ -37,6 +37,7 @@ export function problemsOfTest(test: TestFacts, isListing: boolean): TestProblem
   const causes = [
     ...reported,
     ...acrossParts(test, (part) => trialProblems(test, part)),
+    ...acrossParts(test, (part) => unjudgedBreaches(test, part)),
     ...unconfirmedFindings(test),
   ];
   const unexplained = acrossParts(test, (part) =>
@@ -81,6 +82,26 @@ function trialProblems(test: TestFacts, part: PartProgress): readonly AppProblem
     if (problem === undefined) return [];
     return sharedCodes.includes(problem.code) ? problem : { ...problem, faults: [trial.fault] };
   });
+}
+
+/** A faulty waiter is a violation once the data is known to need the lock. Another shard may have shown that. */
+function unjudgedBreaches(test: TestFacts, part: PartProgress): readonly AppProblem[] {
+  const trials = trialsOf(part, test.trials);
+  if (test.merged === undefined || !trials.some(showsNeedForLock)) return [];
+  const { namedFaults } = progressOf(test);
+  return trials
+    .filter(
+      ({ fault, breaches }) =>
+        breaches !== undefined &&
+        testTraitsOf(fault).need === 'wait' &&
+        !namedFaults.includes(fault),
+    )
+    .map(({ fault }) => ({
+      code: 'invariant-unchecked',
+      message: `the lock client broke its contract under ${fault}, and another shard showed that the data depends on the lock`,
+      hint: `To get the finding, run the test with --fault ${fault}.`,
+      faults: [fault],
+    }));
 }
 
 function unconfirmedFindings({ findings }: TestFacts): readonly AppProblem[] {

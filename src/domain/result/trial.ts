@@ -54,3 +54,8 @@ export function failures(trials: readonly TrialReport[]): readonly Violation[] {
     trial.violations.filter((one) => one.tolerated === undefined && isConfirmed(trial, one)),
   );
 }
+
+/** Whether the loss of the lock damaged the data. */
+export function showsNeedForLock({ need, violations }: TrialReport): boolean {
+  return need === 'lost-lease' && violations.some(({ kind }) => kind !== 'lock');
+}

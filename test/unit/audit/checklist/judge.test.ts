@@ -47,7 +47,7 @@ const fault = (name: string, proven = true) => ({
   target: 'A',
   beganAtMs: 0,
   proven,
-  evidence: [],
+  evidence: [{ source: 'kernel', fact: '', proves: '', holds: proven }],
 });
 const main = (faults: readonly string[], proven = true): NonNullable<CellReport['main']> => ({
   arm: 'main',
@@ -72,7 +72,7 @@ function run(outcome: RunOutcome, daysAgo = 1, execution?: CellReport['main']): 
     round: 1,
     outcome,
     problems: [],
-    controls: [],
+    controls: [{ mutate: 'no-fence', result: 'went-red', note: '' }],
     main: execution ?? { ...main([]), invariants: [{ ...invariant('sum'), verdict }] },
   };
   return {

@@ -3,6 +3,7 @@ import { resultOfTest } from '../../../../src/domain/result/of-test.ts';
 import { needGroups } from '../../../../src/reports/app/findings.ts';
 import { codeSources } from '../../../helpers/checklist.ts';
 import { faultOutcomes, mergedTest, problem, wholeTest, type TestSketch } from './test-sketch.ts';
+import type { TrialReport } from '../../../../src/domain/run/app-report.ts';
 
 test.each([
   ['pause', { hasLockService: false }, 0],
@@ -110,4 +111,17 @@ test.each([
   expect(
     faultOutcomes({ ...report, tool, progress: undefined, problems: [], outcome: 'passed' }),
   ).toEqual({ crash });
+});
+
+test.each([
+  ['tolerated', 'inconclusive'],
+  ['passed', 'passed'],
+] as const)('with a %s pause in another shard, a faulty waiter is %s', (pause, waiter) => {
+  const merged = mergedTest({ parts: [{ pause: [pause], waiter: ['passed'] }] }, 2);
+  const trials = merged.trials.map((one): TrialReport =>
+    one.fault === 'pause'
+      ? { ...one, need: 'lost-lease' }
+      : { ...one, breaches: [{ code: 'no-lock', text: '' }] },
+  );
+  expect(faultOutcomes({ ...merged, trials })).toEqual({ pause: 'passed', waiter });
 });
