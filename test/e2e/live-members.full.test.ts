@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { listJournals } from '../../src/chaos/recovery/undo-journal.ts';
 import { describeConcurrently } from '../helpers/concurrent-suites.ts';
 import { fencepost } from '../helpers/fencepost.ts';
-import { mailerOn } from './app/topology-apps.ts';
+import { mailer } from './app/harness.ts';
 import {
   appFile,
   editedScenario,
@@ -184,7 +184,7 @@ describeConcurrently("a context's own fault", () => {
   });
 
   test('is injected by test too, if it is allowed', async () => {
-    const file = appFile(staging().folder, { ...mailerOn('redis'), faults: ['slow'] });
+    const file = appFile(staging().folder, { ...mailer(''), faults: ['slow'] });
     const args = ['test', file, '--max-points', '1'];
     await expectOn(staging(), 2, ...args);
     await expectOn(staging(), 2, ...args, '--fault', 'slov', '--allow', 'slow');

@@ -9,7 +9,6 @@ import type {
 import type { TrialSpec } from '../../src/domain/run/app-report.ts';
 
 export const slowReply: Strategy = {
-  needsLock: false,
   plan: ({ anyPoints }) => anyPoints.map((point) => ({ point })),
   run,
   fix: 'Hold the lock until every reply has arrived',

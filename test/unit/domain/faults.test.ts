@@ -8,7 +8,8 @@ import {
   statementTraitsOf,
 } from '../../../src/domain/faults/table.ts';
 import { serverFaultsFor } from '../../../src/services/server-faults.ts';
-import { appSystems, chaosCatalog, targetKinds } from '../../../src/systems/registry.ts';
+import { appSystems, targetKinds } from '../../../src/systems/registry.ts';
+import { chaosCatalog } from '../../../src/cli/chaos-catalog.ts';
 
 test('the steps of run are those of the table, and ask for permission as it says', async () => {
   const { faultNames, findFault } = await chaosCatalog();

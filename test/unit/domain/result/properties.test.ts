@@ -110,7 +110,7 @@ describe('test', () => {
     },
   );
 
-  test('a saved pass of 0.6.0 needs its trials, their proofs and an invariant', () => {
+  test('a saved pass without progress needs its trials, their proofs and an invariant', () => {
     const saved = read('test.json.gz') as AppReport;
     const withAll = (changes: object) => saved.trials.map((one) => ({ ...one, ...changes }));
     expect(outcomeOf(saved)).toBe('passed');
