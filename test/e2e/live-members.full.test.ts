@@ -5,9 +5,8 @@ import { expect, test } from 'vitest';
 import { listJournals } from '../../src/chaos/recovery/undo-journal.ts';
 import { describeConcurrently } from '../helpers/concurrent-suites.ts';
 import { fencepost } from '../helpers/fencepost.ts';
-import { mailer } from './app/harness.ts';
 import {
-  appFile,
+  payoutJob,
   editedScenario,
   expectOn,
   startOn,
@@ -184,8 +183,8 @@ describeConcurrently("a context's own fault", () => {
   });
 
   test('is injected by test too, if it is allowed', async () => {
-    const file = appFile(staging().folder, { ...mailer(''), faults: ['slow'] });
-    const args = ['test', file, '--max-points', '1'];
+    const file = payoutJob(staging(), 'fixed');
+    const args = ['test', file, '--fault', 'slow', '--max-points', '1'];
     await expectOn(staging(), 2, ...args);
     await expectOn(staging(), 2, ...args, '--fault', 'slov', '--allow', 'slow');
     const { trials } = await expectOn(staging(), 0, ...args, '--allow', 'slow');

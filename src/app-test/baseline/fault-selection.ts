@@ -33,10 +33,7 @@ export async function selectFaults(
   request: ServersRequest,
 ): Promise<FaultSelection> {
   const known = appFaultsWith(request.permissions?.faults);
-  const foreign = wanted?.find((fault) => fault !== allFaults && !known.includes(fault));
-  if (foreign !== undefined)
-    throw notApplicable(foreign, 'it requires --context with the context that defines it');
-  const namedFaults = known.filter((fault) => wanted?.includes(fault));
+  const namedFaults = namedIn(wanted ?? [], known);
   const implied = wanted?.includes(allFaults) === true ? known : namedFaults;
   const faults: AppFaultName[] = [];
   const skippedFaults: SkippedFault[] = [];
@@ -55,6 +52,17 @@ export async function selectFaults(
     isDefault: wanted === undefined,
     minServers: needsServers ? minServers : 1,
   };
+}
+
+/** In the order in which they run. @throws {UsageError} one belongs to another context */
+function namedIn(
+  wanted: readonly string[],
+  known: readonly AppFaultName[],
+): readonly AppFaultName[] {
+  const foreign = wanted.find((fault) => fault !== allFaults && !known.includes(fault));
+  if (foreign !== undefined)
+    throw notApplicable(foreign, 'it requires --context with the context that defines it');
+  return known.filter((fault) => wanted.includes(fault));
 }
 
 async function skipOf(
