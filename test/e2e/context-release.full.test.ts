@@ -73,7 +73,9 @@ describe('a context-qualified lock name', () => {
     const { stdout, stderr, code } = await run('show', 'prod/lock:job', '--observe', 'off');
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toContain(`owner      ${token}`);
-    expect(stdout).toMatch(/fencepost release lock:job --context prod --expect \S+ --reason/);
+    expect(stdout).toMatch(
+      /fencepost release lock:job --context prod --expect \S+ --holder-stopped/,
+    );
   });
 
   test('overrides FENCEPOST_TARGET and prints a notice', async () => {

@@ -240,9 +240,9 @@ describe('ZooKeeper', () => {
     for (const [name, data] of Object.entries(nodes)) await client.create(`/app/${name}`, data);
     const operator = operatorOf(lab.target);
     const { locks, summary } = await operator.ls('--stuck', '/app/*');
-    expect(locks.map(({ name }) => name)).toEqual(['/app/barrier', '/app/import.lock']);
+    expect(locks.map(({ name }) => name)).toEqual(['/app/import.lock', '/app/barrier']);
     expect(summary.perhaps.names.toSorted()).toEqual(['/app/lock', '/app/view']);
-    await operator.release(locks[0], ['owner-connection']);
+    await operator.release(locks[1], ['owner-connection']);
     expect(await client.read('/app/barrier')).toBeUndefined();
   });
 

@@ -148,9 +148,11 @@ describe('output formats', () => {
     const table = rows(await ls());
     const cells = (name: string): readonly string[] | undefined =>
       table.find((row) => row[0] === name)?.slice(4, 7);
+    // The idle time gives a bound after two seconds.
+    const held: unknown = expect.stringMatching(/^(?:\?$|≥\d)/);
     expect(cells('NAME')).toEqual(['HELD', 'WAITERS', 'FENCE']);
-    expect(cells('invoice:close')).toEqual(['?', '0', 'none']);
-    expect(cells('lock:sku:12')).toEqual(['?', '?', 'none']);
+    expect(cells('invoice:close')).toEqual([held, '0', 'none']);
+    expect(cells('lock:sku:12')).toEqual([held, '?', 'none']);
   });
 
   test('JSON lines hold one lock each, with a version', async () => {
@@ -189,7 +191,7 @@ describe('output formats', () => {
     expect(stdout).toContain('9f31c0a7…');
     const wide = stdout.split('\r\n').filter((line) => line.length > 60);
     expect(wide).toEqual([]);
-    expect(stdout).toMatch(/^NAME +STATE +OWNER +TTL\r$/m);
+    expect(stdout).toMatch(/^NAME +STATE +OWNER +TTL(?: +HELD)?\r$/m);
   });
 
   test('--explain describes the columns for each system without connecting', async () => {

@@ -122,7 +122,7 @@ describe('lock details', () => {
     const { stdout } = await show('lock:export', '--observe', 'off');
     const expected = /expect +(\S+)/.exec(stdout)?.[1] ?? '';
     expect(stdout).toContain(
-      `  fencepost release lock:export --target ${redis.target} --expect ${expected} --reason "…"\n`,
+      `  fencepost release lock:export --target ${redis.target} --expect ${expected} --holder-stopped "…"\n`,
     );
   });
 

@@ -70,7 +70,7 @@ describe('ls, show and history', () => {
     const table = await run('ls');
     expect(table.code).toBe(0);
     expect(table.stdout).toMatch(
-      new RegExp(`^/locks/build +held +worker-a +session +\\? +1 +${czxid ?? ''} `, 'm'),
+      new RegExp(`^/locks/build +held +worker-a +session +[\\d.]+m?s +1 +${czxid ?? ''} `, 'm'),
     );
     const { stdout } = await run('ls', '/locks/*', '-o', 'jsonl');
     expect(JSON.parse(stdout)).toMatchObject({
@@ -90,7 +90,10 @@ describe('ls, show and history', () => {
     expect(stdout).toMatch(/^\/locks\/build +HELD +Curator mutex .*owner worker-a @127\.0\.0\.1:/m);
     expect(stdout).toMatch(new RegExp(`^ +lease +session ${hex(first)}, timeout 10s`, 'm'));
     expect(stdout).toMatch(
-      new RegExp(`1 +worker-b +${nodeOf(b)} +session +127\\.0\\.0\\.1:\\d+ +${nodeOf(a)}$`, 'm'),
+      new RegExp(
+        `1 +worker-b +${nodeOf(b)} +session +127\\.0\\.0\\.1:\\d+ +[\\d.]+m?s +${nodeOf(a)}$`,
+        'm',
+      ),
     );
     expect(stdout).toContain('Next: the holder appears to be alive: wait for it, or stop it');
   });

@@ -94,8 +94,13 @@ function isUnmoved(sighting: Sighting, lock: LockSnapshot, nowMs: number): boole
 function isSameHold(sighting: Sighting, lock: LockSnapshot, nowMs: number): boolean {
   if (serverToken(lock) !== undefined) return true;
   if (lock.lease.kind !== 'never') return isUnmoved(sighting, lock, nowMs);
-  // Nobody has accessed the record since our own read.
-  return (lock.bounds?.held?.minMs ?? 0) >= nowMs - sighting.atMs - 2 * toleranceMs;
+  // Nobody has accessed the record since our own read. Within seconds of it, no idle time shows that.
+  const idleMs = lock.bounds?.held?.minMs ?? (hasRandomOwner(lock) ? 0 : -Infinity);
+  return idleMs >= nowMs - sighting.atMs - 2 * toleranceMs;
+}
+
+function hasRandomOwner({ holders }: LockSnapshot): boolean {
+  return valueOf(holders)?.every(({ owner }) => /^[\da-f-]{16,}$/i.test(owner)) === true;
 }
 
 export function withSighting<L extends LockSnapshot>(

@@ -37,5 +37,6 @@ export function auditRecordJson(record: AuditRecord): object {
     target: target ?? null,
     expect: expect ?? null,
     reason: reason ?? null,
+    holderStopped: record.holderStopped ?? null,
   };
 }

@@ -9,7 +9,8 @@ import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import { schemaVersion } from '../../platform/terminal/json.ts';
 import type { ListedLock, ListSummary } from './list.ts';
-import { heldForMs, timesJson } from './times.ts';
+import { timesJson } from './times.ts';
+import type { LikelyClient } from '../../domain/lock/likely-client.ts';
 
 /** One lock of a listing. */
 function lockJson(lock: LockSnapshot, target: string, context?: string): object {
@@ -27,7 +28,7 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
     chain: lock.chain,
     blockedBy: lock.blockedBy,
     fence: fenceJson(lock.fence),
-    heldForMs: heldForMs(lock),
+    heldForMs: lock.heldForMs,
     times: timesJson(lock),
     recorded: lock.recorded,
     helpers: lock.helpers,
@@ -78,7 +79,7 @@ export function summaryJson(summary: ListSummary): object {
 
 /** One lock in full. `sample` is undefined when the lease was not watched. */
 export function detailJson(
-  lock: LockDetail,
+  lock: LockDetail & { readonly likelyClient?: LikelyClient | undefined },
   target: string,
   liveness: Liveness | undefined,
   sample: RenewalSample | undefined,
@@ -89,6 +90,7 @@ export function detailJson(
     liveness,
     sample,
     evidence: lock.evidence.map((one) => ({ ...one, clients: undefined })),
+    likelyClient: lock.likelyClient,
     copies: lock.copies,
     row: lock.row,
     content: lock.content,

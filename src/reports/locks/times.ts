@@ -1,7 +1,7 @@
 /** Prints the times of a lock. `≥` and `≤` mark a bound. */
 import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
-import { known, partial, valueOf, type Known } from '../../domain/known.ts';
+import { valueOf } from '../../domain/known.ts';
 import { earlierHoldsSentence, waiterCount } from '../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import type { RecordedRenewals } from '../../domain/lock/recorded.ts';
@@ -84,14 +84,4 @@ export function timeSentences(lock: LockSnapshot): readonly string[] {
 export function timesJson(lock: LockSnapshot): Readonly<Record<keyof LockTimes, Span | null>> {
   const { held = null, sinceRenewal = null, longestWait = null } = timesOf(lock);
   return { held, sinceRenewal, longestWait };
-}
-
-/** The time held as one number, which cannot express an upper bound. */
-export function heldForMs(lock: LockSnapshot): Known<number> {
-  if (lock.bounds?.held === undefined) return lock.heldForMs;
-  const { held } = timesOf(lock);
-  if (held?.minMs === undefined) return lock.heldForMs;
-  return exactMs(held) === undefined
-    ? partial(held.minMs, 'the server shows only a lower bound')
-    : known(held.minMs);
 }

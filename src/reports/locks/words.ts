@@ -9,7 +9,7 @@ import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
-import { heldForMs } from './times.ts';
+import { exactMs, timesOf } from '../../domain/lock/times.ts';
 
 const unknownWord = '?';
 const notApplicable = '–';
@@ -99,10 +99,10 @@ export function untilWord(lock: LockSnapshot, nowMs: number): string {
 
 /** When the lock was acquired. `≤` marks an upper bound. */
 export function sinceWord(lock: LockSnapshot, nowMs: number): string {
-  const held = heldForMs(lock);
+  const { held } = timesOf(lock);
   if (isNobody(lock)) return notApplicable;
-  if (held.kind === 'unknown') return unknownWord;
-  return (held.kind === 'partial' ? '≤' : '') + instant(nowMs - held.value);
+  if (held?.minMs === undefined) return unknownWord;
+  return (exactMs(held) === undefined ? '≤' : '') + instant(nowMs - held.minMs);
 }
 
 /** RFC 3339 in UTC, to the second. */

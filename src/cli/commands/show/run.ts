@@ -291,9 +291,15 @@ async function render(
     total: history.total,
     records: history.records.map(fenceRecordJson),
   };
-  const detail = detailJson(lock, backend.display, liveness, sample, grants);
+  const detail = detailJson(
+    { ...lock, likelyClient: seen.likelyClient },
+    backend.display,
+    liveness,
+    sample,
+    grants,
+  );
   const links = seen.links.length === 0 ? undefined : seen.links;
-  const document = { ...detail, likelyClient: seen.likelyClient, links, recording: seen.recorded };
+  const document = { ...detail, links, recording: seen.recorded };
   const form = options.output === 'json' ? toJsonText : toJsonLine;
   await io.out(`${form(document)}\n`);
 }
