@@ -14,6 +14,7 @@ import {
   stateWord,
   untilWord,
   waitersWord,
+  ownerCell,
 } from './words.ts';
 import type { UndescribedTable } from '../../domain/lock/undescribed-table.ts';
 import type { Text } from '../../domain/text.ts';
@@ -131,7 +132,7 @@ function lockColumns(layout: ListLayout): readonly Column<ListedLock>[] {
     },
     {
       title: 'OWNER',
-      cell: ({ lock }) => ownerWord(lock, layout.brief && !wide),
+      cell: ({ lock }) => (wide ? ownerWord(lock, false) : ownerCell(lock, layout.brief)),
       shrinkTo: 9,
       cutRank: 1,
       dropRank: 4,

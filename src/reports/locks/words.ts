@@ -10,6 +10,7 @@ import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { exactMs, timesOf } from '../../domain/lock/times.ts';
+import { textToBytes } from '../../domain/text.ts';
 
 const unknownWord = '?';
 const notApplicable = '–';
@@ -48,6 +49,16 @@ export function ownerWord(lock: LockSnapshot, brief: boolean): string {
   return holderWord(first, brief) + more + open;
 }
 
+/** Like `ownerWord`, but a binary owner is always shortened, because its escapes would fill the row. */
+export function ownerCell(lock: LockSnapshot, brief: boolean): string {
+  return ownerWord(lock, brief || isBinary(valueOf(lock.holders)?.[0]?.owner ?? ''));
+}
+
+/** One or two escaped bytes are more likely text in another encoding. */
+function isBinary(owner: string): boolean {
+  return /\\x[\da-f]{2}.*\\x[\da-f]{2}.*\\x[\da-f]{2}/.test(owner);
+}
+
 function holderWord(holder: Holder, brief: boolean): string {
   const place = valueOf(holder.place);
   const isDocument = holder.owner.startsWith('{');
@@ -65,6 +76,8 @@ function placeSuffix(holder: Holder, place: OwnerPlace): string {
 }
 
 function briefToken(owner: string): string {
+  // A serialized value begins with a header that every holder shares.
+  if (isBinary(owner)) return `0x…${Buffer.from(textToBytes(owner).slice(-4)).toString('hex')}`;
   const token = owner.startsWith('{') ? owner.replace(/\\[nrt] */g, '') : owner;
   return token.length <= 16 ? token : `${token.slice(0, 8)}…`;
 }

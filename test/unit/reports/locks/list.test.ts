@@ -220,3 +220,22 @@ test('the headline of --stuck counts undecided locks', () => {
   expect(stuckHeadline(1, summary)).toBe('1 of 3 locks is stuck, 2 undecided');
   expect(stuckHeadline(0, { ...summary, undecided: [] })).toBe('0 of 3 locks are stuck');
 });
+
+test.each([
+  [false, '0x…fdfcfbfa'],
+  [true, String.raw`\xff\xfe\xfd\xfc\xfb\xfa`],
+])('a binary owner is printed in full only in the wide table: %s', (wide, cell) => {
+  const layout = {
+    wide,
+    withTarget: false,
+    brief: false,
+    nowMs: () => nowMs,
+    paint: plainPaint,
+  } as const;
+  const row = listed({ name: 'a', owner: String.raw`\xff\xfe\xfd\xfc\xfb\xfa` });
+  expect(
+    listColumns(layout)
+      .find(({ title }) => title === 'OWNER')
+      ?.cell(row),
+  ).toBe(cell);
+});
