@@ -1,4 +1,4 @@
-import { randomBytes, randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import type { TrialFacts } from '../../../src/app-test/record/trial.ts';
 import { treatments } from '../../../src/app-test/verdict/serial-coverage.ts';
@@ -218,7 +218,8 @@ describe('generated values', () => {
   });
 
   it('must be new for each caller, and are not shown', () => {
-    const token = () => randomBytes(24).toString('base64');
+    let issued = 0;
+    const token = () => createHash('sha256').update(String(issued++)).digest('base64').slice(0, 32);
     const tables = (values: string[]) => ({ grants: values.map((value) => ({ value })) });
     const { judge, outcome } = tester((count) => ({ tables: tables(times(count, token)) }), {
       writes: ['grants'],
