@@ -25,7 +25,9 @@ const products = [
 type Product = (typeof products)[number];
 
 const addressName =
-  /(?:HOSTS?|HOSTNAME|SERVERS?|ADDR|ADDRESS|ENDPOINTS?|NODES|CONNECT|UR[LI]|SENTINELS|SEEDS|MEMBERS|PEERS|ENSEMBLE|(?:ZK|ZOOKEEPER)_QUORUM)(?=(?:_?\d+)?$)/i;
+  /(?:HOSTS?|HOSTNAME|SERVERS?|ADDRS?|ADDRESS(?:ES)?|ENDPOINTS?|NODES|CONNECT|UR[LI]|SENTINELS|CONTACT_POINTS|(?:HOST|NODE|SERVER|SENTINEL)_LIST|MEMBERS|PEERS|ENSEMBLE|(?:ZK|ZOOKEEPER)_QUORUM)(?=(?:_?\d+)?$)/i;
+const otherSetting =
+  /(?:KEYS?|NAME|PREFIX|IDS?|IMAGE|VERSION|TAG|BIND|AUTH|PASS\w*|SECRET|TOKEN)$/i;
 const databaseName = /(?:^|_)(?:DB|DATABASE|SQL|DATASOURCE)/i;
 
 /** The type of database that usually listens on this port. */
@@ -96,9 +98,7 @@ function splitAddress(variable: string, text: string): AddressParts {
   const value = parseAddressList(text)?.entries.join() ?? text;
   const goHosts = /(?:^|@)tcp\(([^()]+)\)\//.exec(value)?.[1];
   if (goHosts !== undefined) return { scheme: 'mysql', hosts: goHosts };
-  const isHostList =
-    isServerList(variable, value) ||
-    (addressName.test(variable) && !/^(?:true|false|\d+)$/i.test(value));
+  const isHostList = isServerList(variable, value) || isNamedAddress(variable, value);
   return (
     splitUrl(value) ??
     splitKeywords(value) ??
@@ -106,16 +106,26 @@ function splitAddress(variable: string, text: string): AddressParts {
   );
 }
 
+function isNamedAddress(variable: string, value: string): boolean {
+  return addressName.test(variable) && !/^(?:true|false|yes|no|on|off|\d+)$/i.test(value);
+}
+
+/** Whether a value seems to contain the address of a database or a cluster, in any spelling. */
+export function mayContainServer(variable: string, value: string): boolean {
+  if (otherSetting.test(variable)) return false;
+  if (productNamed(variable) === undefined)
+    return [...value.matchAll(/\b(?!0\.|127\.)\d+(?:\.\d+){3}:\d/g)].length > 1;
+  const isList = isNamedAddress(variable, value) && /\w["' ]/.test(value);
+  return isList || /\b\d+(?:\.\d+){3}\b|\/\/[\w.-]+:\d|\bhost["']?\s*[=:]/i.test(value);
+}
+
 /** Whether a value lists servers as `HOST:PORT`, unlike `12:30`, `redis:7` and `order:1001`. */
 export function isServerList(variable: string, value: string): boolean {
   const entries = parseAddressList(value)?.entries ?? [];
-  const isOtherSetting = /(?:KEYS?|NAME|PREFIX|IDS?|IMAGE|AUTH|PASS\w*|SECRET|TOKEN)$/i.test(
-    variable,
-  );
   const isLikely = entries.length > 1 || productNamed(variable) !== undefined;
   return endpointsIn(entries.join().replace(/\/.*/s, ''), '').some(({ host, port }) => {
     if (/^(?:localhost|\d+(?:\.\d+){3}|.*:.*)$/.test(host)) return true;
-    if (isOtherSetting || port < 1024 || !/[a-z]/.test(host)) return false;
+    if (otherSetting.test(variable) || port < 1024 || !/[a-z]/.test(host)) return false;
     return isLikely || host.includes('.') || productOnPort(port) !== undefined;
   });
 }

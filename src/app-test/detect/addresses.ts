@@ -308,7 +308,7 @@ function otherServerOf(
   const isAddress =
     field === 'url' ||
     field === 'host' ||
-    (isServerList(variable, value) && !/BIND|LISTEN/.test(variable));
+    (isServerList(variable, value) && !/BIND|LISTEN|DOMAIN/.test(variable));
   const scheme = /^([a-z][\w+:.-]*):\/\//i.exec(value)?.[1]?.toLowerCase();
   if (scheme !== undefined) return serverOfScheme(scheme, prefix);
   if (!isAddress && !variable.endsWith('_API')) return undefined;

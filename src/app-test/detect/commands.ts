@@ -1,5 +1,9 @@
 /** Takes fixed ports and addresses out of the user's commands, and refuses what could reach their servers. */
-import { databaseAddresses, databaseOnPort } from '../../domain/database-addresses.ts';
+import {
+  databaseAddresses,
+  databaseOnPort,
+  mayContainServer,
+} from '../../domain/database-addresses.ts';
 import { UsageError } from '../../domain/errors.ts';
 import { portsIn } from '../../domain/address-list.ts';
 import type { Variables } from '../file/templates.ts';
@@ -149,9 +153,9 @@ function requireNoEmbeddedAddress(
   for (const { name, value, source } of passed) {
     if (isForOtherPrograms(name, value) || addresses.some((one) => one.variable === name)) continue;
     const type = serversOnPorts(value)[0] ?? fixedServer(value);
-    if (type === undefined) continue;
+    if (type === undefined && !mayContainServer(name, value)) continue;
     throw fixedAddress(
-      `${name} in ${source} has the address of a ${type} server in a form that cannot be replaced`,
+      `${name} in ${source} has the address of a server in a form that cannot be replaced`,
       `Move the address to a variable of its own, or run init without --detect and set ${name} in app.env.`,
     );
   }

@@ -99,6 +99,9 @@ it.each([
   ['KAFKA_BROKERS=a:9092,b:9092', '127.0.0.1:${port.unused}'],
   ['BACKENDS=10.0.0.1:7000,10.0.0.2:7000', '${backends.host}:${backends.port}'],
   ['REDIS_LOCK_KEY=order:1234', undefined],
+  ['REDIS_SENTINEL_LIST=10.0.0.1,10.0.0.2', '${redis-sentinel.host}:${redis-sentinel.port}'],
+  ['REDIS_USE_SENTINELS=no', undefined],
+  ['APP_DOMAIN=localhost:3000', undefined],
   ['REDIS_IMAGE=redis:7', undefined],
   ['RUN_AT=12:30,18:30', undefined],
   ['GUNICORN_BIND=0.0.0.0:8000', undefined],
@@ -246,6 +249,10 @@ it.each<[string, Texts]>([
   ['psql postgres://localhost/shop -f seed.sql', {}],
   ['psql -h localhost shop', {}],
   ['redis-cli FLUSHALL', {}],
+  ['node a.js', { '.env': 'REDIS_SENTINELS=["a","b"]' }],
+  ['node a.js', { '.env': 'REDIS_SENTINELS=[{"host":"a","port":5000,"family":4}]' }],
+  ['node a.js', { '.env': 'LOCKS=10.0.0.1:5000,10.0.0.2:5000,serviceName=main' }],
+  ['node a.js', { '.env': 'REDIS_MASTER=10.0.0.1' }],
   ['node a.js --sentinels 10.0.0.1:26379,10.0.0.2:26379', {}],
   ['python a.py', { 'a.py': 'Sentinel([("10.0.0.1", 26379)])' }],
   ['python a.py', { 'a.py': 'KazooClient("a:2181,b:2181")' }],
@@ -269,6 +276,7 @@ it.each<[string, Texts]>([
 
 it.each<[string, Texts]>([
   ['redis-cli -u "$REDIS_URL" SET a 1', {}],
+  ['node a.js', { '.env': 'REDIS_PORT_MAP=6379:6379\nMYSQL_VERSION=8.0.1.2\nREDIS_SENTINELS=' }],
   ['psql "$DATABASE_URL" -f seed.sql', {}],
   ['php a.php', { 'a.php': '$redis = new Redis(); $redis->connect($host, $port);' }],
   [
