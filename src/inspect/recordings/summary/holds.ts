@@ -85,7 +85,7 @@ export function looksAlike(one: Hold, other: Hold): boolean {
   );
 }
 
-export function isCurrent(hold: Hold, nowMs: number, maxAgeMs: number): boolean {
+function isCurrent(hold: Hold, nowMs: number, maxAgeMs: number): boolean {
   return hold.isInterrupted !== true && Math.abs(nowMs - hold.readMs) < maxAgeMs;
 }
 

@@ -6,13 +6,13 @@ import { lockKey, type Observation } from '../../watch/observation.ts';
 import type { Watched } from '../../watch/watch-locks.ts';
 import { mayHaveExpired, type ReadTime } from './deadlines.ts';
 import { EarlierHoldCounts } from './earlier-holds.ts';
-import { continued, holdsIn, isCurrent, looksAlike, type Hold } from './holds.ts';
+import { continued, holdsIn, looksAlike, type Hold } from './holds.ts';
 import { shortKey } from './keys.ts';
 import type { Summary } from './summary.ts';
 
 /** A poll may be this late before the time since the previous one counts as a gap. */
 const lateMs = 4000;
-/** A start or an end that may have been noticed later than this was not seen. */
+/** A start that may have been noticed later than this was not seen. */
 const precisionMs = 3000;
 const maxHolds = 10_000;
 
@@ -131,7 +131,7 @@ export class Summarizer {
     if (before === undefined) return;
     for (const hold of before.holds) {
       if (remaining.some((one) => looksAlike(one, hold))) continue;
-      const isWhole = hold.sawStart && isCurrent(hold, nowMs, this.#maxAgeMs);
+      const isWhole = hold.sawStart && hold.isInterrupted !== true;
       if (isWhole && !wasAbandoned(hold, nowMs))
         this.#earlier.add(before.name, nowMs - hold.sinceMs, nowMs);
     }
