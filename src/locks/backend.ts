@@ -152,7 +152,7 @@ export interface FollowerEvents {
   /** With `lostSinceMs`, writes since that monotonic time may not have been reported. */
   readonly tracking?: (status: TrackingStatus, lostSinceMs?: number) => void;
   /** The lock may have been created, changed or deleted. Duplicate calls are possible. */
-  readonly touched: (ref: LockRef) => void;
+  readonly touched: (ref: LockRef, isCreation?: boolean) => void;
   /** The subscription has ended. Called at most once. */
   readonly lost: () => void;
 }

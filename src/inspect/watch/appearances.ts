@@ -1,4 +1,4 @@
-/** Bounds the time for which a new lock can have existed before its first read. */
+/** Bounds the time for which a new grant can have existed before its first read. */
 import { remember } from '../../domain/remember.ts';
 import type { Text } from '../../domain/text.ts';
 import { compacted } from './compacted.ts';
@@ -9,7 +9,7 @@ const maxNotified = 10_000;
 export class Appearances {
   /** The start of the last listing, if every lock that existed then is followed. */
   #listedMs = -Infinity;
-  /** For locks that are not followed yet: a time at which each did not exist. */
+  /** For locks that have changed since their last read: a time before that change. */
   #absentMs = new Map<Text, number>();
 
   /** @param isFirstWrite no earlier write since the last listing can have gone unreported */
@@ -32,11 +32,11 @@ export class Appearances {
   }
 
   /** Returns `Observation.appeared` for a read of these names. */
-  take(names: readonly Text[], endedMs: number): ReadonlyMap<Text, number> {
+  take(names: readonly Text[], startedMs: number): ReadonlyMap<Text, number> {
     const appeared = new Map<Text, number>();
     for (const name of names) {
       const absentMs = this.#absentMs.get(name);
-      if (absentMs !== undefined) appeared.set(name, endedMs - absentMs);
+      if (absentMs !== undefined) appeared.set(name, startedMs - absentMs);
       this.#absentMs.delete(name);
     }
     this.#absentMs = compacted(this.#absentMs, appeared.size);

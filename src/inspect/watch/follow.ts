@@ -12,7 +12,6 @@ import {
   expectedError,
 } from '../../domain/errors.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
-import type { Text } from '../../domain/text.ts';
 import { sleep, Wakeable } from '../../domain/waiting.ts';
 import { FollowedLocks } from './followed-locks.ts';
 import { ChangeListener } from './listener.ts';
@@ -131,9 +130,9 @@ class Pursuit {
     const max = Math.min(options.rereadsPerSecond ?? Infinity, follower?.maxPerSecond ?? 1);
     this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: max });
     this.#listener = new ChangeListener(follower, {
-      touched: (ref) => {
+      touched: (ref, isCreation = false) => {
         // If there is no room for the name, the next listing finds it.
-        if (this.#notified(ref, this.#listener.told !== 'nothing')) this.#wake.up();
+        if (this.#notified(ref, isCreation || this.#listener.told !== 'nothing')) this.#wake.up();
       },
       written: (ref) => {
         if (this.#notified(ref, true)) this.#writes.add(ref.name);
@@ -179,18 +178,16 @@ class Pursuit {
   }
 
   /** Returns false if there is no room for the lock. */
-  #notified(ref: LockRef, reportsEachWrite: boolean): boolean {
+  #notified(ref: LockRef, isFirstWrite: boolean): boolean {
     const hasRoom = this.#locks.touch(ref);
-    if (!hasRoom) this.#appearances.overflow();
-    else if (!this.#locks.has(ref.name)) this.#appearances.notified(ref.name, reportsEachWrite);
+    if (hasRoom) this.#appearances.notified(ref.name, isFirstWrite);
+    else this.#appearances.overflow();
     return hasRoom;
   }
 
-  /** Returns the names that are not followed yet. */
-  #discovered(listed: Listed): readonly Text[] {
+  #discovered(listed: Listed): void {
     const names = listed.locks.map(({ ref }) => ref.name).filter((name) => !this.#locks.has(name));
     this.#appearances.listed(names, listed);
-    return names;
   }
 
   async #poll(): Promise<Observation> {
@@ -251,7 +248,11 @@ class Pursuit {
     this.#planNext(first);
     if (first instanceof FencepostError) throw first;
     this.#listener.follower?.listed?.(first.locks);
-    const appeared = this.#appearances.take(this.#discovered(first), first.endedMs);
+    this.#discovered(first);
+    const appeared = this.#appearances.take(
+      first.locks.map(({ ref }) => ref.name),
+      first.startedMs,
+    );
     this.#locks.listed(first.locks, first.complete, first.startedMs);
     this.#writes.listed(first.startedMs);
     this.#lookedMs = first.endedMs;
@@ -281,6 +282,10 @@ class Pursuit {
   async #reread(follower: LockFollower, refs: readonly LockRef[]): Promise<Observation> {
     const startedMs = performance.now();
     const notes: RereadNotes = { absent: new Map(), unread: new Set() };
+    const appeared = this.#appearances.take(
+      refs.map(({ name }) => name),
+      startedMs,
+    );
     const finishRead = this.#writes.beginRead(refs);
     const found = await follower.reread(refs, this.#signal, notes);
     const endedMs = performance.now();
@@ -291,10 +296,6 @@ class Pursuit {
     this.#locks.postpone(notes.unread);
     const read = refs.filter(({ name }) => !notes.unread.has(name));
     const gone = this.#locks.reread(read, locks);
-    const appeared = this.#appearances.take(
-      read.map(({ name }) => name),
-      endedMs,
-    );
     const [target, at] = [this.#backend.display, new Date().toISOString()];
     return {
       target,

@@ -36,7 +36,7 @@ export interface Observation {
   readonly tracking?: TrackingStatus;
   /** By lock name, for tracked locks. */
   readonly writes?: ReadonlyMap<Text, Writes>;
-  /** For locks that are read for the first time: the most milliseconds for which each has existed. */
+  /** For new and notified locks: at most how many milliseconds before this poll each has changed. */
   readonly appeared?: ReadonlyMap<Text, number>;
   /** Locks that were written, but had no record at this read or the previous one. */
   readonly vanished?: readonly Text[];

@@ -14,7 +14,7 @@ import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 import { libraries, startClient, type Library, type LoggedClient } from './libraries.ts';
 
-const leasesMs = { short: 60_000, long: 3_600_000 };
+const leasesMs = { short: 90_000, long: 3_600_000 };
 /** Covers etcd's whole seconds, a poll of the recorder, and the delay between a holder's two locks. */
 const toleranceMs = 3000;
 const labs = {
@@ -24,6 +24,8 @@ const labs = {
 };
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-holders-'));
 const config = { XDG_CONFIG_HOME: folder };
+/** Sixty clients share the machine. */
+const timeouts = ['--connect-timeout', '20s', '--timeout', '20s'];
 const cleanups: (() => unknown)[] = [];
 const modes = ['plain', 'recorded'] as const;
 const cases = libraries.flatMap((library) =>
@@ -79,14 +81,15 @@ async function startRecorder(system: string, target: string): Promise<void> {
     config,
   );
   const { child, ended } = startFencepost(
-    ['watch', nameOn(system, 'lock-recorded-*'), '--context', context, '--record'],
+    ['watch', nameOn(system, 'lock-recorded-*'), '--context', context, '--record', ...timeouts],
     config,
   );
   cleanups.push(() => child.kill() && ended);
   await until(
     `${system} is recorded`,
     async () => {
-      const { stderr } = await fencepost(['ls', '--context', context], config);
+      if (child.exitCode !== null) throw new Error((await ended).stderr);
+      const { stderr } = await fencepost(['ls', '--context', context, ...timeouts], config);
       return !stderr.includes('the recording');
     },
     60_000,
@@ -147,7 +150,7 @@ beforeAll(async () => {
   }
   for (const [system, { target }] of Object.entries(labs)) await startRecorder(system, target);
   for (const setup of setups) await setup();
-}, 1_200_000);
+}, 2_400_000);
 
 afterAll(async () => {
   for (const { renewer } of scenes.values()) clearInterval(renewer);
@@ -190,7 +193,7 @@ function checkTimes(
 async function run({ library }: Case, { mode, name }: HeldLock, verb: string, ...flags: string[]) {
   const fromMs = Date.now();
   const ran = await fencepost(
-    [verb, name, '--context', `${library.system}-${mode}`, '-o', 'json', ...flags],
+    [verb, name, '--context', `${library.system}-${mode}`, '-o', 'json', ...timeouts, ...flags],
     { ...config, XDG_STATE_HOME: join(folder, name) },
   );
   const text = `${verb} ${name}: ${ran.stderr}${ran.stdout}`;

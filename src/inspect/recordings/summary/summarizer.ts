@@ -119,12 +119,12 @@ export class Summarizer {
   #seesStart(
     { ref }: LockSnapshot,
     before: ReadLock | undefined,
-    { writes, appeared }: Observation,
-    { toMs }: ReadTime,
+    { appeared }: Observation,
+    { fromMs, toMs }: ReadTime,
   ): boolean {
     if (this.#isInterrupted) return false;
-    if (before === undefined) return (appeared?.get(ref.name) ?? Infinity) < precisionMs;
-    return writes?.has(ref.name) === true || toMs - before.readMs < precisionMs;
+    const unchangedMs = fromMs - (appeared?.get(ref.name) ?? Infinity);
+    return toMs - Math.max(unchangedMs, before?.readMs ?? -Infinity) < precisionMs;
   }
 
   #countEnded(before: ReadLock | undefined, remaining: readonly Hold[], nowMs: number): void {

@@ -37,7 +37,7 @@ export function followLocks(
     async listen(on, signal) {
       const event = (one: WatchEvent): void => {
         const ref = lockAt(one, refs);
-        if (ref !== undefined) on.touched(ref);
+        if (ref !== undefined) on.touched(ref, one.type === 'created');
       };
       try {
         await watchTree(target, requestTimeoutMs, { event, lost: on.lost }, signal);
