@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { redactSecrets, redactUrl } from '../../../src/domain/redact.ts';
 import { displayTarget, Secret } from '../../../src/domain/target.ts';
-import { isSameTarget } from '../../../src/inspect/recordings/recording-format.ts';
+import { isSameTarget } from '../../../src/locks/lineage.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
 
 const schemes = ['redis', 'rediss', 'redis+cluster', 'redlock', 'etcd', 'etcds', 'zk'];

@@ -10,7 +10,7 @@ const time = (second: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, sec
 
 function hold(owner: string, fence: bigint | undefined, from: number, to?: number): RecordedHold {
   return {
-    ...{ target, convention: 'plain', owner: stringToText(owner), fence },
+    ...{ target, lock: stringToText('a'), convention: 'plain', owner: stringToText(owner), fence },
     ...{ seenAt: time(from), sawGrant: true, lowest: undefined },
     end: to === undefined ? undefined : { at: time(to), how: 'before-its-lease', by: 'freed' },
     watchedUntil: time(to ?? 59),

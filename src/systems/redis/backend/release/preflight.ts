@@ -14,7 +14,7 @@ import {
   type RestoredKeys,
 } from '../needed-commands.ts';
 import { planFor, recordUndoAbility, type RecordRelease } from './preview.ts';
-import type { ReleaseContext } from './release.ts';
+import type { RedisConventions } from '../recognize.ts';
 import { asArray } from '../../client/replies.ts';
 import { preflightScript } from '../scripts/preflight.ts';
 import type { Text } from '../../../../domain/text.ts';
@@ -27,7 +27,10 @@ import { collectionCommands } from '../scriptless/release-writes.ts';
 import { undoProblemOf } from '../../../../locks/restoration.ts';
 
 export async function preflightRelease(
-  { connection, conventions }: ReleaseContext,
+  {
+    connection,
+    conventions,
+  }: { readonly connection: RedisConnection; readonly conventions: RedisConventions },
   { identity }: LockSnapshot,
   how: PreviewOptions,
   signal: AbortSignal,
