@@ -5,6 +5,7 @@ import { neverExpires, passed, pointNotReached, undelivered } from './outcomes.t
 import { conclude, requireProof, runTo, takeOver, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { traitsOf } from '../../domain/faults/table.ts';
+import type { Action } from '../record/action.ts';
 
 export const serverOutage: Strategy = {
   plan: ({ points }) => points.map((point) => ({ point })),
@@ -12,9 +13,18 @@ export const serverOutage: Strategy = {
   fix: 'While a lock server is replaced, a request can fail and a lease can end. Make the write conditional on a fencing token, and safe to retry',
 };
 
+const endFault: Action<'server'> = { type: 'server', instance: 'A', fault: 'restore-replication' };
+
+/** When a lasting fault ends. If it can silence A's server, A could not go on during it. */
+function endingOf(fault: string): 'before-A' | 'after-A' | undefined {
+  const { servers } = traitsOf(fault);
+  if (servers?.kind !== 'lasting') return undefined;
+  return servers.endsLeases ? 'before-A' : 'after-A';
+}
+
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { fault, point } = plan;
-  const { servers } = traitsOf(fault);
+  const ending = endingOf(fault);
   // Only this request is held, so A can reconnect and keep its session alive.
   const held = yield* runTo({ point, at: 'request' });
   if (!held.A.held) return pointNotReached(plan, program, held);
@@ -22,6 +32,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   requireProof(injected, plan);
   yield { type: 'note', instance: 'A', kind: 'fault', text: `waited while ${fault} was injected` };
   yield* takeOver(injected);
+  if (ending === 'before-A') yield endFault;
   yield { type: 'deliver', instance: 'A' };
   yield wait('A', 'stuck');
   const { A } = yield wait('A', 'unlocked', 0);
@@ -30,10 +41,9 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
     const { unexpired } = yield { type: 'expire', instance: 'A', situation: 'exited' };
     if (unexpired === 'no-expiry') return neverExpires;
   }
-  if (servers?.kind === 'lasting') {
-    // An instance that cannot reach the servers may finish only after the fault.
-    if (!servers.endsLeases) yield wait('A', 'end');
-    yield { type: 'server', instance: 'A', fault: 'restore-replication' };
+  if (ending === 'after-A') {
+    yield wait('A', 'end');
+    yield endFault;
   }
   const end = yield* conclude(program);
   if (end.B.requests.length === 0) {

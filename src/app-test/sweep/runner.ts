@@ -152,6 +152,7 @@ function problemOf(
       code: 'service-failed',
       message: error.message,
       hint: error.hint ?? 'Check that the server is running, and run the test again.',
+      endedTest: true,
     };
   }
   throw error;

@@ -90,8 +90,8 @@ function casesOf(
   });
 }
 
-function isEarlyEnd({ code, faults }: AppProblem): boolean {
-  return code === 'not-finished' && faults === undefined;
+function isEarlyEnd({ code, faults, endedTest }: AppProblem): boolean {
+  return (code === 'not-finished' || endedTest === true) && faults === undefined;
 }
 
 function resultOf(

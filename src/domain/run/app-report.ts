@@ -78,6 +78,8 @@ export interface AppProblem {
   readonly hint: string;
   /** Set if it affects only the results of these faults. */
   readonly faults?: readonly AppFaultName[];
+  /** Like `not-finished`, it stopped the test, and casts no doubt on the earlier trials. */
+  readonly endedTest?: true;
 }
 
 /** What a request did to the sender's own lock. */

@@ -30,7 +30,7 @@ function problemOf(run: () => unknown) {
   return undefined;
 }
 
-describe.each(appFaultNames)('%s', (fault) => {
+describe.each([...appFaultNames, 'disk-stall'])('%s', (fault) => {
   test('passes a correct program at every point, with actions that are plain data', () => {
     const plans = planTrials([fault], program({ canEnqueue: true }));
     expect(plans.length).toBeGreaterThan(2);
@@ -51,6 +51,16 @@ describe.each(appFaultNames)('%s', (fault) => {
     const noLock = program({ points: [], acquirePoints: [], lockNames: [] });
     expect(ids(fault, noLock).length > 0).toBe(!testTraitsOf(fault).needsLock);
   });
+});
+
+test.each([
+  ['lose-replica', ['server', 'deliver', 'server']],
+  ['crash-primary', ['server', 'deliver']],
+  // A fault of a context may silence the server of A.
+  ['disk-stall', ['server', 'server', 'deliver']],
+])('%s begins, ends and resumes A in the order %j', (fault, order) => {
+  const types = play(at(fault)).actions.map(({ type }) => type);
+  expect(types.filter((type) => order.includes(type))).toEqual(order);
 });
 
 describe('overlap', () => {

@@ -125,3 +125,15 @@ test.each([
   );
   expect(faultOutcomes({ ...merged, trials })).toEqual({ pause: 'passed', waiter });
 });
+
+test.each([
+  [{ endedTest: true }, 'passed'],
+  [{}, 'inconclusive'],
+] as const)('after a failed server with %j, the finished pause is %s', (more, pause) => {
+  const report = wholeTest({
+    parts: [{ pause: ['passed'], 'disk-stall': ['passed'] }],
+    unfinishedFaults: ['disk-stall'],
+    problems: [{ ...problem('service-failed'), ...more }],
+  });
+  expect(faultOutcomes(report)).toEqual({ pause, 'disk-stall': 'inconclusive' });
+});
