@@ -37,7 +37,7 @@ export const replicasToWrite: RedisCheck = {
         whole(info(facts, 'connected_slaves')),
       ],
       ([needed = '', lagS = '', connected = '']) =>
-        needed === '0' && connected === '0'
+        needed === '0' && connected === '0' && facts.server.isStandby !== true
           ? notApplicable('no replica is connected or required; check whether that is intended')
           : judgeWindow(
               { needed: Number(needed), lagS: Number(lagS), connected: Number(connected) },

@@ -76,6 +76,8 @@ export interface RedisFacts extends CommonFacts {
   readonly info: Known<ReadonlyMap<string, Text>>;
   readonly settings: ReadonlyMap<AuditedSetting, Known<Text>>;
   readonly role: Known<'primary' | 'replica'>;
+  /** It is a replica that is checked for what it would do as the primary. */
+  readonly isStandby?: boolean;
   /** The slowest recent command, or `none` when the slow log is empty. */
   readonly slowest: Known<SlowCommand | 'none'>;
   /** Whether the default user is enabled without a password. */

@@ -28,6 +28,8 @@ export interface SentinelFacts extends TargetFacts {
   readonly kind: 'redis-sentinel';
   /** The primary. */
   readonly nodes: readonly RedisNode[];
+  /** The replicas that can become the primary. */
+  readonly standbys?: readonly RedisNode[];
   readonly sentinels: readonly {
     readonly sentinel: string;
     readonly word: Known<SentinelStatus>;
@@ -54,6 +56,8 @@ export interface ClusterFacts extends TargetFacts {
   readonly kind: 'redis-cluster';
   /** The primaries. */
   readonly nodes: readonly ClusterNodeFacts[];
+  /** The replicas. */
+  readonly standbys?: readonly RedisNode[];
 }
 
 export interface RedlockFacts extends TargetFacts {

@@ -2,7 +2,7 @@
 import type { Judgement } from '../../../domain/audit/audit-report.ts';
 import { groupBy } from '../../../domain/group-by.ts';
 import { serverMode, type RedisFacts } from './facts.ts';
-import type { RedisGroupFacts, TopologyFacts } from './group-facts.ts';
+import type { RedisGroupFacts, RedisNode, TopologyFacts } from './group-facts.ts';
 import type { AuditFacts, Check, Limits } from '../../../audit/check.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { valueOf } from '../../../domain/known.ts';
@@ -14,13 +14,18 @@ export function onlyFor<F extends RedisGroupFacts>(
   return checks.map((check) => ({ ...check, kinds: [kind] }));
 }
 
-export function onEveryNode(check: Check<RedisFacts>): Check<TopologyFacts> {
+/** @param includesStandbys the check also applies to the replicas that can become a primary */
+export function onEveryNode(
+  check: Check<RedisFacts>,
+  includesStandbys = false,
+): Check<TopologyFacts> {
   return {
     ...check,
-    judge: ({ server, locks }, limits) =>
-      server.kind === 'redis'
-        ? check.judge({ server, locks }, limits)
-        : judgeEveryNode(check, { server, locks }, limits),
+    judge({ server, locks }, limits) {
+      if (server.kind === 'redis') return check.judge({ server, locks }, limits);
+      const standbys = includesStandbys && server.kind !== 'redlock' ? (server.standbys ?? []) : [];
+      return judgeEveryNode(check, [...server.nodes, ...standbys], locks, limits);
+    },
   };
 }
 
@@ -44,7 +49,8 @@ interface OnNode {
 /** Fails if any server fails. Otherwise, the result is unknown if any server is unknown. */
 function judgeEveryNode(
   check: Pick<Check<RedisFacts>, 'judge'>,
-  { server: { nodes }, locks }: AuditFacts<RedisGroupFacts>,
+  nodes: readonly RedisNode[],
+  locks: AuditFacts['locks'],
   limits: Limits,
 ): Judgement {
   const judged = nodes.map(({ endpoint, facts }): OnNode => {

@@ -1,5 +1,5 @@
 /** Collects the audit facts of each server in a deployment, and of its topology. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type {
   ClusterFacts,
   ClusterLine,
@@ -35,7 +35,11 @@ export async function readTopologyFacts(
   if ('cluster' in servers) {
     const { primaries } = await servers.cluster.refresh(signal);
     const nodes = primaries.map(({ endpoint }) => servers.cluster.at(endpoint));
-    return readClusterFacts(nodes, encrypted, sampled);
+    const facts = await readClusterFacts(nodes, encrypted, sampled);
+    const all = (await servers.cluster.announced(signal)).map(({ reachable }) =>
+      servers.cluster.at(reachable),
+    );
+    return { ...facts, standbys: await readStandbys(all, facts.nodes, encrypted, sampled) };
   }
   return servers.sentinels === undefined
     ? readAuditFacts(servers.connection, encrypted, sampled)
@@ -59,6 +63,46 @@ async function readNode(
   }
 }
 
+/** Reads the members that are not primaries. After a failover, they would have the primaries' fence counters. */
+async function readStandbys(
+  members: readonly RedisConnection[],
+  primaries: readonly RedisNode[],
+  encrypted: boolean,
+  sampled: Sampled,
+): Promise<readonly RedisNode[]> {
+  const fenceKeys = known(
+    primaries
+      .flatMap(({ facts }) => valueOf(facts) ?? [])
+      .flatMap((one) => valueOf(one.fenceKeys) ?? []),
+  );
+  const replicas = [...new Set(members)].filter(
+    (one) => !primaries.some(({ endpoint }) => endpoint === one.endpoint),
+  );
+  const nodes = await Promise.all(replicas.map((one) => readNode(one, encrypted, sampled)));
+  return nodes.map(({ endpoint, facts }) => ({
+    endpoint,
+    facts: mapKnown(facts, (own) => ({ ...own, fenceKeys, isStandby: true })),
+  }));
+}
+
+function infoOf({ facts }: RedisNode): ReadonlyMap<string, Text> | undefined {
+  return facts.kind === 'unknown' ? undefined : valueOf(facts.value.info);
+}
+
+/** The primary also lists its replicas, in case the account may not run SENTINEL REPLICAS. */
+async function sentinelMembers(
+  sentinels: Sentinels,
+  primary: RedisNode,
+  signal: AbortSignal,
+): Promise<readonly RedisConnection[]> {
+  const monitored = (await sentinels.announced(signal, true)).map(({ announced }) => announced);
+  const connected = [...(infoOf(primary)?.values() ?? [])].flatMap((line) => {
+    const [, host, port] = /^ip=([^,]+),port=([1-9]\d*),state=/.exec(line) ?? [];
+    return host === undefined ? [] : { host, port: Number(port) };
+  });
+  return [...monitored, ...connected].map((one) => sentinels.serverAt(one));
+}
+
 /** @throws {TargetError} no sentinel is reachable */
 async function readSentinelFacts(
   sentinels: Sentinels,
@@ -74,12 +118,15 @@ async function readSentinelFacts(
     ['SENTINEL', 'MASTER', sentinels.name],
     ['SENTINEL', 'CKQUORUM', sentinels.name],
   ];
+  const members = await sentinelMembers(sentinels, node, signal);
+  const replicas = await readStandbys(members, [node], encrypted, sampled);
   const reported = await sentinels.each(commands, signal);
   return {
     kind: 'redis-sentinel',
     server: primary.endpoint,
     at,
     nodes: [node],
+    standbys: replicas.filter((one) => infoOf(one)?.get('slave_priority') !== '0'),
     sentinels: reported.map(({ sentinel, replies }) => ({
       sentinel,
       word:

@@ -54,12 +54,15 @@ const serverChecks = [
   ...commonChecks({ account: 'ACL WHOAMI', rights: 'ACL DRYRUN user SET fencepost:audit' }),
 ];
 
+/** The checks of settings and accounts, which a replica does not get from its primary. */
+const standbyChecks = ['R04', 'R05', 'R10', 'R11', 'R15', 'R16', 'R18', 'R20', 'R21', 'R23'];
+
 export const suite: AuditSuite<RedisBackend, TopologyFacts> = {
   kinds: ['redis', 'redis-sentinel', 'redis-cluster', 'redlock'],
   read: async (...args) => (await import('./read-groups.ts')).readTopologyFacts(...args),
   validate: requireWholeDeployment,
   checks: [
-    ...serverChecks.map(onEveryNode),
+    ...serverChecks.map((check) => onEveryNode(check, standbyChecks.includes(check.id))),
     ...onlyFor('redis-sentinel', [
       sentinels.sentinelCount,
       sentinels.quorumMajority,

@@ -38,6 +38,7 @@ import {
 } from './sentinel-view.ts';
 import { sendWithEquivalents } from './equivalents.ts';
 import { pollServers } from './poll-servers.ts';
+import { ConnectionPool } from './pool.ts';
 
 const urlHint =
   'write redis+sentinel://host:26379,host:26379/PRIMARY_NAME, optionally followed by /DATABASE_NUMBER';
@@ -47,6 +48,7 @@ export class Sentinels {
   readonly name: string;
   readonly #target: Target;
   readonly #options: RedisConnectionOptions;
+  readonly #servers: ConnectionPool;
   readonly members: readonly Sentinel[];
 
   /** @throws {UsageError} when the target names no primary */
@@ -54,6 +56,7 @@ export class Sentinels {
     this.name = name;
     this.#target = target;
     this.#options = options;
+    this.#servers = new ConnectionPool(target, options);
     this.members = target.endpoints.map((endpoint) => new Sentinel(target, endpoint, options));
   }
 
@@ -141,6 +144,11 @@ export class Sentinels {
     }));
   }
 
+  /** The connection to the data server that has announced this address. */
+  serverAt(announced: Endpoint): RedisConnection {
+    return this.#servers.at(reachableAt(this.#target, announced));
+  }
+
   /** For each sentinel, a reply or an error for each subcommand. */
   async #queryAll(subcommands: readonly string[], signal: AbortSignal): Promise<unknown[][]> {
     const commands = subcommands.map((subcommand): Command => ['SENTINEL', subcommand, this.name]);
@@ -169,6 +177,7 @@ export class Sentinels {
 
   close(): void {
     for (const one of this.members) one.close();
+    this.#servers.close();
   }
 }
 
