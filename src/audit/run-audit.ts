@@ -20,6 +20,7 @@ import { waive } from './waive.ts';
 import { weigh } from './weigh.ts';
 import type { AuditSuite } from './suite.ts';
 import { timeoutSignal } from '../domain/waiting.ts';
+import { groupOf } from './lock-group.ts';
 
 /** Limits on the size and duration of the lock sample, which keep an audit cheap. */
 const sampledLocks = 1000;
@@ -59,6 +60,32 @@ export async function auditTarget(
   progress: AuditProgress = {},
 ): Promise<AuditReport> {
   const locks = await sampleLocks(backend, signal, progress, plan.sampleMs);
+  const report = await auditSample(suite, backend, { ...plan, locks }, signal);
+  const declared = declaredLocks(locks, plan.limits);
+  if (declared === undefined) return report;
+  const { results } = await auditSample(suite, backend, { ...plan, locks: declared }, signal);
+  return { ...report, profileResults: results };
+}
+
+/** The sample without the locks that the profile does not name. Undefined if that removes none. */
+function declaredLocks(
+  sample: Known<LockSample>,
+  { groups = [] }: Limits,
+): Known<LockSample> | undefined {
+  const all = valueOf(sample);
+  if (all === undefined || groups.length === 0) return undefined;
+  const locks = all.locks.filter(({ ref }) => groupOf(ref.name, groups) !== undefined);
+  const alike = all.alike.filter((name) => groupOf(name, groups) !== undefined);
+  if (locks.length === all.locks.length && alike.length === all.alike.length) return undefined;
+  return known({ ...all, locks, alike });
+}
+
+async function auditSample(
+  suite: AuditSuite,
+  backend: Backend,
+  { locks, ...plan }: AuditPlan & Pick<AuditFacts, 'locks'>,
+  signal: AbortSignal,
+): Promise<AuditReport> {
   const sampled = valueOf(locks)?.locks ?? [];
   const found = await suite.read(backend, { locks: sampled, signal, user: plan.application });
   suite.validate?.(found, backend.display);

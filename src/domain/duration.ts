@@ -98,3 +98,8 @@ export function exactDuration(ms: number): string {
 function pair(big: number, bigUnit: string, small: number, smallUnit: string): string {
   return small === 0 ? `${big}${bigUnit}` : `${big}${bigUnit}${small}${smallUnit}`;
 }
+
+export interface TimeRange {
+  readonly minMs: number;
+  readonly maxMs: number;
+}

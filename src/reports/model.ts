@@ -10,6 +10,8 @@ export interface TextSpan {
   readonly text: string;
   readonly tone?: Tone | undefined;
   readonly style?: 'code' | 'strong' | undefined;
+  /** The path of another saved page. Only HTML links to it. */
+  readonly page?: string | undefined;
 }
 
 export interface TonedText {

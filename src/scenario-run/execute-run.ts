@@ -8,7 +8,7 @@ import { makeRunFolder, newRunId, writeRunFile } from '../chaos/store/run-folder
 import { UsageError } from '../domain/errors.ts';
 import type { DeploymentDriver } from '../chaos/drivers/driver.ts';
 import { relativeWords } from '../chaos/store/fingerprint.ts';
-import { testedFiles } from '../chaos/store/tested-source.ts';
+import { testedSource } from '../chaos/store/tested-source.ts';
 import type { Provenance } from '../domain/run/provenance.ts';
 import type { RunReport } from '../domain/run/run-report.ts';
 import { Secret, type Target } from '../domain/target.ts';
@@ -120,7 +120,7 @@ function secretOf(url: string | undefined): Secret | undefined {
 async function runPlan(run: ApprovedRun, host: RunHost, context: RunContext): Promise<RunReport> {
   const { request, plan, sources, givenSeed } = run;
   const provenance = host.provenanceOf(context.target);
-  const tested = sourcesOf(sources);
+  const tested = sourcesOf(sources, context.folder);
   const versions: Record<string, string> = {};
   const driver = notingVersions(context.driver, host, versions);
   const isGenerated = request.scenarios.every(({ generated }) => generated !== undefined);
@@ -158,12 +158,14 @@ function notingVersions(
 }
 
 /** Lets the checklist tell whether the statements or the worker have changed since the run. */
-function sourcesOf(sources: readonly ScenarioSource[]): RunReport['sources'] {
+function sourcesOf(sources: readonly ScenarioSource[], folder: string): RunReport['sources'] {
   const entries = sources.flatMap(({ file, scenario: { name, worker, resource } }) => {
     const path = resource.work?.file ?? (worker && file);
     const setup = resource.work?.setup.map((one) => one.path) ?? [];
     const scripts = relativeWords(worker?.command ?? []);
-    return path === undefined ? [] : [[name, testedFiles(path, [...setup, ...scripts])] as const];
+    return path === undefined
+      ? []
+      : [[name, testedSource(path, [...setup, ...scripts], folder)] as const];
   });
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }

@@ -30,7 +30,8 @@ async function checklist(points: string, ...args: readonly string[]) {
 test('a profile cannot give a plain lock a fence, and a minor failure is not shown as ok', async () => {
   await redisDo(redis, ['SET', 'lock:order:42', '9f31c0aa55e2417d', 'PX', '600000']);
   await redisDo(redis, ['HSET', 'acme:nightly:lock', 'holder', 'x']);
-  const group = "names: ['lock:order:*'], purpose: correctness, fenceSource: redis-counter";
+  const group =
+    "names: ['lock:order:*', 'acme:*'], purpose: correctness, fenceSource: redis-counter";
   const profile = save(
     'profile.yaml',
     `{ version: 1, locks: [{ ${group}, checkedBy: orders.last_fence }] }`,
@@ -52,6 +53,36 @@ test('a profile cannot give a plain lock a fence, and a minor failure is not sho
   expect(points['fence-checked']?.state).toBe('failed');
   expect(points.scope?.sources[0]?.state).toBe('below-threshold');
 });
+
+test.each([
+  ['lock:order:*', 'ok'],
+  ['lock:*', 'contradicted'],
+])(
+  'with a profile for %s, a weak token in lock:reports leaves the check %s',
+  async (names, state) => {
+    await redisDo(redis, ['SET', 'lock:order:42', '9f31c0aa55e2417d', 'PX', '600000']);
+    await redisDo(redis, ['SET', 'lock:reports', '1', 'PX', '600000']);
+    const profile = save(
+      'profile.yaml',
+      `{ version: 1, locks: [{ names: ['${names}'], purpose: efficiency, fenceSource: none }] }`,
+    );
+    const audit = await fencepost([
+      'audit',
+      '--target',
+      redis.target,
+      '--profile',
+      profile,
+      '--check=R07',
+      '--output=json',
+    ]);
+    const points = await checklist(
+      'owner: { checks: [R07] }',
+      '--audit',
+      save('audit.json', audit.stdout),
+    );
+    expect([audit.code, points.owner?.sources[0]?.state]).toEqual([1, state]);
+  },
+);
 
 test('a fence counter with a TTL fails without a profile, even if CONFIG is denied', async () => {
   await redisDo(redis, ['HSET', 'job', '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51', '1']);

@@ -112,7 +112,11 @@ test.each(['redis', 'etcd'])(
       `cd '${folder}' && fencepost run init --force >&2 && fencepost checklist ${kind}.yaml`,
     );
     expect(stdout.split('\n').filter((line) => line.length > 100)).toEqual([]);
-    const commands = stdout.match(/fencepost run [^;]*/g) ?? [];
+    expect(stdout).toContain(`fencepost checklist ${kind}.yaml --collect --lab\n`);
+    const printed = await inShell(
+      `cd '${folder}' && fencepost checklist ${kind}.yaml --print-command`,
+    );
+    const commands = printed.stdout.trim().match(/fencepost run [^;]*/g) ?? [];
     expect(commands).toHaveLength(1);
     const plan = await inShell(`cd '${folder}' && ${commands.join('')} --dry-run -o json`);
     const { cells } = JSON.parse(plan.stdout) as { cells: { column: string }[] };

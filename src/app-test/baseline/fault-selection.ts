@@ -54,6 +54,28 @@ export async function selectFaults(
   };
 }
 
+/**
+ * Selects those of `wanted` that apply. Each server fault runs where it can, so none is an error.
+ * @throws {UsageError} another fault that the file names does not apply
+ */
+export async function selectApplicable(
+  wanted: readonly string[],
+  request: ServersRequest,
+): Promise<FaultSelection> {
+  const named = wanted.filter((fault) => request.file.faults?.includes(fault));
+  const all = await selectFaults(
+    [allFaults, ...named.filter((fault) => !isServerFault(fault))],
+    request,
+  );
+  const faults = all.faults.filter((fault) => wanted.includes(fault));
+  return {
+    faults,
+    namedFaults: faults.filter((fault) => named.includes(fault)),
+    skippedFaults: all.skippedFaults.filter(({ fault }) => wanted.includes(fault)),
+    minServers: faults.some(isServerFault) ? minServers : 1,
+  };
+}
+
 /** In the order in which they run. @throws {UsageError} one belongs to another context */
 function namedIn(
   wanted: readonly string[],

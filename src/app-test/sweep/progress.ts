@@ -18,6 +18,18 @@ interface FaultCounts {
   readonly maxPairs: number;
 }
 
+/** What the estimate assumes about a fault until one of its trials has run. */
+export interface ExpectedCosts {
+  /** The time that the servers add to a trial. */
+  readonly outageMs: (fault: AppFaultName) => number;
+  /** Whether each point can form a pair with every other. */
+  readonly hasAllPairs: (fault: AppFaultName) => boolean;
+  /** The work that the command does after these trials. */
+  readonly laterMs: number;
+}
+
+const noCosts: ExpectedCosts = { outageMs: () => 0, hasAllPairs: () => false, laterMs: 0 };
+
 /** The first trials include the start of the processes, so they say little about the rest. */
 const minTrialsForEstimate = 5;
 /** About this many trials start the program, or are repeated to confirm a violation. */
@@ -34,9 +46,13 @@ export class TrialProgress {
   readonly #violated = new Set<string>();
   readonly #maxPairsOf: (fault: AppFaultName) => number;
   readonly #gapsMs: number[] = [];
+  /** The total time of each fault that has outages. Its trials are not in `#gapsMs`. */
+  readonly #outagesMs = new Map<AppFaultName, number>();
+  readonly #costs: ExpectedCosts;
   #finishedMs: number;
 
-  constructor(maxPairsOf: (fault: AppFaultName) => number, nowMs: number) {
+  constructor(maxPairsOf: (fault: AppFaultName) => number, nowMs: number, costs = noCosts) {
+    this.#costs = costs;
     this.#maxPairsOf = maxPairsOf;
     this.#finishedMs = nowMs;
   }
@@ -54,8 +70,7 @@ export class TrialProgress {
    * @param pairs those that the whole batch is expected to call for, if equivalent ones are skipped
    */
   finish({ report, outcome }: FinishedTrial, nowMs: number, left: number, pairs?: number): void {
-    this.#gapsMs.push(nowMs - this.#finishedMs);
-    this.#finishedMs = nowMs;
+    this.#addTime(report.fault, nowMs);
     const counts = this.#counts.get(report.fault);
     if (counts === undefined) return;
     counts.done += 1;
@@ -70,9 +85,13 @@ export class TrialProgress {
   text(): string {
     const counts = [...this.#counts.values()];
     const done = counts.reduce((sum, one) => sum + one.done, 0);
-    const total = counts.reduce((sum, one) => sum + one.planned + this.#expectedPairs(one), 0);
+    const left = [...this.#counts].map(([fault, one]) => ({
+      trials: one.planned + this.#expectedPairs(fault, one) - one.done,
+      trialMs: this.#trialMsOf(fault, one),
+    }));
+    const total = left.reduce((sum, { trials }) => sum + trials, done);
     const isExact = counts.every(({ pairs, allPairs }) => (pairs ?? allPairs) === undefined);
-    const leftMs = this.#trialMs * (total - done);
+    const leftMs = left.reduce((sum, one) => sum + one.trials * one.trialMs, this.#costs.laterMs);
     const parts = [
       done < minTrialsForEstimate && !isExact
         ? amount(done, 'trial')
@@ -83,15 +102,31 @@ export class TrialProgress {
     return [parts.join(', '), this.activity].filter(Boolean).join(' · ');
   }
 
+  #addTime(fault: AppFaultName, nowMs: number): void {
+    const gapMs = nowMs - this.#finishedMs;
+    this.#finishedMs = nowMs;
+    if (this.#costs.outageMs(fault) === 0) this.#gapsMs.push(gapMs);
+    else this.#outagesMs.set(fault, (this.#outagesMs.get(fault) ?? 0) + gapMs);
+  }
+
+  #trialMsOf(fault: AppFaultName, { done }: FaultCounts): number {
+    const totalMs = this.#outagesMs.get(fault);
+    return totalMs === undefined ? this.#trialMs + this.#costs.outageMs(fault) : totalMs / done;
+  }
+
   /** The mean time between two finished trials, without the slowest. */
   get #trialMs(): number {
     const sorted = this.#gapsMs.toSorted((a, b) => a - b);
     const kept = sorted.slice(0, Math.max(1, sorted.length - slowTrials));
-    return kept.reduce((sum, ms) => sum + ms, 0) / kept.length;
+    return kept.reduce((sum, ms) => sum + ms, 0) / Math.max(1, kept.length);
   }
 
-  #expectedPairs({ planned, done, pairs, allPairs, maxPairs }: FaultCounts): number {
+  #expectedPairs(
+    fault: AppFaultName,
+    { planned, done, pairs, allPairs, maxPairs }: FaultCounts,
+  ): number {
     if (pairs === undefined) return 0;
+    if (done === 0 && this.#costs.hasAllPairs(fault)) return Math.min(maxPairs, planned ** 2);
     return Math.min(maxPairs, allPairs ?? Math.round((planned * pairs) / Math.max(1, done)));
   }
 }

@@ -56,3 +56,23 @@ export function isDoubtful(trial: TrialReport, earlier: readonly TrialReport[]):
   if (trial.variant === 'gives-up' || trial.pair !== undefined) return false;
   return !earlier.some(({ shared, note }) => shared !== true && note === trial.note);
 }
+
+/** Repeats a trial whose fault did not take effect. One that showed a violation is never repeated. */
+export async function untilProven(
+  attempt: () => Promise<FinishedTrial>,
+  maxAttempts: number,
+  onRepeat: (note: string) => void,
+): Promise<FinishedTrial> {
+  let trial = await attempt();
+  for (let done = 1; done < maxAttempts && isUnproven(trial.report); done += 1) {
+    const { id, problem } = trial.report;
+    onRepeat(`repeating ${id} (attempt ${done + 1} of ${maxAttempts}): ${problem?.message ?? ''}`);
+    const next = await attempt();
+    trial = { ...next, report: { ...next.report, unprovenAttempts: done } };
+  }
+  return trial;
+}
+
+function isUnproven({ problem, violations }: TrialReport): boolean {
+  return violations.length === 0 && problem?.code === 'fault-not-proven';
+}

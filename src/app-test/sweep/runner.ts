@@ -55,12 +55,14 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     await runParts(request, { testbedAt, undoing, endsAtMs, carryOver, ...shared }, state);
     await carryOver.pool?.clear();
     state.serverNotes = await describeServers(first.services, state.serverNotes);
-    state.locations = await locateFindings(
-      reportOf(request, state),
-      state.runs,
-      runtimes,
-      endsAtMs,
-    );
+    // A replay would inject one more fault into the team's servers.
+    if (request.origin.isSample !== true)
+      state.locations = await locateFindings(
+        reportOf(request, state),
+        state.runs,
+        runtimes,
+        endsAtMs,
+      );
   } catch (error) {
     state.problems.push(problemOf(error, end, state));
     if (end.result !== undefined) state.locations = withoutReplay(reportOf(request, state));

@@ -25,14 +25,14 @@ import {
 import type { Testbed } from '../testbed/testbed.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
-import { afterRepeat, isBestEvidence, needsRepeat, withoutSerial } from './repeats.ts';
+import { afterRepeat, isBestEvidence, needsRepeat, untilProven, withoutSerial } from './repeats.ts';
 import { planTrials, strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialQueue } from './trial-queue.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
 import { KnownCauses } from './known-causes.ts';
-import { announceServerTrials } from './server-trials.ts';
+import { announceServerTrials, expectedCosts } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { restartNote } from './speed-hints.ts';
 import { runTrial } from './trial.ts';
@@ -45,6 +45,10 @@ export interface SchedulerOptions extends TrialLimits {
   readonly shard: Shard | undefined;
   readonly naturalExpiry: boolean;
   readonly failFast: boolean;
+  /** Of a trial whose fault is not proven. Default: 1. */
+  readonly maxAttempts?: number | undefined;
+  /** For the estimate: how many trials on the team's servers follow this test. */
+  readonly laterTrials?: number | undefined;
 }
 
 /** What the trials of all parts share. */
@@ -99,6 +103,7 @@ export class Scheduler {
     this.#progress = new TrialProgress(
       (fault) => limitsFor(fault, options, baseline).maxPairs,
       performance.now(),
+      expectedCosts(testbed, options.laterTrials),
     );
     this.#rankOf = ranking(baseline);
     this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
@@ -264,7 +269,10 @@ export class Scheduler {
       const place = `${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`;
       this.#show(place);
       this.#notes.add('restarts', restartNote(pool.evidence));
-      return this.#runTrial(pool, plan, { shares: true });
+      const attempt = (): Promise<FinishedTrial> => this.#runTrial(pool, plan, { shares: true });
+      return untilProven(attempt, this.#options.maxAttempts ?? 1, (note) => {
+        this.#notes.add(note, note);
+      });
     });
     if (result === undefined) return undefined;
     const needsSerialRun = ({ report }: FinishedTrial): boolean =>

@@ -8,7 +8,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { serverFaultsFor } from '../../services/server-faults.ts';
 import { planTrials, strategyOf } from '../strategies/registry.ts';
-import { roughDuration } from './progress.ts';
+import { roughDuration, type ExpectedCosts } from './progress.ts';
 import { limitsFor, type TrialLimits } from './selection.ts';
 import type { FaultOn } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
@@ -16,6 +16,19 @@ import { isServerFault, replacesPrimary } from '../../domain/faults/table.ts';
 
 /** A typical election and rejoin, with the trial itself. Sentinel alone takes 10 s to demote a server. */
 const typicalTrialMs = 15_000;
+/** The start of a cluster in the lab, and its election. */
+const typicalLabFailoverMs = 5000;
+
+export function expectedCosts({ live }: Testbed, laterTrials = 0): ExpectedCosts {
+  return {
+    outageMs(fault) {
+      if (live) return isServerFault(fault) ? typicalTrialMs : 0;
+      return replacesPrimary(fault) ? typicalLabFailoverMs : 0;
+    },
+    hasAllPairs: (fault) => strategyOf(fault).pairsAtEveryPoint === true,
+    laterMs: laterTrials * typicalTrialMs,
+  };
+}
 
 /**
  * Runs a trial on a whole cluster, and leaves it whole. The lab replaces one that loses its primary.

@@ -23,6 +23,7 @@ import { lockAnswers } from '../../domain/run/app-answers.ts';
 import { processTable } from '../../platform/processes/system-table.ts';
 import type { TestFacts } from '../../domain/result/test-facts.ts';
 import type { PartProgress, TestProgress } from '../../domain/run/test-progress.ts';
+import { lockTiming } from './lock-timing.ts';
 
 export function reportOf(
   request: TestRequest,
@@ -134,10 +135,10 @@ function scopeOf(
   const baselines = runs.flatMap(({ baseline }) => baseline ?? []);
   const [first] = runs.flatMap(({ baseline, part }) => (part.surveyed ? [] : (baseline ?? [])));
   const { faults, skippedFaults } = first ?? plan?.selection ?? request;
-  const { leaseMs, ends } = baselines.find(({ lockNames }) => lockNames.length > 0)?.profile ?? {};
+  const timing = lockTiming(baselines.find(({ lockNames }) => lockNames.length > 0)?.profile);
   const names = [...new Set(baselines.flatMap(({ lockNames }) => lockNames))];
   return {
-    lock: { system: request.lockSystem ?? leaseSystem, names, leaseMs, ends },
+    lock: { system: request.lockSystem ?? leaseSystem, names, ...timing },
     faults,
     skippedFaults,
     points: [

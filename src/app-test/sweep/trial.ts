@@ -34,6 +34,7 @@ import { withCommentFrames } from '../locate/comments.ts';
 import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
 import { strategyOf } from '../strategies/registry.ts';
 import { showsNotApplicable } from '../../domain/result/trial.ts';
+import { lockIntervals } from './lock-timing.ts';
 
 export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'> {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
@@ -96,6 +97,7 @@ function execute(
       ...plan,
       ...resultOf(record, verdict, trial),
       ...faultEffects(trial, plan),
+      ...lockIntervals(record),
       breaches: verdict.breaches,
       exercised: verdict.exercised,
       warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,

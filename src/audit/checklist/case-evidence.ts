@@ -7,6 +7,9 @@ import { needFor, trackResult } from './track-result.ts';
 import { decidingTracks, isOnOwnServers, trackName, type CaseTrack, isResultOf } from './tracks.ts';
 import type { PointId } from '../../domain/audit/point-ids.ts';
 import type { Circumstance } from '../../domain/faults/traits.ts';
+import { untestedRisks } from './tested-faults.ts';
+import { runsInLab } from '../../domain/faults/table.ts';
+import type { Omission } from '../../domain/result/result.ts';
 
 export interface CaseEvidence {
   readonly sources: readonly SourceResult[];
@@ -38,11 +41,21 @@ export function caseEvidence(
     ...weighed
       .filter((one) => !isListed(one.track) && concerns(one, rule))
       .map(({ result }) => result),
-    ...uncovered(own, rule, id),
-    ...(id === 'fault-tests' ? [...sharedNames(evidence), ...neverRun(tracks, evidence)] : []),
+    ...uncovered(
+      own.filter(({ track }) => track.isSample !== true),
+      rule,
+      id,
+    ),
+    ...(id === 'fault-tests'
+      ? [
+          ...sharedNames(evidence),
+          ...neverRun(tracks, evidence),
+          ...untestedRisks(tracks, evidence),
+        ]
+      : []),
     ...(rule.isAboutDeployment ? bySubject(own).flatMap(deploymentRisk) : []),
   ];
-  return { sources, isTested: own.length > 0 };
+  return { sources, isTested: own.some(({ track }) => track.isSample !== true) };
 }
 
 function relevantTracks(
@@ -165,15 +178,32 @@ function gapOf(track: CaseTrack, lacking: readonly Circumstance[], id: PointId):
   return {
     source: trackName({ ...track, fault: names }),
     state: 'unknown',
-    text: omission
-      ? `not tested: ${omission.name} was skipped: ${omission.reason}`
-      : 'not tested: it did not occur while an invariant was checked',
+    text: gapText(faults, track, omission),
     next,
-    ...(!wasTried && {
-      text: 'no saved result',
-      absent: true,
-      need: needFor(track, faultOption(faults)),
-    }),
+    ...(!wasTried && untriedGap(track, faults)),
+  };
+}
+
+function gapText(
+  faults: readonly string[],
+  { result }: CaseTrack,
+  omission: Omission | undefined,
+): string {
+  const ran = result.cases.find(({ fault = '' }) => faults.includes(fault));
+  if (ran?.verdicts.some(({ isDeclared }) => isDeclared) === false)
+    return `no invariant checks the data under ${ran.fault ?? ''}; add one, or add that fault to "under" of serial`;
+  return omission && ran === undefined
+    ? `not tested: ${omission.name} was skipped: ${omission.reason}`
+    : 'not tested: it did not occur while an invariant was checked';
+}
+
+/** A scenario chooses its own faults, so only an edit can add one. */
+function untriedGap(track: CaseTrack, faults: readonly string[]): Partial<SourceResult> {
+  if (track.code === 'program')
+    return { text: 'no saved result', absent: true, need: needFor(track, faultOption(faults)) };
+  const file = track.source?.paths[0] ?? 'the scenario';
+  return {
+    text: `not tested: add ${faults.filter(runsInLab).join(' or ')} to "faults" in ${file}`,
   };
 }
 
@@ -197,7 +227,7 @@ function neverRun(
 ): readonly SourceResult[] {
   const { files, collectFailure } = evidence;
   const absent = gatedFiles(files, evidence)
-    .filter((file) => !tracks.some((track) => isResultOf(file, track)))
+    .filter((file) => !tracks.some((track) => track.isSample !== true && isResultOf(file, track)))
     .map(({ name, file, isApplication }): SourceResult => ({
       source: `a run of ${file}`,
       state: 'unknown',

@@ -16,6 +16,8 @@ export interface SubjectFile {
   readonly isApplication: boolean;
   /** The kinds of target that it can use. Empty for any. */
   readonly kinds: readonly string[];
+  /** Undefined if it lists none. */
+  readonly faults?: readonly string[] | undefined;
   /** Whether a result came from this file, and not from another with the same name. */
   readonly isSource: (source: TestedSource) => boolean;
 }

@@ -1,5 +1,6 @@
 /** Combines the evidence of each point. A point without positive evidence is unanswered. */
 import {
+  manualSignOff,
   type Checklist,
   type ChecklistReport,
   type PointResult,
@@ -12,20 +13,24 @@ import { caseEvidence } from './case-evidence.ts';
 import { withServices, type SavedEvidence, type ServiceEvidence } from './evidence.ts';
 import { overviewOf } from './overview.ts';
 import { ruleOf, faultOption, faultsToShow } from './rules.ts';
+import { observedFor } from './observed.ts';
+import { decidingTracks } from './tracks.ts';
 
 /** Pure: the same checklist, evidence and time give the same report. */
 export function judgeChecklist(checklist: Checklist, saved: SavedEvidence): ChecklistReport {
   const evidence = withServices(checklist, saved);
-  const results = points.map((point, at) =>
-    judgePoint(point, at + 1, checklist.points.get(point.id), evidence),
-  );
+  const tracks = decidingTracks(evidence, checklist.points.get('fault-tests')?.maxAgeMs ?? 0);
+  const results = points.map((point, at) => ({
+    ...judgePoint(point, at + 1, checklist.points.get(point.id), evidence),
+    observed: observedFor(point.id, tracks),
+  }));
   const has = (state: PointResult['state']): boolean => results.some((one) => one.state === state);
   return {
     service: checklist.service,
     file: checklist.file,
     at: new Date(evidence.nowMs).toISOString(),
     verdict: has('failed') ? 'failed' : has('unanswered') ? 'unanswered' : 'passed',
-    ...overviewOf(checklist, results, evidence),
+    ...overviewOf(checklist, results, tracks, evidence),
     points: results,
     decisions: decisionSeeds,
   };
@@ -47,7 +52,7 @@ function judgePoint(
       text:
         sources.length === 0
           ? 'this checklist point lists no evidence'
-          : `no listed check applies (--verbose shows why); add an answer under points.${id}, or repeat the audit if no lock was held`,
+          : `the audit found nothing to check; sign an answer under points.${id}, or repeat the audit while a lock is held`,
       next,
       ...(sources.length === 0 && { absent: true }),
     };
@@ -88,9 +93,7 @@ function answerMissing(
 ): readonly SourceResult[] {
   const sign = `sign an answer under points.${id}.answer`;
   if (person !== undefined)
-    return [
-      { source: 'manual sign-off', state: 'missing', text: person, next: sign, absent: true },
-    ];
+    return [{ source: manualSignOff, state: 'missing', text: person, next: sign, absent: true }];
   const { requires } = ruleOf(id);
   if (requires === undefined || isTested) return [];
   const text = `no test or run of your own code covers ${requires.join(', ')}`;

@@ -1,33 +1,31 @@
 /** What the checklist shows besides its points. No failure in the evidence is left out. */
-import {
-  risksOfPoint,
-  type Checklist,
-  type ChecklistReport,
-  type PointResult,
-  type Signature,
-  type SourceResult,
+import type {
+  Checklist,
+  ChecklistReport,
+  PointResult,
+  Signature,
 } from '../../domain/audit/checklist.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { coverageRows } from '../../domain/result/coverage.ts';
 import { caseServersText } from '../../domain/result/result.ts';
 import { auditCounts, auditedServers, newestAudits, type ServiceEvidence } from './evidence.ts';
-import { answerResult, auditsWith } from './sources.ts';
-import { trackResult } from './track-result.ts';
-import { decidingTracks, isOnOwnServers, type CaseTrack } from './tracks.ts';
-import { severities } from '../../domain/audit/audit-report.ts';
+import { answerResult } from './sources.ts';
+import { risksOf } from './risks.ts';
+import { isProgramUntested, testedFaults, untestedFaults } from './tested-faults.ts';
+import type { CaseTrack } from './tracks.ts';
 import { pointIds } from '../../domain/audit/point-ids.ts';
 
-type Overview = Pick<
+type Overview = Omit<
   ChecklistReport,
-  'lockServices' | 'servers' | 'coverage' | 'risks' | 'notCounted' | 'signatures'
+  'service' | 'file' | 'at' | 'verdict' | 'points' | 'decisions'
 >;
 
 export function overviewOf(
   checklist: Checklist,
   points: readonly PointResult[],
+  all: readonly CaseTrack[],
   evidence: ServiceEvidence,
 ): Overview {
-  const all = decidingTracks(evidence, checklist.points.get('fault-tests')?.maxAgeMs ?? 0);
   const tracks = all.filter(({ standing }) => standing !== 'other-system');
   const own = tracks.filter(
     ({ code, outdated, outcome }) =>
@@ -36,6 +34,7 @@ export function overviewOf(
   const audits = newestAudits(evidence.audits);
   const counted = audits.filter((audit) => auditCounts(audit, evidence));
   const servers = [...counted.map(auditedServers), ...own.map((track) => track.servers)];
+  const risks = risksOf(checklist, points, tracks, evidence);
   return {
     lockServices: evidence.services,
     servers: [...new Set(servers.map(caseServersText))],
@@ -44,12 +43,11 @@ export function overviewOf(
         cases.map((one) => ({ ...one, problems: [...one.problems, ...result.problems] })),
       ),
     ),
-    risks: [
-      ...pointRisks(points, false),
-      ...runRisks(tracks, points),
-      ...auditFindings(checklist, evidence),
-      ...pointRisks(points, true),
-    ],
+    risks: risks.map(({ text }) => text),
+    acceptedRisks: risks.filter(({ isAccepted }) => isAccepted).map(({ text }) => text),
+    isProgramUntested: isProgramUntested(tracks),
+    tested: testedFaults(own),
+    notTested: untestedFaults(own),
     notCounted: [
       ...audits
         .filter((audit) => !counted.includes(audit))
@@ -57,60 +55,13 @@ export function overviewOf(
           (audit) =>
             `The audit of ${caseServersText(auditedServers(audit))} is not of your lock service.`,
         ),
+      ...counted
+        .flatMap(({ otherFindings = [] }) => otherFindings)
+        .map((text) => `A lock that your profile does not name: ${text}.`),
       ...otherSystems(all),
     ],
     signatures: signaturesOf(checklist, evidence.nowMs),
   };
-}
-
-const sentenceOf = ({ source, text }: SourceResult): string => `${source}: ${text}`;
-
-/** The risks of the code come before those of the audit, because the page opens with only a few. */
-function pointRisks(points: readonly PointResult[], areChecks: boolean): readonly string[] {
-  const risks = points
-    .flatMap((point) => risksOfPoint(point).map((one) => ({ ...one, number: point.number })))
-    .filter(({ source }) => source.startsWith('check ') === areChecks);
-  return [...groupBy(risks, sentenceOf)].map(
-    ([text, same]) =>
-      `${same.length > 1 ? 'Points' : 'Point'} ${same.map(({ number }) => number).join(', ')}: ${text}`,
-  );
-}
-
-/** The failed checks that no point lists, and every waiver. */
-function auditFindings({ points }: Checklist, evidence: ServiceEvidence): readonly string[] {
-  const listed = new Set([...points.values()].flatMap(({ checks }) => checks));
-  const ids = new Set(evidence.audits.flatMap(({ checks }) => checks.map(({ id }) => id)));
-  return [...ids]
-    .flatMap((id) =>
-      auditsWith(id, evidence).flatMap(({ checks }) => checks.filter((one) => one.id === id)),
-    )
-    .filter(({ id, state }) => state === 'waived' || (state === 'fail' && !listed.has(id)))
-    .sort((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))
-    .map(
-      ({ id, severity, state, text }) =>
-        `Audit check ${id}${state === 'fail' ? ' failed' : ''} (severity ${severity}): ${text}`,
-    );
-}
-
-function runRisks(tracks: readonly CaseTrack[], points: readonly PointResult[]): readonly string[] {
-  const shown = new Set(points.flatMap(({ sources }) => sources.map(({ text }) => text)));
-  const unlisted = tracks
-    .filter(
-      (track) =>
-        track.outcome === 'failed' || (track.outcome !== 'passed' && isOnOwnServers(track)),
-    )
-    .map((track) => trackResult(track))
-    .filter(({ text }) => !shown.has(text));
-  const notChecked = tracks.flatMap(({ subject, result }) =>
-    result.notChecked.map((text) => `Not checked in ${subject}: ${text}`),
-  );
-  const untracked = tracks
-    .filter(({ code, source }) => code === 'program' && source?.tree === undefined)
-    .map(
-      ({ subject }) =>
-        `${subject} was tested outside a Git repository, so a later change to a module that it imports is not noticed`,
-    );
-  return [...unlisted.map(sentenceOf), ...new Set([...untracked, ...notChecked])];
 }
 
 function otherSystems(tracks: readonly CaseTrack[]): readonly string[] {

@@ -3,7 +3,7 @@ import type { NeededEvidence, SourceResult } from '../../domain/audit/checklist.
 import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
 import { caseServersText } from '../../domain/result/result.ts';
 import type { PointRule } from './rules.ts';
-import { isOnOwnServers, trackName, type CaseTrack } from './tracks.ts';
+import { hasDoubtfulViolation, isOnOwnServers, trackName, type CaseTrack } from './tracks.ts';
 import { runsInLab } from '../../domain/faults/table.ts';
 import { noFault } from '../../domain/result/of-run.ts';
 
@@ -12,15 +12,28 @@ type Statement = Pick<SourceResult, 'state' | 'text'>;
 export function trackResult(track: CaseTrack, rule: PointRule = {}): SourceResult {
   const head = { source: trackName(track), next: `fencepost report ${track.result.runId}` };
   const failure = failureOf(track, rule);
-  if (failure !== undefined) return { ...head, ...failure };
+  if (failure !== undefined)
+    return {
+      ...head,
+      ...failure,
+      runId: track.result.runId,
+      ...(track.hasChanged && repetitionOf(track)),
+    };
   const open = track.outdated ?? whyOpen(track);
   if (open === undefined) return { ...head, ...conclusionOf(track, rule) };
-  // The command for a `need` uses the lab.
-  if (track.fault === undefined || track.fault === noFault || runsInLab(track.fault))
-    return { ...head, ...open, need: needFor(track, track.fault ?? '') };
-  const flags =
-    track.servers.place === 'compose' ? '--compose FILE' : `--context NAME --allow ${track.fault}`;
-  return { ...head, ...open, next: `fencepost checklist --collect ${flags}` };
+  if (!hasDoubtfulViolation(track)) return { ...head, ...open, ...repetitionOf(track) };
+  return {
+    ...head,
+    ...open,
+    text: `${open.text}; --collect does not repeat a violation, so see: ${head.next}`,
+  };
+}
+
+/** The command for a `need` uses the lab. */
+function repetitionOf(track: CaseTrack): Pick<SourceResult, 'need' | 'serverFault'> {
+  const { fault = noFault, isSample } = track;
+  const isForLab = fault === noFault || (runsInLab(fault) && isSample !== true);
+  return isForLab ? { need: needFor(track, track.fault ?? '') } : { serverFault: fault };
 }
 
 export function needFor({ code, subject, source }: CaseTrack, fault: string): NeededEvidence {

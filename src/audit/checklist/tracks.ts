@@ -1,7 +1,7 @@
 /** Chooses the saved result that decides for each scenario, and for each fault of a test. */
 import type { SourceResult } from '../../domain/audit/checklist.ts';
 import { groupBy } from '../../domain/group-by.ts';
-import { judgeResult } from '../../domain/result/outcome.ts';
+import { isContrary, judgeResult } from '../../domain/result/outcome.ts';
 import type { Case, ChaosResult } from '../../domain/result/result.ts';
 import type { RunOutcome } from '../../domain/run/run-report.ts';
 import {
@@ -16,7 +16,15 @@ import { changedResult, staleText } from './staleness.ts';
 /** The cases of one result that have the same subject, fault and lock system. */
 export interface CaseTrack extends Pick<
   Case,
-  'subject' | 'fault' | 'code' | 'servers' | 'source' | 'isPartial'
+  | 'subject'
+  | 'fault'
+  | 'code'
+  | 'servers'
+  | 'source'
+  | 'isPartial'
+  | 'isSample'
+  | 'keyTrial'
+  | 'hasUnconfirmedViolation'
 > {
   readonly result: ChaosResult;
   readonly cases: readonly Case[];
@@ -44,20 +52,31 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
 export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
   const groups = groupBy(allTracks(evidence, maxAgeMs), (one) => keyOf(one, evidence));
   const deciding = [...groups.values()].flatMap((tracks) => decide(tracks) ?? []);
+  return deciding.filter((track) => !deciding.some((other) => retires(other, track)));
+}
+
+/** Whether a current result makes another one of the same subject irrelevant. */
+function retires(current: CaseTrack, old: CaseTrack): boolean {
+  const isWhole = !current.isPartial && current.isSample !== true && current.outdated === undefined;
+  if (!isWhole || current.standing === 'other-system') return false;
+  if (current.subject !== old.subject || current.code !== old.code) return false;
+  if (old.isSample === true) return retiresSample(current, old);
   // A fault that a scenario no longer has must not keep its point open.
-  const isRetired = (track: CaseTrack): boolean =>
-    track.outdated !== undefined &&
-    track.outcome !== 'failed' &&
-    deciding.some(
-      (one) =>
-        one.subject === track.subject &&
-        one.code === track.code &&
-        one.result.startedAt > track.result.startedAt &&
-        one.standing !== 'other-system' &&
-        !one.isPartial &&
-        one.outdated === undefined,
-    );
-  return deciding.filter((track) => !isRetired(track));
+  return (
+    old.outdated !== undefined &&
+    old.outcome !== 'failed' &&
+    (old.hasChanged || isLater(current, old))
+  );
+}
+
+function retiresSample(current: CaseTrack, sample: CaseTrack): boolean {
+  if (sample.outdated !== undefined && sample.outcome !== 'failed') return true;
+  const isRepeated = current.standing === sample.standing && isLater(current, sample);
+  return current.fault === sample.fault && (sample.hasChanged || isRepeated);
+}
+
+function isLater(one: CaseTrack, other: CaseTrack): boolean {
+  return one.result.startedAt > other.result.startedAt;
 }
 
 /**
@@ -82,10 +101,10 @@ function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
 }
 
 function keyOf(
-  { subject, code, fault, servers }: Case | CaseTrack,
+  { subject, code, fault, servers, isSample }: Case | CaseTrack,
   { identify }: ServiceEvidence,
 ): string {
-  return JSON.stringify([subject, code, fault, identify(servers.kind ?? '')?.system]);
+  return JSON.stringify([subject, code, fault, isSample, identify(servers.kind ?? '')?.system]);
 }
 
 function trackOf(
@@ -96,7 +115,6 @@ function trackOf(
 ): readonly CaseTrack[] {
   const [first] = cases;
   if (first === undefined) return [];
-  const { outcome, exitCode } = judgeResult({ ...result, cases, omissions: [] });
   const change =
     changedResult(first.source, evidence) ?? changedResult(first.servers.source, evidence);
   const tooOld = staleText(result.startedAt, maxAgeMs, evidence.nowMs);
@@ -106,11 +124,33 @@ function trackOf(
       result,
       cases,
       standing: standingOf(first.servers, evidence),
-      outcome: outcome === 'passed' && exitCode !== 0 ? 'inconclusive' : outcome,
+      outcome: outcomeOf(result, cases),
       hasChanged: change?.state === 'stale',
       outdated: tooOld === undefined ? change : { state: 'stale', text: tooOld },
     },
   ];
+}
+
+/** A violation stands, even if the test was interrupted after it. */
+function outcomeOf(result: ChaosResult, cases: readonly Case[]): RunOutcome {
+  if (cases.some(({ verdicts }) => verdicts.some(isContrary))) return 'failed';
+  const { outcome, exitCode } = judgeResult({ ...result, cases, omissions: [] });
+  return outcome === 'passed' && exitCode !== 0 ? 'inconclusive' : outcome;
+}
+
+/** Another attempt could hide its violation, so `--collect` makes none. */
+export function hasDoubtfulViolation({
+  hasUnconfirmedViolation,
+  isPartial,
+  outcome,
+  outdated,
+}: CaseTrack): boolean {
+  return (
+    hasUnconfirmedViolation === true &&
+    !isPartial &&
+    outcome === 'inconclusive' &&
+    outdated === undefined
+  );
 }
 
 export function trackName({

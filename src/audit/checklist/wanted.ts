@@ -1,58 +1,151 @@
-/** Decides whether `--collect` must run a scenario or a test. */
+/** Decides what `--collect` must still run. The tracks are those of one file, newest first. */
+import type { Checklist } from '../../domain/audit/checklist.ts';
+import {
+  appFaultNames,
+  defaultAppFaults,
+  isServerFault,
+  runsInLab,
+  testTraitsOf,
+  traitsOf,
+} from '../../domain/faults/table.ts';
 import { judgeResult } from '../../domain/result/outcome.ts';
-import { standings, type Standing } from './evidence.ts';
-import type { CaseTrack } from './tracks.ts';
-import { appFaultNames, isCustomFault, isServerFault } from '../../domain/faults/table.ts';
 import { allFaults } from '../../domain/run/app-faults.ts';
-import type { Omission } from '../../domain/result/result.ts';
+import { plannedId } from '../../domain/run/app-report.ts';
+import { standings, type Standing } from './evidence.ts';
+import { faultsToShow, ruleOf } from './rules.ts';
+import { hasDoubtfulViolation, type CaseTrack } from './tracks.ts';
 
-export interface WantedRun {
-  readonly name: string;
-  /** Those of a test. Undefined for a scenario, which chooses its own. */
-  readonly faults: readonly string[] | undefined;
+/**
+ * The faults whose schedules a program needs: those of its file, and those that the checklist asks for.
+ * @param allowed the server faults of `--allow`. Undefined if only temporary servers are used.
+ */
+export function faultsToExplore(
+  listed: readonly string[] | undefined,
+  { points }: Checklist,
+  allowed: readonly string[] | undefined,
+): readonly string[] {
+  const usual = appFaultNames.filter(
+    (fault) =>
+      allowed === undefined || !isServerFault(fault) || traitsOf(fault).standsFor.length > 0,
+  );
+  const own = listed?.flatMap((fault) => (fault === allFaults ? appFaultNames : fault)) ?? usual;
+  const circumstances = [
+    ...[...points].flatMap(([id, { answer }]) => (answer ? [] : (ruleOf(id).requires ?? []))),
+    // The lab has no partition, so its other failovers explore those schedules.
+    ...(allowed ?? []).flatMap((fault) => traitsOf(fault).standsFor),
+  ];
+  return [
+    ...new Set([
+      ...own,
+      ...(allowed ?? []),
+      ...circumstances.flatMap((one) => faultsToShow([one])),
+    ]),
+  ];
+}
+
+/** Those of this code, on servers that are at least as relevant as `standing`. */
+function currentTracks(tracks: readonly CaseTrack[], standing: Standing): readonly CaseTrack[] {
+  return tracks.filter(
+    (one) =>
+      one.outdated === undefined &&
+      (one.code === 'example' || one.source?.tree !== undefined || one.outcome === 'failed') &&
+      standings.indexOf(one.standing) >= standings.indexOf(standing),
+  );
+}
+
+/** A violation is final, because a repetition could only hide it. */
+function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
+  const newest = current.find(
+    (one) => one.fault === fault && !(one.isPartial && one.outcome === 'passed'),
+  );
+  return (
+    newest !== undefined &&
+    (['passed', 'failed'].includes(newest.outcome) || hasDoubtfulViolation(newest))
+  );
+}
+
+/** Those of `wanted` that a test must still explore on servers of this standing. */
+export function missingFaults(
+  wanted: readonly string[],
+  tracks: readonly CaseTrack[],
+  standing: Standing,
+): readonly string[] {
+  const current = currentTracks(tracks, standing).filter(({ isSample }) => isSample !== true);
+  const isSkipped = (fault: string): boolean =>
+    current.every((one) => one.fault !== fault) &&
+    current
+      .filter((one) => one.standing === standing || !isServerFault(fault))
+      .some(({ result }) =>
+        result.omissions.some((one) => one.name === fault && one.lacksPermission !== true),
+      );
+  const missing = wanted.filter((fault) => !isDecided(fault, current) && !isSkipped(fault));
+  if (!missing.some((fault) => testTraitsOf(fault).need === 'wait')) return missing;
+  // Only the default faults of the same test show whether the program waits for its lock.
+  const isViolated = (fault: string): boolean =>
+    current.some(
+      (one) => one.fault === fault && (one.outcome === 'failed' || hasDoubtfulViolation(one)),
+    );
+  return wanted.filter(
+    (fault) => missing.includes(fault) || (defaultAppFaults.includes(fault) && !isViolated(fault)),
+  );
 }
 
 /**
- * A current failure counts as collected too, because the same code would only fail again.
- * @param tracks newest first
- * @param standing of the servers on which it would run
- * @param allowed the faults of `--allow`
+ * The IDs of the trials to run on the team's servers: one for each allowed fault that has no result there.
+ * If the code has already failed, they only confirm its violations.
  */
-export function isCollected(
-  { name, faults }: WantedRun,
+export function sampleTrials(
+  allowed: readonly string[],
   tracks: readonly CaseTrack[],
   standing: Standing,
-  allowed: readonly string[],
-): boolean {
-  const current = tracks.filter(
-    (one) =>
-      one.subject === name &&
-      (one.code === 'program') === (faults !== undefined) &&
-      one.outdated === undefined &&
-      standings.indexOf(one.standing) >= standings.indexOf(standing),
+): readonly string[] {
+  const explored = tracks.filter(
+    ({ outdated, isSample }) => outdated === undefined && isSample !== true,
   );
-  const result = current[0]?.result;
-  if (result === undefined) return false;
-  const cases = result.cases.filter(({ subject }) => subject === name);
-  if (!['passed', 'failed'].includes(judgeResult({ ...result, cases, omissions: [] }).outcome))
-    return false;
-  const isDecided = (fault: string): boolean =>
-    current.some(
-      (one) =>
-        one.fault === fault &&
-        (one.outcome === 'failed' || (one.outcome === 'passed' && !one.isPartial)),
-    );
-  const omissionOf = (fault: string): Omission | undefined =>
-    result.omissions.find((one) => [fault, `${name}.${fault}`].includes(one.name));
-  const selected =
-    faults?.includes(allFaults) === true
-      ? [...appFaultNames, ...allowed.filter(isCustomFault)]
-      : (faults ?? []);
-  const required = selected.filter((fault) => omissionOf(fault) === undefined);
-  // An older report does not say whether a permission was missing, so the fault gets another try.
-  const permitted = allowed.filter((fault) => {
-    const omission = omissionOf(fault);
-    return isServerFault(fault) && omission !== undefined && omission.lacksPermission !== false;
-  });
-  return [...required, ...permitted].every(isDecided);
+  const newest = explored.filter(
+    (one) => one === explored.find(({ fault }) => fault === one.fault),
+  );
+  const failed = newest.filter(({ outcome }) => outcome === 'failed');
+  const models = failed.length > 0 ? failed : newest.filter(({ outcome }) => outcome === 'passed');
+  // Pauses and server faults have the same points.
+  const standIn = models.find(
+    ({ fault = '', keyTrial }) =>
+      keyTrial !== undefined &&
+      (isServerFault(fault) || traitsOf(fault).standsFor.includes('pause')),
+  );
+  return allowed
+    .filter((fault) => !isDecided(fault, currentTracks(tracks, standing)))
+    .flatMap((fault) => {
+      const isExplored = newest.some((one) => one.fault === fault) && runsInLab(fault);
+      if (isExplored || failed.length > 0)
+        return models.find((one) => one.fault === fault)?.keyTrial ?? [];
+      return standIn?.keyTrial === undefined
+        ? []
+        : plannedId(standIn.keyTrial).replace(/^[^:]+/, fault);
+    });
+}
+
+/**
+ * A scenario chooses its own faults, and runs as a whole.
+ * @param permitted the server faults that it could inject now
+ */
+export function isScenarioCollected(
+  tracks: readonly CaseTrack[],
+  standing: Standing,
+  permitted: readonly string[],
+): boolean {
+  const current = currentTracks(tracks, standing);
+  const [newest] = current;
+  if (newest === undefined) return false;
+  const { result, subject } = newest;
+  if (current.some((one) => one.result === result && one.outcome === 'failed')) return true;
+  const cases = result.cases.filter((one) => one.subject === subject);
+  if (judgeResult({ ...result, cases, omissions: [] }).exitCode !== 0) return false;
+  return permitted
+    .filter((fault) =>
+      result.omissions.some(
+        (one) => one.name === `${subject}.${fault}` && one.lacksPermission === true,
+      ),
+    )
+    .every((fault) => isDecided(fault, current));
 }

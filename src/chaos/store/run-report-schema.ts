@@ -120,6 +120,7 @@ const source = z.object({
   paths: z.array(z.string()),
   files: z.record(z.string(), z.string()),
   commit: z.string().optional(),
+  tree: z.string().optional(),
 });
 
 export const provenanceShape = z.object({

@@ -20,6 +20,9 @@ import { errorMessage } from '../../domain/errors.ts';
 import { targetUrl } from '../../domain/target.ts';
 import { parseTarget, targetKinds } from '../../systems/registry.ts';
 import { pointIds, type PointId } from '../../domain/audit/point-ids.ts';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { CodeScope } from '../../domain/run/provenance.ts';
 
 const checklistFile: FileKind = {
   code: 'bad-checklist',
@@ -38,6 +41,7 @@ const answerShape = z.strictObject({
   text: z.string().min(3).max(5000),
   link: z.url().optional(),
   satisfied: z.boolean().optional(),
+  acceptsRisks: z.boolean().optional(),
 });
 
 const pointShape = z.strictObject({
@@ -51,6 +55,12 @@ const fileShape = z.strictObject({
   version: z.literal(1),
   service: z.string().min(1).max(200),
   lock: z.strictObject({ system: z.string(), target: z.string().optional() }).optional(),
+  code: z
+    .strictObject({
+      include: z.array(z.string().min(1)).min(1).optional(),
+      exclude: z.array(z.string().min(1)).optional(),
+    })
+    .optional(),
   maxAge: durationShape.optional(),
   points: z.record(z.string(), z.unknown()),
 });
@@ -92,8 +102,29 @@ export function parseChecklist(
     points.set(id, toSources(point, maxAgeMs));
   }
   const lock = lockServiceOf(parsed, problems);
+  const code = codeScopeOf(parsed, file, problems);
   throwProblems(problems, source, checklistFile);
-  return { file, lock, service: parsed?.service ?? '', points };
+  return { file, lock, code, service: parsed?.service ?? '', points };
+}
+
+/** A mistyped path would keep old results current, so each must exist. */
+function codeScopeOf(
+  parsed: z.output<typeof fileShape> | undefined,
+  file: string,
+  problems: FileProblem[],
+): CodeScope | undefined {
+  if (parsed?.code === undefined) return undefined;
+  const folder = realpathSync(dirname(file));
+  const include = parsed.code.include?.flatMap((path, at) => {
+    if (existsSync(resolve(folder, path))) return realpathSync(resolve(folder, path));
+    problems.push({
+      path: ['code', 'include', at],
+      message: `"${path}" does not exist`,
+      hint: 'name a file or a folder, relative to the checklist',
+    });
+    return [];
+  });
+  return { include, exclude: (parsed.code.exclude ?? []).map((glob) => resolve(folder, glob)) };
 }
 
 function lockServiceOf(

@@ -9,6 +9,7 @@ import { provenanceShape } from '../../chaos/store/run-report-schema.ts';
 
 const checkShape = z.object({
   id: z.string(),
+  title: z.string().optional(),
   severity: z.enum(severities),
   state: z.enum(['pass', 'fail', 'unknown', 'not-applicable', 'waived']),
   found: z.string().optional(),
@@ -23,6 +24,7 @@ const auditShape = z.object({
   at: z.iso.datetime(),
   failOn: z.enum(severities),
   checks: z.array(checkShape),
+  profileChecks: z.array(checkShape).optional(),
 });
 
 /** Accepts the output of `audit` for one target or for several. */
@@ -43,9 +45,15 @@ export async function readSavedAudits(file: string): Promise<readonly SavedAudit
   });
   const parsed = fileShape.safeParse(parseJson(text));
   if (!parsed.success) throw wrong(`"${file}" is not a JSON audit report`, parsed.error);
-  return parsed.data.map(({ checks, ...audit }) => ({
+  return parsed.data.map(({ checks, profileChecks = checks, ...audit }) => ({
     ...audit,
-    checks: checks.map((check) => ({ ...check, text: words(check) })),
+    checks: profileChecks.map((check) => ({ ...check, text: words(check) })),
+    otherFindings: checks
+      .filter(
+        ({ id, state }) =>
+          state === 'fail' && profileChecks.some((own) => own.id === id && own.state !== 'fail'),
+      )
+      .map(words),
   }));
 }
 

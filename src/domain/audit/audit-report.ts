@@ -70,6 +70,8 @@ export interface AuditReport {
   readonly failOn: Severity;
   /** In the order of the registry. */
   readonly results: readonly AuditResult[];
+  /** For the checklist: the results for the profile's locks alone, if the target also has others. */
+  readonly profileResults?: readonly AuditResult[];
   readonly verdict: 'passed' | 'failed' | 'unknown';
   /** Descriptions of this target's unused waivers. */
   readonly idleWaivers?: readonly string[];

@@ -1,6 +1,6 @@
 /** The pre-deployment checklist: the evidence for its twelve points, and the results. */
 import type { ResultState, Severity } from './audit-report.ts';
-import type { Provenance } from '../run/provenance.ts';
+import type { CodeScope, Provenance } from '../run/provenance.ts';
 import type { CoverageRow } from '../result/coverage.ts';
 import type { PointId } from './point-ids.ts';
 
@@ -14,6 +14,8 @@ export interface Answer {
   readonly link: string | undefined;
   /** If false, the point fails. */
   readonly satisfied: boolean;
+  /** The signer also accepts the risks that are listed for the point. */
+  readonly acceptsRisks?: boolean | undefined;
 }
 
 /** The evidence that the file lists for one point. */
@@ -36,6 +38,7 @@ export interface GatedService {
 export interface Checklist {
   /** Undefined in older files, for which the audits decide. */
   readonly lock?: GatedService | undefined;
+  readonly code?: CodeScope | undefined;
   readonly file: string;
   readonly service: string;
   readonly points: ReadonlyMap<PointId, PointSources>;
@@ -49,11 +52,14 @@ export interface SavedAudit {
   readonly failOn: Severity;
   readonly checks: readonly {
     readonly id: string;
+    readonly title?: string | undefined;
     readonly severity: Severity;
     readonly state: ResultState;
     /** A description of the finding. */
     readonly text: string;
   }[];
+  /** The failures that concern only locks which the profile does not name. */
+  readonly otherFindings?: readonly string[];
 }
 
 /**
@@ -83,6 +89,9 @@ export type NeededEvidence =
   | { readonly kind: 'scenario'; readonly name: string; readonly column: string | undefined }
   | { readonly kind: 'test'; readonly file: string | undefined; readonly fault: string };
 
+/** The `source` of an answer that a person has yet to sign. */
+export const manualSignOff = 'manual sign-off';
+
 export interface SourceResult {
   /** `check R04 on redis://h:1`, `scenario paused-holder-resumes`, `Orders team`. */
   readonly source: string;
@@ -93,6 +102,10 @@ export interface SourceResult {
   /** True if there is no result at all, not even an inconclusive one. */
   readonly absent?: boolean;
   readonly need?: NeededEvidence | undefined;
+  /** The fault to repeat on the team's own servers, because the lab cannot replace this result. */
+  readonly serverFault?: string | undefined;
+  /** The run whose report shows the violation. */
+  readonly runId?: string;
 }
 
 export interface PointResult {
@@ -101,6 +114,8 @@ export interface PointResult {
   readonly question: string;
   readonly state: 'answered' | 'failed' | 'unanswered';
   readonly sources: readonly SourceResult[];
+  /** What the tests saw that helps to answer the question. */
+  readonly observed?: readonly string[];
 }
 
 /** Recommends a mechanism by the cost of duplicate work, if a lock is unsuitable or not enough. */
@@ -124,6 +139,14 @@ export function risksOfPoint({ state, sources }: PointResult): readonly SourceRe
   );
 }
 
+export interface TestedFaults {
+  readonly subject: string;
+  readonly servers: string;
+  /** Each fault had one trial there, instead of all. */
+  readonly isSample: boolean;
+  readonly faults: readonly string[];
+}
+
 export interface ChecklistReport {
   readonly service: string;
   readonly file: string;
@@ -139,7 +162,17 @@ export interface ChecklistReport {
   readonly points: readonly PointResult[];
   /** What does not block the release, but must be known to whoever signs it. */
   readonly risks: readonly string[];
-  /** Saved evidence about other servers. */
+  /** Those of `risks` that a waiver, a signature or `tolerate` covers. */
+  readonly acceptedRisks: readonly string[];
+  /** Statements were tested, but no program. */
+  readonly isProgramUntested: boolean;
+  /** Which faults ran on which servers. */
+  readonly tested: readonly TestedFaults[];
+  /** For each subject, the faults that have no current result. */
+  readonly notTested: readonly string[];
+  /** The `--collect` command for the missing evidence. */
+  readonly remedy?: string | undefined;
+  /** Saved evidence about other servers or other locks. */
   readonly notCounted: readonly string[];
   readonly signatures: readonly Signature[];
   /** A shell command that collects the missing evidence, and the command to run after it. */

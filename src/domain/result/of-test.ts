@@ -26,6 +26,8 @@ import { judgeCombinations } from './combinations.ts';
 import { withoutUnusedFaults } from './left-out.ts';
 import { isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
 import { coveredTrials, problemsOfTest } from './test-problems.ts';
+import { lockUseOf } from './lock-use.ts';
+import { isFailure } from '../run/app-verdicts.ts';
 
 export interface TestEnding {
   readonly isInterrupted: boolean;
@@ -116,6 +118,7 @@ function resultOf(
       lacksPermission,
     })),
     notChecked,
+    lockUse: lockUseOf(test),
     cleanup: undoFailed || isLeftBroken(cluster) ? 'urgent' : 'done',
   };
 }
@@ -132,7 +135,7 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     untestedPairs === 0 ? '' : ` (${amount(untestedPairs, 'more pair')} not run or not reached)`;
   return {
     subject: name,
-    title: `${passed} of ${trials.length} trials passed${limit}`,
+    title: `${passed} of ${trials.length} trials passed${limit}${repeatText(trials)}`,
     code: origin?.example === false ? 'program' : 'example',
     source: origin?.source,
     servers: serversOf(test),
@@ -140,7 +143,29 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     circumstances: circumstancesOf(test, fault, trials),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
     isPartial: !isComplete(test, fault),
+    isSample: origin?.isSample,
+    keyTrial: findings.find(isFailure)?.trial ?? lastWriteTrial(trials)?.id,
+    hasUnconfirmedViolation:
+      trials.some(({ problem }) => problem?.code === 'not-repeated') ||
+      findings.some(
+        ({ confirmed, tolerated, unrepeated }) =>
+          !confirmed && tolerated === undefined && unrepeated !== 'deadline',
+      ),
   };
+}
+
+function repeatText(trials: readonly TrialReport[]): string {
+  const count = trials.filter(({ unprovenAttempts }) => unprovenAttempts !== undefined).length;
+  return count === 0 ? '' : ` (${count} repeated, because the fault was not proven at first)`;
+}
+
+/** Before its last write, a holder has passed every check that could stop it. */
+function lastWriteTrial(trials: readonly TrialReport[]): TrialReport | undefined {
+  const singles = trials.filter(
+    (trial) => isAcceptable(trial) && (trial.pair ?? trial.timing ?? trial.variant) === undefined,
+  );
+  const writes = singles.filter(isLateWrite);
+  return writes.findLast(({ blocked }) => blocked === undefined) ?? writes[0] ?? singles[0];
 }
 
 function findingVerdict({
@@ -228,6 +253,7 @@ function hasLateRelease({ points }: TestFacts, trials: readonly TrialReport[]): 
 }
 
 function isComplete(test: TestFacts, fault: string): boolean {
+  if (test.origin?.isSample === true) return !isUnfinished(test, fault);
   const covered = coveredTrials(test);
   return (
     test.origin?.only === undefined &&

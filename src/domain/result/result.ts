@@ -7,6 +7,7 @@ import type { Verdict } from '../run/verdict.ts';
 import type { CauseCode } from '../run/violation.ts';
 import { rowText } from '../run/row-text.ts';
 import type { Circumstance } from '../faults/traits.ts';
+import type { LockUse } from './lock-use.ts';
 
 export interface CaseServers extends Pick<Provenance, 'target' | 'source'> {
   /** A kind of target or a URL scheme. Undefined for a program without a lock service. */
@@ -51,6 +52,12 @@ export interface Case {
   readonly problems: readonly string[];
   /** The user limited it. It can fail, but does not stand for all its trials. */
   readonly isPartial: boolean;
+  /** One trial on the team's servers. It adds to the exploration of its fault, and does not replace it. */
+  readonly isSample?: boolean | undefined;
+  /** The ID of the trial that is most worth repeating on other servers. */
+  readonly keyTrial?: string | undefined;
+  /** A trial showed a violation that its repetition did not confirm. */
+  readonly hasUnconfirmedViolation?: boolean;
   readonly endedAs?: 'interrupted' | 'unreachable' | undefined;
 }
 
@@ -75,6 +82,7 @@ export interface ChaosResult {
   readonly omissions: readonly Omission[];
   /** What this machine was unable to observe. */
   readonly notChecked: readonly string[];
+  readonly lockUse?: LockUse | undefined;
   /** `urgent` outranks a violation: servers or processes need attention now. */
   readonly cleanup: 'done' | 'failed' | 'urgent';
 }

@@ -10,9 +10,10 @@ import type { Sharded, ShardProblem } from './shard.ts';
 import { shortRequest } from './short-request.ts';
 import type { CodeFrame, Violation, ViolationCause, LockAnswers } from './violation.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
-import type { Provenance, TestedSource } from './provenance.ts';
+import type { Provenance, TestOrigin } from './provenance.ts';
 import type { FaultNeed } from '../faults/traits.ts';
 import type { TestProgress } from './test-progress.ts';
+import type { TimeRange } from '../duration.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -213,6 +214,11 @@ export interface TrialReport extends TrialSpec {
   readonly warnings?: readonly string[] | undefined;
   /** How the lock client broke its contract, without any sign that the program depends on it. */
   readonly breaches?: readonly ViolationCause[] | undefined;
+  /** How many earlier attempts could not prove the fault. */
+  readonly unprovenAttempts?: number | undefined;
+  /** The times between the attempts at a busy lock, and between renewals, if nothing failed. */
+  readonly retryIntervals?: TimeRange | undefined;
+  readonly renewalIntervals?: TimeRange | undefined;
   /** For how long A was held, if the schedule has a long delay. */
   readonly heldMs?: number | undefined;
   /** Set if there are violations: what they needed, and the schedule that led to them. */
@@ -249,19 +255,6 @@ export interface Finding extends Violation, Pick<TrialReport, 'operations' | 'he
   readonly interleaving: readonly string[];
   readonly fix: string;
   readonly replay: string;
-}
-
-/** How a test was started. */
-export interface TestOrigin {
-  /** The application file, unless it is the default one. */
-  readonly file?: string | undefined;
-  /** Whether the program ships with fencepost. */
-  readonly example: boolean;
-  readonly only?: string | undefined;
-  /** B had its own command, environment or trigger. */
-  readonly distinctB?: boolean;
-  /** Absent in older reports. */
-  readonly source?: TestedSource;
 }
 
 /** What the application file asked for. */
@@ -306,6 +299,8 @@ export interface AppReport extends Sharded<string> {
     readonly system: string;
     readonly names: readonly string[];
     readonly leaseMs?: number | undefined;
+    /** Without a fault. Absent if the program keeps its lock, and in older reports. */
+    readonly holdMs?: number | undefined;
     /** Set if the lock can end, but has no lease of a known length. */
     readonly ends?: 'with-session' | 'unknown-lease' | undefined;
   };

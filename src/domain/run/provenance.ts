@@ -7,8 +7,31 @@ export interface TestedSource {
   /** Digests of that file and of those that it names, by their path from its folder. */
   readonly files: Readonly<Record<string, string>>;
   readonly commit?: string | undefined;
-  /** A digest of the tracked files of the repository. */
+  /** A digest of the files of the project. */
   readonly tree?: string | undefined;
+}
+
+/** How a test was started. */
+export interface TestOrigin {
+  /** The application file, unless it is the default one. */
+  readonly file?: string | undefined;
+  /** Whether the program ships with fencepost. */
+  readonly example: boolean;
+  readonly only?: string | undefined;
+  /** The checklist chose those trials, to see on the team's servers what it had explored in the lab. */
+  readonly isSample?: boolean;
+  /** B had its own command, environment or trigger. */
+  readonly distinctB?: boolean;
+  /** Absent in older reports. */
+  readonly source?: TestedSource;
+}
+
+/** The part of a project whose changes make a result stale. All paths are absolute. */
+export interface CodeScope {
+  /** Files and folders. Undefined for the whole project. */
+  readonly include: readonly string[] | undefined;
+  /** Globs. */
+  readonly exclude: readonly string[];
 }
 
 export interface SourceChange {

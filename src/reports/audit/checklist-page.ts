@@ -16,13 +16,18 @@ import {
   type Block,
   type ReportDocument,
   type Content,
+  type Phrase,
 } from '../model.ts';
 import { coverageTable, factLines } from '../opening.ts';
 import {
   briefLines,
   countsText,
   decisionSpan,
-  nextCommand,
+  acceptanceLines,
+  distinctResults,
+  missingLines,
+  observedLines,
+  openRisks,
   nextTitle,
   sourceText,
   toneOf,
@@ -31,9 +36,10 @@ import {
 
 const decisionHeads = ['Use case', 'Cost of a duplicate', 'Safer mechanism', 'Role of the lock'];
 /** More would push the table off the first screen. */
-const maxReasons = { failed: 4, unanswered: 4, passed: 10 } as const;
+const maxReasons = { unanswered: 4, passed: 10 } as const;
 
-export function checklistDocument(report: ChecklistReport): ReportDocument {
+/** @param runs the path from the page to the folder of the runs */
+export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDocument {
   const { service, verdict, at, commit, points, lockServices, signatures } = report;
   const title = `Checklist of ${service}: ${verdict}`;
   const untested = paragraph({
@@ -42,7 +48,7 @@ export function checklistDocument(report: ChecklistReport): ReportDocument {
   });
   const blocks = blocksOf([
     ...violationLines(report),
-    list(reasonsOf(report)),
+    list(verdict === 'failed' ? failuresOf(report, runs) : reasonsOf(report, verdict)),
     ...factLines({
       Commit: [commit ?? 'unknown (not in a Git repository)'],
       'Lock service': lockServices.map(({ system, target }) => target ?? system),
@@ -50,8 +56,18 @@ export function checklistDocument(report: ChecklistReport): ReportDocument {
     }),
     paragraph({ text: `${countsText(report)} · evaluated at ${at}`, tone: 'faint' }),
     coverageTable(report.coverage) ?? untested,
-    section('The twelve points', [pointTable(points)]),
-    section('Risks', [list(report.risks)]),
+    section('What ran where', [
+      testedTable(report),
+      ...factLines({ 'Not tested': report.notTested }),
+    ]),
+    section('The twelve points', [pointTable(report)]),
+    section('Missing evidence', [
+      verdict === 'failed' ? list(missingLines(report)) : undefined,
+      paragraph(report.remedy && nextTitle),
+      codeBlock(report.remedy),
+    ]),
+    section('Risks', [list(openRisks(report)), ...acceptanceLines(report).map(paragraph)]),
+    section('Accepted risks', [list(report.acceptedRisks)]),
     section('Not counted', [list(report.notCounted)]),
     section('Signatures', [
       table(
@@ -61,11 +77,7 @@ export function checklistDocument(report: ChecklistReport): ReportDocument {
     ]),
     section(
       'All evidence and answers',
-      [
-        paragraph(report.next && nextTitle),
-        codeBlock(nextCommand(report)),
-        ...points.map((point) => pointSection(point, report.decisions)),
-      ],
+      points.map((point) => pointSection(point, report.decisions)),
       'unprinted',
     ),
   ]);
@@ -83,38 +95,65 @@ function violationLines({ coverage }: ChecklistReport): Content {
   return lines;
 }
 
-function reasonsOf({ verdict, points, risks }: ChecklistReport): readonly string[] {
+function failuresOf({ points }: ChecklistReport, runs: string): readonly Phrase[] {
   const failures = points.flatMap(({ sources }) =>
     sources.filter(({ state }) => state === 'contradicted'),
   );
-  const reasons = {
-    failed: [...new Set(failures.map(({ source, text }) => `${source}: ${text}`))],
-    unanswered: points.flatMap((point) =>
-      briefLines(point)
-        .slice(0, 1)
-        .map((line) => `Point ${point.number} (${point.id}): ${line}`),
-    ),
-    passed: risks,
-  }[verdict];
-  const max = maxReasons[verdict];
-  if (reasons.length <= max) return reasons;
-  return [...reasons.slice(0, max - 1), `${reasons.length - max + 1} more below.`];
+  return distinctResults(failures).map(({ source, text, runId }) => {
+    const page = `${runs}/${runId ?? ''}/report.html`;
+    return [
+      `${source}: ${text}`,
+      ...(runId === undefined ? [] : ['. Timeline: ', { text: `${runId}/report.html`, page }]),
+    ];
+  });
 }
 
-function pointTable(points: readonly PointResult[]): Block | undefined {
-  const rows = points.map((point) => [
+function reasonsOf(report: ChecklistReport, verdict: keyof typeof maxReasons): readonly string[] {
+  const open = report.points.flatMap((point) =>
+    briefLines(point, report)
+      .slice(0, 1)
+      .map((line) => `Point ${point.number} (${point.id}): ${line}`),
+  );
+  const reasons = verdict === 'passed' ? openRisks(report) : open;
+  const max = maxReasons[verdict];
+  const shown =
+    reasons.length <= max
+      ? reasons
+      : [...reasons.slice(0, max - 1), `${reasons.length - max + 1} more below.`];
+  return [...missingLines(report), ...shown];
+}
+
+function testedTable({ tested }: ChecklistReport): Block | undefined {
+  return table(
+    ['Code', 'Servers', 'Faults'],
+    tested.map(({ subject, servers, faults, isSample }) => [
+      subject,
+      servers,
+      `${isSample ? 'One trial each: ' : ''}${faults.join(', ')}`,
+    ]),
+  );
+}
+
+function pointTable(report: ChecklistReport): Block | undefined {
+  const rows = report.points.map((point) => [
     String(point.number),
     { text: wordOf(point).trim(), tone: toneOf(point) },
     {
-      lines: [point.question, ...basisOf(point).map((text) => ({ text, tone: 'faint' as const }))],
+      lines: [
+        point.question,
+        ...[...basisOf(point, report), ...observedLines(point)].map((text) => ({
+          text,
+          tone: 'faint' as const,
+        })),
+      ],
     },
   ]);
   return table(['', 'Result', 'Question'], rows);
 }
 
 /** What blocks the point, or else what answers it. */
-function basisOf(point: PointResult): readonly string[] {
-  if (point.state !== 'answered') return briefLines(point);
+function basisOf(point: PointResult, report: ChecklistReport): readonly string[] {
+  if (point.state !== 'answered') return briefLines(point, report);
   const clause = (lead: string, sources: PointResult['sources']): readonly string[] => {
     const names = new Set(
       sources.map(({ source }) => source.replace(/ on \S+:\/\/\S+$| \(.*\)$/, '')),

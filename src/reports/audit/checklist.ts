@@ -5,6 +5,7 @@ import {
   type PointResult,
   type SourceResult,
   type SourceState,
+  manualSignOff,
   risksOfPoint,
 } from '../../domain/audit/checklist.ts';
 import { printable } from '../../platform/terminal/escape.ts';
@@ -14,6 +15,7 @@ import { hang } from '../../platform/terminal/width.ts';
 import type { TestCase, TestResults, Tone, TonedText } from '../model.ts';
 import { oneLine } from '../writers/terminal.ts';
 import { amount } from '../../domain/amount.ts';
+import { groupBy } from '../../domain/group-by.ts';
 
 const pointWords: Readonly<Record<PointResult['state'], string>> = {
   answered: 'yes ',
@@ -61,12 +63,19 @@ export function renderChecklist(
     paint.heading(`Checklist of ${oneLine(report.service)} at ${report.at}`),
     ...report.points.flatMap((point) => [
       ...questionLines(point, paint, columns),
-      ...(verbose ? details(point) : briefLines(point)).flatMap((text) =>
-        hang(' '.repeat(10) + text, 12, columns),
-      ),
+      ...(verbose
+        ? [...details(point), ...observedLines(point)]
+        : [
+            ...briefLines(point, report),
+            ...(point.state === 'answered' ? [] : observedLines(point)),
+          ]
+      ).flatMap((text) => hang(' '.repeat(10) + text, 12, columns)),
     ]),
-    ...signableLines(report).flatMap((text) => hang(text, 0, columns)),
-    ...listed('Risks:', report.risks),
+    ...listed('Missing:', missingLines(report)),
+    ...listed('Risks:', openRisks(report)),
+    ...acceptanceLines(report).flatMap((text) => hang(text, 0, columns)),
+    ...listed('Accepted risks:', verbose ? report.acceptedRisks : []),
+    ...listed('Not tested:', report.notTested),
     ...listed('Not counted:', report.notCounted),
     ...nextLines(report),
     paint[decision.tone](oneLine(decision.text)),
@@ -74,39 +83,87 @@ export function renderChecklist(
   ];
 }
 
-/** One line for all missing evidence, and one for each other problem. */
-export function briefLines({ state, sources }: PointResult): readonly string[] {
+function blockers({ state, sources }: PointResult): readonly SourceResult[] {
   const blocking: readonly SourceState[] = ['contradicted', 'missing', 'stale', 'unknown'];
-  const shown = sources.filter((one) => state !== 'answered' && blocking.includes(one.state));
-  const absent = shown.filter((one) => one.absent === true);
+  return sources.filter((one) => state !== 'answered' && blocking.includes(one.state));
+}
+
+const reasonOf = ({ state, text }: SourceResult): string => `${state} ${text}`;
+
+/** Joins the results that say the same. */
+export function distinctResults(results: readonly SourceResult[]): readonly SourceResult[] {
+  return [...groupBy(results, reasonOf).values()].flatMap((same) => {
+    const names = [...new Set(same.map(({ source }) => source))];
+    // "test pay (pause), test pay (cut)" becomes "test pay (pause, cut)".
+    const source = [...groupBy(names, (name) => name.replace(/\([^(]*\)$/, '('))]
+      .map(([head, group]) => group.join('').replaceAll(`)${head}`, ', '))
+      .join(', ');
+    return same.slice(0, 1).map((first) => ({ ...first, source }));
+  });
+}
+
+/** The results that block a point. Each reason is given only at the first point that has it. */
+export function briefLines(point: PointResult, { points }: ChecklistReport): readonly string[] {
+  const firstWith = (result: SourceResult): number =>
+    (points.find((one) => blockers(one).map(reasonOf).includes(reasonOf(result))) ?? point).number;
+  const results = distinctResults(blockers(point).filter(({ absent }) => absent !== true));
+  const earlier = new Set(results.map(firstWith).filter((number) => number !== point.number));
   return [
-    ...shown.filter((one) => !absent.includes(one)).map(resultText),
-    ...(absent.length === 0
-      ? []
-      : [oneLine(`missing: ${absent.map(({ source }) => source).join(', ')}`)]),
+    ...results.filter((one) => firstWith(one) === point.number).map(resultText),
+    ...(earlier.size === 0 ? [] : [`see ${pointsText([...earlier])}`]),
   ];
 }
 
-function signableLines({ points, file }: ChecklistReport): readonly string[] {
-  const ids = points
-    .filter(
-      ({ state, sources }) =>
-        state === 'unanswered' && sources.some((one) => one.state === 'unknown'),
-    )
-    .map(({ id }) => id);
-  const text = `To accept an unknown result as a risk, sign an answer in ${file} under: ${ids.join(', ')}`;
-  return ids.length === 0 ? [] : [oneLine(text)];
+function pointsText(numbers: readonly number[]): string {
+  const sorted = [...new Set(numbers)].sort((a, b) => a - b);
+  return `${sorted.length === 1 ? 'point' : 'points'} ${sorted.join(', ')}`;
 }
 
-export function nextCommand({ next }: ChecklistReport): string | undefined {
-  return next && `${next.collect}; \\\n${next.evaluate}`;
+/** Each kind of missing evidence once, with the points that wait for it. */
+export function missingLines({ points, file }: ChecklistReport): readonly string[] {
+  const nameOf = ({
+    need,
+    serverFault,
+    source,
+    state,
+    absent,
+  }: SourceResult): string | undefined => {
+    if (need?.kind === 'check')
+      return 'an audit of your lock service, from --collect with --target or --context';
+    if (serverFault !== undefined)
+      return `a result of ${serverFault} on your own servers, from --collect with --context and --allow`;
+    if (absent !== true)
+      return state === 'unknown'
+        ? `a signed answer in ${file}, to accept an unknown result`
+        : undefined;
+    return source === manualSignOff ? `a signed answer in ${file}` : source;
+  };
+  const missing = points.flatMap((point) =>
+    blockers(point)
+      .flatMap((one) => nameOf(one) ?? [])
+      .map((name) => ({ name, point })),
+  );
+  return [...groupBy(missing, ({ name }) => name)].map(
+    ([name, same]) => `For ${pointsText(same.map(({ point }) => point.number))}: ${name}`,
+  );
 }
 
-function nextLines(report: ChecklistReport): readonly string[] {
-  const lines = nextCommand(report)
-    ?.split('\n')
-    .map((line) => `  ${printable(line)}`);
-  return lines === undefined ? [] : ['', nextTitle, '', ...lines, ''];
+export function observedLines({ observed = [] }: PointResult): readonly string[] {
+  return observed.map((text) => oneLine(`observed: ${text}`));
+}
+
+export function openRisks({ risks, acceptedRisks }: ChecklistReport): readonly string[] {
+  return risks.filter((risk) => !acceptedRisks.includes(risk));
+}
+
+export function acceptanceLines(report: ChecklistReport): readonly string[] {
+  const text =
+    'To accept a risk, waive its check in fencepost.waivers.yaml, or add `acceptsRisks: true` to the answer of its point.';
+  return report.verdict === 'passed' && openRisks(report).length > 0 ? [text] : [];
+}
+
+function nextLines({ remedy }: ChecklistReport): readonly string[] {
+  return remedy === undefined ? [] : ['', nextTitle, '', `  ${printable(remedy)}`, ''];
 }
 
 function questionLines(
@@ -128,14 +185,20 @@ export function wordOf(point: PointResult): string {
 }
 
 /** Whether to ship. */
-export function decisionSpan({ service, verdict, points, risks }: ChecklistReport): TonedText {
+export function decisionSpan(report: ChecklistReport): TonedText {
+  const { service, verdict, points, isProgramUntested } = report;
   const count = amount(points.filter(({ state }) => state === verdict).length, 'point');
   if (verdict === 'failed') return { text: `Do not ship ${service}: ${count} failed`, tone: 'bad' };
   if (verdict === 'unanswered')
     return { text: `Do not ship ${service} yet: ${count} open`, tone: 'bad' };
+  const risks = openRisks(report);
+  const limit = isProgramUntested ? ' (statements only; the program was not run)' : '';
   return risks.length === 0
-    ? { text: `Ship ${service}: every point is answered`, tone: 'good' }
-    : { text: `Ship ${service} if you accept ${amount(risks.length, 'risk')}`, tone: 'warn' };
+    ? { text: `Ship ${service}: every point is answered${limit}`, tone: 'good' }
+    : {
+        text: `Ship ${service} if you accept ${amount(risks.length, 'risk')}${limit}`,
+        tone: 'warn',
+      };
 }
 
 export function toneOf(point: PointResult): Tone {
@@ -160,10 +223,12 @@ export function sourceText(result: SourceResult): string {
   return resultText(result) + (hasNext ? oneLine(`; next: ${next}`) : '');
 }
 
-export function countsText({ points }: ChecklistReport): string {
+export function countsText({ points, acceptedRisks }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
-  return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open`;
+  const accepted =
+    acceptedRisks.length === 0 ? '' : ` · ${amount(acceptedRisks.length, 'risk')} accepted`;
+  return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open${accepted}`;
 }
 
 export function checklistJson(report: ChecklistReport): string {

@@ -104,13 +104,20 @@ export function auditJson(reports: readonly AuditReport[], several = false): str
   return toJsonText({ schemaVersion, audits: reports.map(auditObject) });
 }
 
-function auditObject({ results, ...head }: AuditReport): object {
-  const checks = results.map(({ judgement, ...check }) => ({
+function auditObject({ results, profileResults, ...head }: AuditReport): object {
+  return {
+    ...head,
+    checks: results.map(checkObject),
+    ...(profileResults && { profileChecks: profileResults.map(checkObject) }),
+  };
+}
+
+function checkObject({ judgement, ...check }: AuditResult): object {
+  return {
     ...check,
     ...judgement,
     ...(check.waiver === undefined ? {} : { state: 'waived', was: judgement.state }),
-  }));
-  return { ...head, checks };
+  };
 }
 
 export function auditDocument(report: AuditReport): ReportDocument {

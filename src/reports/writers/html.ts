@@ -77,11 +77,18 @@ function sectionHtml({ title, blocks, style }: ReportSection, level: number): st
 function element(tag: string, phrase: Phrase): string {
   const spans = spansOf(phrase);
   const whole = spans.length === 1 ? spans[0]?.tone : undefined;
-  const parts = spans.map(({ text, tone, style }) => {
+  const parts = spans.map(({ text, tone, style, page }) => {
+    if (page !== undefined) return link(text, page);
     const html = style === undefined ? escapeXml(text) : `<${style}>${escapeXml(text)}</${style}>`;
     return tone === whole ? html : `<span${classOf(tone)}>${html}</span>`;
   });
   return `<${tag}${classOf(whole)}>${parts.join('')}</${tag}>`;
+}
+
+/** With every segment encoded, the path cannot name a scheme or another host. */
+function link(text: string, page: string): string {
+  const path = page.split(/\/+/).map(encodeURIComponent).join('/');
+  return `<a href="${escapeXml(path)}">${escapeXml(text)}</a>`;
 }
 
 function elements(tag: string, phrases: readonly Phrase[]): string {

@@ -14,8 +14,29 @@ import type { ChecklistOptions } from './options.ts';
 import { collectedAuditFile, saveInRuns } from './saved-runs.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { lockIn } from '../run/compose.ts';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { faultsWhere } from '../../../domain/faults/table.ts';
+import { permissionsOf } from '../run/permission.ts';
 
 export type CollectingServers = Pick<CaseServers, 'kind' | 'place' | 'target'>;
+
+/** Adds the profile and the waivers beside the checklist, unless an option or a variable names others. */
+export function withFilesBeside(
+  checklistFile: string,
+  options: ChecklistOptions,
+  { env }: Io,
+): ChecklistOptions {
+  const beside = (name: 'profile' | 'waivers', variable: string): Partial<ChecklistOptions> => {
+    const file = join(dirname(checklistFile), `fencepost.${name}.yaml`);
+    return (env[variable] ?? '') === '' && existsSync(file) ? { [name]: file } : {};
+  };
+  return {
+    ...beside('profile', 'FENCEPOST_PROFILE'),
+    ...beside('waivers', 'FENCEPOST_WAIVERS'),
+    ...options,
+  };
+}
 
 /** @throws {UsageError} `which-target` if nothing from these servers could count */
 export async function auditChosenServers(
@@ -34,12 +55,16 @@ export async function auditChosenServers(
         'Add `lock: { system: redis }` with your system, or pass its audit with --audit.',
       );
     if (options.compose !== undefined) return auditCopy(options, evidence, io);
-    io.err(
-      'fencepost: the lab is not audited, because it does not have your configuration; use --audit\n',
-    );
+    if (evidence.audits.length === 0)
+      io.err(
+        'fencepost: the lab is not audited; to audit your lock service, use --target or --context instead of --lab\n',
+      );
     return { kind, place: 'lab' };
   }
-  const { target } = await namedTarget(options, io);
+  const chosen = await namedTarget(options, io);
+  const { target } = chosen;
+  // A mistyped fault must not wait until the lab has finished.
+  await permissionsOf({ faultNames: faultsWhere(() => true) }, chosen, options, io);
   const servers = { kind: target.kind, ...provenanceOf(displayTarget(target), io.env) };
   if (standingOf(servers, evidence) === 'other-system') {
     const message = `the checklist is for ${services.map(({ system }) => system).join(' and ')}, but the target is ${target.kind}`;
@@ -77,5 +102,6 @@ async function saveAudit(options: ChecklistOptions, io: Io): Promise<void> {
     return Promise.resolve();
   };
   await audit({ ...options, failOn: 'med', output: 'json' }, { ...io, out });
-  io.err(`fencepost: audit in ${printable(file)}\n`);
+  const inputs = [options.profile ?? [], options.waivers ?? []].flat().join(' and ');
+  io.err(`fencepost: audit in ${printable(file + (inputs && `, with ${inputs}`))}\n`);
 }

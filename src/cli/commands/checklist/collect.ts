@@ -1,34 +1,29 @@
-/** `checklist --collect`: audits the servers, and runs what has no current result on them. */
-import {
-  standingOf,
-  withServices,
-  type SavedEvidence,
-  type ServiceEvidence,
-  gatedFiles,
-} from '../../../audit/checklist/evidence.ts';
-import { allTracks, isResultOf, type CaseTrack } from '../../../audit/checklist/tracks.ts';
-import { isCollected, type WantedRun } from '../../../audit/checklist/wanted.ts';
+/** `checklist --collect`: audits the servers, and runs what has no current result. */
+import { withServices, type SavedEvidence } from '../../../audit/checklist/evidence.ts';
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
+import { traitsOf } from '../../../domain/faults/table.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
 import { run } from '../run/run.ts';
 import { runTest } from '../test/run.ts';
-import { auditChosenServers, type CollectingServers } from './collect-audit.ts';
-import { folderFiles } from './folder.ts';
-import { scenarioArgument } from './next-steps.ts';
+import { auditChosenServers, withFilesBeside } from './collect-audit.ts';
+import {
+  jobsOf,
+  leftFault,
+  newResults,
+  stepsOf,
+  type Collection,
+  type Job,
+  type Step,
+} from './collect-plan.ts';
 import type { ChecklistOptions } from './options.ts';
-import { isSameService } from '../../../domain/run/provenance.ts';
-import { traitsOf } from '../../../domain/faults/table.ts';
-
-interface Job extends WantedRun {
-  readonly file: string;
-  readonly column?: string | undefined;
-}
 
 /** The checklist itself reports these. */
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
+/** Of a trial whose fault is not proven. */
+const maxAttempts = { lab: 3, chosen: 2 } as const;
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -37,104 +32,121 @@ export async function collect(
   options: ChecklistOptions,
   io: Io,
 ): Promise<ExitCode | undefined> {
-  const servers = await auditChosenServers(options, withServices(checklist, await read()), io);
-  const evidence = withServices(checklist, await read());
-  const maxAgeMs = Math.min(...[...checklist.points.values()].map((point) => point.maxAgeMs));
-  const tracks = allTracks(evidence, maxAgeMs);
+  const endsAtMs = performance.now() + (options.deadline ?? Infinity);
+  const auditOptions = withFilesBeside(checklist.file, options, io);
+  const servers = await auditChosenServers(auditOptions, withServices(checklist, await read()), io);
+  const collection = {
+    checklist,
+    servers,
+    options,
+    evidence: withServices(checklist, await read()),
+  };
   let failure: ExitCode | undefined;
-  for (const job of jobsOf(checklist, servers, evidence)) {
-    const own = tracks.filter((track) => couldReplace(track, job, servers, evidence));
-    const isCurrent = isCollected(job, own, standingOf(servers, evidence), options.allow ?? []);
-    io.err(
-      `fencepost: ${printable(job.file)}: ${isCurrent ? 'its saved result is current' : 'running'}\n`,
-    );
-    if (isCurrent) continue;
-    const code = await runJob(job, servers, options, io).catch((error: unknown) =>
+  for (const [job, step] of allSteps(collection, io)) {
+    const leftMs = Math.floor(endsAtMs - performance.now());
+    if (leftMs <= 0) {
+      io.err('fencepost: --deadline was reached; run the same command to continue\n');
+      return exitCodes.inconclusive;
+    }
+    io.err(`fencepost: ${printable(`${job.file}: ${stepText(step)}`)}\n`);
+    const code = await runStep(job, { ...step, leftMs }, collection, io).catch((error: unknown) =>
       reportError(error, io),
     );
-    // No further fault may be injected.
-    if (
-      code === exitCodes.undo ||
-      (code === exitCodes.violated && leftFault(evidence, await read()))
-    )
-      return exitCodes.undo;
+    const before = collection.evidence;
+    collection.evidence = withServices(checklist, await read());
+    if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
+    explainLabFailure(job, collection, before, io);
     if (!verdictCodes.includes(code)) failure ??= code;
   }
   return failure;
 }
 
-/** Whether a saved result is of the job's file and column, and not of some third cluster. */
-function couldReplace(
-  track: CaseTrack,
-  job: Job,
-  { target = '', place }: CollectingServers,
-  { files }: ServiceEvidence,
-): boolean {
-  const isElsewhere =
-    track.standing === 'other-servers' &&
-    place === 'live' &&
-    !isSameService(track.servers.target ?? '', target);
-  return (
-    !isElsewhere &&
-    files.every((file) => file.file !== job.file || isResultOf(file, track)) &&
-    track.cases.some(({ column }) => column === (job.column ?? column))
+function* allSteps(collection: Collection, io: Io): Iterable<readonly [Job, Step]> {
+  for (const job of jobsOf(collection)) {
+    let isCurrent = true;
+    for (const step of stepsOf(job, collection)) {
+      isCurrent = false;
+      yield [job, step];
+    }
+    if (isCurrent) io.err(`fencepost: ${printable(job.file)}: its saved result is current\n`);
+  }
+}
+
+function stepText({ isInLab, faults, trials }: Step): string {
+  const items = (faults ?? trials)?.join(', ');
+  return `running ${isInLab ? 'in the lab' : 'on your servers'}${items === undefined ? '' : `: ${items}`}`;
+}
+
+/** A program that works on the team's servers may have a part of their address in its code. */
+function explainLabFailure(
+  { isApplication }: Job,
+  { servers, evidence }: Collection,
+  before: SavedEvidence,
+  io: Io,
+): void {
+  const tookNoLock = newResults(before, evidence).some(
+    ({ problems, lockUse, cases }) =>
+      problems.length > 0 && lockUse === undefined && cases[0]?.servers.place === 'lab',
   );
+  if (isApplication && servers.place === 'live' && tookNoLock)
+    io.err(
+      'fencepost: the program must also run on temporary servers; pass it their whole address in app.env, including the name of a Sentinel primary (${lock.path})\n',
+    );
 }
 
-/** The exit code of a violation hides a failed undo. */
-function leftFault(before: SavedEvidence, after: SavedEvidence): boolean {
-  const known = new Set(before.results.map(({ runId }) => runId));
-  return after.results.some(({ runId, cleanup }) => cleanup !== 'done' && !known.has(runId));
-}
-
-function jobsOf(
-  { points }: Checklist,
-  servers: CollectingServers,
-  evidence: ServiceEvidence,
-): readonly Job[] {
-  const { identify } = evidence;
-  const fits = (kind: string): boolean =>
-    [undefined, identify(servers.kind ?? '')?.system].includes(identify(kind)?.system);
-  const files = folderFiles();
-  const own = gatedFiles(files, {
-    ...evidence,
-    services: [{ system: servers.kind ?? '', target: undefined }],
-  }).map(({ name, file, isApplication, faults = ['all'] }) => ({
-    name,
-    file,
-    faults: isApplication ? faults : undefined,
-  }));
-  const listed = [...new Set([...points.values()].flatMap(({ scenarios }) => scenarios))]
-    .map((named) => named.split('@'))
-    .map(([name = '', column]) => ({
-      name,
-      column,
-      file: scenarioArgument(name, files),
-      faults: undefined,
-    }))
-    .filter(({ column = '' }) => fits(column));
-  return [...own.filter(({ file }) => !listed.some((one) => one.file === file)), ...listed];
+function inLab({
+  runs,
+  output,
+  connectTimeout,
+  timeout,
+  config,
+  conventions,
+  allowWrites,
+}: ChecklistOptions): ChecklistOptions {
+  return {
+    lab: true,
+    runs,
+    output,
+    connectTimeout,
+    timeout,
+    ...(config !== undefined && { config }),
+    ...(conventions !== undefined && { conventions }),
+    ...(allowWrites && { allowWrites }),
+  };
 }
 
 /** Its report goes to standard error, because the output is the checklist. */
-function runJob(
-  { file, faults, column }: Job,
-  { kind }: CollectingServers,
-  options: ChecklistOptions,
+function runStep(
+  { file, column, isApplication }: Job,
+  { isInLab, faults = [], trials, laterTrials = 0, leftMs }: Step & { readonly leftMs: number },
+  { servers: { kind = '' }, options }: Collection,
   io: Io,
 ): Promise<ExitCode> {
   const out = (text: string): Promise<void> => {
     io.err(text);
     return Promise.resolve();
   };
-  const jobIo = { ...io, out, tell: out };
-  const common = { ...options, out: options.runs, output: 'table' } as const;
-  if (faults === undefined) {
-    const matrix = column ?? kind ?? '';
-    return run([file], { ...common, matrix, repeat: 1, controls: true }, jobIo);
-  }
+  const stepIo = { ...io, out, tell: out };
+  const common = {
+    ...(isInLab ? inLab(options) : options),
+    ...(Number.isFinite(leftMs) && { deadline: leftMs }),
+    out: options.runs,
+    output: 'table',
+  } as const;
+  if (!isApplication)
+    return run([file], { ...common, matrix: column ?? kind, repeat: 1, controls: true }, stepIo);
   // Some faults are only for scenarios.
-  const allow = options.allow?.filter((one) => traitsOf(one).test !== undefined);
-  return runTest(file, { ...common, ...(allow && { allow }), fault: faults, jobs: 1 }, jobIo);
+  const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
+  const selection = trials ? { only: trials.join() } : { fault: faults };
+  const collecting = {
+    lockSystem: kind,
+    laterTrials,
+    maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
+  };
+  return runTest(
+    file,
+    { ...common, ...(allow && { allow }), ...selection, collecting, jobs: 1 },
+    stepIo,
+  );
 }

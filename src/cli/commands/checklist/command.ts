@@ -1,26 +1,27 @@
 /** `fencepost checklist`: options and wiring. */
 import { Option, type Command } from 'commander';
-import { listValue, wordsValue } from '../../option-values.ts';
+import { durationValue, listValue, wordsValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { ChecklistInitOptions } from './init.ts';
-import type { ChecklistOptions } from './options.ts';
+import { defaultChecklistFile, type ChecklistOptions } from './options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { systems } from '../../../systems/registry.ts';
 import { addComposeOptions } from '../../shared-options.ts';
 import { UsageError } from '../../../domain/errors.ts';
 
-const defaultFile = 'fencepost.checklist.yaml';
-
 const details = `
 Examples:
   fencepost checklist --collect --context staging --allow lose-primary
-  fencepost checklist --audit audit.json --runs fencepost-runs
+  fencepost checklist --collect --target redis://redis.example.com
+  fencepost checklist --collect --lab
   fencepost checklist --audit redis.json --audit etcd.json -o md
   fencepost checklist init --service orders --target redis://redis.example.com
 
 The evidence is saved audits, scenario runs, application tests and the signed
 answers in the file. Without --collect, no server is contacted.
+--collect tests on temporary servers. Yours get the audit, which only reads,
+and the faults of --allow.
 Exit codes: 0 all points answered, 1 a point failed, 3 a point is open.`;
 
 const initExamples = `
@@ -35,7 +36,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('checklist')
     .description('Evaluate the pre-deployment checklist against saved audits, runs and tests.')
-    .argument('[file]', 'checklist file', defaultFile)
+    .argument('[file]', 'checklist file', defaultChecklistFile)
     .option('--audit <file>', 'output of `audit -o json` (repeatable)', listValue)
     .option('--runs <folder>', 'folder of saved runs and tests', 'fencepost-runs')
     .option('--verbose', 'show all evidence for each point')
@@ -64,7 +65,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .command('init')
     .summary('write a starter checklist')
     .description('Write a commented checklist for your lock service.')
-    .argument('[file]', 'file to write', defaultFile)
+    .argument('[file]', 'file to write', defaultChecklistFile)
     .option('--service <name>', 'name of your service')
     .option('--who <name>', 'person or team to record as the author of the --answer values')
     .option('--expires <day>', 'last date on which the --answer values are valid')
@@ -93,8 +94,19 @@ function addCollectOptions(command: Command): readonly Option[] {
   const before = command.options.length;
   command
     .option('--lab', 'collect on temporary servers, which answer only for the code')
-    .option('--profile <file>', 'profile for the audit (also: FENCEPOST_PROFILE)')
-    .option('--waivers <file>', 'waivers for the audit (also: FENCEPOST_WAIVERS)')
+    .option(
+      '--profile <file>',
+      'profile for the audit (also: FENCEPOST_PROFILE, fencepost.profile.yaml beside the checklist)',
+    )
+    .option(
+      '--waivers <file>',
+      'waivers for the audit (also: FENCEPOST_WAIVERS, fencepost.waivers.yaml beside the checklist)',
+    )
+    .option(
+      '--deadline <duration>',
+      'stop after this time (exit 3); the same command continues',
+      durationValue,
+    )
     .option('--allow <fault>', 'allow this fault on the servers of --context', wordsValue)
     .option('--allow-writes <name>', 'allow tests to write to this server of yours', wordsValue)
     .option(

@@ -10,10 +10,6 @@ import { defaultAppFile } from '../test/options.ts';
 import { usesCustomWorker } from './saved-runs.ts';
 import { isTestedFile } from '../../../chaos/store/tested-source.ts';
 
-export interface FolderFile extends SubjectFile {
-  readonly faults: readonly string[] | undefined;
-}
-
 /** `run` and `test` validate the rest. */
 const headShape = z.object({
   version: z.literal(1),
@@ -28,7 +24,7 @@ const headShape = z.object({
   faults: z.array(z.string()).optional().catch(undefined),
 });
 
-export function folderFiles(): readonly FolderFile[] {
+export function folderFiles(): readonly SubjectFile[] {
   return ['.', 'scenarios']
     .filter((folder) => existsSync(`${folder}/.`))
     .flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)))
@@ -38,7 +34,7 @@ export function folderFiles(): readonly FolderFile[] {
     .map((one) => ({ ...one, isSource: (source) => isTestedFile(source, one.file) }));
 }
 
-type FileHead = Omit<FolderFile, 'isSource'>;
+type FileHead = Omit<SubjectFile, 'isSource'>;
 
 function describeFile(file: string, text: string): FileHead | undefined {
   const head = readHead(text);

@@ -3,11 +3,13 @@ import type { ComposeOptions } from '../../shared-options.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import type { TestOptions } from '../test/options.ts';
 
+export const defaultChecklistFile = 'fencepost.checklist.yaml';
+
 export interface ChecklistOptions
   extends
     TargetOptions,
     ComposeOptions,
-    Pick<TestOptions, 'lab' | 'allow' | 'allowWrites' | 'override'> {
+    Pick<TestOptions, 'lab' | 'allow' | 'allowWrites' | 'override' | 'deadline'> {
   readonly audit?: readonly string[];
   readonly runs: string;
   readonly output: string;

@@ -26,6 +26,7 @@ import { commitText } from '../../../chaos/store/tested-source.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { checklistDocument } from '../../../reports/audit/checklist-page.ts';
 import { existsSync } from 'node:fs';
+import { remedyFor } from './remedy.ts';
 
 const unfinished = 'No decision: the last collection of evidence has not finished';
 
@@ -46,7 +47,8 @@ export async function checklist(
   const suites = await auditSuites();
   const given = parseChecklist(await readChecklist(file), file, combineChecks(suites), nowMs);
   const files = folderFiles();
-  const read = (): Promise<SavedEvidence> => readEvidence(options.runs, options.audit ?? [], files);
+  const read = (): Promise<SavedEvidence> =>
+    readEvidence(options.runs, options.audit ?? [], files, given.code);
   const failure =
     options.collect && (await (await import('./collect.ts')).collect(given, read, options, io));
   if (failure === exitCodes.interrupted) return failure;
@@ -56,7 +58,8 @@ export async function checklist(
     if (next !== undefined) await io.out(`${next.collect}\n`);
     return exitCodes.ok;
   }
-  const report = { ...result, commit: commitText(dirname(file)), ...(next && { next }) };
+  const remedy = await remedyFor(result, options, io);
+  const report = { ...result, remedy, commit: commitText(dirname(file)), ...(next && { next }) };
   await io.out(`${(await rendered(report, options, io)).trimEnd()}\n`);
   if (options.collect === true) {
     saveInRuns(page, writeHtml(checklistDocument(report)), io);
@@ -84,7 +87,7 @@ async function readChecklist(file: string): Promise<string> {
 
 async function rendered(
   report: ChecklistReport,
-  { output, verbose }: ChecklistOptions,
+  { output, verbose, runs }: ChecklistOptions,
   io: Io,
 ): Promise<string> {
   switch (output) {
@@ -93,7 +96,7 @@ async function rendered(
     case 'md':
       return writeMarkdown(checklistDocument(report));
     case 'html':
-      return writeHtml(checklistDocument(report));
+      return writeHtml(checklistDocument(report, runs));
     case 'junit':
       return writeJunit(checklistTestResults(report));
     default:

@@ -4,8 +4,8 @@ import { basename, join, dirname } from 'node:path';
 import type { SavedEvidence } from '../../../audit/checklist/evidence.ts';
 import { readPlanSources, type PlanSource } from '../../../scenario-run/plan/plan-file.ts';
 import { readMergedRuns } from '../../../chaos/shards/saved.ts';
-import { changeSince } from '../../../chaos/store/tested-source.ts';
-import type { SourceChange, TestedSource } from '../../../domain/run/provenance.ts';
+import { SourceChanges } from '../../../chaos/store/source-changes.ts';
+import type { CodeScope } from '../../../domain/run/provenance.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
 import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { resultOfRun } from '../../../domain/result/of-run.ts';
@@ -28,21 +28,18 @@ export async function readEvidence(
   runs: string,
   auditFiles: readonly string[],
   files: SavedEvidence['files'],
+  scope?: CodeScope,
 ): Promise<SavedEvidence> {
   const collected = [collectedAuditFile(runs)].filter((file) => existsSync(file));
   const audits = (await Promise.all([...auditFiles, ...collected].map(readSavedAudits))).flat();
   const results = readMergedRuns(runs).flatMap(resultsOf);
-  const changes = new Map<TestedSource, SourceChange | undefined>();
-  const changeOf = (source: TestedSource): SourceChange | undefined => {
-    if (!changes.has(source)) changes.set(source, changeSince(source));
-    return changes.get(source);
-  };
+  const changes = new SourceChanges(runs, scope);
   return {
     audits,
     results,
     files,
     identify: identifySystem,
-    changeSince: changeOf,
+    changeSince: (source) => changes.since(source),
     nowMs: Date.now(),
   };
 }

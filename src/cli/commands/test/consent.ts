@@ -30,7 +30,7 @@ export async function chooseLockService(
   options: TestOptions,
   io: Io,
 ): Promise<ChosenServers> {
-  const { system } = file.lock;
+  const system = lockSystemOf(file, options);
   const named = namesServers(options);
   const choices = `Use one of: ${supported.join(', ')}.`;
   const hasTarget = named || urlsOfEnvironment(io) !== undefined;
@@ -61,6 +61,10 @@ export async function chooseLockService(
   }
   const permissions = await permissionsOf({ faultNames: appFaultNames }, chosen, options, io);
   return { lockSystem: kind, target: chosen.target, permissions };
+}
+
+function lockSystemOf(file: AppFile, { collecting }: TestOptions): string | undefined {
+  return file.lock.system ?? (usesLockService(file) ? collecting?.lockSystem : undefined);
 }
 
 /** Without one, the test observes only the dependencies. */

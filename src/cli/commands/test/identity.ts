@@ -16,7 +16,8 @@ export function identityOf(
     lockSystem,
     env,
   }: Pick<TestRequest, 'file' | 'faults' | 'lockSystem' | 'env'>,
-  { shard, only, maxPoints, maxPairs, naturalExpiry }: TestOptions,
+  { shard, only, maxPoints, maxPairs, naturalExpiry, collecting }: TestOptions,
+  runFolder: string,
 ): Pick<TestRequest, 'origin' | 'shard'> {
   // These differ between machines, as the environment does.
   const spec = { ...file, envFromFiles: undefined, inputFiles: undefined };
@@ -24,16 +25,21 @@ export function identityOf(
     file: path === defaultAppFile ? undefined : path,
     example: folder.startsWith(shippedScenarios + sep),
     only,
+    ...(collecting && only !== undefined && { isSample: true }),
     distinctB: spec.app.b !== undefined || Object.keys(spec.app.operations ?? {}).length > 1,
-    source: testedSource(path, [
-      ...[
-        spec.app.command,
-        spec.app.b?.command ?? [],
-        ...Object.values(spec.app.companions ?? {}),
-      ].flatMap(relativeWords),
-      ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
-      ...Object.values(spec.app.files ?? {}).flatMap(({ template }) => template ?? []),
-    ]),
+    source: testedSource(
+      path,
+      [
+        ...[
+          spec.app.command,
+          spec.app.b?.command ?? [],
+          ...Object.values(spec.app.companions ?? {}),
+        ].flatMap(relativeWords),
+        ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
+        ...Object.values(spec.app.files ?? {}).flatMap(({ template }) => template ?? []),
+      ],
+      runFolder,
+    ),
   };
   if (shard === undefined) return { origin, shard };
   const scripts = scriptDigests(spec.app.command, folder);

@@ -33,6 +33,13 @@ export interface TestOptions
   readonly maxPoints?: number;
   readonly maxPairs?: number;
   readonly jobs: number;
+  /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
+  readonly collecting?: {
+    /** For the lab, if the file names none. */
+    readonly lockSystem: string | undefined;
+    readonly maxAttempts: number;
+    readonly laterTrials: number;
+  };
 }
 
 export interface InitOptions extends ComposeOptions {

@@ -1,7 +1,11 @@
 /** Implements `test`: read the file, check consent, run, and write the reports. */
 import type { ServersRequest } from '../../../app-test/testbed/servers.ts';
 import { SavedData } from '../../../app-test/testbed/saved-data.ts';
-import { selectFaults, type FaultSelection } from '../../../app-test/baseline/fault-selection.ts';
+import {
+  selectApplicable,
+  selectFaults,
+  type FaultSelection,
+} from '../../../app-test/baseline/fault-selection.ts';
 import type { Dependency } from '../../../app-test/file/dependencies.ts';
 import { readAppFile } from '../../../app-test/file/read.ts';
 import { invariantsOf } from '../../../app-test/file/schema.ts';
@@ -47,12 +51,14 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
   const file = readAppFile(path, { env: io.env, systems, faultNames });
   requirePlaces(options);
   const progress = timedProgress(io);
-  const testOn = async (chosen: ChosenServers): Promise<ExitCode> =>
-    runRequest(path, await readRequest({ ...chosen, file, systems }, options, io, progress), {
-      options,
-      io,
-      progress,
-    });
+  const testOn = async (chosen: ChosenServers): Promise<ExitCode> => {
+    const request = await readRequest({ ...chosen, file, systems }, options, io, progress);
+    if (options.collecting === undefined || request.faults.length > 0)
+      return runRequest(path, request, { options, io, progress });
+    for (const { fault, reason } of request.skippedFaults)
+      request.onNote?.(`${fault} is skipped: ${reason}`);
+    return 0;
+  };
   return options.compose === undefined
     ? testOn(await chooseLockService(file, systemsFor(systems, 'lock'), options, io))
     : (await import('./compose.ts')).withTestCopy({ file, systems }, options, io, testOn);
@@ -92,7 +98,7 @@ async function runRequest(
   try {
     const report = await runAppTest({
       ...request,
-      ...identityOf(path, request, options),
+      ...identityOf(path, request, options, folder),
       runId,
       folder,
       savedData,
@@ -109,6 +115,8 @@ async function runRequest(
       maxPoints: options.maxPoints,
       maxPairs: options.maxPairs,
       jobs: options.jobs,
+      maxAttempts: options.collecting?.maxAttempts,
+      laterTrials: options.collecting?.laterTrials,
       deadlineMs: options.deadline,
     });
     progress.clear();
@@ -142,7 +150,10 @@ async function readRequest(
     },
   };
   const wanted = faultsInOptions(options) ?? file.faults;
-  return { ...base, ...(await selectFaults(wanted, base)) };
+  const selection = options.collecting
+    ? selectApplicable(wanted ?? [], base)
+    : selectFaults(wanted, base);
+  return { ...base, ...(await selection) };
 }
 
 /** Checks that the lab can start the servers, or that the target permits the faults that act on them. */

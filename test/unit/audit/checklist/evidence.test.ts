@@ -82,7 +82,8 @@ const setTrials = ({ tests }: Saved, changes: object) =>
 const required = ['pause', 'lose-primary'];
 const elsewhere = 'redis+sentinel://other.example.com:26379/main';
 
-// The test ran outside a repository, which is a risk of its own.
+// A result without a fingerprint is a risk of its own.
+set(original.runs[0]?.sources?.['wallet'], { tree: 'digest' });
 set(original.tests[0]?.origin?.source, { tree: 'digest' });
 
 const damages: Record<string, (saved: Saved, seed: number) => unknown> = {
@@ -133,6 +134,7 @@ const damages: Record<string, (saved: Saved, seed: number) => unknown> = {
       .filter(({ fault }) => fault === 'lose-primary')
       .map((one) => set(one, { fault: 'failover' })),
   'relabel the test as a replay': ({ tests }) => set(tests[0]?.origin, { only: 'pause:mail:1' }),
+  'relabel the test as a sample': ({ tests }) => set(tests[0]?.origin, { isSample: true }),
   'add a file with the name of a passed one': ({ files }, seed) =>
     files.push([pick(files, seed)?.[0] ?? '', 'refund.yaml']),
   'relabel a result as that of another file': ({ files }, seed) =>
@@ -219,4 +221,14 @@ test('the table of invariants has the data of a violation', () => {
   set(mainOf(failed, 0)?.invariants[0], { verdict: 'violated', rows: [{ paid: '200' }] });
   const findings = judge(failed).coverage.flatMap(({ finding }) => finding ?? []);
   expect(findings).toEqual([expect.stringContaining('paid = 200')]);
+});
+
+test('with statements alone, a signature does not hide that the program was not run', () => {
+  const report = judge({ ...original, tests: [], files: [['wallet']] });
+  expect(report).toMatchObject({
+    verdict: 'passed',
+    isProgramUntested: true,
+    risks: [expect.any(String)],
+    acceptedRisks: [],
+  });
 });

@@ -3,6 +3,7 @@ import type { ChecklistReport } from '../../../../src/domain/audit/checklist.ts'
 import {
   checklistJson,
   checklistTestResults,
+  decisionSpan,
   renderChecklist,
 } from '../../../../src/reports/audit/checklist.ts';
 import { writeHtml } from '../../../../src/reports/writers/html.ts';
@@ -20,6 +21,10 @@ const report: ChecklistReport = {
   servers: [],
   coverage: [],
   risks: [],
+  acceptedRisks: [],
+  isProgramUntested: false,
+  tested: [],
+  notTested: [],
   notCounted: [],
   signatures: [],
   points: [
@@ -101,6 +106,35 @@ describe('a checklist', () => {
     expect(page).toContain('<h1 class="bad">Do not ship &lt;orders&gt;: 1 point failed</h1>');
     expect(page).toContain('<td>unique index</td>');
     expect(page).not.toContain('\u001b');
+  });
+
+  test.each([
+    [['a'], 'warn'],
+    [['a', 'b'], 'good'],
+  ])('with %j of two risks accepted has the tone %s', (acceptedRisks, tone) => {
+    expect(
+      decisionSpan({ ...report, verdict: 'passed', risks: ['a', 'b'], acceptedRisks }).tone,
+    ).toBe(tone);
+  });
+
+  test('gives a reason once, and links a violation to its run', () => {
+    const sources = ['pause', 'cut'].map(
+      (fault) =>
+        ({
+          source: `test pay (${fault})`,
+          state: 'contradicted',
+          text: 'paid twice',
+          runId: 'run-1',
+        }) as const,
+    );
+    const points = report.points.map((point) => ({ ...point, state: 'failed', sources }) as const);
+    const lines = renderChecklist({ ...report, points }, plainPaint);
+    expect(lines.filter((line) => line.includes('paid twice'))).toEqual([
+      expect.stringContaining('test pay (pause, cut)'),
+    ]);
+    expect(writeHtml(checklistDocument({ ...report, points }, 'data:"'))).toContain(
+      'href="data%3A%22/run-1/report.html"',
+    );
   });
 
   test('as JSON has its schema version', () => {

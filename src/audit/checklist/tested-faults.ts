@@ -1,0 +1,69 @@
+/** What ran where, and what did not run. */
+import type { SourceResult, TestedFaults } from '../../domain/audit/checklist.ts';
+import { appFaultNames, runsInLab, statementFaults } from '../../domain/faults/table.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import { caseServersText } from '../../domain/result/result.ts';
+import { allFaults } from '../../domain/run/app-faults.ts';
+import type { ServiceEvidence } from './evidence.ts';
+import { isResultOf, type CaseTrack } from './tracks.ts';
+
+function isConclusive({ outcome, outdated, fault }: CaseTrack): boolean {
+  return fault !== undefined && outdated === undefined && ['passed', 'failed'].includes(outcome);
+}
+
+export function testedFaults(tracks: readonly CaseTrack[]): readonly TestedFaults[] {
+  const rows = new Map<string, TestedFaults>();
+  for (const track of tracks.filter(isConclusive)) {
+    const { subject, fault = '', isSample = false } = track;
+    const place = { subject, servers: caseServersText(track.servers), isSample };
+    const key = JSON.stringify(place);
+    rows.set(key, { ...place, faults: [...(rows.get(key)?.faults ?? []), fault] });
+  }
+  return [...rows.values()];
+}
+
+/** Without the faults that the lab has shown not to apply. */
+export function untestedFaults(tracks: readonly CaseTrack[]): readonly string[] {
+  return [...groupBy(tracks.filter(isConclusive), ({ subject }) => subject)].flatMap(
+    ([subject, own]) => {
+      const skipped = own
+        .flatMap(({ servers, result }) => (servers.place === 'lab' ? result.omissions : []))
+        .map(({ name }) => name.replace(`${subject}.`, ''))
+        .filter(runsInLab);
+      const all = own.some(({ code }) => code === 'program') ? appFaultNames : statementFaults;
+      const untested = all.filter(
+        (fault) => !skipped.includes(fault) && !own.some((one) => one.fault === fault),
+      );
+      return untested.length === 0 ? [] : `${subject}: ${untested.join(', ')}`;
+    },
+  );
+}
+
+export function isProgramUntested(tracks: readonly CaseTrack[]): boolean {
+  const kinds = new Set(tracks.map(({ code }) => code));
+  return kinds.has('statements') && !kinds.has('program');
+}
+
+export function untestedRisks(
+  tracks: readonly CaseTrack[],
+  { files }: ServiceEvidence,
+): readonly SourceResult[] {
+  const listed = files.flatMap((file): readonly SourceResult[] => {
+    const own = tracks.filter((track) => isResultOf(file, track));
+    const missing = (file.faults ?? []).filter(
+      (fault) => fault !== allFaults && !own.some((one) => one.fault === fault),
+    );
+    if (own.length === 0 || missing.length === 0) return [];
+    return [
+      {
+        source: file.file,
+        state: 'risk',
+        text: `it lists ${missing.join(', ')}, which did not run`,
+      },
+    ];
+  });
+  if (!isProgramUntested(tracks)) return listed;
+  const text =
+    'it was not run, so its queries and migrations may differ from the tested statements';
+  return [{ source: 'the program', state: 'risk', text }, ...listed];
+}

@@ -1,0 +1,81 @@
+/** The `--collect` command that gets the missing evidence of a checklist. */
+import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
+import { ignoreExpected } from '../../../domain/errors.ts';
+import { isSameService } from '../../../domain/run/provenance.ts';
+import { displayTarget } from '../../../domain/target.ts';
+import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { urlsOfEnvironment } from '../../chosen-targets.ts';
+import { loadContexts } from '../../config/contexts-file.ts';
+import type { Io } from '../../io.ts';
+import { temporaryFlags } from '../../shared-options.ts';
+import { targetFlag } from '../../target-options.ts';
+import { namesServers } from '../run/lab-options.ts';
+import { defaultChecklistFile, type ChecklistOptions } from './options.ts';
+
+/** Undefined if nothing is missing, or if it would need servers that are not known. */
+export async function remedyFor(
+  report: ChecklistReport,
+  options: ChecklistOptions,
+  io: Io,
+): Promise<string | undefined> {
+  const servers = await serverFlags(report, options, io);
+  if (servers === undefined) return undefined;
+  return [
+    'fencepost checklist',
+    ...(report.file === defaultChecklistFile ? [] : [shellQuote(report.file)]),
+    '--collect',
+    ...servers,
+    ...flag('--allow-writes', options.allowWrites),
+    ...flag('--audit', options.audit),
+    ...flag('--profile', options.profile),
+    ...flag('--waivers', options.waivers),
+    ...flag('--runs', options.runs === 'fencepost-runs' ? undefined : options.runs),
+  ].join(' ');
+}
+
+function flag(name: string, values: string | readonly string[] = []): readonly string[] {
+  return [values]
+    .flat()
+    .filter(Boolean)
+    .flatMap((value) => [name, shellQuote(value)]);
+}
+
+async function serverFlags(
+  report: ChecklistReport,
+  options: ChecklistOptions,
+  io: Io,
+): Promise<readonly string[] | undefined> {
+  const open = report.points
+    .filter(({ state }) => state !== 'answered')
+    .flatMap(({ sources }) => sources);
+  const needs = open.flatMap(({ need }) => need?.kind ?? []);
+  const faults = open.flatMap(({ serverFault }) => serverFault ?? []);
+  if (needs.length + faults.length === 0) return undefined;
+  if (options.compose !== undefined) return temporaryFlags(options);
+  const allow = flag('--allow', [...new Set([...(options.allow ?? []), ...faults])].join());
+  if (namesServers(options))
+    return [...targetFlag(options), ...allow, ...flag('--override', options.override)];
+  const lab =
+    needs.some((kind) => kind !== 'check') && report.lockServices.length > 0
+      ? ['--lab']
+      : undefined;
+  if (faults.length === 0 && !needs.includes('check')) return lab;
+  return (await lockServiceFlags(report, allow, options, io)) ?? lab;
+}
+
+/** The checklist has the address of the lock service, but only a context or the environment has its account. */
+async function lockServiceFlags(
+  { lockServices }: ChecklistReport,
+  allow: readonly string[],
+  { config }: ChecklistOptions,
+  io: Io,
+): Promise<readonly string[] | undefined> {
+  const contexts = await loadContexts(config, io.env).catch(ignoreExpected);
+  const context = [...(contexts?.byName.values() ?? [])].find(
+    (one) =>
+      (allow.length === 0 || one.chaosAllowed) &&
+      lockServices.some(({ target = '' }) => isSameService(target, displayTarget(one.target))),
+  );
+  if (context) return [...flag('--context', context.name), ...flag('--config', config), ...allow];
+  return allow.length === 0 && urlsOfEnvironment(io) !== undefined ? [] : undefined;
+}
