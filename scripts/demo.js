@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { join, resolve } from 'node:path';
+import { acceptRisks, initCommand } from './demo/checklist.js';
 import { startWorkers } from './demo/workers.js';
 
 const folder = resolve('build/demo');
@@ -72,6 +73,29 @@ function runWallet(version) {
   return fencepost(`run ${version}.yaml --lab`, { cwd });
 }
 
+async function collect(version, target) {
+  const options = { cwd: join(folder, version), target };
+  await outputOf(fencepost(initCommand, options));
+  acceptRisks(options.cwd);
+  return fencepost('checklist --collect', options);
+}
+
+async function gate() {
+  try {
+    const target = await outputOf(fencepost('lab up redis'));
+    const [faulty, fixed] = await Promise.all([
+      collect('faulty', target),
+      collect('fixed', target),
+    ]);
+    const refusal = (await outputOf(faulty, 1)).match(/^(?:NO|Do not ship) .*/gm);
+    say(`The faulty wallet:\n$ fencepost ${faulty.line}\n…\n${refusal.join('\n')}\n\nIts fix:`);
+    await show(fixed);
+    say(`Open the checklist's page: ${join(folder, 'fixed/fencepost-runs/checklist.html')}`);
+  } finally {
+    await fencepost('lab down');
+  }
+}
+
 async function demo() {
   fs.rmSync(folder, { recursive: true, force: true });
   fs.mkdirSync(folder, { recursive: true });
@@ -89,13 +113,8 @@ async function demo() {
   say('The fix takes a fencing token from the database, and checks it at the write.');
   await show(fixed);
 
-  say(
-    '== 3. The release checklist: this run is evidence, and the rest needs an audit or a signature\n',
-  );
-  const cwd = join(folder, 'fixed');
-  await outputOf(fencepost('checklist init --service wallet --for redis', { cwd }));
-  await show(fencepost('checklist --collect --lab', { cwd }), 3);
-  say(`Open the checklist's page: ${fs.realpathSync(join(cwd, 'fencepost-runs/checklist.html'))}`);
+  say('== 3. The release gate: these runs, an audit of Redis, and example answers and waivers\n');
+  await gate();
 }
 
 // Ctrl-C also reaches the running command. Its failure ends the demo, after the lab has been stopped.
