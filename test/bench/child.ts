@@ -13,6 +13,7 @@ export interface ProgramRun {
   readonly minLines?: number;
   /** Default: 0. */
   readonly exitCode?: number;
+  readonly onStderr?: (text: string) => void;
 }
 
 /** Resource usage after the last poll is missed. */
@@ -51,6 +52,7 @@ export async function measure(run: ProgramRun): Promise<Sample> {
   });
   let complaint = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    run.onStderr?.(text);
     complaint = (complaint + text).slice(-2000);
   });
   let seen: Pick<Sample, 'cpuMs' | 'peakMib'> = {};

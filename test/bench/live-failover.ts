@@ -2,8 +2,13 @@
 import { join } from 'node:path';
 import { untilTrue } from '../../src/platform/until-true.ts';
 import { startStaging, type Staging } from '../helpers/staging.ts';
-import { compare, type Bench, type Build, type Sample } from './bench.ts';
+import { compare, type Bench, type Build, type Contestant, type Sample } from './bench.ts';
 import { fencepost, measure } from './child.ts';
+
+export const scriptedFailover: Contestant = {
+  name: 'a plain script',
+  measure: () => onNewCluster(byScript),
+};
 
 export const liveFailover: Bench = {
   name: 'live-failover',
@@ -11,7 +16,7 @@ export const liveFailover: Bench = {
   run: (options) =>
     compare(
       'live-failover',
-      { name: 'a plain script', measure: () => onNewCluster(byScript) },
+      scriptedFailover,
       [
         {
           name: 'run --context',

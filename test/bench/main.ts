@@ -31,6 +31,7 @@ import { partition } from './partition.ts';
 import { ownStatements } from './own-statements.ts';
 import { composeStart } from './compose-start.ts';
 import { appDirectus, appWagtail } from './app-recordings.ts';
+import { gate } from './gate.ts';
 
 const benches: readonly Bench[] = [
   startUp,
@@ -50,6 +51,7 @@ const benches: readonly Bench[] = [
   liveFailover,
   silentMember,
   partition,
+  gate,
   composeStart,
   appReuse,
   appSpring,

@@ -1,0 +1,85 @@
+/** The release gate of a program, with kills and partitions of a cluster in network namespaces. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { ChecklistReport } from '../../../src/domain/audit/checklist.ts';
+import { program } from '../../helpers/fencepost.ts';
+import { payoutJob } from '../../helpers/live-runs.ts';
+import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
+import type { NsKind } from '../../helpers/nscluster.ts';
+import { initArguments, killsAndPartitions, payoutService } from '../../helpers/payout-service.ts';
+
+const kinds = ['sentinel', 'etcd', 'zk'] as const;
+const timeout = 3_600_000;
+
+async function gateOn(kind: NsKind) {
+  const cluster = await nsClusterForTest(kind);
+  const service = payoutService(cluster.folder);
+  const allowed = [
+    'lose-replica',
+    kind === 'sentinel' ? 'lose-primary' : 'change-leader',
+    'partition',
+  ];
+  const fencepost = (...args: string[]) =>
+    cluster.act(
+      'x',
+      'sh',
+      '-c',
+      'cd service && "$@" --config ../config.yaml >../out.json',
+      'sh',
+      process.execPath,
+      program,
+      ...args,
+    );
+  expect(await fencepost(...initArguments)).toMatchObject({ code: 0 });
+  const collect = async (exitCode: number) => {
+    const before = killsAndPartitions(cluster.read('commands.log'));
+    const { code, output } = await fencepost(
+      'checklist',
+      '--collect',
+      '--context=staging',
+      `--allow=${allowed.join()}`,
+      '--output=json',
+    );
+    expect([code, await cluster.isWhole()], output + cluster.read('out.json')).toEqual([
+      exitCode,
+      true,
+    ]);
+    const injected = killsAndPartitions(cluster.read('commands.log')) - before;
+    expect(injected).toBeLessThanOrEqual(6);
+    return { ...(JSON.parse(cluster.read('out.json')) as ChecklistReport), injected };
+  };
+  return { ...service, allowed, collect };
+}
+
+test.each(kinds)('on %s, the faulty job does not ship', { timeout }, async (kind) => {
+  const { collect, write } = await gateOn(kind);
+  write('migrations/2.sql', 'DROP INDEX once;');
+  expect((await collect(1)).coverage).toMatchObject([{ results: { pause: 'violated' } }]);
+  expect((await collect(1)).injected).toBe(0);
+});
+
+test.each(kinds)('on %s, the fixed job ships', { timeout }, async (kind) => {
+  const { collect, allowed, folder } = await gateOn(kind);
+  const rounds = kind === 'sentinel' && process.env['SOAK_FULL'] === '1' ? 5 : 1;
+  for (let round = 0; round < rounds; round += 1) {
+    rmSync(join(folder, 'fencepost-runs'), { recursive: true, force: true });
+    const { tested } = await collect(0);
+    expect(tested.filter(({ isSample }) => isSample)).toMatchObject([{ faults: allowed }]);
+  }
+  expect((await collect(0)).injected).toBe(0);
+});
+
+test(
+  'a wallet with a Redis token is blocked, and the cluster confirms it',
+  { timeout },
+  async () => {
+    const { collect, folder } = await gateOn('sentinel');
+    rmSync(join(folder, 'fencepost.app.yaml'));
+    payoutJob({ folder }, 'faulty');
+    const { coverage, points } = await collect(1);
+    expect(coverage).toMatchObject([{ results: { pause: 'held', failover: 'violated' } }]);
+    const failures = points[6]?.sources.filter(({ state }) => state === 'contradicted');
+    expect(new Set(failures?.map(({ runId }) => runId)).size).toBe(2);
+  },
+);
