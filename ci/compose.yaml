@@ -1,33 +1,38 @@
-# GitHub Actions: scenarios on a private copy of the repository's Compose file, for each pull request.
+# GitHub Actions: the checklist on a private copy of the repository's Compose file, for each pull request.
 # Save it as .github/workflows/lock-chaos.yaml.
 name: lock-chaos
 on: pull_request
 permissions:
   contents: read
+env:
+  # The path or URL of the file from `npm pack`.
+  FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost.tgz' }}
 jobs:
   chaos:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
-    env:
-      # The path or URL of the file from `npm pack`.
-      FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost.tgz' }}
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with:
-          node-version: 22
+        with: { node-version: 22 }
       - run: npm install --global "$FENCEPOST_TARBALL"
-      # Add your own scenario from `fencepost run init`. One that the servers cannot run is listed as not run.
-      - name: Run the scenarios
-        run: >-
-          fencepost run paused-holder-resumes replica-lost --compose .
-          --deadline 20m --junit chaos.xml --summary "$GITHUB_STEP_SUMMARY"
+      - name: Build the program # Replace this step for other languages.
+        run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
+      - uses: actions/cache/restore@v4
+        with:
+          path: fencepost-runs
+          key: fencepost-compose-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: fencepost-compose-
+      - name: Delete old results
+        run: mkdir -p fencepost-runs && find fencepost-runs -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -r {} +
+      - run: fencepost checklist --collect --compose . --deadline 30m -o md >> "$GITHUB_STEP_SUMMARY"
       - if: always()
         run: fencepost heal
-      - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+      - if: always()
+        uses: actions/cache/save@v4
         with:
-          name: lock-chaos
-          path: |
-            chaos.xml
-            fencepost-runs/
+          path: fencepost-runs
+          key: fencepost-compose-${{ github.run_id }}-${{ github.run_attempt }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with: { name: lock-safety, path: fencepost-runs }

@@ -1,44 +1,58 @@
-# A deployment gate for GitLab. Include it in .gitlab-ci.yml.
-# It tests the program in fencepost.app.yaml. The audit, scenarios and checklist are optional.
-# For the audit, set the project variables LOCK_TARGET and LOCK_PASSWORD (masked).
+# A release gate for GitLab. Include it in .gitlab-ci.yml.
+# A merge request is tested in the lab, and a release also on the staging cluster.
+# Set the masked variable CHAOS_PASSWORD, and schedule a daily pipeline to keep the audit current.
 # If your pipeline declares `stages`, they must include `test` and `deploy`.
-locks:
+.locks:
   stage: test
   image: node:22
-  timeout: 90m
+  timeout: 45m
   variables:
     # The path or URL of the file from `npm pack`. A project variable overrides it.
     FENCEPOST_TARBALL: ./vendor/fencepost.tgz
-  script:
+  before_script:
     - npm install --global "$FENCEPOST_TARBALL"
-    - fencepost lab install
     # Build the program. Replace this line for other languages.
     - if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
-    - failed=0
-    - fencepost test --lab --deadline 30m --junit test.xml || failed=$?
-    - |
-      if [ -n "$LOCK_TARGET" ]; then
-        if [ -f fencepost.profile.yaml ]; then export FENCEPOST_PROFILE=fencepost.profile.yaml; fi
-        if [ -f fencepost.waivers.yaml ]; then export FENCEPOST_WAIVERS=fencepost.waivers.yaml; fi
-        FENCEPOST_PASSWORD="$LOCK_PASSWORD" fencepost audit --target "$LOCK_TARGET" -o json > audit.json || failed=$?
-      fi
-    - if [ -d scenarios ]; then fencepost run scenarios --lab --matrix redis --deadline 20m --junit scenarios.xml || failed=$?; fi
-    - |
-      if [ -f fencepost.checklist.yaml ]; then
-        if [ -s audit.json ]; then audit=--audit=audit.json; else audit=; fi
-        # Run the scenarios and tests that it still needs. The checklist reports their results.
-        eval "$(fencepost checklist $audit --print-command)" || true
-        fencepost checklist $audit -o md > checklist.md || failed=$?
-      fi
-    - exit "$failed"
+    # Delete old results.
+    - mkdir -p fencepost-runs && find fencepost-runs -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -r {} +
   artifacts:
     when: always
-    paths: [audit.json, checklist.md, fencepost-runs/]
+    paths: [fencepost-runs/]
     reports:
-      junit: [test.xml, scenarios.xml]
+      junit: fencepost-runs/checklist.xml
+locks-lab:
+  extends: .locks
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  cache:
+    - { key: fencepost-lab, paths: [fencepost-runs/], when: always }
+    # The latest audit of the staging cluster.
+    - { key: fencepost-audit, paths: [fencepost-runs/audit.json], unprotect: true, policy: pull }
+  script:
+    - fencepost checklist --collect --lab --deadline 30m -o junit > fencepost-runs/checklist.xml
+locks-staging: # Its runner must reach the cluster.
+  extends: .locks
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  resource_group: staging-chaos
+  variables:
+    FENCEPOST_CONFIG: chaos/config.yaml
+    FAULTS: lose-replica,lose-primary # On etcd and ZooKeeper: lose-replica,change-leader
+  cache:
+    - { key: fencepost-staging, paths: [fencepost-runs/], when: always }
+    - key: fencepost-audit
+      paths: [fencepost-runs/audit.json]
+      unprotect: true
+      policy: push
+      when: always
+  script:
+    - chmod 600 "$FENCEPOST_CONFIG" && chaos/permit # Your script that sets the permission key.
+    - fencepost checklist --collect --context staging --allow "$FAULTS" --deadline 30m -o junit > fencepost-runs/checklist.xml
+  after_script:
+    - fencepost heal
 release:
   stage: deploy
-  needs: [locks]
+  needs: [locks-staging]
   rules:
     - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   script:

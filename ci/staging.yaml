@@ -1,15 +1,43 @@
-# GitHub Actions: server faults on a staging cluster, every night.
+# GitHub Actions: the checklist on a staging cluster, every night. It gates no deployment.
+name: lock-staging
 on: { schedule: [{ cron: '0 3 * * *' }] }
-concurrency: staging-chaos
+permissions:
+  contents: read
+env:
+  # The path or URL of the file from `npm pack`.
+  FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost.tgz' }}
 jobs:
   chaos:
-    runs-on: self-hosted
+    runs-on: self-hosted # It must reach the cluster.
+    timeout-minutes: 45
+    concurrency: staging-chaos
     env:
       FENCEPOST_CONFIG: chaos/config.yaml
       CHAOS_PASSWORD: ${{ secrets.CHAOS_PASSWORD }}
+      FAULTS: lose-replica,lose-primary # On etcd and ZooKeeper: lose-replica,change-leader
     steps:
       - uses: actions/checkout@v4
-      - run: chmod 600 $FENCEPOST_CONFIG && chaos/permit # your script that sets the permission key
-      - run: fencepost run replica-lost fence-survives-primary --context staging --allow lose-replica,lose-primary --deadline 20m
+      - uses: actions/setup-node@v4
+        with: { node-version: 22 }
+      - run: npm install --global "$FENCEPOST_TARBALL"
+      - name: Build the program # Replace this step for other languages.
+        run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
+      - uses: actions/cache/restore@v4
+        with:
+          path: fencepost-runs
+          key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: fencepost-staging-
+      - name: Delete old results
+        run: mkdir -p fencepost-runs && find fencepost-runs -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -r {} +
+      - run: chmod 600 "$FENCEPOST_CONFIG" && chaos/permit # Your script that sets the permission key.
+      - run: fencepost checklist --collect --context staging --allow "$FAULTS" --deadline 30m -o md >> "$GITHUB_STEP_SUMMARY"
       - if: always()
         run: fencepost heal
+      - if: always()
+        uses: actions/cache/save@v4
+        with:
+          path: fencepost-runs
+          key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with: { name: lock-safety, path: fencepost-runs }

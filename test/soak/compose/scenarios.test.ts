@@ -75,19 +75,13 @@ it('runs the command of the CI template', async () => {
     readFileSync(new URL('../../../ci/compose.yaml', import.meta.url), 'utf8'),
   ) as { jobs: { chaos: { steps: { run?: string }[] } } };
   const line =
-    template.jobs.chaos.steps.find(({ run }) => run?.startsWith('fencepost run'))?.run ?? '';
+    template.jobs.chaos.steps.find(({ run }) => run?.startsWith('fencepost checklist'))?.run ?? '';
   const folder = newFolder();
   writeFileSync(join(folder, 'compose.yaml'), `include: [${composeFile('replicas')}]`);
-  const { cells } = await expectIn(
-    folder,
-    0,
-    ...line
-      .replace(/"\$\w+"/, 'summary.md')
-      .split(' ')
-      .slice(1),
-  );
-  expect(cells).toMatchObject([{ outcome: 'passed' }, { outcome: 'passed' }]);
-  expect(readFileSync(join(folder, 'summary.md'), 'utf8')).toContain('Valkey');
+  await expectIn(folder, 0, 'run', 'init');
+  await expectIn(folder, 0, 'checklist', 'init', '--service', 'wallet', '--for', 'redis');
+  const { stdout } = await expectIn(folder, 1, ...line.replace(/ >>.*/, '').split(' ').slice(1));
+  expect(stdout).toContain('Valkey');
 });
 
 it('proves an expiry on a ZooKeeper with default settings', async () => {

@@ -1,119 +1,157 @@
-/** Runs the shell steps of the templates in ci/ in a new repository. test/install covers the installation. */
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+/** Runs the commands of the templates in ci/ in fresh clones, over a history of commits. test/install covers the installation. */
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+} from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import { inShell } from '../../helpers/fencepost.ts';
-import { useLab } from '../../helpers/servers.ts';
-import { fixture, mailer, scratchFolder } from '../../e2e/app/harness.ts';
-import { pointIds } from '../../../src/domain/audit/point-ids.ts';
+import { stateOf, useStaging } from '../../helpers/live-runs.ts';
+import { initArguments, packageJson, payoutService } from '../../helpers/payout-service.ts';
 
-const redis = useLab({ system: 'redis' });
-const root = fileURLToPath(new URL('../../..', import.meta.url));
+interface GitHubStep {
+  readonly run?: string;
+  readonly uses?: string;
+  readonly with?: {
+    readonly path?: string;
+    readonly key?: string;
+    readonly 'restore-keys'?: string;
+  };
+}
+interface GitLabJob {
+  readonly script: string[];
+  readonly cache: { key: string; paths: [string]; policy?: string }[];
+}
+type Step =
+  | { readonly run: string }
+  | { readonly cache: 'restore' | 'save'; readonly key: string; readonly path: string };
+
+const staging = useStaging('sentinel');
 const read = (...path: string[]) => readFileSync(join(...path), 'utf8');
-const installs = /^(?:npm install|fencepost lab install)\b/;
-
-const github = parse(read(root, 'ci/github.yaml')) as {
-  jobs: { locks: { steps: { run?: string }[] }; release: object };
+const github = parse(read('ci/github.yaml')) as {
+  jobs: Record<'lab' | 'staging' | 'release', { steps: GitHubStep[] }>;
 };
-const gitlab = parse(read(root, 'ci/gitlab.yaml')) as {
-  locks: { script: string[] };
-  release: object;
-};
+const gitlab = parse(read('ci/gitlab.yaml')) as Record<
+  'locks-lab' | 'locks-staging' | 'release',
+  GitLabJob
+> & { '.locks': { before_script: string[] } };
 
-/** GitHub starts a shell for each step, and GitLab one for the job. */
-const scripts = {
-  github: github.jobs.locks.steps
-    .flatMap(({ run }) => run ?? [])
-    .filter((line) => !installs.test(line)),
-  gitlab: [gitlab.locks.script.filter((line) => !installs.test(line)).join('\n')],
-};
-
-async function expectJob(
-  template: keyof typeof scripts,
-  folder: string,
-  exitCode: number,
-  target = '',
-) {
-  const env = {
-    LOCK_TARGET: target,
-    GITHUB_STEP_SUMMARY: join(folder, '../summary.md'),
-    XDG_STATE_HOME: join(folder, '../state'),
-  };
-  const steps = [];
-  for (const script of scripts[template])
-    steps.push(await inShell(`set -eo pipefail\ncd '${folder}'\n${script}`, env));
-  const output = steps.map(({ stdout, stderr }) => stdout + stderr).join('');
-  expect((steps.find(({ code }) => code !== 0) ?? steps[0])?.code, output).toBe(exitCode);
+function onGitHub(job: 'lab' | 'staging'): readonly Step[] {
+  return github.jobs[job].steps.flatMap(({ run, uses = '', with: inputs = {} }): Step[] => {
+    if (!uses.startsWith('actions/cache/')) return run === undefined ? [] : [{ run }];
+    const cache = uses.includes('save') ? 'save' : 'restore';
+    const key = inputs[cache === 'save' ? 'key' : 'restore-keys'] ?? '';
+    return [{ cache, key: key.replace(/-(?:\$.*)?$/, ''), path: inputs.path ?? '' }];
+  });
 }
 
-function mailerRepository(variant: string) {
-  const parent = scratchFolder();
-  writeFileSync(join(parent, 'package.json'), '{ "type": "module" }');
-  const folder = join(parent, 'repository');
-  mkdirSync(folder);
-  for (const file of ['mailer.js', 'clients.js']) copyFileSync(fixture(file), join(folder, file));
-  const app = { command: ['node', 'mailer.js', variant] };
-  writeFileSync(join(folder, 'fencepost.app.yaml'), stringify(mailer(variant, { app })));
-  return folder;
+function onGitLab(job: 'locks-lab' | 'locks-staging'): readonly Step[] {
+  const caches = (cache: 'restore' | 'save', unless: string) =>
+    gitlab[job].cache
+      .filter(({ policy }) => policy !== unless)
+      .map(({ key, paths: [path] }) => ({ cache, key, path }));
+  const commands = [...gitlab['.locks'].before_script, ...gitlab[job].script].map((run) => ({
+    run,
+  }));
+  return [...caches('restore', 'push'), ...commands, ...caches('save', 'pull')];
 }
 
-function writeChecklist(folder: string, points: object) {
-  const answer = {
-    who: 'Orders team',
-    when: '2020-01-01',
-    expires: '2099-01-01',
-    text: 'reviewed',
-  };
-  const signed = Object.fromEntries(pointIds.map((id) => [id, { answer }]));
-  const checklist = {
-    version: 1,
-    service: 'orders',
-    points: { ...signed, owner: {}, 'fence-checked': {}, ...points },
-  };
-  writeFileSync(join(folder, 'fencepost.checklist.yaml'), JSON.stringify(checklist));
+function shell(folder: string, script: string) {
+  return inShell(`set -eo pipefail\ncd '${folder}'\n${script}`, {
+    ...stateOf(staging()),
+    FENCEPOST_CONFIG: 'chaos/config.yaml',
+    FAULTS: 'lose-replica',
+    GITHUB_STEP_SUMMARY: join(staging().folder, 'summary.md'),
+    npm_config_offline: 'true',
+    npm_config_audit: 'false',
+  });
+}
+
+/** The folder of the latest job that saved each cache. */
+const caches = new Map<string, string>();
+const knownRuns = new Set<string>();
+
+/** @returns how many tests the job ran, and how many servers it killed */
+async function expectJob(steps: readonly Step[], exitCode: number) {
+  const clone = mkdtempSync(join(staging().folder, 'clone-'));
+  const [actionsBefore, runsBefore] = [staging().actions().length, knownRuns.size];
+  const results = [await shell(clone, 'git clone --quiet ../service .')];
+  for (const step of steps) {
+    if ('run' in step) {
+      if (!step.run.includes('--global')) results.push(await shell(clone, step.run));
+    } else if (step.cache === 'save') caches.set(step.key, clone);
+    else {
+      const saved = join(caches.get(step.key) ?? join(clone, 'none'), step.path);
+      if (existsSync(saved))
+        cpSync(saved, join(clone, step.path), { recursive: true, verbatimSymlinks: true });
+    }
+  }
+  const output = results.map(({ stdout, stderr }) => stdout + stderr).join('');
+  const failures = results.map(({ code }) => code).filter((code) => code !== 0);
+  expect(failures, output + read(staging().folder, 'summary.md')).toEqual(
+    exitCode === 0 ? [] : [exitCode],
+  );
+  for (const name of readdirSync(join(clone, 'fencepost-runs')))
+    if (/^\d/.test(name)) knownRuns.add(name);
+  const kills = staging()
+    .actions()
+    .slice(actionsBefore)
+    .filter((one) => one.startsWith('kill'));
+  return { tests: knownRuns.size - runsBefore, kills: kills.length };
 }
 
 test('the release waits for the gate, and runs only after a push to the main branch', () => {
   expect([github.jobs.release, gitlab.release]).toMatchObject([
-    { needs: 'locks', if: "github.event_name == 'push' && github.ref == 'refs/heads/main'" },
+    { needs: 'staging', if: "github.event_name == 'push' && github.ref == 'refs/heads/main'" },
     {
-      needs: ['locks'],
+      needs: ['locks-staging'],
       stage: 'deploy',
       rules: [{ if: '$CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH' }],
     },
   ]);
-  expect(gitlab.locks).toMatchObject({ stage: 'test' });
 });
 
-test('on GitHub, a faulty program alone exits 1', async () => {
-  const folder = mailerRepository('blind-release');
-  await expectJob('github', folder, 1);
-  expect(read(folder, '../summary.md')).toContain('# VIOLATED');
-});
+test('each commit of a history gets the right decision', { timeout: 1_800_000 }, async () => {
+  const { folder, write } = payoutService(staging().folder);
+  const inRepository = async (script: string) => {
+    expect(await shell(folder, script)).toMatchObject({ code: 0 });
+  };
+  const commit = (name: string, text: string) => {
+    write(name, text);
+    return inRepository(`git add . && git commit -m 'Change ${name}'`);
+  };
+  const nothing = { tests: 0, kills: 0 };
+  // With point 12 signed, the file decides on the faults. The soak group `partitions` has the failovers.
+  appendFileSync(join(folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
+  write('chaos/config.yaml', read(staging().folder, 'config.yaml'));
+  write('chaos/permit', '#!/bin/sh\n');
+  await inRepository(`
+    chmod 600 chaos/config.yaml && chmod +x chaos/permit
+    git init && git config user.name test && git config user.email test@example.com
+    fencepost ${initArguments.join(' ')} --answer fault-tests=reviewed`);
 
-test.each([
-  ['blind-release', 1],
-  ['fixed', 0],
-])('on GitLab, the %s program alone exits %i', async (variant, exitCode) => {
-  const folder = mailerRepository(variant);
-  await expectJob('gitlab', folder, exitCode);
-  expect(read(folder, 'test.xml').includes('<failure')).toBe(exitCode === 1);
-});
+  await commit('README.md', 'Pays invoices.');
+  expect(await expectJob(onGitHub('staging'), 0)).toEqual({ tests: 2, kills: 1 });
+  expect(await expectJob(onGitLab('locks-lab'), 0)).toEqual({ tests: 1, kills: 0 });
 
-test('the job runs the scenario that the checklist needs, and the test answers the points about code', async () => {
-  const folder = mailerRepository('fixed');
-  writeChecklist(folder, { owner: { scenarios: ['unlock-after-expiry'] } });
-  await expectJob('github', folder, 0);
-  expect(read(folder, '../summary.md')).toContain('# PASSED');
-  expect(read(folder, '../summary.md')).toContain('# Ship orders');
-});
+  await commit('README.md', 'Pays each invoice once.');
+  expect(await expectJob(onGitHub('lab'), 0)).toEqual(nothing);
+  expect(await expectJob(onGitLab('locks-staging'), 0)).toEqual(nothing);
 
-test('the checklist receives the audit and the violations', async () => {
-  const folder = mailerRepository('blind-release');
-  writeChecklist(folder, { isolation: { checks: ['R04'] } });
-  await expectJob('gitlab', folder, 1, redis.target);
-  expect(read(folder, 'checklist.md')).toContain('ok: check R04');
-  expect(read(folder, 'checklist.md')).toContain('8 answered · 3 failed · 1 open');
+  const bugs = [
+    ['pay.js', read(folder, 'pay.js').replace('keyOf(id)', 'process.pid'), onGitHub('lab')],
+    ['migrations/2.sql', 'DROP INDEX once;', onGitHub('staging')],
+    ['package.json', packageJson('random-key'), onGitLab('locks-lab')],
+  ] as const;
+  for (const [name, text, job] of bugs) {
+    await commit(name, text);
+    expect(await expectJob(job, 1)).toEqual({ tests: 1, kills: 0 });
+    await inRepository('git revert --no-edit HEAD');
+    expect(await expectJob(job, 0)).toEqual(nothing);
+  }
 });
