@@ -1,5 +1,5 @@
 /** Runs lab servers under libfaketime, so that a fault can move their wall clocks. Linux only. */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { installServers, type InstallOptions } from './install/install.ts';
 import type { LabServer } from './lab.ts';
@@ -49,13 +49,15 @@ export async function withMovableClocks(
 ): Promise<LabRecipe> {
   await installServers([{ ...recipe, programs: [libfaketime] }], options);
   const { file } = requireProgram(libfaketime.find(options.env), name, recipe.id);
-  const preloads = [file, ...((await recipe.clockPreloads?.(options.env)) ?? [])];
-  const preload = (server: ServerPlan): ServerPlan => ({
+  const preloads = (await recipe.clockPreloads?.(options.env)) ?? [];
+  const preload = (server: ServerPlan, library: string): ServerPlan => ({
     ...server,
     files: { ...server.files, [clockFile(server)]: '+0' },
     env: {
       ...server.env,
-      LD_PRELOAD: preloads.join(':'),
+      LD_PRELOAD: [library, ...preloads].concat(server.env['LD_PRELOAD'] ?? []).join(':'),
+      NO_FAKE_STAT: '1',
+      FAKETIME_DISABLE_SHM: '1',
       FAKETIME_TIMESTAMP_FILE: clockFile(server),
       FAKETIME_NO_CACHE: '1',
       FAKETIME_DONT_FAKE_MONOTONIC: '1',
@@ -65,18 +67,44 @@ export async function withMovableClocks(
     members: topology.members,
     async plan(deployment) {
       const plan = await topology.plan(deployment);
-      return { ...plan, servers: plan.servers.map(preload) };
+      const library = recipe.hasSignalTimers ? copyForSignalTimers(file, deployment.folder) : file;
+      return { ...plan, servers: plan.servers.map((server) => preload(server, library)) };
     },
   });
   const topologies = Object.entries(recipe.topologies).map(([id, one]) => [id, wrap(one)] as const);
-  return { ...recipe, topologies: Object.fromEntries(topologies) };
+  return {
+    ...recipe,
+    ...(recipe.hasSignalTimers && { copiesPrograms: () => true }),
+    topologies: Object.fromEntries(topologies),
+  };
+}
+
+/**
+ * libfaketime turns itself off inside its `epoll_wait`, so a signal handler that interrupts the wait reads
+ * the real time. PostgreSQL then misses its deadlocks and timeouts. The wrapper only serves clocks that run
+ * at another speed, and no setting disables it. So the copy exports it under a name that nothing calls.
+ */
+function copyForSignalTimers(library: string, folder: string): string {
+  const bytes = readFileSync(library);
+  // The names of the exported symbols precede all other strings.
+  const offset = bytes.indexOf('\0epoll_wait\0');
+  if (offset !== -1) bytes.write('_', offset + 1);
+  const copy = join(folder, 'libfaketime.so');
+  writeFileSync(copy, bytes);
+  chmodSync(copy, 0o755);
+  return copy;
 }
 
 /** Sets the server's wall clock forward until it restarts. Its monotonic clock is unaffected. */
 export function advanceClock(server: LabServer, byMs: number): void {
+  setClockAhead(server, Number(readFileSync(clockFile(server), 'utf8')) * 1000 + byMs);
+}
+
+/** @param aheadMs of the real time */
+export function setClockAhead(server: LabServer, aheadMs: number): void {
   const file = clockFile(server);
-  const offsetSeconds = Number(readFileSync(file, 'utf8')) + byMs / 1000;
-  // The server must never read an empty file.
-  writeFileSync(`${file}.new`, `+${offsetSeconds.toFixed(3)}`);
+  // The server must never read an empty file, and may run as another user.
+  writeFileSync(`${file}.new`, `+${(aheadMs / 1000).toFixed(3)}`);
+  chmodSync(`${file}.new`, 0o644);
   renameSync(`${file}.new`, file);
 }

@@ -1,4 +1,5 @@
 /** Runs an approved plan, and records the code and the servers that its result is about. */
+import { dirname } from 'node:path';
 import { createRequire } from 'node:module';
 import { savePermission, type FaultClearance } from '../chaos/clear-faults.ts';
 import { liveDriver } from '../chaos/drivers/live.ts';
@@ -18,6 +19,7 @@ import { sharingServers } from './engine/shared-lab.ts';
 import { planFileText, type ScenarioSource } from './plan/plan-file.ts';
 import type { PreparedRun } from './prepare-run.ts';
 import { recordShard } from './record-shard.ts';
+import { setupFiles } from './work/migrations.ts';
 import { withPreparedWork, type WorkHost } from './work/databases.ts';
 
 /** The servers of a run: the lab, a copy of a Compose project, or a live target. */
@@ -54,14 +56,13 @@ export function executeRun<T>(
   host: RunHost,
   publish: (report: RunReport, context: RunContext) => Promise<T>,
 ): Promise<T> {
-  const { resourceUrl, controls } = run.request;
+  const { resourceUrl } = run.request;
   const deadline = startDeadline(run.deadlineMs);
   const startedAt = new Date();
   if (resourceUrl === undefined || run.works.size > 0) requireEmbeddedDatabase();
   const preparation = {
     scenarios: run.sources.map(({ scenario }) => scenario),
     resourceUrl,
-    controls,
     databases: run.deployment.databases,
     deadline: deadline.signal,
   };
@@ -161,7 +162,8 @@ function notingVersions(
 function sourcesOf(sources: readonly ScenarioSource[], folder: string): RunReport['sources'] {
   const entries = sources.flatMap(({ file, scenario: { name, worker, resource } }) => {
     const path = resource.work?.file ?? (worker && file);
-    const setup = resource.work?.setup.map((one) => one.path) ?? [];
+    const setup =
+      resource.work?.setup.flatMap((one) => setupFiles(one.path, dirname(path ?? ''))) ?? [];
     const scripts = relativeWords(worker?.command ?? []);
     return path === undefined
       ? []

@@ -1,4 +1,5 @@
 /** What the user's own statements require of a database. `systems/sql/` implements it. */
+import type { RejectionKind } from '../domain/run/sql-work.ts';
 import type { RestoreData } from './server-data.ts';
 import type { ServerDescription, SqlRow } from './services.ts';
 
@@ -14,6 +15,7 @@ export interface StatementReply {
   readonly rowCount: number | undefined;
   /** The first row. */
   readonly columns: readonly (readonly [name: string, value: WorkValue])[];
+  readonly rows: readonly (readonly WorkValue['value'][])[];
   /** Its only column is a truth value, which is false or NULL in the first row. */
   readonly isFalse?: boolean;
 }
@@ -30,6 +32,9 @@ export interface WorkSession {
   /** Runs the triggers that are deferred until the commit, so that another worker can get in between. */
   readonly runDeferred?: (() => Promise<unknown>) | undefined;
   commit(): Promise<unknown>;
+  rollback(): Promise<unknown>;
+  /** Whether it held an advisory lock. The question may free that lock, so close the session if it did. */
+  hadAdvisoryLock(): Promise<boolean>;
   /** Ends its statement, rolls back its transaction and frees its locks. Never rejects. */
   close(): Promise<void>;
 }
@@ -43,8 +48,10 @@ export interface WorkDatabase {
   isWaiting(sessionId: number, holderIds: readonly number[]): Promise<boolean | undefined>;
   /** Whether one of these sessions keeps readers out of a table. Absent if the database does not show that. */
   locksTable?(sessionIds: readonly number[]): Promise<boolean>;
-  /** `fixed`: these statements may decide by a clock that `clockAheadMs` does not reach. */
-  clockOf(statements: readonly string[]): Promise<'unused' | 'movable' | 'fixed'>;
+  /** Names what these statements can reach that reads a clock which `clockAheadMs` does not move. */
+  findFixedClock(statements: readonly string[]): Promise<string | undefined>;
+  /** Moves the clock of the whole server. If present, `clockAheadMs` is ignored. */
+  readonly setClockAhead?: (aheadMs: number) => void;
   /** Called only on a temporary server. */
   snapshot(): Promise<RestoreData | undefined>;
   /** Deletes all data. Called only on a temporary server. */
@@ -52,8 +59,8 @@ export interface WorkDatabase {
   /** Absent if no setting of the server can hide a race. */
   readonly describe?: () => Promise<ServerDescription>;
   openSession(): Promise<WorkSession>;
-  /** Whether the error is a violated constraint, a conflict, a busy lock, or one that the user's code raised. */
-  isRejection(error: unknown): boolean;
+  /** Undefined if the error shows a mistake in the statement, or a failure of the server. */
+  rejectionOf(error: unknown): RejectionKind | undefined;
   close(): Promise<void>;
 }
 
@@ -64,6 +71,10 @@ export interface WorkSystem {
   readonly binaryScripts: boolean;
   /** Takes a session lock that stands for the current database. Returns no row if it is held. */
   readonly reserveQuery: string;
+  /** How all clocks of a lab server are made movable: with server options, or under libfaketime. */
+  readonly labClock:
+    | { readonly options: Readonly<Record<string, string>> }
+    | { readonly epochQuery: string };
   /** Creates the database that these scripts select on a temporary server, and returns its URL. */
   urlForScripts(url: string, scripts: readonly string[]): Promise<string>;
   /** @throws {TargetError} */

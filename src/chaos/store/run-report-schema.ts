@@ -1,7 +1,12 @@
 /** The shape of `run.json`, checked when a finished run is read again. */
 import { z } from 'zod';
 import { reasonCodes, type ExecutionReport, type RunReport } from '../../domain/run/run-report.ts';
-import { statementOutcomes, confirmations, holderRelations } from '../../domain/run/sql-work.ts';
+import {
+  statementOutcomes,
+  confirmations,
+  holderRelations,
+  rejectionKinds,
+} from '../../domain/run/sql-work.ts';
 import { serverPlaces } from '../../domain/run/provenance.ts';
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
@@ -69,6 +74,7 @@ const statement = z.object({
   outcome: z.enum(statementOutcomes),
   result: z.string(),
   rowCount: maybeNumber,
+  error: z.enum(rejectionKinds).optional(),
 });
 
 const orders = z.object({
@@ -76,12 +82,23 @@ const orders = z.object({
   tokens: z.array(z.string()),
   count: z.number(),
   violated: z.number(),
+  ran: maybeNumber,
+  errors: z.partialRecord(z.enum(rejectionKinds), z.number()).optional(),
+  retries: maybeNumber,
+  sessionsEnded: maybeNumber,
+  maxPauseMs: maybeNumber,
+  leftOut: z.array(z.string()).optional(),
   isExhaustive: z.boolean(),
   guards: z.array(z.string()),
   dependent: z.array(z.string()),
   elapsedMs: maybeNumber,
   firstViolation: z
-    .object({ title: z.string(), order: z.string(), confirmation: z.enum(confirmations) })
+    .object({
+      title: z.string(),
+      order: z.string(),
+      pauseMs: maybeNumber,
+      confirmation: z.enum(confirmations),
+    })
     .optional(),
 });
 

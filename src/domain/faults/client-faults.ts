@@ -45,7 +45,7 @@ export const clientFaultRows = {
   pause: {
     servers: undefined,
     isStep: true,
-    statements: { event: 'A is paused', position: 1 },
+    statements: { event: 'A is paused', position: 1, isDefault: true },
     test: {
       heading: 'A paused before',
       need: 'lost-lease',
@@ -60,7 +60,7 @@ export const clientFaultRows = {
   expiry: {
     servers: undefined,
     isStep: false,
-    statements: { event: "A's lease expires", position: 2 },
+    statements: { event: "A's lease expires", position: 2, isDefault: true },
     test: undefined,
     standsFor: ['expiry', 'takeover'],
     points: ['ttl'],
@@ -68,7 +68,7 @@ export const clientFaultRows = {
   crash: {
     servers: undefined,
     isStep: true,
-    statements: { event: 'A crashes', position: 3 },
+    statements: { event: 'A crashes', position: 3, isDefault: true },
     test: {
       heading: 'A killed',
       need: 'crash',
@@ -98,7 +98,7 @@ export const clientFaultRows = {
   'lose-reply': {
     servers: undefined,
     isStep: true,
-    statements: undefined,
+    statements: { event: 'A loses the reply to a renewal', position: 12, isDefault: false },
     test: {
       heading: 'A lost the reply to',
       need: 'failed-request',
@@ -113,7 +113,7 @@ export const clientFaultRows = {
   cut: {
     servers: undefined,
     isStep: true,
-    statements: undefined,
+    statements: { event: 'A is cut off', position: 11, isDefault: false },
     test: {
       heading: 'A cut off at',
       need: 'lost-lease',
@@ -140,10 +140,16 @@ export const clientFaultRows = {
     standsFor: [],
     points: [],
   },
-  starve: stepOnly,
+  starve: { ...stepOnly, statements: { event: 'A is starved', position: 14, isDefault: false } },
   'exhaust-pool': stepOnly,
-  'clock-jump': stepOnly,
+  'clock-jump': {
+    ...stepOnly,
+    statements: { event: "A's clock jumps", position: 15, isDefault: false },
+  },
   delay: stepOnly,
   'half-open': stepOnly,
-  'lose-request': stepOnly,
+  'lose-request': {
+    ...stepOnly,
+    statements: { event: "A's renewal is lost", position: 13, isDefault: false },
+  },
 } as const satisfies Record<string, FaultTraits>;

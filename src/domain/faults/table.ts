@@ -55,3 +55,6 @@ export const defaultAppFaults = faultsWhere(({ test }) => test?.isDefault === tr
 export const statementFaults = faultsWhere(({ statements }) => statements !== undefined).toSorted(
   (a, b) => statementTraitsOf(a).position - statementTraitsOf(b).position,
 );
+export const defaultStatementFaults = statementFaults.filter(
+  (name) => statementTraitsOf(name).isDefault,
+);

@@ -90,6 +90,8 @@ export interface StatementTraits {
   readonly event: string;
   /** Saved plans depend on this order, so a new fault gets the next number. */
   readonly position: number;
+  /** It runs if the file selects no faults. Saved plans depend on this too. */
+  readonly isDefault: boolean;
 }
 
 export interface FaultTraits {

@@ -40,6 +40,7 @@ export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []
     })),
     notChecked: [
       ...neverFailed(cells).map((name) => `whether ${name} can fail`),
+      ...new Set(cells.flatMap(({ orders }) => orders?.leftOut ?? [])),
       ...[...new Set(cells.flatMap(({ orders }) => orders?.dependent ?? []))].map(
         (name) => `a fault in ${name}, which needs a setup in which it can run first`,
       ),

@@ -1,7 +1,7 @@
 /** A validated scenario: its steps, workers and invariants. Plain data. */
 import type { TargetKind } from '../target.ts';
 import type { Verdict } from './verdict.ts';
-import type { SituationId, SqlWork } from './sql-work.ts';
+import type { SituationId, SqlWork, Takeover } from './sql-work.ts';
 
 /** A span that may depend on the granted lease: `factor * lease + addMs`. */
 export interface Span {
@@ -186,8 +186,7 @@ export interface Scenario {
     };
     /** It reports all orders of a situation, some of which also have their own scenario. */
     readonly isSummary?: boolean;
-    /** The statements' clock moves ahead by this when the second holder begins. */
-    readonly clockAheadMs?: number;
+    readonly takeover?: Takeover;
   };
 }
 

@@ -34,7 +34,11 @@ export interface SqlWork {
   readonly operations: readonly WorkOperation[];
   /** What a worker does after an unmarked statement that finds no row. */
   readonly noRow: (typeof noRowRules)[number];
-  /** Undefined selects all that apply. */
+  /** How often a worker repeats a transaction that the database has aborted. */
+  readonly retries: number;
+  /** The longest time that passes at a takeover, if the file limits it. */
+  readonly maxPauseMs: number | undefined;
+  /** Undefined selects the default faults that apply. */
   readonly faults: readonly string[] | undefined;
   readonly invariantPositions: ReadonlyMap<string, SourcePosition>;
 }
@@ -57,6 +61,29 @@ export interface SituationId {
 export const holderRelations = ['turns', 'overlap', 'crash', 'alone'] as const;
 export type HolderRelation = (typeof holderRelations)[number];
 
+/** What happens to the first holder when the others begin. */
+export interface Takeover {
+  /** The time that has passed at the first turn of the last holder. */
+  readonly elapsedMs: number;
+  /** The part of it that has passed at the first turn of the second holder. Default: 1. */
+  readonly earlyShare?: number | undefined;
+  /** Its session ends, if that holds an advisory lock. */
+  readonly endsSession?: boolean | undefined;
+}
+
+/** The errors with which a database refuses valid work. */
+export const rejectionKinds = [
+  'deadlock',
+  'serialization',
+  'duplicate-key',
+  'constraint',
+  'lock-busy',
+  'raised',
+] as const;
+export type RejectionKind = (typeof rejectionKinds)[number];
+/** Programs repeat a transaction after these. */
+export const abortKinds: readonly RejectionKind[] = ['deadlock', 'serialization'];
+
 /** `unfinished`: the fault had another outcome the second time, or its scenario did not end. */
 export const confirmations = ['confirmed', 'contradicted', 'unfinished'] as const;
 
@@ -66,7 +93,18 @@ export interface OrdersReport {
   /** As they were granted. Empty for a lock without tokens. */
   readonly tokens: readonly string[];
   readonly count: number;
+  /** Each of the others is equivalent to one of these. */
+  readonly ran?: number | undefined;
   readonly violated: number;
+  /** In the orders that ran. */
+  readonly errors?: Readonly<Partial<Record<RejectionKind, number>>> | undefined;
+  readonly retries?: number | undefined;
+  /** The orders in which the first holder lost an advisory lock with its session. */
+  readonly sessionsEnded?: number | undefined;
+  /** The longest time that passed at a takeover. */
+  readonly maxPauseMs?: number | undefined;
+  /** The kinds of order that were left out, each with its reason. */
+  readonly leftOut?: readonly string[] | undefined;
   /** If false, each holder was interrupted at most once. */
   readonly isExhaustive: boolean;
   /** The statements that stopped a holder because they found no row, or returned false. */
@@ -79,6 +117,8 @@ export interface OrdersReport {
     | {
         readonly title: string;
         readonly order: string;
+        /** About the shortest pause with which this order violates, if it needs one. */
+        readonly pauseMs?: number | undefined;
         readonly confirmation: (typeof confirmations)[number];
       }
     | undefined;
@@ -89,6 +129,7 @@ export const statementOutcomes = ['committed', 'rolled-back', 'rejected', 'faile
 /** Each is the `result` of a statement that rejects the work without an error. */
 export const noRow = 'no row';
 export const falseResult = 'false';
+export const sessionEnded = 'its session has ended';
 
 /** One statement that the database has answered. */
 export interface StatementReport {
@@ -101,6 +142,7 @@ export interface StatementReport {
   readonly result: string;
   /** The rows that it returned or matched, if the database counts them. */
   readonly rowCount?: number | undefined;
+  readonly error?: RejectionKind | undefined;
 }
 
 /** `a` for the first statement of a transaction. */

@@ -1,9 +1,14 @@
 /** The reports for people show one cell for each fault of the user's statements, and not each order. */
-import { amount } from '../../domain/amount.ts';
+import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
-import type { HolderRelation } from '../../domain/run/sql-work.ts';
+import {
+  abortKinds,
+  rejectionKinds,
+  type HolderRelation,
+  type RejectionKind,
+} from '../../domain/run/sql-work.ts';
 
 /** A single shard can have orders without the cell of their fault. */
 export function withoutReplays(report: RunReport): RunReport {
@@ -38,25 +43,64 @@ export function faultColumns({
   const name =
     situation?.fault === undefined ? 'none' : scenario.slice(situation.scenario.length + 1);
   if (orders === undefined) return [name, '', ''];
-  const { relation, tokens, count } = orders;
+  const { relation, tokens, count, ran = count } = orders;
   const withTokens = tokens.length > 1 ? `, tokens ${tokens.join(' and ')}` : '';
   return [
     name,
     protocol === 'none' ? 'no lock service' : relationWords[relation] + withTokens,
-    amount(count, 'order'),
+    ran === count
+      ? amount(count, 'order')
+      : `${amount(ran, 'order')} (+${countWord(count - ran)} equivalent)`,
   ];
 }
 
 /** How the orders were chosen, if that limits or extends the result. */
 export function orderNotes(cells: readonly CellReport[]): readonly string[] {
   const orders = cells.flatMap((cell) => cell.orders ?? []);
-  const elapsedMs = orders.find((one) => one.elapsedMs !== undefined)?.elapsedMs;
+  const pauseMs = Math.max(0, ...orders.map((one) => one.maxPauseMs ?? one.elapsedMs ?? 0));
   return [
     orders.some(({ isExhaustive }) => !isExhaustive)
       ? 'There are more than 1,000 interleavings, so each holder was interrupted at most once, at every statement and commit.'
       : [],
-    elapsedMs === undefined
+    pauseMs === 0
       ? []
-      : `The statements depend on the time, so the orders also ran with ${formatDuration(elapsedMs)} passing at the takeover.`,
+      : `The orders also ran with up to ${formatDuration(pauseMs)} passing at the takeover. Faults with the same outcome share their orders.`,
+    orders.some(({ sessionsEnded = 0 }) => sessionsEnded > 0)
+      ? 'A worker lost its advisory lock by the end of its session, and stopped at its next statement on that connection.'
+      : [],
   ].flat();
+}
+
+const rejectionWords: Readonly<Record<RejectionKind, string>> = {
+  deadlock: 'deadlock',
+  serialization: 'serialization failure',
+  'duplicate-key': 'duplicate key',
+  constraint: 'constraint violation',
+  'lock-busy': 'busy lock',
+  raised: 'raised error',
+};
+
+/** Faults share their orders, so each count is that of the fault with the most. */
+export function errorNotes(cells: readonly CellReport[]): readonly string[] {
+  const countOf = (kind: RejectionKind): number =>
+    Math.max(
+      0,
+      ...cells.map(
+        ({ orders, main }) =>
+          orders?.errors?.[kind] ??
+          main?.statements?.filter(({ error }) => error === kind).length ??
+          0,
+      ),
+    );
+  const seen = rejectionKinds.filter((kind) => countOf(kind) > 0);
+  if (seen.length === 0) return [];
+  const note = `Your program must handle the errors that the database returned: ${seen.map((kind) => amount(countOf(kind), rejectionWords[kind])).join(', ')}.`;
+  const wasNotRetried =
+    seen.some((kind) => abortKinds.includes(kind)) &&
+    cells.some(({ orders }) => orders?.retries === 0);
+  return [
+    wasNotRetried
+      ? `${note} If it repeats an aborted transaction, test that with resource.retry: 3.`
+      : note,
+  ];
 }

@@ -1,4 +1,5 @@
 /** The results of the user's own statements: one table of situations and invariants, and each cause. */
+import { formatDuration } from '../../domain/duration.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { rowText } from '../../domain/run/row-text.ts';
 import type { CellReport, ExecutionReport, RunReport } from '../../domain/run/run-report.ts';
@@ -14,7 +15,7 @@ import {
 } from '../model.ts';
 import { verdictSpan } from './tables.ts';
 import { cellName, isControlPassed, unexpected } from './words.ts';
-import { faultColumns, orderNotes } from './fault-rows.ts';
+import { errorNotes, faultColumns, orderNotes } from './fault-rows.ts';
 import { amount, countWord } from '../../domain/amount.ts';
 
 /** The generated cells, by a heading such as `wallet on redis`. */
@@ -80,7 +81,7 @@ export function passNotes(cells: readonly CellReport[]): readonly string[] {
     .map(({ statement }) => statement)
     .concat(cells.flatMap(({ orders }) => orders?.guards ?? []));
   const assumption = `This assumes that your program rolls back and stops if statement ${[...new Set(guards)].sort().join(' or ')} finds no row (or, with /* required */, returns false). If it continues, mark that statement /* optional */ instead.`;
-  return [control?.note ?? [], guards.length > 0 ? assumption : []].flat();
+  return [control?.note ?? [], guards.length > 0 ? assumption : [], errorNotes(cells)].flat();
 }
 
 interface Cause {
@@ -130,6 +131,11 @@ function causeOf(cell: CellReport): Cause {
         ? []
         : [
             `Order: ${first.order}`,
+            ...(first.pauseMs === undefined
+              ? []
+              : [
+                  `This order needs a pause of about ${formatDuration(first.pauseMs)}. resource.maxPause limits the pause.`,
+                ]),
             `Violated in ${countWord(violated)} of ${amount(count, 'order')}. ${confirmationTexts[first.confirmation]}`,
           ],
     advice: cell.main?.advice,

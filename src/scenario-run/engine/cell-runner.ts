@@ -36,6 +36,8 @@ import { isRunDatabase } from '../../services/resource/run-database.ts';
 import { executionRequest } from './execution-request.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { allEnded } from '../../domain/deferred.ts';
+import { noLockControl } from '../../domain/run/sql-work.ts';
+import { withoutLockService } from '../work/control.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
 
 export const executionsAtOnce = 3;
@@ -213,9 +215,14 @@ export class CellRunner {
     if (!this.#request.controls) {
       return { mutate, result: 'not-run', note: '--no-controls', arm: undefined };
     }
-    const replayed = workOf(this.#context, cell.scenario)?.control;
-    if (replayed?.mutate === mutate) return replayed;
+    const work = workOf(this.#context, cell.scenario);
     try {
+      if (work !== undefined && mutate === noLockControl) {
+        const replayed = await work.control();
+        return cell.protocol.excludes === false
+          ? withoutLockService(replayed, cell.scenario)
+          : replayed;
+      }
       return judgeControl(control, await this.#laterExecution(cell, deployment, control));
     } catch (error) {
       // The result of the main execution remains valid without this control.

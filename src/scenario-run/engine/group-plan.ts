@@ -4,14 +4,14 @@ import type { HolderRelation } from '../../domain/run/sql-work.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import type { Cell } from '../plan/cells.ts';
 import type { SituationGroup } from '../plan/situation-groups.ts';
-import type { WrittenSteps } from '../plan/situation-steps.ts';
+import { handOver, type WrittenSteps } from '../plan/situation-steps.ts';
 import { workStep } from '../plan/named-orders.ts';
 import { generateScenario } from '../plan/generated-scenarios.ts';
 import { endToEndInvariants, isDataCheck, withInvariants } from '../work/checks.ts';
 import {
-  hasAllInterleavings,
+  isExhaustive,
   holderPairs,
-  ordersOf,
+  lostSessionOrders,
   stretchesOf,
   timeless,
   type StatementOrder,
@@ -19,6 +19,7 @@ import {
   type Tokens,
 } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
+import { ordersOf } from '../work/third-holder.ts';
 import type { OrderResult } from '../work/replayer.ts';
 
 export interface GroupOrders {
@@ -52,7 +53,7 @@ export function tokenPattern({
 }
 
 export function plannedOrders(
-  { situation, cells }: SituationGroup,
+  { situation, cells, lead }: SituationGroup,
   prepared: PreparedWork,
   tokens: Tokens,
 ): GroupOrders {
@@ -61,16 +62,25 @@ export function plannedOrders(
   const awaitsExpiry = situation.awaitsExpiry === true;
   // Only a scenario that waits could confirm an order that has to wait.
   const time = prepared.time.isReal && !awaitsExpiry ? timeless : prepared.time;
+  // Without a lock service, the only hold that a fault can end is an advisory lock.
+  const endsSession = lead.protocol.excludes === false && situation.endsSession === true;
+  const all = [
+    ...ordersOf({ ...prepared, time }, tokens, relation),
+    ...(endsSession ? pairs.flatMap(lostSessionOrders) : []),
+  ];
   const ordersFor = ({ scenario }: Cell): readonly StatementOrder[] => {
     const turns = scenario.generated?.group?.turns;
-    if (turns === undefined) return ordersOf(pairs, relation, time);
-    if (relation === 'alone') return ordersOf(pairs.slice(0, 1), relation, time);
-    const elapsedMs = awaitsExpiry && turns.startsWith('A') ? time.elapsedMs : 0;
-    return pairs.slice(0, 1).map((holders) => ({ holders, turns, elapsedMs }));
+    if (turns === undefined) return all;
+    if (relation === 'alone') return all.slice(0, 1);
+    const pausesMs = awaitsExpiry && turns.startsWith('A') ? time.pausesMs : [];
+    const timesMs = time.isDecisive && pausesMs.length > 0 ? pausesMs : [0, ...pausesMs];
+    return pairs
+      .slice(0, 1)
+      .flatMap((holders) => timesMs.map((elapsedMs) => ({ holders, turns, elapsedMs })));
   };
   return {
     relation,
-    isExhaustive: relation !== 'overlap' || pairs.every(hasAllInterleavings),
+    isExhaustive: isExhaustive(pairs, relation),
     byCell: new Map(cells.map((cell) => [cell, ordersFor(cell)])),
   };
 }
@@ -83,9 +93,11 @@ export function aroundFault(
 ): Readonly<Record<'first' | 'second' | 'rest', readonly TurnStretch[]>> {
   const rest = [...stretchesOf(holders, result.taken)];
   // The wait for the lease would change this order, so it comes before the first statement.
-  if (situation.awaitsExpiry && elapsedMs < time.elapsedMs) return { first: [], second: [], rest };
+  if (situation.awaitsExpiry && elapsedMs === 0 && time.isDecisive)
+    return { first: [], second: [], rest };
   const first = rest.splice(0, rest[0]?.worker === holders[0].worker ? 1 : 0);
-  return { first, second: rest.splice(0, 1), rest };
+  const resumption = rest.findIndex(({ worker }) => worker === holders[0].worker);
+  return { first, second: rest.splice(0, resumption === -1 ? rest.length : resumption), rest };
 }
 
 export function confirmationCell(
@@ -96,25 +108,32 @@ export function confirmationCell(
 ): Cell {
   const { lead, situation } = group;
   const { scenario } = lead;
-  const { holders, elapsedMs } = played.order;
+  const { holders, elapsedMs, earlyShare, endsSession } = played.order;
+  const [{ worker: A }, { worker: B }, third] = holders;
   // A scenario checks its invariants after each of its own steps.
   const checksDuring = scenario.invariants.some(({ probe }) => probe?.when.includes('during'));
-  const written = (stretches: readonly TurnStretch[]): WrittenSteps =>
-    stretches.flatMap(({ worker, stops }) =>
-      stops.slice(checksDuring ? 0 : -1).map(({ name }) => workStep(worker, name)),
-    );
   const { first, second, rest } = aroundFault(group, played, prepared);
+  const relay = [...second, ...rest].find(({ worker }) => worker === third?.worker);
+  const written = (stretches: readonly TurnStretch[]): WrittenSteps =>
+    stretches.flatMap((stretch) => [
+      ...(stretch === relay ? handOver(B, stretch.worker) : []),
+      ...stretch.stops
+        .slice(checksDuring ? 0 : -1)
+        .map(({ name }) => workStep(stretch.worker, name)),
+    ]);
   const parts = {
-    A: holders[0].worker,
-    B: holders[1].worker,
+    A,
+    B,
+    C: relay?.worker,
     first: written(first),
     second: written(second),
     rest: written(rest),
   };
-  const clockAheadMs = prepared.time.isReal ? 0 : elapsedMs;
+  const takeover = { elapsedMs: prepared.time.isReal ? 0 : elapsedMs, earlyShare, endsSession };
+  const workers = scenario.workers.concat(relay?.worker ?? []);
   return {
     ...lead,
-    scenario: generateScenario(scenario, situation, parts, { clockAheadMs }, catalog),
+    scenario: generateScenario({ ...scenario, workers }, situation, parts, { takeover }, catalog),
     folderName: `${lead.folderName}/confirmation`,
   };
 }

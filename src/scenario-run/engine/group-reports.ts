@@ -1,11 +1,12 @@
 /** Builds the cells of a fault from its injection, its orders and the confirmation. Pure. */
+import { groupBy } from '../../domain/group-by.ts';
 import type { ReportedEnd } from '../../chaos/early-end.ts';
 import type { CellReport, ExecutionReport, InvariantReport } from '../../domain/run/run-report.ts';
-import { falseResult, noRow, type OrdersReport } from '../../domain/run/sql-work.ts';
+import { falseResult, noRow, sessionEnded, type OrdersReport } from '../../domain/run/sql-work.ts';
 import type { Cell } from '../plan/cells.ts';
 import type { SituationGroup } from '../plan/situation-groups.ts';
 import { adviceFor } from '../work/advice.ts';
-import { stretchesOf, type StatementOrder } from '../work/orders.ts';
+import { isTakeover, stretchesOf, type StatementOrder } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
 import { stopText } from '../work/replayer.ts';
 import { aroundFault, type GroupOrders, type PlayedOrder } from './group-plan.ts';
@@ -15,6 +16,8 @@ import { invariantId } from '../../domain/run/scenario.ts';
 
 export interface GroupReplay {
   readonly played: ReadonlyMap<StatementOrder, PlayedOrder>;
+  /** The shortest pause that the first violation needs. */
+  readonly pauseMs?: number | undefined;
   /** Why the other orders did not run. */
   readonly failure: string | undefined;
 }
@@ -64,7 +67,6 @@ function cellReport(cell: Cell, group: SituationGroup, facts: GroupFacts): CellR
     0,
     maxDoubts,
   );
-  const isTakeover = planned.relation === 'overlap' || planned.relation === 'crash';
   const confirmed = isLead && confirmationOf(facts) === 'confirmed' ? facts.repeated : undefined;
   const shown = statementsOf(played, facts);
   const execution = {
@@ -88,7 +90,9 @@ function cellReport(cell: Cell, group: SituationGroup, facts: GroupFacts): CellR
     ),
     ...coded(
       'not-exercised',
-      isTakeover ? [prepared.time.problem].filter((one) => one !== undefined) : [],
+      isTakeover(planned.relation)
+        ? [prepared.time.problem].filter((one) => one !== undefined)
+        : [],
     ),
   ]);
   const judged = judgeCell(main, injected.controls, ended);
@@ -165,9 +169,16 @@ function ordersReport(
   played: readonly PlayedOrder[],
   facts: GroupFacts,
 ): OrdersReport {
-  const { planned, injected, first } = facts;
-  const guards = played
-    .flatMap(({ result }) => result.statements.filter(({ outcome }) => outcome === 'rejected'))
+  const { planned, injected, first, prepared } = facts;
+  const ran = [...new Set(played.map(({ result }) => result))].filter(({ taken }) => taken !== '');
+  const statements = ran.flatMap((result) => result.statements);
+  const errors = [...groupBy(statements, ({ error }) => error)].map(
+    ([kind, all]) => [kind, all.length] as const,
+  );
+  const maxPauseMs =
+    played.reduce((most, { order }) => Math.max(most, order.elapsedMs), 0) || undefined;
+  const guards = statements
+    .filter(({ outcome }) => outcome === 'rejected')
     .filter(({ result }) => result === noRow || result === falseResult)
     .map(({ statement }) => statement);
   return {
@@ -177,8 +188,14 @@ function ordersReport(
     violated: played.filter(({ result }) => result.violated.length > 0).length,
     isExhaustive: planned.isExhaustive,
     guards: [...new Set(guards)].sort(),
-    dependent: facts.prepared.dependent,
-    elapsedMs: played.find(({ order }) => order.elapsedMs > 0)?.order.elapsedMs,
+    dependent: prepared.dependent,
+    ran: ran.length,
+    errors: Object.fromEntries(errors),
+    retries: prepared.work.retries,
+    sessionsEnded: statements.filter(({ result }) => result === sessionEnded).length,
+    maxPauseMs,
+    elapsedMs: prepared.time.isDecisive ? maxPauseMs : undefined,
+    leftOut: isTakeover(planned.relation) ? prepared.leftOut : [],
     firstViolation: first && describeViolation(group, first, facts),
   };
 }
@@ -188,7 +205,9 @@ function describeViolation(
   played: PlayedOrder,
   facts: GroupFacts,
 ): FirstViolation {
-  const { event, relation } = group.situation;
+  const { relation } = group.situation;
+  const event =
+    played.order.endsSession === true ? "A's database session ends" : group.situation.event;
   const [{ worker: victim, operation }] = played.order.holders;
   const { first, second, rest } = aroundFault(group, played, facts.prepared);
   const next = stopText(operation.stops[first[0]?.stops.length ?? 0]);
@@ -199,6 +218,7 @@ function describeViolation(
   return {
     title: relation === 'turns' ? event : `${event.replace(/^A\b/, victim)} before ${next}`,
     order: stretches.join('; '),
+    pauseMs: facts.pauseMs,
     confirmation: confirmationOf(facts),
   };
 }

@@ -24,7 +24,7 @@ export async function openResource(request: ExecutionRequest, undoing: Undoing):
   const resource = await startWorkResource(
     work,
     hasLockTables ? join(folder, `resource-${run}.db`) : undefined,
-    scenario.generated?.clockAheadMs,
+    scenario.generated?.takeover,
   );
   undoing.push('resource', () => resource.stop());
   return resource;

@@ -14,6 +14,7 @@ import { situationGroups, type SituationGroup } from '../plan/situation-groups.t
 import { serverFaultsOf } from '../plan/require-faults.ts';
 import type { Tokens } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
+import { shortestPauseMs } from '../work/takeover-time.ts';
 import { executionsAtOnce, type CellRunner } from './cell-runner.ts';
 import {
   confirmationCell,
@@ -85,7 +86,7 @@ async function finishGroup(
   tokensSeen.set(key, tokens);
   const planned = plannedOrders(group, prepared, tokens);
   const replay = await replayOrders(group, planned, prepared, run);
-  const first = [...replay.played.values()].find(({ result }) => result.violated.length > 0);
+  const first = firstViolation(replay.played);
   const confirmation =
     first && (await run.runner.run(confirmationCell(group, first, prepared, run.request.catalog)));
   const repeated = confirmation?.main;
@@ -100,6 +101,10 @@ async function finishGroup(
     repeated: isComparable ? repeated : undefined,
     ended: run.end.result,
   });
+}
+
+function firstViolation(played: GroupReplay['played']): PlayedOrder | undefined {
+  return [...played.values()].find(({ result }) => result.violated.length > 0);
 }
 
 function isComplete({ steps, faults, cutShort }: ExecutionReport): boolean {
@@ -121,16 +126,18 @@ async function replayOrders(
   // The orders of the lead cell come first. They include those of the other cells.
   const orders = [...planned.byCell.values()].reverse().flat();
   try {
-    await replayer.series(
+    const pauseMs = await replayer.series(
       end.signal,
       async (play) => {
         for (const order of orders) {
           played.set(order, { order, result: await play(order, time.isReal) });
         }
+        const first = firstViolation(played);
+        return first && shortestPauseMs(first.order, time, play);
       },
       lead.round,
     );
-    return { played, failure: undefined };
+    return { played, pauseMs, failure: undefined };
   } catch (error) {
     if (end.result !== undefined) return { played, failure: end.result.problem };
     if (error instanceof FencepostError) return { played, failure: whyNot(error) };

@@ -1,4 +1,5 @@
 /** `resource: { kind: sql, … }` in a scenario file, and what it requires of the other keys. */
+import { durationShape } from '../../platform/files/shapes.ts';
 import { z } from 'zod';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import {
@@ -11,6 +12,9 @@ import {
   type WorkOperation,
 } from '../../domain/run/sql-work.ts';
 import type { FileProblem, Path, YamlSource } from '../../platform/files/yaml-source.ts';
+
+const usualRetries = 3;
+const longestPauseMs = 400 * 86_400_000;
 
 /** One value means a list of one. */
 function listOf<T extends z.ZodType>(item: T, max: number): z.ZodType<z.output<T>[]> {
@@ -37,6 +41,8 @@ const operationsShape = z
 
 export interface SqlResourceKeys extends Pick<SqlWork, 'database' | 'noRow'> {
   readonly kind: 'sql';
+  readonly retry: number | boolean;
+  readonly maxPause?: number | undefined;
   readonly setup: readonly string[];
   readonly work: readonly WorkOperation<string>[];
 }
@@ -49,6 +55,10 @@ export function sqlResourceShape(work?: unknown): z.ZodType<SqlResourceKeys> {
     database: z.enum(workDatabases).default('postgres'),
     setup: listOf(z.string().min(1), 100),
     noRow: z.enum(noRowRules).default('reject'),
+    retry: z
+      .union([z.boolean(), z.int().min(0).max(100)], 'write true, or a number of retries up to 100')
+      .default(0),
+    maxPause: durationShape.refine((ms) => ms <= longestPauseMs, 'write 400d or less').optional(),
     work: isMap
       ? operationsShape.transform((map) =>
           Object.entries(map).map(([name, items]) => ({ name, items })),
@@ -68,7 +78,7 @@ interface FileKeys {
 
 export function toSqlWork(
   { name, faults }: FileKeys,
-  { database, setup, work, noRow }: SqlResourceKeys,
+  { database, setup, work, noRow, retry, maxPause }: SqlResourceKeys,
   source: YamlSource,
   lists: Readonly<Record<string, readonly InvariantSpec[]>>,
 ): SqlWork {
@@ -85,6 +95,8 @@ export function toSqlWork(
     })),
     operations: work.map((operation) => withLabels(operation, source)),
     noRow,
+    retries: retry === true ? usualRetries : Number(retry),
+    maxPauseMs: maxPause,
     faults,
     invariantPositions: new Map(positions),
   };

@@ -14,7 +14,12 @@ import type { MatrixColumn } from './plan.ts';
 import { scenariosOf } from './generated-scenarios.ts';
 import { allPermissions } from '../../chaos/drivers/live-permissions.ts';
 import { situationsOf, inTurnSituation } from './situation-steps.ts';
-import { statementFaults, runsInLab, traitsOf } from '../../domain/faults/table.ts';
+import {
+  statementFaults,
+  runsInLab,
+  statementTraitsOf,
+  traitsOf,
+} from '../../domain/faults/table.ts';
 
 type Expanded = Required<Pick<CellRequest, 'scenarios' | 'leftOut'>>;
 
@@ -28,11 +33,12 @@ export async function expandStatements(
     const work = works.get(original.name);
     const scenario =
       work === undefined ? original : { ...original, needsFence: usesValue(work, 'fence') };
+    const columns = work === undefined ? request.columns : columnsFor(scenario, request.columns);
+    const place = columns === request.columns ? {} : { onlyColumn: noLockColumn.name };
     if (work === undefined || scenario.steps.length > 0)
-      parts.push({ scenarios: [scenario], leftOut: [] });
+      parts.push({ scenarios: [{ ...scenario, ...place }], leftOut: [] });
     else
-      for (const column of columnsFor(scenario, request.columns))
-        parts.push(await situationsOn(column, scenario, work, request));
+      for (const column of columns) parts.push(await situationsOn(column, scenario, work, request));
   }
   return {
     scenarios: summariesLast(parts.flatMap(({ scenarios }) => scenarios)),
@@ -73,7 +79,9 @@ async function situationsOn(
   const situations = [inTurnSituation];
   const leftOut: NotApplicable[] = [];
   const faults = [...statementFaults, ...(catalog.customFaultNames ?? [])];
-  for (const fault of faults.filter((one) => work.faults?.includes(one) !== false)) {
+  for (const fault of faults.filter(
+    (one) => work.faults?.includes(one) ?? statementTraitsOf(one).isDefault,
+  )) {
     const reason = whyNot(fault, place, catalog);
     if (reason === undefined)
       situations.push(...situationsOf(fault, place.support.members !== undefined));

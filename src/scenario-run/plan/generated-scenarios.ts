@@ -57,7 +57,7 @@ export function generateScenario(
   catalog: ChaosCatalog,
 ): Scenario {
   const { workers, resource } = scenario;
-  const { fault, awaitsExpiry, title } = situation;
+  const { fault, title } = situation;
   const { operations = [], scenario: name = '' } = resource.work ?? {};
   const lineOf = (): number => operations[0]?.items[0]?.[0]?.position.line ?? 1;
   const written = situation.steps(parts);
@@ -71,12 +71,7 @@ export function generateScenario(
     throw new InternalError(`the scenario "${title}" is invalid: ${message}`, {
       code: 'bad-script',
     });
-  const timing = timingOf(
-    scenario,
-    fault,
-    awaitsExpiry ? awaitedLeaseMs : serverFaultLeaseMs,
-    catalog,
-  );
+  const timing = timingOf(scenario, situation, catalog);
   return {
     ...scenario,
     ...timing,
@@ -99,14 +94,14 @@ type Timing = Pick<Scenario, 'lock' | 'limits'>;
 
 function timingOf(
   { lock, limits }: Scenario,
-  fault: string | undefined,
-  serverLeaseMs: number,
+  { fault, awaitsExpiry, stopsRenewal }: Situation,
   { findFault }: ChaosCatalog,
 ): Timing {
+  const serverLeaseMs = awaitsExpiry ? awaitedLeaseMs : serverFaultLeaseMs;
   const actsOnServers = findFault(fault ?? '')?.needsServers !== undefined;
   const leaseMs = actsOnServers ? Math.max(lock.leaseMs, serverLeaseMs) : lock.leaseMs;
   return {
-    lock: { ...lock, leaseMs, renewEveryMs: fault === 'expiry' ? undefined : lock.renewEveryMs },
+    lock: { ...lock, leaseMs, renewEveryMs: stopsRenewal ? undefined : lock.renewEveryMs },
     limits: {
       runMs: Math.max(limits.runMs, 5 * leaseMs),
       faultMs: Math.max(limits.faultMs, 3 * leaseMs),

@@ -9,7 +9,7 @@ import { allPermissions, type LivePermissions } from '../../chaos/drivers/live-p
 import { serverFaultsOf, serversNeeded } from './require-faults.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { stopNames } from '../../domain/run/sql-work.ts';
-import { statementFaults } from '../../domain/faults/table.ts';
+import { defaultStatementFaults } from '../../domain/faults/table.ts';
 
 export interface ListedScenario {
   readonly name: string;
@@ -109,7 +109,7 @@ function generatedScenarios({
 }: Scenario): Pick<ListedScenario, 'faults' | 'typicalMs'> {
   const orders = stopNames(work?.operations ?? []).length ** 2;
   return {
-    faults: work?.faults ?? statementFaults,
+    faults: work?.faults ?? defaultStatementFaults,
     typicalMs: cost.setUpMs + lock.leaseMs + cost.serverFaultMs + orders * cost.stepMs,
   };
 }

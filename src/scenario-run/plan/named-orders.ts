@@ -3,7 +3,7 @@
  * saved plans contain their steps, so neither may change. Every other order runs too. Pure.
  */
 import type { CompiledOperation } from '../work/compile.ts';
-import { crashTurns, interruptedTurns, inTurnOrder, type HolderPair } from '../work/orders.ts';
+import { crashTurns, interruptedTurns, inTurnOrder, type Holders } from '../work/orders.ts';
 import type { Situation, WorkSteps, WrittenSteps } from './situation-steps.ts';
 
 export interface NamedOrder extends Pick<WorkSteps, 'first' | 'second' | 'rest'> {
@@ -27,7 +27,7 @@ const readingStatement = /\b(?:select|table|join|using|call)\b|\bupdate\b[^]*\bf
 /** In the last, A does the most that it can before the fault, and B then does all of its work. */
 export function namedOrders(
   { relation, event, named }: Situation,
-  holders: HolderPair,
+  holders: Holders,
 ): readonly NamedOrder[] {
   const [{ operation: ofA }, { operation: ofB }] = holders;
   const [allOfA, allOfB] = [workStep('A', ofA.name), workStep('B', ofB.name)];

@@ -4,13 +4,9 @@ import type { ChaosCatalog } from '../faults/catalog.ts';
 import { endToEndInvariants } from '../work/checks.ts';
 import { usesValue } from '../work/compile.ts';
 import type { Works } from '../work/databases.ts';
-import {
-  growingTokens,
-  hasAllInterleavings,
-  holderPairs,
-  ordersOf,
-  timeless,
-} from '../work/orders.ts';
+import { growingTokens, isExhaustive, holderPairs, timeless } from '../work/orders.ts';
+import { defaultMaxPauseMs } from '../work/takeover-time.ts';
+import { allLineups, ordersOf } from '../work/third-holder.ts';
 import type { Cell } from './cells.ts';
 import { situationsOf, type Situation } from './situation-steps.ts';
 import { faultsOf, serversNeeded } from './require-faults.ts';
@@ -122,11 +118,20 @@ function replayOf(
   const work = works.get(scenario.resource.work?.scenario ?? '');
   if (work === undefined) return undefined;
   const pairs = holderPairs(work, growingTokens);
-  const orders = ordersOf(pairs, situation.relation, timeless);
-  const isExhaustive = situation.relation !== 'overlap' || pairs.every(hasAllInterleavings);
+  const time = { ...timeless, pausesMs: [defaultMaxPauseMs] };
+  const orders = ordersOf(
+    { work, time, lineups: allLineups(work) },
+    growingTokens,
+    situation.relation,
+  );
   const tokens = usesValue(work, 'fence') ? [column.name, situation.awaitsExpiry] : [];
   return {
-    fault: { scenario: scenario.name, column: column.name, orders: orders.length, isExhaustive },
+    fault: {
+      scenario: scenario.name,
+      column: column.name,
+      orders: orders.length,
+      isExhaustive: isExhaustive(pairs, situation.relation),
+    },
     round,
     tookMs: sum(orders.map(({ turns }) => costsMs[work.database] + costsMs.step * turns.length)),
     sharedAs: [work.scenario, situation.relation, round, ...tokens].join(),

@@ -9,6 +9,8 @@ export type WrittenSteps = readonly Readonly<Record<string, unknown>>[];
 export interface WorkSteps {
   readonly A: string;
   readonly B: string;
+  /** A third holder, which gets the lock from B in `second` or `rest`. */
+  readonly C?: string | undefined;
   /** Of A, before the fault. */
   readonly first: WrittenSteps;
   /** Of B, before A goes on. */
@@ -30,6 +32,9 @@ export interface Situation {
   readonly named?: 'every' | 'latest';
   /** It waits for A's lease, which therefore need not outlast a server fault. */
   readonly awaitsExpiry?: true;
+  readonly stopsRenewal?: true;
+  /** Without a lock service, it ends the database session in which A holds an advisory lock. */
+  readonly endsSession?: true;
   readonly steps: (parts: WorkSteps) => WrittenSteps;
 }
 
@@ -60,20 +65,24 @@ function takeover({ B, second }: WorkSteps): WrittenSteps {
   ];
 }
 
+export function handOver(from: string, to: string): WrittenSteps {
+  return [{ [from]: 'release', expect: {} }, { [to]: { do: 'acquire', wait: '2x lease' } }];
+}
+
 function begin({ A, first }: WorkSteps): WrittenSteps {
   return [{ [A]: 'acquire' }, ...first];
 }
 
 /** A's release may have any result, because it may have lost the lock or its connection. */
-function finish({ A, B, rest }: WorkSteps, lastStep = {}): WrittenSteps {
-  return [...rest, { [A]: 'release', expect: {} }, { [B]: 'release', ...lastStep }];
+function finish({ A, B, C = B, rest }: WorkSteps, lastStep = {}): WrittenSteps {
+  return [...rest, { [A]: 'release', expect: {} }, { [C]: 'release', ...lastStep }];
 }
 
 /** If the lock survives the fault, B is refused, and does no work. Otherwise both hold the lock. */
-function serverFault(fault: string): Situation['steps'] {
+function serverFault(fault: string, options?: object): Situation['steps'] {
   return (parts) => [
     ...begin(parts),
-    { [fault]: parts.A },
+    { [fault]: options ? { worker: parts.A, ...options } : parts.A },
     { [parts.B]: { do: 'acquire', optional: true } },
     ...parts.second,
     ...finish(parts, { expect: {} }),
@@ -90,6 +99,36 @@ function stranded(server: AimedRole): Situation['steps'] {
     ...finish(parts),
     { end: `${parts.A}-partition` },
   ];
+}
+
+/** A cannot renew while the fault lasts. */
+function outlasted(fault: string): SituationDraft {
+  return {
+    awaitsExpiry: true,
+    steps: (parts) => [
+      ...begin(parts),
+      { [fault]: { worker: parts.A, lifetime: '6x lease' } },
+      ...takeover(parts),
+      { end: `${parts.A}-${fault}` },
+      ...finish(parts),
+    ],
+  };
+}
+
+/** A gives up renewing after one renewal without an answer, and works on. */
+function lostRenewal(fault: string): SituationDraft {
+  return {
+    awaitsExpiry: true,
+    stopsRenewal: true,
+    steps: (parts) => [
+      ...begin(parts),
+      { [fault]: { worker: parts.A, of: 'renew', lifetime: '6x lease' } },
+      { [parts.A]: 'renew', expect: {} },
+      { end: `${parts.A}-${fault}` },
+      ...takeover(parts),
+      ...finish(parts),
+    ],
+  };
 }
 
 const quorumPartitions: readonly SituationDraft[] = [
@@ -125,6 +164,8 @@ const drafts: Readonly<Record<ClientFault, SituationDraft> & Record<string, Situ
   },
   expiry: {
     title: "A's lease expires while it works",
+    stopsRenewal: true,
+    endsSession: true,
     awaitsExpiry: true,
     steps: (parts) => [...begin(parts), ...takeover(parts), ...finish(parts)],
   },
@@ -136,9 +177,15 @@ const drafts: Readonly<Record<ClientFault, SituationDraft> & Record<string, Situ
       ...begin(parts),
       { crash: parts.A },
       ...takeover(parts),
-      { [parts.B]: 'release' },
+      { [parts.C ?? parts.B]: 'release' },
     ],
   },
+  cut: { ...outlasted('cut'), endsSession: true },
+  starve: outlasted('starve'),
+  'lose-reply': lostRenewal('lose-reply'),
+  'lose-request': lostRenewal('lose-request'),
+  'clock-jump': { steps: serverFault('clock-jump', { by: '1h', way: 'forward' }) },
+  'server-clock-jump': { steps: serverFault('server-clock-jump', { by: '1h' }) },
   'lose-replica': {
     relation: 'turns',
     steps: (parts) => [
@@ -196,7 +243,10 @@ export function situationsOf(
   if (fault === undefined) return [inTurnSituation];
   const { event } = statementTraitsOf(fault);
   const own = isCustomFault(fault) ? undefined : drafts[fault];
-  const draft: SituationDraft = own ?? { named: 'every', steps: serverFault(fault) };
+  const draft: SituationDraft = own ?? {
+    ...(isCustomFault(fault) && { named: 'every' }),
+    steps: serverFault(fault),
+  };
   return (fault === 'partition' && needsQuorum ? quorumPartitions : [draft]).map((one) => ({
     fault,
     id: fault,

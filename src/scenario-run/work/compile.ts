@@ -13,12 +13,14 @@ import {
 } from '../../domain/run/sql-work.ts';
 import { readSqlFile } from '../../platform/files/sql-file.ts';
 import type { WorkSystem } from '../../services/work-database.ts';
+import { setupFiles, upPart } from './migrations.ts';
 import { nearestName } from '../../domain/nearest.ts';
 
 export const builtInValues: readonly string[] = ['fence', 'worker', 'attempt'];
 
 export interface CompiledStatement extends WorkStatement {
-  readonly parts: readonly (string | { readonly name: string })[];
+  /** A parameter that is alone in `IN (…)` or `ARRAY[…]` is a list. */
+  readonly parts: readonly (string | { readonly name: string; readonly isList: boolean })[];
   /** The names of its parameters, in lower case. */
   readonly names: readonly string[];
   /** Its text without strings, comments and parameters. */
@@ -52,16 +54,29 @@ export function compileWork(work: SqlWork, system: WorkSystem): CompiledWork {
     withStops({ name, items: items.map((item) => item.map(compile)) }),
   );
   for (const { items } of operations) requireKnownNames(items.flat());
-  const setup = work.setup.map(({ path, position }) => {
-    const file = isAbsolute(path) ? path : join(dirname(work.file), path);
+  const setup = work.setup.flatMap((entry) => readSetup(entry, dirname(work.file), system));
+  return { ...work, operations, setup };
+}
+
+function readSetup(
+  { path, position }: SqlWork['setup'][number],
+  folder: string,
+  { binaryScripts }: WorkSystem,
+): CompiledWork['setup'] {
+  const hint = 'give an SQL file, a folder or a glob, relative to the scenario file';
+  const read = <T>(name: string, use: (file: string) => T): T => {
+    const file = isAbsolute(name) ? name : join(folder, name);
     try {
-      return { file, text: readSqlFile(file, system.binaryScripts) };
+      return use(file);
     } catch (error) {
-      const hint = 'give the path of an SQL file, relative to the scenario file';
       throw badWork(`cannot read "${file}": ${systemReason(error)}`, position, hint);
     }
-  });
-  return { ...work, operations, setup };
+  };
+  const names = read(path, () => setupFiles(path, folder));
+  if (names.length === 0) throw badWork(`"${path}" has no SQL file to run`, position, hint);
+  return names.map((name) =>
+    read(name, (file) => ({ file, text: upPart(readSqlFile(file, binaryScripts)) })),
+  );
 }
 
 export function withStops(operation: WorkOperation<CompiledStatement>): CompiledOperation {
@@ -126,7 +141,11 @@ function compileStatement(
   for (const { 0: token, index, groups } of text.matchAll(tokens)) {
     const name = groups?.['name'];
     if (name !== undefined) {
-      parts.push(text.slice(offset, index), { name: name.trim().toLowerCase() });
+      const before = text.slice(offset, index);
+      const isList =
+        /\b(?:in\s*\(|array\s*\[)\s*$/i.test(before) &&
+        /^\s*[)\]]/.test(text.slice(index + token.length));
+      parts.push(before, { name: name.trim().toLowerCase(), isList });
       offset = index + token.length;
     } else if (/^[^-#/][^]*\$\{\w+\}/.test(token)) {
       const hint = 'values are bound, so remove the quotes; to build a string, use concat()';

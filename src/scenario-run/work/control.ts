@@ -1,4 +1,5 @@
 /** The automatic control: does an invariant fail without the lock, and can each one fail at all? */
+import { traitsOf } from '../../domain/faults/table.ts';
 import type { ControlReport } from '../../domain/run/run-report.ts';
 import {
   noLockControl,
@@ -19,13 +20,12 @@ import {
   hasTooManyOrders,
   holderPairs,
   inTurnOrder,
-  ordersOf,
-  type TakeoverTime,
   type Tokens,
   type AnyOrder,
 } from './orders.ts';
 import { playAll, type PlayOrder } from './replayer.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
+import { ordersOf, type OrderSpace } from './third-holder.ts';
 import type { OpenWork } from './reset.ts';
 
 const constantTokens: Tokens = ['1', '1'];
@@ -33,16 +33,15 @@ const writtenOnlyNote =
   'Without the lock, nothing is violated in the order of the steps. The work has too many other orders to run them.';
 
 export async function runControl(
-  open: OpenWork,
+  open: OpenWork & OrderSpace,
   { invariants, steps }: Scenario,
-  time: TakeoverTime,
   play: PlayOrder,
 ): Promise<ControlReport> {
-  const { work } = open;
+  const { work, time } = open;
   const mutate = noLockControl;
   let doubt: string | undefined;
-  const isWrittenOnly = hasTooManyOrders(work);
-  const orders = isWrittenOnly ? [] : ordersOf(holderPairs(work, constantTokens), 'overlap', time);
+  const isWrittenOnly = steps.length > 0 && hasTooManyOrders(work);
+  const orders = isWrittenOnly ? [] : ordersOf(open, constantTokens, 'overlap');
   for (const order of steps.length === 0 ? orders : [writtenOrder(work, steps), ...orders]) {
     const { violated, doubt: own } = await play(order, time.isReal);
     if (violated.length > 0)
@@ -64,6 +63,21 @@ export async function runControl(
       `The invariant ${neverFailed.join(', ')} never failed, not even with a statement dropped or repeated. Unless a constraint enforces it, check that it can fail: a comparison with NULL finds no row.`,
     );
   return { mutate, result: 'not-needed', note: notes.join(' '), neverFailed };
+}
+
+/** Without a lock, the control removes nothing. What it violates is real, so the scenario must not pass. */
+export function withoutLockService(
+  control: ControlReport,
+  { generated, resource, expect }: Scenario,
+): ControlReport {
+  const runsSameOrders =
+    generated !== undefined &&
+    resource.work?.faults?.some((fault) => traitsOf(fault).standsFor.includes('takeover')) !==
+      false;
+  if (control.result !== 'went-red' || runsSameOrders || Object.values(expect).includes('violated'))
+    return control;
+  const note = `${control.note} These workers take no lock, so that can really happen. Remove \`${generated ? 'faults' : 'steps'}\` to see the order.`;
+  return { ...control, result: 'inconclusive', note };
 }
 
 async function lockNote(

@@ -4,23 +4,19 @@ import { databaseOfUrl } from '../../chaos/recovery/resource-url.ts';
 import { GuardRefused } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { WorkDatabaseKind } from '../../domain/run/sql-work.ts';
-import { installServers } from '../../lab/install/install.ts';
 import type { Lab } from '../../lab/lab.ts';
-import { testLabSpec } from '../../lab/lab-spec.ts';
-import { startLab } from '../../lab/start-lab.ts';
 import { compileWork, type CompiledWork } from './compile.ts';
 import type { WorkSession, WorkSystem, WorkDatabase } from '../../services/work-database.ts';
 import { prepareWork, type PreparedWork } from './prepare.ts';
 import type { Environment } from '../../domain/env.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';
-import { requireFewOrders } from './orders.ts';
+import { startDatabase, withServerClock } from './lab-database.ts';
 
 export type Works = ReadonlyMap<string, CompiledWork>;
 
 interface WorkRequest {
   readonly scenarios: readonly Scenario[];
   readonly resourceUrl: string | undefined;
-  readonly controls: boolean;
   /** After this, nothing more is prepared, and the run reports what it did not finish. */
   readonly deadline: AbortSignal;
   /** The URLs of the databases of a Compose copy, by kind. */
@@ -45,12 +41,11 @@ export async function compileWorks(
   host: WorkHost,
 ): Promise<Works> {
   const works = new Map<string, CompiledWork>();
-  for (const { resource, steps } of scenarios) {
+  for (const { resource } of scenarios) {
     const { work } = resource;
     if (work === undefined) continue;
     const database = databaseOfUrl(resourceUrl ?? '') ?? work.database;
     const compiled = compileWork({ ...work, database }, await host.workSystem(database));
-    if (steps.length === 0) requireFewOrders(compiled);
     works.set(work.scenario, compiled);
   }
   return works;
@@ -59,7 +54,7 @@ export async function compileWorks(
 /** The databases are open during `use`. @throws {InputFileError | TargetError | GuardRefused} */
 export async function withPreparedWork<T>(
   works: Works,
-  { scenarios, resourceUrl, controls, databases, deadline }: WorkRequest,
+  { scenarios, resourceUrl, databases, deadline }: WorkRequest,
   host: WorkHost,
   use: (prepared: ReadonlyMap<string, PreparedWork>) => Promise<T>,
 ): Promise<T> {
@@ -76,14 +71,15 @@ export async function withPreparedWork<T>(
       const system = await host.workSystem(work.database);
       const temporary = resourceUrl === undefined;
       const url = resourceUrl ?? (await temporaryUrl(work, databases, labs, host));
-      const database = byUrl.get(url) ?? (await system.open(url, temporary ? 'temporary' : 'user'));
+      const database =
+        byUrl.get(url) ?? (await openDatabase(system, url, temporary, labs.get(labKey(work))));
       byUrl.set(url, database);
       if (!temporary) reservation ??= await reserve(database, system, host.addressOf(url));
       host.onNote(`${scenario.name}: running the statements without the lock`);
       await prepareWork(
         scenario,
         { work, database, url, temporary },
-        { controls, signal, inTurn, onNote: host.onNote },
+        { signal, inTurn, onNote: host.onNote },
       ).then(
         (ready) => prepared.set(scenario.name, ready),
         (error: unknown) => {
@@ -125,21 +121,30 @@ async function temporaryUrl(
   return (await host.workSystem(work.database)).urlForScripts(server, scripts);
 }
 
-/** Scenarios with the same setup files share a server. */
-async function labUrl(
-  { database, setup }: CompiledWork,
-  labs: Map<string, Lab>,
-  host: WorkHost,
-): Promise<string> {
-  const key = [database, ...setup.map(({ file }) => file)].join('\n');
-  const lab = labs.get(key) ?? (await startDatabase(database, host));
-  labs.set(key, lab);
-  return lab.target;
+async function openDatabase(
+  system: WorkSystem,
+  url: string,
+  isTemporary: boolean,
+  lab: Lab | undefined,
+): Promise<WorkDatabase> {
+  const database = await system.open(url, isTemporary ? 'temporary' : 'user');
+  return lab === undefined ? database : withServerClock(database, system, lab);
 }
 
-async function startDatabase(system: WorkDatabaseKind, host: WorkHost): Promise<Lab> {
-  const { env, signal, onNote: report } = host;
-  const recipe = await host.labRecipe(system);
-  await installServers([recipe], { env, signal, report, platform: process.platform });
-  return startLab(recipe, testLabSpec(recipe, system, 1), { env, signal });
+/** Scenarios with the same setup files share a server. */
+function labKey({ database, setup }: CompiledWork): string {
+  return [database, ...setup.map(({ file }) => file)].join('\n');
+}
+
+async function labUrl(
+  work: CompiledWork,
+  labs: Map<string, Lab>,
+  { labRecipe, workSystem, env, signal, onNote }: WorkHost,
+): Promise<string> {
+  const options = { env, signal, report: onNote, platform: process.platform };
+  const lab =
+    labs.get(labKey(work)) ??
+    (await startDatabase(await labRecipe(work.database), await workSystem(work.database), options));
+  labs.set(labKey(work), lab);
+  return lab.target;
 }

@@ -5,7 +5,7 @@
  */
 import pLimit from 'p-limit';
 import { within } from '../../domain/deferred.ts';
-import { allWork, type StatementReport } from '../../domain/run/sql-work.ts';
+import { allWork, type StatementReport, type Takeover } from '../../domain/run/sql-work.ts';
 import { type CompiledWork, operationOf } from './compile.ts';
 import type { WorkDatabase } from '../../services/work-database.ts';
 import { Job } from './job.ts';
@@ -44,18 +44,19 @@ export class Interleaver {
   /** Those that are known to wait, and how that is known. */
   readonly #blocked = new Map<Job, 'seen' | 'silent'>();
   readonly #serial = pLimit(1);
-  readonly #takeoverMs: number;
+  readonly #takeover: Takeover;
   #answers = 0;
 
-  /** @param takeoverMs the clock of the statements moves ahead by this when the second holder begins */
-  constructor(work: CompiledWork, database: WorkDatabase, takeoverMs = 0) {
+  constructor(work: CompiledWork, database: WorkDatabase, takeover: Takeover = { elapsedMs: 0 }) {
     this.#work = work;
     this.#database = database;
-    this.#takeoverMs = takeoverMs;
+    this.#takeover = takeover;
   }
 
   get clockAheadMs(): number {
-    return this.#jobs.size > 1 ? this.#takeoverMs : 0;
+    const { elapsedMs, earlyShare = 1 } = this.#takeover;
+    if (this.#jobs.size < 2) return 0;
+    return this.#jobs.size === 2 ? elapsedMs * earlyShare : elapsedMs;
   }
 
   get statements(): readonly StatementReport[] {
@@ -94,7 +95,7 @@ export class Interleaver {
         );
       if (!job.hasStop(stop))
         throw new Error(`${stop} belongs to another operation, which needs a grant of its own`);
-      this.#jobs.set(holder.owner, job);
+      if (!this.#jobs.has(holder.owner)) await this.#admit(holder.owner, job);
       this.#requests.add({ job, stop, onDone });
       await this.#advance();
     });
@@ -120,6 +121,14 @@ export class Interleaver {
     await this.#serial(abandonAll);
   }
 
+  async #admit(owner: string, job: Job): Promise<void> {
+    const [first, second] = this.#jobs.values();
+    if (this.#takeover.endsSession === true && second === undefined)
+      await first?.loseAdvisoryLock();
+    this.#jobs.set(owner, job);
+    this.#database.setClockAhead?.(this.clockAheadMs);
+  }
+
   async #advance(): Promise<void> {
     for (;;) {
       await this.#settle();
@@ -138,7 +147,7 @@ export class Interleaver {
   async #send(job: Job): Promise<void> {
     const session = await job.connect();
     if (job.ended !== undefined) return;
-    const answered = job.step(session, this.clockAheadMs).then(() => {
+    const answered = job.step(session, this.clockAheadMs, this.#work.retries).then(() => {
       this.#answers += 1;
       this.#inFlight.delete(job);
       // Any statement can free a lock, but silence takes too long to observe after each.

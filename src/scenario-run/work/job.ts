@@ -2,7 +2,15 @@
 import { amount } from '../../domain/amount.ts';
 import { errorMessage } from '../../domain/errors.ts';
 import { rowText } from '../../domain/run/row-text.ts';
-import { allWork, falseResult, type StatementReport, noRow } from '../../domain/run/sql-work.ts';
+import {
+  allWork,
+  falseResult,
+  type StatementReport,
+  noRow,
+  abortKinds,
+  sessionEnded,
+  type RejectionKind,
+} from '../../domain/run/sql-work.ts';
 import { stringToText } from '../../domain/text.ts';
 import { type CompiledOperation, type CompiledStatement, stepsTo } from './compile.ts';
 import type { StatementReply, WorkDatabase, WorkSession } from '../../services/work-database.ts';
@@ -24,6 +32,9 @@ export class Job {
   readonly #sessions = new Map<'own' | 'external', WorkSession>();
   #closing: Promise<unknown> | undefined;
   #next = 0;
+  /** The first step of the current transaction, and how often it was repeated. */
+  #transaction = { start: 0, retries: 0 };
+  #hasLostSession = false;
   #open: { readonly entry: LogEntry; readonly writes: boolean }[] = [];
 
   /** @param log receives each statement when the database has answered it */
@@ -65,29 +76,35 @@ export class Job {
     return session;
   }
 
-  /** Sends the next statement or commit. Errors of the database end the work, and are not thrown. */
-  async step(session: WorkSession, clockAheadMs: number): Promise<void> {
+  /** Ends its session if that holds an advisory lock. The holder notices at its next request on it. */
+  async loseAdvisoryLock(): Promise<void> {
+    const session = this.#sessions.get('own');
+    if (session === undefined || !(await session.hadAdvisoryLock())) return;
+    this.#hasLostSession = true;
+    this.#sessions.delete('own');
+    await session.close();
+  }
+
+  /** Sends the next statement or commit. Errors of the database are not thrown. */
+  async step(session: WorkSession, clockAheadMs: number, maxRetries: number): Promise<void> {
     const statement = this.#statement;
+    const needsSession = statement === undefined ? this.inTransaction : !statement.isExternal;
     try {
-      await (statement === undefined
-        ? this.#commit(session)
-        : this.#run(statement, session, clockAheadMs));
+      if (this.#hasLostSession && needsSession) this.end('rejected', sessionEnded);
+      else if (statement === undefined) await this.#commit(session);
+      else await this.#run(statement, session, clockAheadMs);
+      if (this.ended === undefined) this.#next += 1;
     } catch (error) {
-      this.end(
-        this.#database.isRejection(error) ? 'rejected' : 'failed',
-        stringToText(errorMessage(error)),
-      );
+      await this.#recover(error, session, needsSession ? maxRetries : 0);
     }
-    if (this.ended === undefined) this.#next += 1;
     // A program also frees its advisory locks when it gives up.
     if (this.ended !== undefined || this.hasReached(allWork)) await this.disconnect();
   }
 
-  /** Ends the work at its current step. The last statement stands for a commit that fails. */
-  end(outcome: 'rejected' | 'failed', result: string): void {
+  /** Ends the work at its current step. */
+  end(outcome: 'rejected' | 'failed', result: string, error?: RejectionKind): void {
     if (this.ended !== undefined) return;
-    const entry = this.#statement ? this.#record(this.#statement) : this.#open.at(-1)?.entry;
-    if (entry !== undefined) Object.assign(entry, { outcome, result });
+    const entry = this.#recordFailure({ outcome, result, error });
     this.ended = { outcome, detail: `statement ${entry?.statement ?? ''}: ${result}` };
   }
 
@@ -117,15 +134,40 @@ export class Job {
     );
   }
 
+  /** Goes back to the start of an aborted transaction, or ends the work. */
+  async #recover(cause: unknown, session: WorkSession, maxRetries: number): Promise<void> {
+    const error = this.#database.rejectionOf(cause);
+    const result = stringToText(errorMessage(cause));
+    if (error === undefined) this.end('failed', result);
+    else if (!abortKinds.includes(error) || this.#transaction.retries >= maxRetries)
+      this.end('rejected', result, error);
+    else if (this.ended === undefined) {
+      this.#recordFailure({ outcome: 'rolled-back', result, error });
+      this.#open = [];
+      this.#next = this.#transaction.start;
+      this.#transaction.retries += 1;
+      await session.rollback().catch((failure: unknown) => {
+        this.end('failed', stringToText(errorMessage(failure)));
+      });
+    }
+  }
+
+  /** The last statement stands for a commit that fails. */
+  #recordFailure(failure: Pick<LogEntry, 'outcome' | 'result' | 'error'>): LogEntry | undefined {
+    const entry = this.#statement ? this.#record(this.#statement) : this.#open.at(-1)?.entry;
+    return entry && Object.assign(entry, failure);
+  }
+
   async #run(
     statement: CompiledStatement,
     session: WorkSession,
     clockAheadMs: number,
   ): Promise<void> {
     const { label, isExternal, needsRow, needsTrue, writes } = statement;
-    const parts = statement.parts.map((part) =>
-      typeof part === 'string' ? part : this.#values.get(part.name),
-    );
+    const parts = statement.parts.flatMap((part) => {
+      if (typeof part === 'string') return part;
+      return part.isList ? this.#values.list(part.name) : this.#values.get(part.name);
+    });
     if (!this.inTransaction && !isExternal) await session.begin();
     const reply = await session.run(parts, clockAheadMs);
     if (needsRow && reply.rowCount === 0) this.end('rejected', noRow);
@@ -145,6 +187,7 @@ export class Job {
     if (open.some(({ writes }) => writes)) this.commits += 1;
     for (const { entry } of open) entry.outcome = 'committed';
     this.#open = [];
+    this.#transaction = { start: this.#next + 1, retries: 0 };
   }
 
   #record({ label, text, isExternal }: CompiledStatement, reply?: StatementReply): LogEntry {
@@ -168,7 +211,9 @@ export class Job {
     const used = columns.filter(([name]) =>
       this.#operation.stops.some(({ statement }) => statement?.names.includes(name.toLowerCase())),
     );
-    if (used.length === 0) return rowCount === undefined ? 'done' : amount(rowCount, 'row');
+    if (rowCount !== undefined && (used.length === 0 || rowCount > 1))
+      return amount(rowCount, 'row');
+    if (used.length === 0) return 'done';
     return rowText(Object.fromEntries(used.map(([name, value]) => [name, valueText(value)])));
   }
 }

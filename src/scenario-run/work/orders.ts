@@ -1,47 +1,51 @@
-/** The orders in which two holders can run their statements and commits. Pure. */
-import { countWord } from '../../domain/amount.ts';
-import { allStatements, type HolderRelation } from '../../domain/run/sql-work.ts';
-import { badWork, usesValue, type CompiledOperation, type CompiledWork } from './compile.ts';
+/** The orders in which the holders can run their statements and commits. Pure. */
+import type { HolderRelation, Takeover } from '../../domain/run/sql-work.ts';
+import { usesValue, type CompiledOperation, type CompiledWork } from './compile.ts';
 import type { WorkHolder } from './values.ts';
 
 /** For each pair of holders. Above this, each holder is interrupted at most once. */
 const maxInterleavings = 1000;
-/** For each fault. */
+/** Above this many orders of two holders, both are interrupted only between transactions. */
 const maxOrders = 20_000;
 
 /** In the order of their grants. */
-export type HolderPair = readonly [Required<WorkHolder>, Required<WorkHolder>];
+export type Holders = readonly [Holder, Holder, ...Holder[]];
+export type Holder = Required<WorkHolder>;
 export type Tokens = readonly (string | null)[];
 
-export interface StatementOrder {
-  readonly holders: HolderPair;
+export interface StatementOrder extends Takeover {
+  readonly holders: Holders;
   /** The worker of each statement or commit, such as `AABBBA`. One that lacks turns has crashed. */
   readonly turns: string;
-  /** The time that passes before the other worker's first turn. */
-  readonly elapsedMs: number;
+  /** The third holder gets the lock from the second, and so waits until that has finished. */
+  readonly isRelay?: true;
 }
 
 /** Written steps can have more workers, with any names. Its turns are the `owner` of each. */
 export type AnyOrder = Omit<StatementOrder, 'holders'> & {
-  readonly holders: readonly HolderPair[0][];
+  readonly holders: readonly Holder[];
 };
 
 /** What a takeover means for statements that read the clock. */
 export interface TakeoverTime {
-  /** 0 if their results do not depend on it. */
-  readonly elapsedMs: number;
+  /** The pauses with which the orders also run, from the shortest. */
+  readonly pausesMs: readonly number[];
+  /** A pause was seen to change a result. */
+  readonly isDecisive: boolean;
   /** Their clock cannot be moved, so an order has to wait. */
   readonly isReal: boolean;
   /** Why no takeover can be tested. */
-  readonly problem?: string;
+  readonly problem?: string | undefined;
+  /** The longer pauses, and why they are not tested. */
+  readonly leftOut?: string | undefined;
 }
 
-export const timeless: TakeoverTime = { elapsedMs: 0, isReal: false };
+export const timeless: TakeoverTime = { pausesMs: [], isDecisive: false, isReal: false };
 export const growingTokens: Tokens = ['1', '2'];
 
 /** Every pair of operations. If the statements can tell the workers apart, each is the victim once. */
-export function holderPairs(work: CompiledWork, tokens: Tokens): readonly HolderPair[] {
-  const holder = (workers: string, at: number, operation: CompiledOperation): HolderPair[0] => {
+export function holderPairs(work: CompiledWork, tokens: Tokens): readonly Holders[] {
+  const holder = (workers: string, at: number, operation: CompiledOperation): Holder => {
     const worker = workers.charAt(at);
     return { worker, owner: worker, attempt: at + 1, fence: tokens[at] ?? null, operation };
   };
@@ -55,20 +59,16 @@ export function holderPairs(work: CompiledWork, tokens: Tokens): readonly Holder
 }
 
 /** Every pair of operations once, with A as the first holder. */
-export function operationPairs(work: CompiledWork): readonly HolderPair[] {
+export function operationPairs(work: CompiledWork): readonly Holders[] {
   return holderPairs(work, growingTokens).filter(([{ worker }]) => worker === 'A');
 }
 
-function stepCounts([first, second]: HolderPair): readonly [number, number] {
+function stepCounts([first, second]: Holders): readonly [number, number] {
   return [first.operation.stops.length, second.operation.stops.length];
 }
 
 /** The first holder takes `a` steps and the second `b`. Then the first finishes, and then the second. */
-export function interruptedTurns(
-  holders: HolderPair,
-  a: number,
-  b = stepCounts(holders)[1],
-): string {
+export function interruptedTurns(holders: Holders, a: number, b = stepCounts(holders)[1]): string {
   const [[first, second], [m, n]] = [holders, stepCounts(holders)];
   return (
     first.worker.repeat(a) +
@@ -78,38 +78,72 @@ export function interruptedTurns(
   );
 }
 
-export function crashTurns([first, second]: HolderPair, steps: number): string {
+export function crashTurns([first, second]: Holders, steps: number): string {
   return first.worker.repeat(steps) + second.worker.repeat(second.operation.stops.length);
 }
 
-export function inTurnOrder(holders: HolderPair, elapsedMs = 0): StatementOrder {
+export function inTurnOrder(holders: Holders, elapsedMs = 0): StatementOrder {
   return { holders, turns: interruptedTurns(holders, stepCounts(holders)[0]), elapsedMs };
 }
 
-/** The simplest come first, because the first violation is the one that is explained. */
-export function ordersOf(
-  pairs: readonly HolderPair[],
+/** The orders of two holders, without a pause and with each. */
+export function pairOrders(
+  pairs: readonly Holders[],
   relation: HolderRelation,
-  { elapsedMs, isReal }: TakeoverTime,
+  { pausesMs, isReal }: TakeoverTime,
 ): readonly StatementOrder[] {
-  const orders = pairs.flatMap((holders) =>
-    turnsOf(holders, relation).flatMap((turns) => {
-      // After a crash, the lease always runs out. A pause can also end before the first statement.
-      const order = { holders, turns, elapsedMs: relation === 'crash' ? elapsedMs : 0 };
+  const isReduced = overlapCount(pairs) > maxOrders;
+  return pairs.flatMap((holders) =>
+    turnsOf(holders, relation, isReduced).flatMap((turns) => {
+      // A pause before the first statement changes nothing.
       const isTimed =
-        relation === 'overlap' && elapsedMs > 0 && turns.startsWith(holders[0].worker);
-      return isTimed && (!isReal || runsOf(turns).length <= 4)
-        ? [order, { ...order, elapsedMs }]
-        : [order];
+        isTakeover(relation) &&
+        turns.startsWith(holders[0].worker) &&
+        (!isReal || runsOf(turns).length <= 4);
+      return [0, ...(isTimed ? pausesMs : [])].map((elapsedMs) => ({ holders, turns, elapsedMs }));
     }),
   );
+}
+
+export function isTakeover(relation: HolderRelation): boolean {
+  return relation === 'overlap' || relation === 'crash';
+}
+
+/** The first holder loses its advisory locks after each step, and the second works. */
+export function lostSessionOrders(holders: Holders): readonly StatementOrder[] {
+  return upTo(stepCounts(holders)[0] - 1).map((steps) => ({
+    holders,
+    turns: interruptedTurns(holders, steps),
+    elapsedMs: 0,
+    endsSession: true,
+  }));
+}
+
+/** The first violation is the one that is explained. */
+export function simplestFirst(orders: readonly StatementOrder[]): readonly StatementOrder[] {
   return orders
     .map((order) => ({ order, rank: complexityOf(order) }))
-    .sort((a, b) => a.rank - b.rank)
+    .sort(
+      (a, b) =>
+        a.order.holders.length - b.order.holders.length ||
+        a.rank - b.rank ||
+        a.order.elapsedMs - b.order.elapsedMs,
+    )
     .map(({ order }) => order);
 }
 
-function turnsOf(holders: HolderPair, relation: HolderRelation): readonly string[] {
+/** The number of steps up to each commit. */
+export function commitSteps({ operation }: Holder): readonly number[] {
+  return operation.stops.flatMap(({ statement }, index) =>
+    statement === undefined ? index + 1 : [],
+  );
+}
+
+function turnsOf(
+  holders: Holders,
+  relation: HolderRelation,
+  isReduced: boolean,
+): readonly string[] {
   const [[first, second], [m, n]] = [holders, stepCounts(holders)];
   switch (relation) {
     case 'turns':
@@ -119,6 +153,7 @@ function turnsOf(holders: HolderPair, relation: HolderRelation): readonly string
     case 'crash':
       return upTo(m).map((steps) => crashTurns(holders, steps));
     case 'overlap':
+      if (isReduced) return reducedTurns(holders);
       if (hasAllInterleavings(holders))
         return interleavings(first.worker.repeat(m), second.worker.repeat(n));
       return [
@@ -128,7 +163,16 @@ function turnsOf(holders: HolderPair, relation: HolderRelation): readonly string
   }
 }
 
-function upTo(last: number): readonly number[] {
+function reducedTurns(holders: Holders): readonly string[] {
+  const [first, second] = holders;
+  const whole = upTo(first.operation.stops.length).map((a) => interruptedTurns(holders, a));
+  const atCommits = [0, ...commitSteps(first)].flatMap((a) =>
+    commitSteps(second).map((b) => interruptedTurns(holders, a, b)),
+  );
+  return [...new Set([...whole, ...atCommits])];
+}
+
+export function upTo(last: number): readonly number[] {
   return Array.from({ length: last }, (_, index) => index + 1);
 }
 
@@ -140,35 +184,30 @@ function interleavings(a: string, b: string): readonly string[] {
   ];
 }
 
-function interleavingCount(holders: HolderPair): number {
+function interleavingCount(holders: Holders): number {
   const [m, n] = stepCounts(holders);
   return upTo(m).reduce((count, index) => (count * (n + index)) / index, 1);
 }
 
-export function hasAllInterleavings(holders: HolderPair): boolean {
+export function isExhaustive(pairs: readonly Holders[], relation: HolderRelation): boolean {
+  return (
+    relation !== 'overlap' || (pairs.every(hasAllInterleavings) && overlapCount(pairs) <= maxOrders)
+  );
+}
+
+function hasAllInterleavings(holders: Holders): boolean {
   return interleavingCount(holders) <= maxInterleavings;
 }
 
-function overlapCount(work: CompiledWork): number {
-  return holderPairs(work, growingTokens).reduce((sum, holders) => {
+function overlapCount(pairs: readonly Holders[]): number {
+  return pairs.reduce((sum, holders) => {
     const [m, n] = stepCounts(holders);
     return sum + (hasAllInterleavings(holders) ? interleavingCount(holders) : m * n + 1);
   }, 0);
 }
 
 export function hasTooManyOrders(work: CompiledWork): boolean {
-  return overlapCount(work) > maxOrders;
-}
-
-/** @throws {InputFileError} */
-export function requireFewOrders(work: CompiledWork): void {
-  const [first] = allStatements(work);
-  if (!hasTooManyOrders(work) || first === undefined) return;
-  throw badWork(
-    `the work has ${countWord(overlapCount(work))} orders for each fault, and the limit is ${countWord(maxOrders)}`,
-    first.position,
-    'remove the statements that use no shared data, put independent operations into separate files, or write the steps yourself',
-  );
+  return overlapCount(holderPairs(work, growingTokens)) > maxOrders;
 }
 
 function runsOf(turns: string): readonly string[] {
@@ -181,7 +220,7 @@ export interface TurnStretch {
   readonly stops: CompiledOperation['stops'];
 }
 
-export function stretchesOf(holders: HolderPair, turns: string): readonly TurnStretch[] {
+export function stretchesOf(holders: Holders, turns: string): readonly TurnStretch[] {
   const left = new Map(holders.map(({ worker, operation }) => [worker, [...operation.stops]]));
   return runsOf(turns).map((run) => {
     const worker = run.charAt(0);

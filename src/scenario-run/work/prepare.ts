@@ -1,4 +1,4 @@
-/** Before any fault: validates the user's statements on their database, and runs the control. */
+/** Before any fault: validates the user's statements on their database, and finds their orders. */
 import type { LimitFunction } from 'p-limit';
 import { ignoreExpected } from '../../domain/errors.ts';
 import type { ControlReport } from '../../domain/run/run-report.ts';
@@ -9,15 +9,18 @@ import { printable } from '../../platform/terminal/escape.ts';
 import type { CustomChecks } from '../resource/scenario-checks.ts';
 import { badWork, type CompiledWork, type CompiledOperation } from './compile.ts';
 import { runControl } from './control.ts';
-import { inTurnOrder, operationPairs, type TakeoverTime } from './orders.ts';
+import { inTurnOrder, operationPairs, hasTooManyOrders } from './orders.ts';
 import { Replayer, type PlayOrder } from './replayer.ts';
 import { runSetup, type OpenWork } from './reset.ts';
-import { findTakeoverTime } from './takeover-time.ts';
+import { findLineups, type OrderSpace } from './third-holder.ts';
+import { sampleOf } from './samples.ts';
+import { defaultMaxPauseMs, findTakeoverTime } from './takeover-time.ts';
 
-export interface PreparedWork extends OpenWork {
-  /** It does not depend on the lock service, so all cells share it. Undefined with --no-controls. */
-  readonly control: ControlReport | undefined;
-  readonly time: TakeoverTime;
+export interface PreparedWork extends OpenWork, OrderSpace {
+  /** It runs once for all cells, while their faults wait for a lease. */
+  readonly control: () => Promise<ControlReport>;
+  /** The kinds of order that do not run, each with its reason. */
+  readonly leftOut: readonly string[];
   /** The operations that finish only after another one. */
   readonly dependent: readonly string[];
   readonly replayer: Replayer;
@@ -25,8 +28,10 @@ export interface PreparedWork extends OpenWork {
   readonly inTurn: LimitFunction;
 }
 
+const reducedOrders =
+  'interruptions of both workers inside a transaction, because there are more than 20,000 orders';
+
 interface Preparation extends Pick<PreparedWork, 'inTurn'> {
-  readonly controls: boolean;
   readonly signal: AbortSignal;
   readonly onNote?: (note: string) => void;
 }
@@ -35,7 +40,7 @@ interface Preparation extends Pick<PreparedWork, 'inTurn'> {
 export async function prepareWork(
   scenario: Scenario,
   open: OpenWork,
-  { controls, signal, inTurn, onNote }: Preparation,
+  { signal, inTurn, onNote }: Preparation,
 ): Promise<PreparedWork> {
   const { work } = open;
   const replayer = new Replayer(scenario, open, inTurn, onNote);
@@ -55,9 +60,21 @@ export async function prepareWork(
     );
   }
   return replayer.series(signal, async (play) => {
-    const time = await findTakeoverTime(open, scenario.lock.leaseMs, play);
-    const control = controls ? await runControl(open, replayer.scenario, time, play) : undefined;
-    return { ...open, control, time, dependent, replayer, inTurn };
+    const time = await findTakeoverTime(open, scenario, play);
+    const { lineups, leftOut } = await findLineups(work, play);
+    const space = { ...open, time, lineups };
+    let report: Promise<ControlReport> | undefined;
+    return {
+      ...space,
+      dependent,
+      replayer,
+      inTurn,
+      leftOut: leftOut.concat(time.leftOut ?? [], hasTooManyOrders(work) ? reducedOrders : []),
+      control: () =>
+        (report ??= replayer.series(signal, (later) =>
+          runControl(space, replayer.scenario, later),
+        )),
+    };
   });
 }
 
@@ -73,7 +90,7 @@ async function requireInvariants(checks: CustomChecks, work: CompiledWork): Prom
 }
 
 /**
- * Each operation must finish on fresh data, or after another. Errors of a second holder are left to the orders.
+ * Each operation must finish on fresh data, or after another, even an unfinished one. Errors of a second holder are left to the orders.
  * @returns those of the second kind
  */
 async function requireAccepted(work: CompiledWork, play: PlayOrder): Promise<readonly string[]> {
@@ -92,8 +109,30 @@ async function requireAccepted(work: CompiledWork, play: PlayOrder): Promise<rea
     else if (ofSecond === undefined) followers.add(second.operation);
   }
   for (const [operation, statement] of rejected)
-    if (!followers.has(operation)) throw refusal(statement, work);
+    if (!followers.has(operation) && !(await finishesLater(work, operation, play)))
+      throw refusal(statement, work);
   return [...rejected.keys()].flatMap(({ name }) => name ?? []);
+}
+
+/** A reaper finds a row only after another operation has stalled. */
+async function finishesLater(
+  work: CompiledWork,
+  operation: CompiledOperation,
+  play: PlayOrder,
+): Promise<boolean> {
+  for (const holders of operationPairs(work)) {
+    if (holders[0].operation === operation || holders[1].operation !== operation) continue;
+    const { interrupted, inTurn } = await sampleOf(
+      holders,
+      work.maxPauseMs ?? defaultMaxPauseMs,
+      play,
+    );
+    const finished = [...interrupted, inTurn].some(({ statements }) =>
+      statements.every(({ worker, outcome }) => worker === 'A' || outcome === 'committed'),
+    );
+    if (finished) return true;
+  }
+  return false;
 }
 
 function refusal({ statement, outcome, result, text }: StatementReport, work: CompiledWork): Error {

@@ -14,7 +14,7 @@ import { isDataCheck, withInvariants, workEnv } from './checks.ts';
 import { usesValue } from './compile.ts';
 import { Interleaver, stuckMs } from './interleaver.ts';
 import { KnownOrders } from './known-orders.ts';
-import type { AnyOrder } from './orders.ts';
+import type { AnyOrder, Holder } from './orders.ts';
 import { resetter, type OpenWork } from './reset.ts';
 import { amount } from '../../domain/amount.ts';
 
@@ -84,7 +84,10 @@ export class Replayer {
         return { taken: '', statements: [], checks: [], violated: [], doubt: timedOut };
       await reset();
       const sleepMs = waits ? order.elapsedMs : 0;
-      const interleaver = new Interleaver(work, database, order.elapsedMs - sleepMs);
+      const interleaver = new Interleaver(work, database, {
+        ...order,
+        elapsedMs: order.elapsedMs - sleepMs,
+      });
       const checks = this.checks(signal, interleaver);
       const limitMs = performance.now() + sleepMs + stuckMs;
       const playing = this.#play(order, { interleaver, checks, known, sleepMs, signal });
@@ -115,7 +118,10 @@ export class Replayer {
   }
 
   /** The orders that differ from this one only in the sequence of their turns. */
-  #knownLike({ holders, turns, elapsedMs }: AnyOrder, round: number): KnownOrders<OrderResult> {
+  #knownLike(
+    { holders, turns, elapsedMs, earlyShare, endsSession }: AnyOrder,
+    round: number,
+  ): KnownOrders<OrderResult> {
     const roles = holders.map((holder) =>
       [
         holder.owner,
@@ -125,7 +131,9 @@ export class Replayer {
         ...this.#bound.map((name) => holder[name]),
       ].join(),
     );
-    const key = [round, elapsedMs, ...roles.sort()].join(' ');
+    // Only orders of two holders are compared.
+    const sequence = holders.length > 2 ? turns : '';
+    const key = [round, elapsedMs, earlyShare, endsSession, sequence, ...roles.sort()].join(' ');
     const known = this.#known.get(key) ?? new KnownOrders();
     this.#known.set(key, known);
     return known;
@@ -152,14 +160,14 @@ export class Replayer {
         failure ??
         counted.find(({ verdict }) => verdict !== 'held' && verdict !== 'violated')?.note,
     };
-    known.noteResult(decisive, result);
+    known.noteResult(order.holders.length > 2 ? '' : decisive, result);
     return result;
   }
 }
 
 /** A blocked worker takes its turns as soon as it can. @returns `decisive`: the turns until one worker was left */
 async function takeTurns(
-  { holders, turns }: AnyOrder,
+  { holders, turns, isRelay }: AnyOrder,
   { interleaver, checks, known, sleepMs, signal }: Playing,
 ): Promise<{ readonly taken: string; readonly decisive: string }> {
   let [taken, left] = ['', turns];
@@ -171,8 +179,11 @@ async function takeTurns(
     const active = holders.filter(
       ({ owner }) => waiting.includes(owner) && interleaver.stateOf(owner) !== 'over',
     );
-    const ready = active.filter(({ owner }) => interleaver.stateOf(owner) === 'ready');
-    const holder = ready.find(({ owner }) => waiting.startsWith(owner)) ?? ready[0];
+    const queued = isRelay && isWorking(holders[1], active, interleaver) ? holders[2] : undefined;
+    const ready = active.filter(
+      (one) => one !== queued && interleaver.stateOf(one.owner) === 'ready',
+    );
+    const [holder] = ready.toSorted((a, b) => waiting.indexOf(a.owner) - waiting.indexOf(b.owner));
     if (active.length < 2) decisive ??= taken;
     if (holder === undefined) return { taken, decisive: decisive ?? taken };
     const { owner } = holder;
@@ -184,9 +195,20 @@ async function takeTurns(
   }
 }
 
+function isWorking(
+  holder: Holder | undefined,
+  active: readonly Holder[],
+  interleaver: Interleaver,
+): boolean {
+  return (
+    holder !== undefined &&
+    (active.includes(holder) || interleaver.stateOf(holder.owner) === 'blocked')
+  );
+}
+
 /** @param done the number of turns that each holder has taken */
 async function takeTurn(
-  holder: AnyOrder['holders'][number],
+  holder: Holder,
   done: Map<string, number>,
   { interleaver, checks }: Pick<Playing, 'interleaver' | 'checks'>,
   isLast: boolean,

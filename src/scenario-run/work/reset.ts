@@ -22,6 +22,7 @@ export function resetter(open: OpenWork, signal: AbortSignal): () => Promise<voi
   let restore: RestoreData | undefined;
   let expiresMs = 0;
   return async () => {
+    open.database.setClockAhead?.(0);
     const startedMs = performance.now();
     if (restore !== undefined && startedMs < expiresMs && (await untilAborted(restore(), signal)))
       return;
@@ -36,6 +37,7 @@ export async function runSetup(
   { work, database, temporary }: OpenWork,
   signal: AbortSignal,
 ): Promise<void> {
+  database.setClockAhead?.(0);
   if (temporary) await database.erase();
   for (const { file, text } of work.setup) {
     try {

@@ -1,124 +1,187 @@
 /**
- * Finds out whether the statements keep a lease of their own, such as `lease_until < now()`. The first
- * holder stops after each commit, time passes, and the second holder shows how far it gets.
+ * Chooses the pauses with which the orders run. The longest is always among them. A shorter one is added
+ * if it has other results, as when a lease has run out but the deadline of the job has not.
  */
 import { formatDuration } from '../../domain/duration.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
 import { allStatements } from '../../domain/run/sql-work.ts';
-import {
-  growingTokens,
-  holderPairs,
-  interruptedTurns,
-  inTurnOrder,
-  timeless,
-  type HolderPair,
-  type TakeoverTime,
-} from './orders.ts';
-import { playAll, type OrderResult, type PlayOrder } from './replayer.ts';
+import type { CompiledWork } from './compile.ts';
+import { literalTimeProblem } from './literal-times.ts';
+import { operationPairs, upTo, type StatementOrder, type TakeoverTime } from './orders.ts';
+import type { PlayOrder } from './replayer.ts';
 import type { OpenWork } from './reset.ts';
+import { isClean, sampleOf, signatureOf, type Sample } from './samples.ts';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-const longerWaitsMs = [minuteMs, 10 * minuteMs, hourMs, 6 * hourMs, 48 * hourMs, 32 * 24 * hourMs];
+const dayMs = 24 * hourMs;
+export const defaultMaxPauseMs = 32 * dayMs;
+/** Each lies between two common lengths of a lease. */
+const usualPausesMs = [
+  7000,
+  45_000,
+  4 * minuteMs,
+  12 * minuteMs,
+  45 * minuteMs,
+  5 * hourMs,
+  23 * hourMs,
+  4 * dayMs,
+  defaultMaxPauseMs,
+];
 
-/** What happens if this much time passes at a takeover. */
-interface Sample {
-  readonly elapsedMs: number;
-  /** The statements of the second holder that took effect while the first had not finished. */
-  readonly progress: number;
-  /** The second holder got less far than it does on fresh data. */
-  readonly isHeldBack: boolean;
-  readonly failsInTurn: boolean;
-  readonly doubt: string | undefined;
-  /** Equal if every statement and invariant had the same result. */
+/** The samples of all pairs of operations, with one pause. */
+interface Survey {
+  readonly pauseMs: number;
+  readonly samples: readonly Sample[];
   readonly signature: string;
 }
 
 export async function findTakeoverTime(
   { work, database }: OpenWork,
-  leaseMs: number,
+  { lock, invariants }: Scenario,
   play: PlayOrder,
 ): Promise<TakeoverTime> {
-  const clock = await database.clockOf(allStatements(work).map(({ text }) => text));
-  if (clock === 'unused') return timeless;
-  const isReal = clock === 'fixed';
-  const pairs = holderPairs(work, growingTokens);
-  const sample = (elapsedMs: number): Promise<Sample> => sampleOf(pairs, elapsedMs, play, isReal);
-  const [atOnce, afterLease] = [await sample(0), await sample(leaseMs)];
-  const usual = { elapsedMs: afterLease.signature === atOnce.signature ? 0 : leaseMs, isReal };
-  if (isReal) {
-    const isUntested = afterLease.isHeldBack && afterLease.progress <= atOnce.progress;
-    return isUntested ? { ...usual, problem: fixedClockProblem(leaseMs) } : usual;
-  }
-  const later: Sample[] = [];
-  for (const waitMs of longerWaitsMs.filter((one) => one > leaseMs))
-    later.push(await sample(waitMs));
-  const further = later.filter(
-    ({ progress, doubt }) => progress > afterLease.progress || doubt !== afterLease.doubt,
-  );
-  const [best] = further
-    .filter(({ failsInTurn }) => !failsInTurn)
-    .sort((a, b) => b.progress - a.progress);
-  if (best !== undefined) return { elapsedMs: best.elapsedMs, isReal };
-  if (further[0] === undefined || afterLease.progress > atOnce.progress) return usual;
-  return { ...usual, problem: periodProblem(further[0].elapsedMs) };
+  const fixedClock = await database.findFixedClock([
+    ...allStatements(work).map(({ text }) => text),
+    ...invariants.flatMap(({ probe }) => (probe?.kind === 'sql' ? probe.query : [])),
+  ]);
+  const time = await (fixedClock === undefined
+    ? movedTime(work, play)
+    : awaitedTime(work, lock.leaseMs, fixedClock, play));
+  return { ...time, problem: time.problem ?? (await literalTimeProblem(work, play)) };
 }
 
-async function sampleOf(
-  pairs: readonly HolderPair[],
-  elapsedMs: number,
+async function surveyOf(
+  work: CompiledWork,
+  pauseMs: number,
   play: PlayOrder,
-  waits: boolean,
-): Promise<Sample> {
-  const interrupted: OrderResult[] = [];
-  let isHeldBack = false;
-  let progress = 0;
-  for (const holders of pairs) {
-    const orders = holders[0].operation.stops
-      .slice(0, -1)
-      .flatMap(({ statement }, index) =>
-        statement === undefined
-          ? { holders, turns: interruptedTurns(holders, index + 1), elapsedMs }
-          : [],
-      );
-    const fresh = await play({ holders, turns: interruptedTurns(holders, 0), elapsedMs: 0 });
-    const results = await playAll(play, orders, waits);
-    for (const result of results) {
-      const own = progressOf(holders, result);
-      isHeldBack ||= own < progressOf(holders, fresh);
-      progress += own;
-    }
-    interrupted.push(...results);
-  }
-  const inTurn = await playAll(
-    play,
-    pairs.map((holders) => inTurnOrder(holders, elapsedMs)),
-    waits,
-  );
-  const outcomes = [...interrupted, ...inTurn].map(({ statements, violated }) => [
-    statements.map(({ outcome, rowCount }) => [outcome, rowCount]),
-    violated,
-  ]);
+  waits = false,
+): Promise<Survey> {
+  const samples = [];
+  for (const holders of operationPairs(work))
+    samples.push(await sampleOf(holders, pauseMs, play, waits));
   return {
-    elapsedMs,
-    progress,
-    isHeldBack,
-    failsInTurn: inTurn.some(({ violated }) => violated.length > 0),
-    doubt: interrupted.find(({ doubt }) => doubt !== undefined)?.doubt,
-    signature: JSON.stringify(outcomes),
+    pauseMs,
+    samples,
+    signature: signatureOf(samples.flatMap(({ interrupted, inTurn }) => [...interrupted, inTurn])),
   };
 }
 
-function progressOf([, second]: HolderPair, { statements }: OrderResult): number {
-  return statements.filter(
-    ({ worker, outcome, rowCount }) =>
-      worker === second.worker && outcome === 'committed' && rowCount !== 0,
-  ).length;
+async function movedTime(work: CompiledWork, play: PlayOrder): Promise<TakeoverTime> {
+  const { maxPauseMs } = work;
+  const midnightMs = dayMs - (Date.now() % dayMs);
+  const [todayMs, tomorrowMs] = [midnightMs - 20 * minuteMs, midnightMs + 1000];
+  // A run takes time, so a pause that ends just before midnight would soon end after it.
+  const candidatesMs =
+    maxPauseMs === undefined
+      ? [...usualPausesMs.filter((ms) => ms < todayMs || ms > tomorrowMs), todayMs, tomorrowMs]
+      : [...usualPausesMs.filter((ms) => ms < maxPauseMs), maxPauseMs];
+  let last = await surveyOf(work, 0, play);
+  const surveys = [last];
+  for (const pauseMs of candidatesMs.filter((ms) => ms > 0).sort((a, b) => a - b)) {
+    const next = await surveyOf(work, pauseMs, play);
+    const isCalendar = pauseMs === tomorrowMs || pauseMs > dayMs;
+    const change = maxPauseMs === undefined ? periodChange(last, next, isCalendar) : undefined;
+    if (change !== undefined)
+      return { ...distinctPauses(surveys), ...limitAt(last, change, isCalendar) };
+    surveys.push(next);
+    last = next;
+  }
+  return distinctPauses(surveys);
 }
 
-function fixedClockProblem(leaseMs: number): string {
-  return `the statements may keep a lease of their own that never ran out, so no takeover was tested: the second holder is still turned away after ${formatDuration(leaseMs)}, and a function, view or default reads a clock that fencepost cannot move. Make that lease shorter than lock.lease, or pass now() from the statement`;
+/** Each series of equal results is represented by its longest pause, and the first by no pause. */
+function distinctPauses(surveys: readonly Survey[]): TakeoverTime {
+  const ends = surveys.filter(({ signature }, at) => signature !== surveys[at + 1]?.signature);
+  const isDecisive = ends.length > 1;
+  const pausesMs = ends
+    .slice(isDecisive ? 1 : 0)
+    .map(({ pauseMs }) => pauseMs)
+    .filter((ms) => ms > 0);
+  return { pausesMs, isDecisive, isReal: false };
 }
 
-function periodProblem(elapsedMs: number): string {
-  return `no takeover was tested: the statements let the second holder in after at most ${formatDuration(elapsedMs)}, but an invariant then fails even if the holders work in turn. If that time is a lease, make it shorter than lock.lease. If the work may be repeated after it, replace the clock by a fixed time`;
+/** What the longer pause changes without any fault, as when a quota is renewed or a partition is missing. */
+function periodChange(before: Survey, after: Survey, isCalendar: boolean): string | undefined {
+  for (const [at, { holders, inTurn }] of after.samples.entries()) {
+    const earlier = before.samples[at]?.inTurn;
+    if (earlier === undefined || !isClean(earlier)) continue;
+    if (!isClean(inTurn)) return inTurn.doubt ?? `${inTurn.violated.join(', ')} is violated`;
+    const isRepeated = holders[0].operation === holders[1].operation;
+    if (isCalendar && isRepeated && signatureOf([earlier]) !== signatureOf([inTurn]))
+      return 'the second has another result';
+  }
+  return undefined;
+}
+
+/** A shorter period cannot be told from a lease that lets finished work be repeated. */
+function limitAt(
+  { pauseMs }: Survey,
+  change: string,
+  isCalendar: boolean,
+): Pick<TakeoverTime, 'leftOut' | 'problem'> {
+  const [pause, reason] = [
+    formatDuration(pauseMs),
+    `with more time between two workers in turn, ${change}`,
+  ];
+  if (isCalendar && pauseMs >= hourMs)
+    return {
+      leftOut: `pauses above ${pause} (set resource.maxPause to test them), because ${reason}`,
+    };
+  return {
+    problem: `no takeover was tested after more than ${pause}: ${reason}. Set resource.maxPause to the longest pause that the invariants must survive`,
+  };
+}
+
+/** The orders really wait, for at most one lease of the lock. */
+async function awaitedTime(
+  work: CompiledWork,
+  leaseMs: number,
+  fixedClock: string,
+  play: PlayOrder,
+): Promise<TakeoverTime> {
+  const { maxPauseMs } = work;
+  const waitMs = Math.min(leaseMs, maxPauseMs ?? leaseMs);
+  const { isDecisive, pausesMs } = distinctPauses([
+    await surveyOf(work, 0, play),
+    await surveyOf(work, waitMs, play, true),
+  ]);
+  const time = { pausesMs, isDecisive, isReal: true };
+  if (waitMs === maxPauseMs) return time;
+  const limit = `${formatDuration(waitMs)}, because ${fixedClock} may read a clock that fencepost cannot move on this database`;
+  if (isDecisive && maxPauseMs === undefined) return { ...time, leftOut: `pauses above ${limit}` };
+  return {
+    ...time,
+    pausesMs: isDecisive ? pausesMs : [],
+    problem: `no takeover was tested after more than ${limit}. Use the lab's database on Linux, or make your own lease shorter than lock.lease. If the statements keep no lease, set resource.maxPause: 1ms`,
+  };
+}
+
+/** Bisects round durations. @returns undefined if the order also violates without a pause */
+export async function shortestPauseMs(
+  order: StatementOrder,
+  { isReal }: TakeoverTime,
+  play: PlayOrder,
+): Promise<number | undefined> {
+  const violates = async (elapsedMs: number): Promise<boolean> =>
+    (await play({ ...order, elapsedMs })).violated.length > 0;
+  if (await violates(0)) return undefined;
+  if (isReal) return order.elapsedMs;
+  const multiples = (unitMs: number, count: number): readonly number[] =>
+    upTo(count).map((n) => n * unitMs);
+  const roundMs = [
+    ...multiples(1000, 59),
+    ...multiples(minuteMs, 59),
+    ...multiples(hourMs, 23),
+    ...multiples(dayMs, 400),
+  ].filter((ms) => ms < order.elapsedMs);
+  let [low, high] = [0, roundMs.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const pauseMs = roundMs[middle] ?? 0;
+    // A column may store whole seconds.
+    if (await violates(pauseMs < minuteMs ? pauseMs : pauseMs + 2000)) high = middle;
+    else low = middle + 1;
+  }
+  return roundMs[low] ?? order.elapsedMs;
 }

@@ -15,6 +15,8 @@ export interface WorkHolder {
 export class BoundValues {
   /** A string says why the name is ambiguous. */
   readonly #values: Map<string, WorkValue | string>;
+  /** The columns of results with several rows. */
+  readonly #lists = new Map<string, readonly WorkValue[]>();
 
   constructor({ worker, attempt, fence }: WorkHolder) {
     this.#values = new Map([
@@ -32,16 +34,30 @@ export class BoundValues {
     throw new Error(`\${${name}} is ${value ?? `unknown; the known values are ${known}`}`);
   }
 
+  /** The value of each row, with commas between them. */
+  list(name: string): readonly (string | WorkValue)[] {
+    return (this.#lists.get(name) ?? [this.get(name)]).flatMap((value) => [', ', value]).slice(1);
+  }
+
   /** A column replaces one of the same name from an earlier statement. */
-  add(label: string, { columns, rowCount = 0 }: StatementReply): void {
+  add(label: string, { columns, rows, rowCount = 0 }: StatementReply): void {
     const seen = new Set(builtInValues);
-    for (const [column, value] of columns) {
+    for (const [at, [column, value]] of columns.entries()) {
       const name = column.toLowerCase();
       const because = `ambiguous, because statement ${label} returns`;
+      this.#lists.delete(name);
       if (seen.has(name))
         this.#values.set(name, `${because} another value of that name; rename the column with AS`);
-      else if (rowCount > 1) this.#values.set(name, `${because} ${rowCount} rows; select one row`);
-      else this.#values.set(name, value);
+      else if (rowCount > 1) {
+        this.#values.set(
+          name,
+          `${because} ${rowCount} rows; select one row, or write IN (\${${name}})`,
+        );
+        this.#lists.set(
+          name,
+          rows.map((row) => ({ ...value, value: row[at] ?? null })),
+        );
+      } else this.#values.set(name, value);
       seen.add(name);
     }
   }

@@ -4,7 +4,7 @@
  */
 import { createServer } from 'node:net';
 import { errorMessage } from '../../domain/errors.ts';
-import { allWork } from '../../domain/run/sql-work.ts';
+import { allWork, type Takeover } from '../../domain/run/sql-work.ts';
 import { listenOnLoopback } from '../../proxy/listen.ts';
 import type { ResourceDatabase } from '../../services/resource/database.ts';
 import { queryLease } from '../resource/lease-table.ts';
@@ -34,10 +34,10 @@ export const workCodes = {
 export async function startWorkResource(
   { work, database }: OpenWork,
   lockFile: string | undefined,
-  clockAheadMs: number | undefined,
+  takeover: Takeover | undefined,
 ): Promise<Resource> {
   const locks = lockFile === undefined ? undefined : await openLockTables(lockFile);
-  const interleaver = new Interleaver(work, database, clockAheadMs);
+  const interleaver = new Interleaver(work, database, takeover);
   const ledger: LedgerRow[] = [];
   const answer = async (request: ResourceRequest, owners: Set<string>): Promise<unknown> => {
     if (request.kind === 'write') {

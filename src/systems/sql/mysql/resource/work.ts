@@ -14,20 +14,29 @@ import { urlForScripts } from '../app/script-database.ts';
 import { Types, type MysqlConnection } from '../client/connection.ts';
 import { openSessions, type Sessions } from '../client/sessions.ts';
 import { mysqlScheme } from '../target.ts';
+import type { RejectionKind } from '../../../../domain/run/sql-work.ts';
+import { clockAhead, findFixedClock } from './clock.ts';
 import { isWaiting } from './waits.ts';
 import { within } from '../../../../domain/deferred.ts';
 import { serviceTimeoutMs } from '../../../../services/services.ts';
 
 /** These have a general SQLSTATE, or the one that SIGNAL chose. */
-const rejectionErrors: readonly unknown[] = Object.values({
-  snapshotConflict: 1020,
-  lockWaitTimeout: 1205,
-  signalNotFound: 1643,
-  signal: 1644,
-  userLockDeadlock: 3058,
-  noWait: 3572,
-  checkConstraint: 3819,
-});
+const rejections: ReadonlyMap<unknown, RejectionKind> = new Map([
+  [1020, 'serialization'], // ER_CHECKREAD
+  [1062, 'duplicate-key'], // ER_DUP_ENTRY
+  [1205, 'lock-busy'], // ER_LOCK_WAIT_TIMEOUT
+  [1213, 'deadlock'], // ER_LOCK_DEADLOCK
+  [1643, 'raised'], // ER_SIGNAL_NOT_FOUND
+  [1644, 'raised'], // ER_SIGNAL_EXCEPTION
+  [3058, 'deadlock'], // ER_USER_LOCK_DEADLOCK
+  [3572, 'lock-busy'], // ER_LOCK_NOWAIT
+  [3819, 'constraint'], // ER_CHECK_CONSTRAINT_VIOLATED
+]);
+const rejectionClasses: Readonly<Record<string, RejectionKind>> = {
+  23: 'constraint',
+  40: 'serialization',
+  45: 'raised',
+};
 /** An ambiguous column has the SQLSTATE of a constraint. */
 const ambiguousColumn = 1052;
 const unsignedFlag = 32;
@@ -45,6 +54,7 @@ export const workSystem: WorkSystem = {
   binaryScripts: true,
   reserveQuery:
     "SELECT 1 FROM DUAL WHERE GET_LOCK(LEFT(CONCAT_WS(' ', 'fencepost run', DATABASE()), 64), 0)",
+  labClock: { options: { 'sysdate-is-now': 'ON' } },
   urlForScripts,
   async open(url, origin) {
     const service = await openMysqlService(url, origin);
@@ -64,29 +74,19 @@ export const workSystem: WorkSystem = {
               return send(statement);
             }),
       isWaiting: (sessionId) => withSession(false, (send) => isWaiting(send, sessionId)),
-      // A routine or a trigger may read the clock too. Only SYSDATE ignores that of the session.
-      clockOf: (statements) =>
-        Promise.resolve(statements.some((text) => /\bsysdate\b/i.test(text)) ? 'fixed' : 'movable'),
+      findFixedClock: (statements) =>
+        withSession(false, (send) => findFixedClock(statements, send)),
       snapshot: async () => service.data?.snapshot(),
-      isRejection,
+      rejectionOf,
       openSession: async () => sessionOf(await connect(exactValues), withSession),
     };
   },
 };
 
-function isRejection(error: unknown): boolean {
-  if (!(error instanceof Error && 'sqlState' in error && 'errno' in error)) return false;
-  if (error.errno === ambiguousColumn) return false;
-  return (
-    /^(?:23...|45...|40001)$/.test(String(error.sqlState)) || rejectionErrors.includes(error.errno)
-  );
-}
-
-/** A clock that was set stands still, so each statement sets it again. */
-function clockAhead(aheadMs: number): readonly string[] {
-  return aheadMs === 0
-    ? []
-    : ['SET timestamp = DEFAULT', `SET timestamp = @@timestamp + ${aheadMs / 1000}`];
+function rejectionOf(error: unknown): RejectionKind | undefined {
+  if (!(error instanceof Error && 'sqlState' in error && 'errno' in error)) return undefined;
+  if (error.errno === ambiguousColumn) return undefined;
+  return rejections.get(error.errno) ?? rejectionClasses[String(error.sqlState).slice(0, 2)];
 }
 
 function sessionOf(
@@ -108,13 +108,16 @@ function sessionOf(
       isRunning = true;
       for (const setting of clockAhead(clockAheadMs)) await client.query(setting);
       const reply = await run(client, parts).catch((error: unknown) => {
-        isRunning = !isRejection(error);
+        isRunning = rejectionOf(error) === undefined;
         throw error;
       });
       isRunning = false;
       return reply;
     },
     commit: () => client.query('COMMIT'),
+    rollback: () => client.query('ROLLBACK'),
+    hadAdvisoryLock: async () =>
+      Number((await run(client, ['SELECT RELEASE_ALL_LOCKS()'])).rows[0]?.[0]) > 0,
     close: () => within(release(), serviceTimeoutMs).then(close, close),
   };
 }
@@ -130,7 +133,7 @@ async function run(
     const code = sql.replaceAll(new RegExp(syntax.opaque, 'g'), ' ');
     // mysql2 asks for the matched rows, so an UPDATE that changes nothing still counts.
     const counts = /^\s*(?:insert|replace|update|delete|with|select)\b/i.test(code);
-    return { rowCount: counts ? result.affectedRows : undefined, columns: [] };
+    return { rowCount: counts ? result.affectedRows : undefined, columns: [], rows: [] };
   }
   // CALL returns a list of results.
   const [rows, columns] = (Array.isArray(fields[0])
@@ -142,6 +145,7 @@ async function run(
       field.name,
       { value: rows[0]?.[at] ?? null, type: typeOf(field) },
     ]),
+    rows,
     isFalse: columns.length === 1 && columns.every(isTruthValue) && Number(rows[0]?.[0]) === 0,
   };
 }

@@ -10,11 +10,11 @@ import { provideUserName } from './user-name.ts';
 
 /**
  * initdb runs in the server's process group, so the lab can be removed at any point of its start.
- * `exec` keeps the recorded pid.
+ * `exec` keeps the recorded pid. Under libfaketime, initdb need not follow the clock file.
  */
 const startScript = `
 [ -f "$PGDATA/PG_VERSION" ] ||
-  "$INITDB" -U postgres --no-sync --locale=C -E UTF8 --wal-segsize=1 $INITDB_AUTH || exit
+  FAKETIME_NO_CACHE=0 "$INITDB" -U postgres --no-sync --locale=C -E UTF8 --wal-segsize=1 $INITDB_AUTH || exit
 exec "$0" "$@"`;
 
 const defaultSettings: Readonly<Record<string, string>> = {

@@ -1,21 +1,27 @@
-/** Moves the time that the user's statements read. PostgreSQL has no setting for that. */
-import type { WorkDatabase } from '../../../../services/work-database.ts';
-import type { SqlAccess } from '../../../../services/services.ts';
+/** Moves the time in the text of the user's statements, for a server whose own clock cannot be moved. */
+import type { SqlAccess, SqlRow } from '../../../../services/services.ts';
 import { isOwn } from '../app/databases.ts';
 import { syntax } from '../app/run-script.ts';
 
 const clockCall = String.raw`(?:pg_catalog\.)?\b(?:(?:now|(?:clock|statement|transaction)_timestamp)\s*\(\s*\)|(?:current_time(?:stamp)?|localtime(?:stamp)?|current_date)\b(?:\s*\(\d\))?)`;
-const movableClock = new RegExp(clockCall, 'i');
-const otherClock = /'(?:now|today)'|\btimeofday\s*\(/i;
-const comparison = /<(?!>)|(?<![-=<>])>|\b(?:between|overlaps|greatest|least)\b/i;
+/** Any word that can stand for the current time, however it is quoted or called. */
+const clockWord =
+  /\b(?:now|today|tomorrow|yesterday|timeofday|uuidv7|(?:clock|statement|transaction)_timestamp|current_(?:time|timestamp|date)|localtime(?:stamp)?|pg_stat_activity)\b|\bage"?\s*\((?![\w\s.]*,)/i;
+/** Dynamic SQL and other languages can read anything. */
+const unreadableCode =
+  /\bEXECUTE\s+(?!FUNCTION|PROCEDURE)|^ LANGUAGE (?!sql|plpgsql|c$|internal)/im;
+const triggerStamp = new RegExp(String.raw`\bNEW\."?(\w+)"?\s*:?=\s*${clockCall}\s*;`, 'gi');
 
-/** A trigger or policy has the name of its table, because that is what a statement mentions. */
-const storedCode = `SELECT proname::text AS name, pg_get_functiondef(oid) AS code FROM pg_proc WHERE ${isOwn('oid')} AND prokind IN ('f', 'p')
-  UNION ALL SELECT relname, pg_get_ruledef(r.oid) FROM pg_rewrite r JOIN pg_class c ON c.oid = ev_class WHERE ${isOwn('c.oid')}
-  UNION ALL SELECT relname, pg_get_triggerdef(t.oid) FROM pg_trigger t JOIN pg_class c ON c.oid = tgrelid WHERE NOT tgisinternal
-  UNION ALL SELECT tablename, qual FROM pg_policies`;
-const columnDefaults = `SELECT relname AS name, attname, pg_get_expr(adbin, adrelid) AS code FROM pg_attrdef
-  JOIN pg_class c ON c.oid = adrelid JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)`;
+/** Code that belongs to a table has its name, because that is what a statement mentions. */
+const storedCode = `SELECT proname::text AS name, pg_get_functiondef(oid) AS code, NULL::text AS field FROM pg_proc WHERE ${isOwn('oid')} AND prokind IN ('f', 'p')
+  UNION ALL SELECT relname, pg_get_ruledef(r.oid), NULL FROM pg_rewrite r JOIN pg_class c ON c.oid = ev_class WHERE ${isOwn('c.oid')}
+  UNION ALL SELECT relname, pg_get_triggerdef(t.oid), NULL FROM pg_trigger t JOIN pg_class c ON c.oid = tgrelid WHERE NOT tgisinternal
+  UNION ALL SELECT relname, pg_get_constraintdef(k.oid), NULL FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid WHERE contype IN ('c', 'x')
+  UNION ALL SELECT relname, pg_get_indexdef(indexrelid), NULL FROM pg_index JOIN pg_class c ON c.oid = indrelid WHERE indisunique AND ${isOwn('c.oid')}
+  UNION ALL SELECT tablename, concat_ws(' ', qual, with_check), NULL FROM pg_policies
+  UNION ALL SELECT relname, coalesce(pg_get_expr(adbin, adrelid), typdefault), attname FROM pg_attribute
+    JOIN pg_class c ON c.oid = attrelid JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON (attrelid, attnum) = (adrelid, adnum)
+    WHERE adbin IS NOT NULL OR typdefault IS NOT NULL`;
 
 export function withClockAhead(statement: string, aheadMs: number): string {
   if (aheadMs === 0) return statement;
@@ -28,40 +34,60 @@ export function withClockAhead(statement: string, aheadMs: number): string {
   });
 }
 
-export async function clockOf(
+/** A time that is stored in a column counts only if some reachable code names that column. */
+export async function findFixedClock(
   statements: readonly string[],
   sql: SqlAccess,
-): ReturnType<WorkDatabase['clockOf']> {
-  const stored = await sql.query(storedCode);
-  const reached = new Set(statements);
-  for (const text of reached) {
-    const words = wordsOf(text);
-    for (const { name, code } of stored)
-      if (words.has(name?.toLowerCase())) reached.add(code ?? '');
+): Promise<string | undefined> {
+  const unreached = new Set((await sql.query(storedCode)).flatMap(splitStamps));
+  const reached = statements.map((text) => ({
+    place: 'a statement',
+    code: withoutMovableClocks(text),
+  }));
+  const words = new Set<string | undefined>();
+  for (const { place, code } of reached) {
+    if (clockWord.test(code) || unreadableCode.test(code)) return place;
+    for (const word of wordsOf(code)) words.add(word);
+    // Only these can make a default take effect.
+    const usesDefaults = ['insert', 'default'].some((word) => words.has(word));
+    for (const one of unreached) {
+      if (
+        (one.isDefault && !usesDefaults) ||
+        [...wordsOf(one.place)].some((word) => !words.has(word))
+      )
+        continue;
+      unreached.delete(one);
+      reached.push(one);
+    }
   }
-  const decides = (text: string): boolean =>
-    otherClock.test(text) ||
-    (!statements.includes(text) &&
-      movableClock.test(text) &&
-      (comparison.test(text) || /\bRETURNS (?:time|interval|bigint)|^CREATE RULE/.test(text)));
-  if ([...reached].some(decides) || (await comparesDefault(statements, sql))) return 'fixed';
-  return statements.some((text) => movableClock.test(text)) ? 'movable' : 'unused';
+  return undefined;
 }
 
-/** Whether one statement leaves a time to a column's default, and another compares it with the clock. */
-async function comparesDefault(statements: readonly string[], sql: SqlAccess): Promise<boolean> {
-  const comparing = statements.filter((text) => movableClock.test(text) && comparison.test(text));
-  const inserts = statements
-    .flatMap((text) => /\binsert\s+into\b[^)]*/i.exec(text) ?? [])
-    .map(wordsOf);
-  return (await sql.query(columnDefaults)).some(({ name, attname, code }) => {
-    const column = attname?.toLowerCase();
-    return (
-      movableClock.test(code ?? '') &&
-      inserts.some((words) => words.has(name?.toLowerCase()) && !words.has(column)) &&
-      comparing.some((text) => wordsOf(text).has(column))
-    );
-  });
+interface StoredCode {
+  /** It is reachable if each name in this is mentioned. */
+  readonly place: string;
+  readonly code: string;
+  readonly isDefault?: boolean;
+}
+
+function splitStamps({ name, code, field }: SqlRow): readonly StoredCode[] {
+  const [place, text] = [name ?? '', code ?? ''];
+  if (typeof field === 'string')
+    return [{ place: `${place}.${field}`, code: text, isDefault: true }];
+  return [
+    { place, code: text.replaceAll(triggerStamp, '') },
+    ...[...text.matchAll(triggerStamp)].map(([stamp, column = '']) => ({
+      place: `${place}.${column}`,
+      code: stamp,
+    })),
+  ];
+}
+
+/** Also removes comments. */
+function withoutMovableClocks(statement: string): string {
+  return statement.replaceAll(new RegExp(`${syntax.opaque}|${clockCall}`, 'gi'), (token) =>
+    /^(?:\w{3}|--|\/\*)/.test(token) ? ' ' : token,
+  );
 }
 
 function wordsOf(text: string): ReadonlySet<string | undefined> {

@@ -6,6 +6,7 @@ import { DatabaseError, PostgresConnection } from '../client/connection.ts';
 import { withClockAhead } from './clock.ts';
 
 const applicationName = 'fencepost worker';
+const advisoryLocks = "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted";
 
 interface WorkerConnection {
   readonly client: PostgresConnection;
@@ -46,6 +47,9 @@ export class WorkSessions {
         ? () => counted(client.query('SET CONSTRAINTS ALL IMMEDIATE'))
         : undefined,
       commit: () => counted(client.query('COMMIT')),
+      rollback: () => counted(client.query('ROLLBACK')),
+      hadAdvisoryLock: async () =>
+        (await this.#sql.query(`${advisoryLocks} AND pid = ${pid}`)).length > 0,
       close: () => (unanswered > 0 ? this.#terminate(connection) : this.#keep(connection)),
     };
   }
@@ -97,11 +101,12 @@ export class WorkSessions {
       typeof part === 'string' ? part : `($${values.push(part.value)}::${part.type})`,
     );
     const text = withClockAhead(bound.join(''), clockAheadMs);
-    const {
-      rows: [row],
-      rowCount,
-      fields,
-    } = await client.query<(string | null)[]>({ text, values, rowMode: 'array' });
+    const { rows, rowCount, fields } = await client.query<(string | null)[]>({
+      text,
+      values,
+      rowMode: 'array',
+    });
+    const [row] = rows;
     const types = await this.#typesOf(client, fields);
     return {
       rowCount: rowCount ?? undefined,
@@ -109,6 +114,7 @@ export class WorkSessions {
         name,
         { value: row?.[at] ?? null, type: types[at] ?? 'text' },
       ]),
+      rows,
       isFalse: types.join() === 'boolean' && row?.[0] !== 't',
     };
   }

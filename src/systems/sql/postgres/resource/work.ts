@@ -1,11 +1,12 @@
 /** Runs the user's own statements on PostgreSQL. */
+import type { RejectionKind } from '../../../../domain/run/sql-work.ts';
 import { statementTimeoutMs, type WorkSystem } from '../../../../services/work-database.ts';
 import { cannotConnect } from '../../client/failures.ts';
 import { clientConfig, openPostgresService } from '../app/app-service.ts';
 import { syntax } from '../app/run-script.ts';
 import { urlForScripts } from '../app/script-database.ts';
 import { DatabaseError } from '../client/connection.ts';
-import { clockOf, withClockAhead } from './clock.ts';
+import { findFixedClock, withClockAhead } from './clock.ts';
 import { WorkSessions } from './work-sessions.ts';
 
 const tableLocks = `SELECT pid FROM pg_locks JOIN pg_class c ON c.oid = relation
@@ -15,6 +16,7 @@ export const workSystem: WorkSystem = {
   opaque: syntax.opaque,
   binaryScripts: false,
   reserveQuery: "SELECT 1 WHERE pg_try_advisory_lock(hashtext('fencepost run'))",
+  labClock: { epochQuery: 'SELECT extract(epoch FROM now()) AS seconds' },
   urlForScripts,
   async open(url, origin) {
     const service = await openPostgresService(url, origin);
@@ -36,14 +38,14 @@ export const workSystem: WorkSystem = {
         const holders = await sql.query(tableLocks);
         return holders.some(({ pid }) => sessionIds.includes(Number(pid)));
       },
-      clockOf: (statements) => clockOf(statements, sql),
+      findFixedClock: (statements) => findFixedClock(statements, sql),
       snapshot: async () => data?.snapshot(),
       erase: () => service.erase(),
       openSession: () =>
         sessions.open().catch((cause: unknown) => {
           throw cannotConnect('PostgreSQL', endpoint, cause);
         }),
-      isRejection,
+      rejectionOf,
       async close() {
         await sessions.closeIdle();
         await service.close();
@@ -52,11 +54,19 @@ export const workSystem: WorkSystem = {
   },
 };
 
-/** RAISE can give any SQLSTATE. 55P03 is NOWAIT or `lock_timeout`. */
-function isRejection(error: unknown): boolean {
-  return (
-    error instanceof DatabaseError &&
-    (/^(?:23...|40001|40P01|55P03|P000[124])$/.test(error.code ?? '') ||
-      error.routine === 'exec_stmt_raise')
-  );
+/** By SQLSTATE. 55P03 is NOWAIT or `lock_timeout`. */
+const rejections: readonly (readonly [RegExp, RejectionKind])[] = [
+  [/^40P01/, 'deadlock'],
+  [/^40001/, 'serialization'],
+  [/^23505/, 'duplicate-key'],
+  [/^23/, 'constraint'],
+  [/^55P03/, 'lock-busy'],
+  [/^P000[124]/, 'raised'],
+];
+
+function rejectionOf(error: unknown): RejectionKind | undefined {
+  if (!(error instanceof DatabaseError)) return undefined;
+  const kind = rejections.find(([state]) => state.test(error.code ?? ''))?.[1];
+  // RAISE can give any SQLSTATE.
+  return kind ?? (error.routine === 'exec_stmt_raise' ? 'raised' : undefined);
 }

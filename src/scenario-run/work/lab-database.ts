@@ -1,0 +1,63 @@
+/** A temporary database for the user's statements, with a clock that an order can move. */
+import { TargetError } from '../../domain/errors.ts';
+import { installServers, type InstallOptions } from '../../lab/install/install.ts';
+import { testLabSpec } from '../../lab/lab-spec.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabRecipe } from '../../lab/recipe.ts';
+import { setClockAhead, withMovableClocks } from '../../lab/server-clock.ts';
+import { startLab } from '../../lab/start-lab.ts';
+import type { WorkDatabase, WorkSystem } from '../../services/work-database.ts';
+
+const trialJumpMs = 3_600_000;
+
+export async function startDatabase(
+  recipe: LabRecipe,
+  { labClock }: WorkSystem,
+  options: InstallOptions,
+): Promise<Lab> {
+  await installServers([recipe], options);
+  const spec = testLabSpec(recipe, recipe.id, 1);
+  if ('options' in labClock)
+    return startLab(
+      recipe,
+      { ...spec, options: { ...spec.options, ...labClock.options } },
+      options,
+    );
+  if (options.platform !== 'linux') return startLab(recipe, spec, options);
+  try {
+    return await startLab(await withMovableClocks(recipe, options), spec, options);
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error;
+    options.report(`starting the database without libfaketime: ${error.message}`);
+    return startLab(recipe, spec, options);
+  }
+}
+
+/** Returns `database` itself unless its server is seen to follow the lab's clock. */
+export async function withServerClock(
+  database: WorkDatabase,
+  { labClock }: WorkSystem,
+  { servers: [server] }: Lab,
+): Promise<WorkDatabase> {
+  if (server === undefined || !('epochQuery' in labClock)) return database;
+  let currentMs = 0;
+  const set = (aheadMs: number): void => {
+    if (aheadMs !== currentMs) setClockAhead(server, aheadMs);
+    currentMs = aheadMs;
+  };
+  set(trialJumpMs);
+  const [row] = await database.query(labClock.epochQuery);
+  set(0);
+  const hasMoved = Number(row?.['seconds']) * 1000 - Date.now() > trialJumpMs / 2;
+  if (!hasMoved) return database;
+  return {
+    ...database,
+    setClockAhead: set,
+    findFixedClock: () => Promise.resolve(undefined),
+    query: (statement) => database.query(statement),
+    async openSession() {
+      const session = await database.openSession();
+      return { ...session, run: (parts) => session.run(parts) };
+    },
+  };
+}

@@ -1,0 +1,130 @@
+/** While A is paused or after it has crashed, two operations run, such as a reaper and the next worker. */
+import type { HolderRelation, Takeover } from '../../domain/run/sql-work.ts';
+import type { CompiledOperation, CompiledWork } from './compile.ts';
+import {
+  commitSteps,
+  growingTokens,
+  holderPairs,
+  isTakeover,
+  pairOrders,
+  simplestFirst,
+  upTo,
+  type Holder,
+  type StatementOrder,
+  type TakeoverTime,
+  type Tokens,
+} from './orders.ts';
+import type { PlayOrder } from './replayer.ts';
+
+/** With more, the third holder only repeats the operation of the first. */
+const maxOperations = 5;
+
+/** The operations of A, B and C. */
+type Lineup = readonly [CompiledOperation, CompiledOperation, CompiledOperation];
+type Trio = readonly [Holder, Holder, Holder];
+
+/** What determines the orders of a file, besides the outcome of a fault. */
+export interface OrderSpace {
+  readonly work: CompiledWork;
+  readonly time: TakeoverTime;
+  readonly lineups: readonly Lineup[];
+}
+
+export function allLineups({ operations }: CompiledWork): readonly Lineup[] {
+  return operations.flatMap((a) =>
+    operations.flatMap((b) =>
+      (operations.length > maxOperations ? [a] : operations).map((c) => [a, b, c] as const),
+    ),
+  );
+}
+
+/** A file may be written for two workers, with rows for only A and B, or an invariant such as `count(*) <= 2`. */
+export async function findLineups(
+  work: CompiledWork,
+  play: PlayOrder,
+): Promise<Pick<OrderSpace, 'lineups'> & { readonly leftOut: readonly string[] }> {
+  const lineups: Lineup[] = [];
+  const leftOut = new Set<string>();
+  if (work.operations.length > maxOperations)
+    leftOut.add(
+      `a third worker with another operation than the first, because there are more than ${maxOperations} operations`,
+    );
+  for (const lineup of allLineups(work)) {
+    const holders = trioOf(lineup, growingTokens);
+    const inTurn = (some: readonly Holder[]): ReturnType<PlayOrder> =>
+      play({ holders: some, turns: some.map(allTurns).join(''), elapsedMs: 0 });
+    const [two, three] = [await inTurn(holders.slice(0, 2)), await inTurn(holders)];
+    const counted =
+      new Set(lineup).size === 1 && two.violated.length === 0 ? three.violated[0] : undefined;
+    const reason = three.doubt ?? (counted && `${counted} is violated`);
+    if (reason === undefined) lineups.push(lineup);
+    else leftOut.add(`a third worker, because even if three work in turn, ${reason}`);
+  }
+  return { lineups, leftOut: [...leftOut] };
+}
+
+/** All orders of two and of three holders, from the simplest. */
+export function ordersOf(
+  { work, time, lineups }: OrderSpace,
+  tokens: Tokens,
+  relation: HolderRelation,
+): readonly StatementOrder[] {
+  const orders = [
+    ...pairOrders(holderPairs(work, tokens), relation, time),
+    ...(isTakeover(relation) ? lineups : []).flatMap((lineup) =>
+      trioOrders(trioOf(lineup, tokens), relation === 'crash', time),
+    ),
+  ];
+  // Work that a lease still protects is not lost. So if B comes at once, the verdict waits for C, after the pause.
+  const awaitsLease = relation === 'crash' && time.isDecisive;
+  return simplestFirst(orders.filter(({ elapsedMs }) => !awaitsLease || elapsedMs > 0));
+}
+
+function trioOf([a, b, c]: Lineup, [first = null, second = null]: Tokens): Trio {
+  const holder = (
+    worker: string,
+    attempt: number,
+    fence: string | null,
+    operation: CompiledOperation,
+  ): Holder => ({ worker, owner: worker, attempt, fence, operation });
+  return [
+    holder('A', 1, first, a),
+    holder('B', 2, second, b),
+    holder('C', 3, second && String(BigInt(second) + 1n), c),
+  ];
+}
+
+function allTurns({ worker, operation }: Holder): string {
+  return worker.repeat(operation.stops.length);
+}
+
+function trioOrders(
+  holders: Trio,
+  hasCrashed: boolean,
+  { pausesMs, isReal }: TakeoverTime,
+): readonly StatementOrder[] {
+  const [a, b, c] = holders;
+  const [ofA, ofC] = [allTurns(a), allTurns(c)];
+  // A reaper may schedule the job for later, so time also passes between B and C.
+  const shares = isReal ? [1] : [1, 0.5, ...(hasCrashed ? [0] : [])];
+  const takeovers: readonly Takeover[] = [
+    { elapsedMs: 0 },
+    ...pausesMs.flatMap((elapsedMs) => shares.map((earlyShare) => ({ elapsedMs, earlyShare }))),
+  ];
+  // After a reaper, A can also resume while C has the job.
+  const stopsOfC = hasCrashed || b.operation === c.operation ? [ofC.length] : commitSteps(c);
+  const sequences = (isReal ? commitSteps(a) : upTo(ofA.length)).flatMap((steps) =>
+    stopsOfC.map((stop) =>
+      [
+        ofA.slice(0, steps),
+        allTurns(b),
+        ofC.slice(0, stop),
+        hasCrashed ? '' : ofA.slice(steps),
+        ofC.slice(stop),
+      ].join(''),
+    ),
+  );
+  return [...new Set(sequences)].flatMap((turns) =>
+    takeovers.map((takeover) => ({ holders, turns, isRelay: true, ...takeover })),
+  );
+}
