@@ -12,6 +12,7 @@ import { recordsFolder, removeLabFolder } from './folders.ts';
 import type { Environment } from '../domain/env.ts';
 import { isRunning, killLabProcesses } from './kill.ts';
 import type { LabInfo } from './lab.ts';
+import { removeClockMemory } from './shared-memory.ts';
 import { releasePorts } from './ports.ts';
 import { readIfPresent } from '../platform/files/read-file.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
@@ -112,6 +113,7 @@ export async function removeLab(file: string, record: LabRecord): Promise<void> 
   // Kill workers first, so that they never see the servers fail. Do not resume stopped workers.
   const groups = [...adoptedProcesses(record.folder), ...servers];
   await killLabProcesses(groups, record.folder);
+  for (const { pid } of servers) await removeClockMemory(pid);
   if (record.compose !== undefined) await removeProject(record.compose, file);
   removeLabFolder(record.folder);
   releasePorts(record.ports);

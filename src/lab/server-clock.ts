@@ -57,7 +57,6 @@ export async function withMovableClocks(
       ...server.env,
       LD_PRELOAD: [library, ...preloads].concat(server.env['LD_PRELOAD'] ?? []).join(':'),
       NO_FAKE_STAT: '1',
-      FAKETIME_DISABLE_SHM: '1',
       FAKETIME_TIMESTAMP_FILE: clockFile(server),
       FAKETIME_NO_CACHE: '1',
       FAKETIME_DONT_FAKE_MONOTONIC: '1',

@@ -1,5 +1,6 @@
-/** Removes the System V shared memory segment that a killed PostgreSQL server leaves behind. */
-import { readFile } from 'node:fs/promises';
+/** Removes the shared memory that a killed server leaves behind. */
+import { existsSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runProgram } from './install/run-program.ts';
 
@@ -17,4 +18,12 @@ export async function removeSharedMemory(labFolder: string): Promise<void> {
     // There is no pid file, another process removed the segment first, or ipcs is not installed.
     // A segment of 56 bytes must not prevent the removal of the lab.
   }
+}
+
+/** libfaketime names these files after the process that loaded it, and removes them only at a clean exit. */
+export async function removeClockMemory(pid: number): Promise<void> {
+  if (existsSync(`/proc/${pid}/exe`)) return;
+  await Promise.allSettled(
+    ['faketime_shm', 'sem.faketime_sem'].map((name) => rm(`/dev/shm/${name}_${pid}`)),
+  );
 }

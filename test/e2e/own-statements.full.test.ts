@@ -59,8 +59,8 @@ test('each fault is injected once, and its first violation once more', async () 
     'lose-primary',
   ]);
   expect(report.cells.slice(-2).map(({ orders }) => orders)).toMatchObject([
-    { tokens: ['1', '2'], count: 504, violated: 0, isExhaustive: true },
-    { tokens: ['1', '1'], count: 504, firstViolation: { confirmation: 'confirmed' } },
+    { tokens: ['1', '2'], count: 771, violated: 0, isExhaustive: true },
+    { tokens: ['1', '1'], count: 771, firstViolation: { confirmation: 'confirmed' } },
   ]);
   const histories = globSync('**/history.jsonl', {
     cwd: join(dirname(file), 'runs', report.runId),
@@ -119,6 +119,31 @@ test('a script from --dry-run runs as hand-written steps', async () => {
   expect(report.cells[0]?.main?.advice).toContain('Both holders had token 1');
 });
 
+test('work with more than 20,000 orders is planned with fewer', async () => {
+  const work = Array.from({ length: 8 }, () =>
+    Array.from({ length: 20 }, () => 'DELETE FROM credit'),
+  );
+  const { code, stdout } = await fencepost([
+    'run',
+    fileOf({ work, faults: ['expiry'] }),
+    '--lab',
+    '--dry-run',
+    '-o',
+    'json',
+  ]);
+  expect(code).toBe(0);
+  expect(JSON.parse(stdout)).toMatchObject({ estimate: { faults: [{}, { isExhaustive: false }] } });
+});
+
+test('without a lock, a violation in the control is no pass', async () => {
+  const steps = [{ A: 'acquire' }, { A: 'work' }];
+  const report = await runStatements(fileOf({ work: works.noToken, protocol: 'none', steps }));
+  expect(report).toMatchObject({
+    exitCode: 3,
+    cells: [{ column: 'none', controls: [{ result: 'inconclusive' }] }],
+  });
+});
+
 test('written steps run work that has too many orders', async () => {
   const padding = Array.from({ length: 8 }, () => Array.from({ length: 20 }, () => 'SELECT 1'));
   const work = ['UPDATE stock SET units = -1', ...padding];
@@ -131,7 +156,6 @@ test('written steps run work that has too many orders', async () => {
 
 test.each([
   [{ work: ['SELECT ${fense}'] }, /shop.yaml:8:7: .*fense/],
-  [{ work: Array.from({ length: 80 }, () => 'SELECT 1') }, /25,601 orders .* limit is 20,000/],
   [{ work: { all: ['SELECT 1'] } }, /operation's name/],
   [{ work: { pay: ['SELECT ${fense}'] } }, /shop.yaml:9:9: statement pay.1 /],
   [{ protocol: 'unfenced' }, /has no token/],

@@ -60,6 +60,8 @@ export function tokenAtRead(database: string, comparison = '<='): Work {
 export interface StatementFile extends Readonly<Record<string, unknown>> {
   readonly work: Work | Readonly<Record<string, Work>>;
   readonly noRow?: string;
+  readonly retry?: number;
+  readonly maxPause?: string;
   readonly database?: string;
   readonly setup?: string;
 }
@@ -70,12 +72,12 @@ export function useStatementFiles(): (keys: StatementFile) => string {
   afterAll(() => {
     rmSync(root, { recursive: true });
   });
-  return ({ work, noRow, database = 'postgres', setup = shopSetup, ...keys }) => {
+  return ({ work, noRow, retry, maxPause, database = 'postgres', setup = shopSetup, ...keys }) => {
     const folder = mkdtempSync(join(root, 'shop-'));
     const scenario = {
       version: 1,
       name: 'shop',
-      resource: { kind: 'sql', database, setup: 'setup.sql', work, noRow },
+      resource: { kind: 'sql', database, setup: 'setup.sql', work, noRow, retry, maxPause },
       invariants: [balanceMatches, stockMatches],
       protocol: 'fenced',
       lock: { name: 'wallet/1', lease: '2s' },

@@ -83,6 +83,7 @@ const orders = z.object({
   count: z.number(),
   violated: z.number(),
   ran: maybeNumber,
+  skipped: maybeNumber,
   errors: z.partialRecord(z.enum(rejectionKinds), z.number()).optional(),
   retries: maybeNumber,
   sessionsEnded: maybeNumber,

@@ -95,6 +95,8 @@ export interface OrdersReport {
   readonly count: number;
   /** Each of the others is equivalent to one of these. */
   readonly ran?: number | undefined;
+  /** Not in `count`. They were left after every invariant was violated, or after the run had ended. */
+  readonly skipped?: number | undefined;
   readonly violated: number;
   /** In the orders that ran. */
   readonly errors?: Readonly<Partial<Record<RejectionKind, number>>> | undefined;

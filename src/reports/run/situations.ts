@@ -121,7 +121,8 @@ export function causesOf(cells: readonly CellReport[]): readonly Cause[] {
 }
 
 function causeOf(cell: CellReport): Cause {
-  const { firstViolation: first, violated = 0, count = 0 } = cell.orders ?? {};
+  const { firstViolation: first, violated = 0, count = 0, skipped = 0 } = cell.orders ?? {};
+  const rest = skipped === 0 ? '' : `; ${countWord(skipped)} more did not run`;
   return {
     title: first?.title ?? cell.title,
     violations: unexpected(cell).map(({ invariant, note }) => `${invariant}: ${note}`),
@@ -136,7 +137,7 @@ function causeOf(cell: CellReport): Cause {
               : [
                   `This order needs a pause of about ${formatDuration(first.pauseMs)}. resource.maxPause limits the pause.`,
                 ]),
-            `Violated in ${countWord(violated)} of ${amount(count, 'order')}. ${confirmationTexts[first.confirmation]}`,
+            `Violated in ${countWord(violated)} of ${amount(count, 'order')}${rest}. ${confirmationTexts[first.confirmation]}`,
           ],
     advice: cell.main?.advice,
   };

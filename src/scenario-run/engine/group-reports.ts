@@ -190,6 +190,7 @@ function ordersReport(
     guards: [...new Set(guards)].sort(),
     dependent: prepared.dependent,
     ran: ran.length,
+    skipped: (planned.byCell.get(group.lead) ?? played).length - played.length,
     errors: Object.fromEntries(errors),
     retries: prepared.work.retries,
     sessionsEnded: statements.filter(({ result }) => result === sessionEnded).length,

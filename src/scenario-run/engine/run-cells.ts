@@ -12,7 +12,8 @@ import type { CellReport, ExecutionReport } from '../../domain/run/run-report.ts
 import type { Cell } from '../plan/cells.ts';
 import { situationGroups, type SituationGroup } from '../plan/situation-groups.ts';
 import { serverFaultsOf } from '../plan/require-faults.ts';
-import type { Tokens } from '../work/orders.ts';
+import type { PlayOrder } from '../work/replayer.ts';
+import type { StatementOrder, Tokens } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
 import { shortestPauseMs } from '../work/takeover-time.ts';
 import { executionsAtOnce, type CellRunner } from './cell-runner.ts';
@@ -27,6 +28,8 @@ import {
 import { groupReports, sharedReports, type GroupReplay } from './group-reports.ts';
 import { whyNot } from './problems.ts';
 import { workOf, type RunContext, type RunRequest } from './run-request.ts';
+
+const fewOrders = 100;
 
 interface CellsRun {
   readonly runner: CellRunner;
@@ -115,6 +118,23 @@ function isComplete({ steps, faults, cutShort }: ExecutionReport): boolean {
   );
 }
 
+/** Once every invariant is violated, the rest of a long list cannot change a verdict. */
+async function playUntilDecided(
+  orders: readonly StatementOrder[],
+  play: PlayOrder,
+  played: Map<StatementOrder, PlayedOrder>,
+): Promise<void> {
+  const violated = new Set<string>();
+  for (const order of orders) {
+    const result = await play(order);
+    played.set(order, { order, result });
+    for (const { invariant, verdict } of result.checks)
+      if (verdict === 'violated') violated.add(invariant);
+    if (orders.length > fewOrders && violated.size > 0 && violated.size === result.checks.length)
+      return;
+  }
+}
+
 /** A violation still counts if the rest does not run. */
 async function replayOrders(
   { lead }: SituationGroup,
@@ -122,16 +142,15 @@ async function replayOrders(
   { replayer, time }: PreparedWork,
   { end }: CellsRun,
 ): Promise<GroupReplay> {
-  const played = new Map<PlayedOrder['order'], PlayedOrder>();
+  const played = new Map<StatementOrder, PlayedOrder>();
   // The orders of the lead cell come first. They include those of the other cells.
-  const orders = [...planned.byCell.values()].reverse().flat();
+  const lists = [...planned.byCell.values()].reverse();
   try {
     const pauseMs = await replayer.series(
       end.signal,
       async (play) => {
-        for (const order of orders) {
-          played.set(order, { order, result: await play(order, time.isReal) });
-        }
+        for (const orders of lists)
+          await playUntilDecided(orders, (order) => play(order, time.isReal), played);
         const first = firstViolation(played);
         return first && shortestPauseMs(first.order, time, play);
       },

@@ -69,7 +69,7 @@ async function surveyOf(
 
 async function movedTime(work: CompiledWork, play: PlayOrder): Promise<TakeoverTime> {
   const { maxPauseMs } = work;
-  const midnightMs = dayMs - (Date.now() % dayMs);
+  const midnightMs = untilMidnightMs();
   const [todayMs, tomorrowMs] = [midnightMs - 20 * minuteMs, midnightMs + 1000];
   // A run takes time, so a pause that ends just before midnight would soon end after it.
   const candidatesMs =
@@ -80,7 +80,8 @@ async function movedTime(work: CompiledWork, play: PlayOrder): Promise<TakeoverT
   const surveys = [last];
   for (const pauseMs of candidatesMs.filter((ms) => ms > 0).sort((a, b) => a - b)) {
     const next = await surveyOf(work, pauseMs, play);
-    const isCalendar = pauseMs === tomorrowMs || pauseMs > dayMs;
+    const isCalendar =
+      pauseMs > dayMs || (pauseMs === tomorrowMs && (await lastsUntilMidnight(work, last, play)));
     const change = maxPauseMs === undefined ? periodChange(last, next, isCalendar) : undefined;
     if (change !== undefined)
       return { ...distinctPauses(surveys), ...limitAt(last, change, isCalendar) };
@@ -88,6 +89,21 @@ async function movedTime(work: CompiledWork, play: PlayOrder): Promise<TakeoverT
     last = next;
   }
   return distinctPauses(surveys);
+}
+
+function untilMidnightMs(): number {
+  return dayMs - (Date.now() % dayMs);
+}
+
+/** If not, a lease only happens to end near midnight. */
+async function lastsUntilMidnight(
+  work: CompiledWork,
+  { signature }: Survey,
+  play: PlayOrder,
+): Promise<boolean> {
+  return (
+    (await surveyOf(work, Math.max(0, untilMidnightMs() - minuteMs), play)).signature === signature
+  );
 }
 
 /** Each series of equal results is represented by its longest pause, and the first by no pause. */
@@ -103,15 +119,29 @@ function distinctPauses(surveys: readonly Survey[]): TakeoverTime {
 
 /** What the longer pause changes without any fault, as when a quota is renewed or a partition is missing. */
 function periodChange(before: Survey, after: Survey, isCalendar: boolean): string | undefined {
+  if (lacksPartition(after) && !lacksPartition(before))
+    return 'a table has no partition for that time';
   for (const [at, { holders, inTurn }] of after.samples.entries()) {
     const earlier = before.samples[at]?.inTurn;
     if (earlier === undefined || !isClean(earlier)) continue;
-    if (!isClean(inTurn)) return inTurn.doubt ?? `${inTurn.violated.join(', ')} is violated`;
+    if (!isClean(inTurn))
+      return (
+        inTurn.doubt ?? `${inTurn.violated.join(', ')} is violated even if the workers take turns`
+      );
     const isRepeated = holders[0].operation === holders[1].operation;
     if (isCalendar && isRepeated && signatureOf([earlier]) !== signatureOf([inTurn]))
-      return 'the second has another result';
+      return 'repeating finished work has another result';
   }
   return undefined;
+}
+
+/** PostgreSQL has no error code of its own for this. */
+function lacksPartition({ samples }: Survey): boolean {
+  return samples
+    .flatMap(({ interrupted, inTurn }) => [...interrupted, inTurn])
+    .some(({ statements }) =>
+      statements.some(({ result }) => /\bno partition (?:of|for)\b/.test(result)),
+    );
 }
 
 /** A shorter period cannot be told from a lease that lets finished work be repeated. */
@@ -120,10 +150,7 @@ function limitAt(
   change: string,
   isCalendar: boolean,
 ): Pick<TakeoverTime, 'leftOut' | 'problem'> {
-  const [pause, reason] = [
-    formatDuration(pauseMs),
-    `with more time between two workers in turn, ${change}`,
-  ];
+  const [pause, reason] = [formatDuration(pauseMs), `after a longer time, ${change}`];
   if (isCalendar && pauseMs >= hourMs)
     return {
       leftOut: `pauses above ${pause} (set resource.maxPause to test them), because ${reason}`,

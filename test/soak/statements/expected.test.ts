@@ -1,4 +1,4 @@
-/** Each row of test/statements/expected.tsv, and the advice for it. */
+/** Each row of the two expected.tsv files in test/statements, and the advice for it. */
 import { cpSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -6,7 +6,12 @@ import { runStatements, useStatementFiles } from '../../helpers/own-statements.t
 
 const source = new URL('../../statements/', import.meta.url);
 const fileOf = useStatementFiles();
-const rows = readFileSync(new URL('expected.tsv', source), 'utf8').trim().split('\n').slice(1);
+const rowsOf = (file: string) =>
+  readFileSync(new URL(file, source), 'utf8')
+    .trim()
+    .split('\n')
+    .slice(1)
+    .map((row) => row.split('\t'));
 
 /** The advice for a violation, or the note of a pass. */
 const texts: Record<string, RegExp> = {
@@ -21,13 +26,23 @@ const texts: Record<string, RegExp> = {
   'null-invariant-bad.yaml': /never failed/,
 };
 
-test.each(rows.map((row) => row.split('\t')))('%s exits %s', async (file, code) => {
+async function runRow(file: string, codes: string) {
   const folder = dirname(fileOf({ work: [] }));
   cpSync(source, folder, { recursive: true });
   const { cells, exitCode } = await runStatements(join(folder, file));
-  expect(exitCode).toBe(Number(code));
+  expect(codes.split('|'), cells.flatMap(({ problems }) => problems).join()).toContain(
+    String(exitCode),
+  );
   const violated = cells.filter(({ orders }) => orders?.firstViolation);
   for (const { orders } of violated) expect(orders?.firstViolation?.confirmation).toBe('confirmed');
-  const text = exitCode === 0 ? cells[0]?.controls[0]?.note : violated[0]?.main?.advice;
-  expect(text ?? '').toMatch(texts[file] ?? /need no lock/);
+  return exitCode === 0 ? cells[0]?.controls[0]?.note : violated[0]?.main?.advice;
+}
+
+test.each(rowsOf('queues/expected.tsv'))('queues/%s exits %s', async (file, codes) => {
+  expect.hasAssertions();
+  await runRow(`queues/${file}`, codes);
+});
+
+test.each(rowsOf('expected.tsv'))('%s exits %s', async (file, codes) => {
+  expect((await runRow(file, codes)) ?? '').toMatch(texts[file] ?? /need no lock/);
 });

@@ -88,7 +88,7 @@ function stepsOf(order: string, fault: string) {
 }
 
 test.each(isFullSoak ? seedsFrom(1) : [1, 2])(
-  'program %i violates as many orders with a real fault for each',
+  'program %i has the same verdict with a real fault for each order',
   async (seed) => {
     const written = faults.flatMap((fault) =>
       naiveOrders(programOf(seed).work, fault).map((order) => ({
@@ -103,10 +103,11 @@ test.each(isFullSoak ? seedsFrom(1) : [1, 2])(
       const real = report.cells.filter(({ scenario }) => scenario.startsWith(fault));
       const countOf = (verdict: string) =>
         real.filter(({ main }) => main?.invariants[0]?.verdict === verdict).length;
-      expect(cellOf(report, `replayed.${fault}`)?.orders).toMatchObject({
-        count: countOf('held') + countOf('violated'),
-        violated: countOf('violated'),
-      });
+      // The replay also has a pause and a third worker, so it can only find more.
+      const { violated = NaN } = cellOf(report, `replayed.${fault}`)?.orders ?? {};
+      expect(countOf('held') + countOf('violated')).toBe(real.length);
+      expect(violated).toBeGreaterThanOrEqual(countOf('violated'));
+      expect(violated > 0).toBe(countOf('violated') > 0);
     }
   },
 );

@@ -66,6 +66,16 @@ test('built-in invariants and renewal apply to generated scripts', async () => {
   expect(notPassed(await runStatements(file))).toEqual([]);
 });
 
+test.each([
+  ['redis', ['lose-request', 'starve', 'clock-jump', 'remove-record', 'restart-empty']],
+  ['etcd', ['cut', 'lose-reply', 'revoke-lease']],
+  ['zookeeper', ['cut', 'lose-reply', 'expire-session']],
+])('on %s, the optional faults %j are proven', async (column, faults) => {
+  const report = await runStatements(fileOf({ ...conditional, faults }), '--matrix', column);
+  expect(notPassed(report)).toEqual([]);
+  expect(report.cells.flatMap(({ situation }) => situation?.fault ?? [])).toEqual(faults);
+});
+
 test('a custom worker runs the statements', async () => {
   const program = fileURLToPath(
     new URL('../../../scenarios/workers/redis_py_worker.py', import.meta.url),

@@ -20,6 +20,7 @@ import {
   works,
   type StatementFile,
 } from '../../../helpers/own-statements.ts';
+import { firstViolation } from '../../../helpers/replayed-statements.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { runSetup } from '../../../../src/scenario-run/work/reset.ts';
 import { until } from '../../../helpers/until.ts';
@@ -86,7 +87,7 @@ describe.each([
 
   async function prepare(keys: StatementFile) {
     const { scenario, open } = load(keys);
-    return prepareWork(scenario, open, { controls: true, signal, inTurn: pLimit(1) });
+    return prepareWork(scenario, open, { signal, inTurn: pLimit(1) });
   }
 
   async function play(keys: StatementFile, turns = (one: Interleaver) => one.runTo(A, 'all')) {
@@ -169,7 +170,7 @@ describe.each([
       work: ["INSERT INTO credit VALUES ('x', 1)"],
       invariants: [noRows('once', 'SELECT count(*) FROM credit HAVING count(*) > 1')],
     });
-    expect(control?.result).toBe('went-red');
+    expect((await control()).result).toBe('went-red');
   });
 
   test.each(['/* requierd */', '-- external'])('refuses the near miss %s', async (comment) => {
@@ -197,29 +198,18 @@ describe.each([
   });
 
   test.each([
-    ['a deadline', claim('taken < now()', "now() + interval '5' minute"), 600_000],
-    ['an age', claim("taken < CURRENT_TIMESTAMP - interval '4' hour"), 21_600_000],
+    ['a deadline', claim('taken < now()', "now() + interval '5' minute"), 300_000],
+    ['an age', claim("taken < CURRENT_TIMESTAMP - interval '4' hour"), 14_400_000],
     [
       'seconds',
-      `UPDATE job SET epoch = ${dialect.epoch} + 30 WHERE done = 0 AND epoch < ${dialect.epoch}`,
+      `UPDATE job SET epoch = ${dialect.epoch} + 60 WHERE done = 0 AND epoch < ${dialect.epoch}`,
       60_000,
     ],
-  ])('a lease that is stored as %s runs out', async (_, statement, elapsedMs) => {
-    expect(await prepare(job(statement))).toMatchObject({
-      time: { elapsedMs, isReal: false },
-      control: { result: 'went-red' },
+  ])('a lease that is stored as %s runs out', async (_, statement, pauseMs) => {
+    expect(await firstViolation(await prepare(job(statement)))).toEqual({
+      taken: 'AABBBBAA',
+      pauseMs,
     });
-  });
-
-  test('a time that is only stored is no lease', async () => {
-    expect((await prepare(job(claim('false')))).time).toEqual({ elapsedMs: 0, isReal: false });
-  });
-
-  test('a period after which the work may be repeated is no violation, and no pass', async () => {
-    const daily = claim("taken < now() - interval '1' day").replace('done = 0 AND', '');
-    const prepared = await prepare(job(daily));
-    expect(prepared.time.problem).toContain('no takeover was tested');
-    expect(prepared.control?.result).toBe('not-needed');
   });
 
   test('a lease on a clock that cannot be moved is no pass', async () => {
@@ -230,6 +220,62 @@ describe.each([
       lock: { name: 'j', lease: '200ms' },
     });
     expect(prepared.time.problem).toContain('shorter than lock.lease');
+  });
+
+  test('a default that is read counts as a fixed clock', async () => {
+    const clock = name === 'mysql' ? 'sysdate()' : 'now()';
+    await database.execute(
+      `CREATE TABLE stamped (id int, created ${time} DEFAULT (${clock}))`,
+      signal,
+    );
+    expect(
+      await database.findFixedClock([
+        'INSERT INTO stamped (id) VALUES (1)',
+        'SELECT created FROM stamped',
+      ]),
+    ).toContain('stamped');
+    expect(await database.findFixedClock(['SELECT now()'])).toBeUndefined();
+  });
+
+  test('a result of several rows feeds IN', async () => {
+    const work = ['SELECT 2 AS n UNION SELECT 1', 'UPDATE stock SET units = 7 WHERE id IN (${n})'];
+    expect(await play({ work })).toEqual(['A 1 committed', 'A 2 committed']);
+  });
+
+  test.each([
+    [0, '2', '10'],
+    [1, '3', '20'],
+  ])('with retry: %i, an aborted transaction leaves %s calls', async (retry, calls, balance) => {
+    const [isolation, read, write] = works.serializable[0];
+    const work = [[isolation, read, "INSERT INTO credit VALUES ('x', 1) /* external */", write]];
+    await play({ work, retry }, async (interleaver) => {
+      for (const stop of ['1c', 'all'])
+        for (const holder of [A, B]) await interleaver.runTo(holder, stop);
+      expect(interleaver.statements.flatMap(({ error }) => error ?? [])).toEqual([
+        name === 'mysql' ? 'deadlock' : 'serialization',
+      ]);
+    });
+    expect(
+      await database.query('SELECT balance, (SELECT count(*) FROM credit) AS calls FROM wallet'),
+    ).toEqual([{ balance, calls }]);
+  });
+
+  test.each([
+    [dialect.lock, 'rejected'],
+    ['SELECT 1', 'committed'],
+  ])('the end of a hold after %s leaves the next write %s', async (first, outcome) => {
+    const { open } = load({
+      work: [first, 'SELECT 1 /* external */', 'UPDATE stock SET units = 1'],
+    });
+    await runSetup(open, signal);
+    const interleaver = new Interleaver(open.work, database, { elapsedMs: 0, endsSession: true });
+    await interleaver.runTo(A, '1');
+    for (const holder of [B, A]) await interleaver.runTo(holder, 'all');
+    await interleaver.close();
+    expect(interleaver.statements.slice(-2)).toMatchObject([
+      { worker: 'A', outcome: 'committed' },
+      { worker: 'A', outcome },
+    ]);
   });
 
   test('an operation may need another one first', async () => {
@@ -247,7 +293,7 @@ describe.each([
         ['acquire', 'work', 'release'].map((step) => ({ [worker]: step })),
       ),
     });
-    expect(control?.result).toBe('went-red');
+    expect((await control()).result).toBe('went-red');
   });
 
   test('an update that changes nothing is accepted', async () => {
@@ -311,8 +357,8 @@ describe.each([
     ['a strict comparison', { work: tokenAtRead(name, '<') }, 'not-needed', 'growing token'],
   ])('the control for %s', async (_, keys, result, note) => {
     const { control } = await prepare(keys);
-    expect(control?.note).toContain(note);
-    expect(control?.result).toBe(result);
+    expect((await control()).note).toContain(note);
+    expect((await control()).result).toBe(result);
   });
 
   test.each([
