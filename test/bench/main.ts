@@ -28,7 +28,7 @@ import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 import { liveFailover } from './live-failover.ts';
 import { silentMember } from './silent-member.ts';
 import { partition } from './partition.ts';
-import { ownStatements } from './own-statements.ts';
+import { leasedQueue, ownStatements } from './own-statements.ts';
 import { composeStart } from './compose-start.ts';
 import { appDirectus, appWagtail } from './app-recordings.ts';
 import { gate } from './gate.ts';
@@ -60,6 +60,7 @@ const benches: readonly Bench[] = [
   appSweep,
   appWaiter,
   ownStatements,
+  leasedQueue,
   appLoops,
   appLoad,
   appOperations,

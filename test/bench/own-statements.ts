@@ -1,10 +1,11 @@
-/** Benchmarks a checkout with a lease of 30 s against that lease, and counts its lost primaries. */
+/** Benchmarks a checkout against its lease of 30 s, and a job queue against the start of its database. */
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { compare, type Bench, type Contestant } from './bench.ts';
 import { fencepost, measure } from './child.ts';
+import { withLab } from './lab.ts';
 
 const source = 'test/statements';
 const leaseMs = 30_000;
@@ -27,7 +28,7 @@ export const ownStatements: Bench = {
     const checkout = readFileSync(join(source, 'checkout.yaml'), 'utf8');
     const subject = (statements: number): Contestant => ({
       name: `${statements} statements`,
-      ...(statements === 10 && { goal: { ratio: 4, peakMib: 300 } }),
+      ...(statements === 10 && { goal: { ratio: 2, peakMib: 300 } }),
       async measure(build) {
         writeFileSync(
           file,
@@ -43,6 +44,32 @@ export const ownStatements: Bench = {
       copyFileSync(join(source, 'checkout.sql'), join(out, 'checkout.sql'));
       const lease = { name: 'one lease', measure: () => Promise.resolve({ ms: leaseMs }) };
       return await compare('own-statements', lease, [subject(10), subject(30)], options);
+    } finally {
+      rmSync(out, { recursive: true, force: true });
+    }
+  },
+};
+
+export const leasedQueue: Bench = {
+  name: 'leased-queue',
+  about: 'run of a faulty job queue with a lease in its table, beside the start of its database',
+  async run(options) {
+    const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));
+    const args = ['run', join(source, 'queues/two-jobs-bad.yaml'), '--lab', '--out', out];
+    const start: Contestant = {
+      name: 'start of PostgreSQL',
+      measure() {
+        const startedMs = performance.now();
+        return withLab('postgres', () => Promise.resolve({ ms: performance.now() - startedMs }));
+      },
+    };
+    const queue: Contestant = {
+      name: 'two jobs',
+      goal: { ratio: 3 },
+      measure: (build) => measure({ ...fencepost(build, args), exitCode: 1 }),
+    };
+    try {
+      return await compare('leased-queue', start, [queue], options);
     } finally {
       rmSync(out, { recursive: true, force: true });
     }

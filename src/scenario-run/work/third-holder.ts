@@ -5,6 +5,7 @@ import {
   commitSteps,
   growingTokens,
   holderPairs,
+  interruptedTurns,
   isTakeover,
   pairOrders,
   simplestFirst,
@@ -124,7 +125,19 @@ function trioOrders(
       ].join(''),
     ),
   );
-  return [...new Set(sequences)].flatMap((turns) =>
-    takeovers.map((takeover) => ({ holders, turns, isRelay: true, ...takeover })),
+  return [...new Set([...sequences, ...(hasCrashed ? [] : overtakenReaper(holders))])].flatMap(
+    (turns) => takeovers.map((takeover) => ({ holders, turns, isRelay: true, ...takeover })),
   );
+}
+
+/** A finishes after a reaper has read its job, and before the reaper hands it to C. */
+function overtakenReaper([a, b, c]: Trio): readonly string[] {
+  if (b.operation === a.operation || c.operation !== a.operation) return [];
+  return commitSteps(a)
+    .slice(0, -1)
+    .flatMap((steps) =>
+      upTo(b.operation.stops.length - 1).map(
+        (stop) => interruptedTurns([a, b], steps, stop) + allTurns(c),
+      ),
+    );
 }

@@ -356,7 +356,7 @@ describe.each([
     ['a conditional update', conditional, 'not-needed', 'never failed'],
     ['a strict comparison', { work: tokenAtRead(name, '<') }, 'not-needed', 'growing token'],
   ])('the control for %s', async (_, keys, result, note) => {
-    const { control } = await prepare(keys);
+    const { control } = await prepare({ ...keys, maxPause: '0s' });
     expect((await control()).note).toContain(note);
     expect((await control()).result).toBe(result);
   });

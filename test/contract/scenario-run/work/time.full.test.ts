@@ -40,6 +40,17 @@ test('a reaper with a backoff hands the job to a third worker', async () => {
   expect((await firstViolation(await prepare({ work })))?.taken).toBe('AABBCCCCAA');
 });
 
+test('a reaper that reads and then writes can free a finished job', async () => {
+  const work = {
+    work: [
+      'UPDATE job SET taken = now() WHERE taken IS NULL RETURNING taken',
+      'UPDATE job SET done = done + 1 WHERE taken = ${taken}',
+    ],
+    reap: [['SELECT id FROM job WHERE done = 0 AND is_old(taken)', 'UPDATE job SET taken = NULL']],
+  };
+  expect((await firstViolation(await prepare({ work })))?.taken).toBe('AABAABBCCCC');
+});
+
 test('the job of a crashed worker is not lost while its lease lasts', async () => {
   const finished = {
     sql: { name: 'finished', query: 'SELECT id FROM job WHERE done = 0', rows: 0, when: ['after'] },
