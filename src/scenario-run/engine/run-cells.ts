@@ -29,6 +29,7 @@ import { groupReports, sharedReports, type GroupReplay } from './group-reports.t
 import { whyNot } from './problems.ts';
 import { workOf, type RunContext, type RunRequest } from './run-request.ts';
 
+const longLeaseMs = 10_000;
 const fewOrders = 100;
 
 interface CellsRun {
@@ -47,6 +48,13 @@ export async function runCells(
   const limit = pLimit(executionsAtOnce);
   const groups = situationGroups(cells, request.catalog);
   const single = cells.filter(({ scenario }) => scenario.generated?.group === undefined);
+  // Beside a short lease, the control would delay the workers too much. Each cell reports its errors.
+  const hurried = cells.filter(
+    ({ scenario }) => request.controls && scenario.lock.leaseMs < longLeaseMs,
+  );
+  await Promise.allSettled(
+    hurried.flatMap(({ scenario }) => workOf(run.context, scenario)?.control() ?? []),
+  );
   // Faults on workers run first and concurrently, so that their leases expire before any server goes down.
   const early = new Map(
     groups

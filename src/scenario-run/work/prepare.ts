@@ -17,7 +17,7 @@ import { sampleOf } from './samples.ts';
 import { defaultMaxPauseMs, findTakeoverTime } from './takeover-time.ts';
 
 export interface PreparedWork extends OpenWork, OrderSpace {
-  /** It runs once for all cells, while their faults wait for a lease. */
+  /** It runs once for all cells, while their faults wait for a long lease. */
   readonly control: () => Promise<ControlReport>;
   /** The kinds of order that do not run, each with its reason. */
   readonly leftOut: readonly string[];

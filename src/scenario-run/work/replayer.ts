@@ -1,4 +1,5 @@
 /** Runs orders of the user's statements on the database alone, with no lock and no worker processes. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { LimitFunction } from 'p-limit';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import {
@@ -79,7 +80,8 @@ export class Replayer {
     const play: PlayOrder = async (order, waits = false) => {
       const known = this.#knownLike(order, round);
       const earlier = known.find(order.turns);
-      if (earlier !== undefined) return earlier;
+      // Thousands of these in a row must not keep the workers of an execution waiting.
+      if (earlier !== undefined) return nextTurn(earlier);
       if (timedOut !== undefined)
         return { taken: '', statements: [], checks: [], violated: [], doubt: timedOut };
       await reset();

@@ -1,5 +1,5 @@
 /** The user's own statements with other topologies, protocols and workers, and their tutorial. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -181,16 +181,23 @@ test.each([
   [2, 1],
   [3, 1],
   [4, 0],
+  [5, 1],
 ])('step %i of the tutorial exits %i with the lines shown', async (step, code) => {
   const [work, output] = blocksOf(textOf('docs/own-statements.md')).slice(2 * step - 1);
   const file = fileOf({ work: [] });
   await fencepost(['run', 'init', '--file', file, '--force']);
   const scenario = parseDocument(readFileSync(file, 'utf8'));
-  scenario.setIn(['resource', 'work'], parseDocument(work?.lines.join('\n') ?? '').get('work'));
+  const keys = parseDocument(work?.lines.join('\n') ?? '');
+  if (keys.has('work')) scenario.setIn(['resource', 'work'], keys.get('work'));
+  else for (const key of ['protocol', 'resource']) scenario.set(key, keys.get(key));
+  appendFileSync(
+    join(dirname(file), 'setup.sql'),
+    'ALTER TABLE wallet ADD leased_until timestamptz;',
+  );
   writeFileSync(file, scenario.toString());
   const ran = await fencepost(['run', file, '--lab', '--out', join(dirname(file), 'runs')]);
   expect(ran.code).toBe(code);
-  expect(ran.stdout.split('\n')).toEqual(
+  expect(ran.stdout.replaceAll(/\d+ orders?(?: \(.*?\))? {2,}/g, '…  ').split('\n')).toEqual(
     expect.arrayContaining(output?.lines.filter((line) => line.trim() !== '…') ?? []),
   );
 });
