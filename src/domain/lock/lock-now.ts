@@ -1,8 +1,8 @@
 /** Adjusts a lock's leases for the time elapsed since it was read. Pure. */
 import { mapKnown, valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
-import type { LockDetail, LockSnapshot, ServerCopy } from './lock.ts';
-import { atLeast, later, narrowed, type Span } from './times.ts';
+import type { LockDetail, LockSnapshot, ServerCopy, TimeRange } from './lock.ts';
+import { atLeast, later, narrowed } from './times.ts';
 import type { RecordedGrant } from './recorded.ts';
 import type { Waiter } from './holder.ts';
 
@@ -104,7 +104,7 @@ function sinceSeenRenewal(
   sample: RenewalSample | undefined,
   goneMs: number,
   nowMs: number,
-): Span | undefined {
+): TimeRange | undefined {
   const last = sample?.lastRenewal;
   if (last !== undefined)
     return { minMs: Math.round(nowMs - last.beforeMs), maxMs: Math.round(nowMs - last.afterMs) };
@@ -112,10 +112,10 @@ function sinceSeenRenewal(
 }
 
 function longerSilence(
-  before: Span | undefined,
+  before: TimeRange | undefined,
   silentMs: number,
   goneMs: number,
-): Span | undefined {
+): TimeRange | undefined {
   const { minMs = 0, maxMs } = before ?? {};
   return narrowed(
     atLeast(minMs + silentMs),

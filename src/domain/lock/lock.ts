@@ -6,7 +6,6 @@ import type { Lease, SeenRenewal } from './lease.ts';
 import type { RecordedLock } from './recorded.ts';
 import type { ReleasedRecord } from './release.ts';
 import type { Text } from '../text.ts';
-import type { LockTimes } from './times.ts';
 
 /** Stable ID of a convention, e.g. `plain`, `redisson`, `curator-mutex`, `etcd-concurrency`. */
 export type ConventionId = string;
@@ -123,6 +122,19 @@ export interface ServerView {
     readonly lastHeardS: Known<number>;
     readonly lagBytes: Known<number>;
   };
+}
+
+/** A duration that lies between two bounds. It is exact if they are equal. */
+export interface TimeRange {
+  readonly minMs?: number | undefined;
+  readonly maxMs?: number | undefined;
+}
+
+export interface LockTimes {
+  readonly held?: TimeRange | undefined;
+  /** Since the last renewal, or since the grant if there was none. */
+  readonly sinceRenewal?: TimeRange | undefined;
+  readonly longestWait?: TimeRange | undefined;
 }
 
 export interface LockSnapshot {

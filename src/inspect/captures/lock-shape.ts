@@ -117,7 +117,7 @@ const waiters: z.ZodType<Waiters> = z.discriminatedUnion('kind', [
   unknownShape,
 ]);
 
-const span = z.object({ minMs: z.number().optional(), maxMs: z.number().optional() });
+const range = z.object({ minMs: z.number().optional(), maxMs: z.number().optional() });
 
 const chainLink: z.ZodType<ChainLink> = z.object({
   session: text,
@@ -181,7 +181,7 @@ export const lockShape: z.ZodType<LockSnapshot> = z
     blockedBy: text.optional(),
     fence: fenceShape,
     heldForMs: knownShape(z.number()),
-    bounds: z.object({ held: span.optional(), sinceRenewal: span.optional() }).optional(),
+    bounds: z.object({ held: range.optional(), sinceRenewal: range.optional() }).optional(),
     helpers: z.array(text),
     notes: z.array(z.object({ code: text, severity: z.enum(['info', 'warn']), text })),
     identity: identity.optional(),

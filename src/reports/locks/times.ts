@@ -3,23 +3,23 @@ import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
 import { earlierHoldsSentence, waiterCount } from '../../domain/lock/diagnosis.ts';
-import type { LockSnapshot } from '../../domain/lock/lock.ts';
+import type { LockSnapshot, LockTimes, TimeRange } from '../../domain/lock/lock.ts';
 import type { RecordedRenewals } from '../../domain/lock/recorded.ts';
-import { exactMs, timesOf, type LockTimes, type Span } from '../../domain/lock/times.ts';
+import { exactMs, timesOf } from '../../domain/lock/times.ts';
 
 /** Of two bounds, a cell has the lower one. */
-function spanWord(span: Span | undefined): string {
-  const { minMs = 0, maxMs } = span ?? {};
-  if (exactMs(span) !== undefined) return formatDuration(minMs);
+function rangeWord(range: TimeRange | undefined): string {
+  const { minMs = 0, maxMs } = range ?? {};
+  if (exactMs(range) !== undefined) return formatDuration(minMs);
   if (minMs > 0) return `≥${formatDuration(minMs)}`;
   return maxMs === undefined ? '?' : `≤${formatDuration(maxMs)}`;
 }
 
-function spanWords(span: Span): string {
-  const { minMs = 0, maxMs } = span;
-  return minMs > 0 && maxMs !== undefined && exactMs(span) === undefined
+function rangeWords(range: TimeRange): string {
+  const { minMs = 0, maxMs } = range;
+  return minMs > 0 && maxMs !== undefined && exactMs(range) === undefined
     ? `${formatDuration(minMs)} to ${formatDuration(maxMs)}`
-    : spanWord(span);
+    : rangeWord(range);
 }
 
 function isUnheld({ holders }: LockSnapshot): boolean {
@@ -27,26 +27,26 @@ function isUnheld({ holders }: LockSnapshot): boolean {
 }
 
 export function heldForWord(lock: LockSnapshot): string {
-  return isUnheld(lock) ? '–' : spanWord(timesOf(lock).held);
+  return isUnheld(lock) ? '–' : rangeWord(timesOf(lock).held);
 }
 
 export function renewedWord(lock: LockSnapshot): string {
   const { sinceRenewal } = timesOf(lock);
   const isNeverRenewed = lock.lease.kind === 'never' && sinceRenewal === undefined;
-  return isUnheld(lock) || isNeverRenewed ? '–' : spanWord(sinceRenewal);
+  return isUnheld(lock) || isNeverRenewed ? '–' : rangeWord(sinceRenewal);
 }
 
 export function waitedWord(lock: LockSnapshot): string {
   const hasNoWaiter = lock.waiters.kind !== 'unknown' && waiterCount(lock) === 0;
-  return hasNoWaiter ? '–' : spanWord(timesOf(lock).longestWait);
+  return hasNoWaiter ? '–' : rangeWord(timesOf(lock).longestWait);
 }
 
 /** Continues "held", as in "for 14m; the longest of 212 earlier holds was 3s". */
 export function heldSentence(lock: LockSnapshot): string | undefined {
   const { held } = timesOf(lock);
   const earlier = lock.recorded?.earlier;
-  if (earlier === undefined) return held && `for ${spanWords(held)}`;
-  return `for ${held ? spanWords(held) : 'an unknown time'}; ${earlierHoldsSentence(earlier)}`;
+  if (earlier === undefined) return held && `for ${rangeWords(held)}`;
+  return `for ${held ? rangeWords(held) : 'an unknown time'}; ${earlierHoldsSentence(earlier)}`;
 }
 
 /** Continues "renewed", as in "every 30s until 02:41:07Z, 14m ago". */
@@ -58,7 +58,7 @@ export function renewedSentence(lock: LockSnapshot): string | undefined {
   const ago =
     maxMs === undefined && minMs >= 1000
       ? `not in the last ${formatDuration(minMs)}`
-      : `${spanWords(sinceRenewal)} ago`;
+      : `${rangeWords(sinceRenewal)} ago`;
   if (renewals === undefined) return ago;
   const clock = new Date(Date.now() - minMs).toISOString().slice(11, 19);
   const last = exactMs(sinceRenewal) === undefined ? ', most recently' : ` until ${clock}Z,`;
@@ -71,7 +71,7 @@ function scheduleWords({ count, intervals }: RecordedRenewals): string {
 
 export function waitSentence(lock: LockSnapshot): string | undefined {
   const { longestWait } = timesOf(lock);
-  return longestWait && `the longest wait is ${spanWords(longestWait)}`;
+  return longestWait && `the longest wait is ${rangeWords(longestWait)}`;
 }
 
 /** For a release plan, whose guards report the observation. */
@@ -81,7 +81,7 @@ export function timeSentences(lock: LockSnapshot): readonly string[] {
   return [held === undefined ? [] : `held ${held}`, renewed ?? [], waitSentence(lock) ?? []].flat();
 }
 
-export function timesJson(lock: LockSnapshot): Readonly<Record<keyof LockTimes, Span | null>> {
+export function timesJson(lock: LockSnapshot): Readonly<Record<keyof LockTimes, TimeRange | null>> {
   const { held = null, sinceRenewal = null, longestWait = null } = timesOf(lock);
   return { held, sinceRenewal, longestWait };
 }

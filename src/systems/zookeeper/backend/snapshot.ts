@@ -21,7 +21,7 @@ import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../co
 import { childNamed } from '../conventions/children.ts';
 import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
 import { atLeast } from '../../../domain/lock/times.ts';
-import { ageMs, heldSpan, silenceMs } from './times.ts';
+import { ageMs, heldRange, silenceMs } from './times.ts';
 
 export interface Recognized {
   readonly convention: ZooKeeperConvention;
@@ -88,7 +88,7 @@ function boundsOf(
   const isWaiter = valueOf(holders)?.every((one) => one.record !== meant) === true;
   if (node === undefined || isWaiter) return undefined;
   return {
-    held: heldSpan(node, record),
+    held: heldRange(node, record),
     sinceRenewal: atLeast(silenceMs(node.ephemeralOwner, connections)),
   };
 }
