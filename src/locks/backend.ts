@@ -87,6 +87,8 @@ export interface ListTally {
   /** Other records that may be locks: they have a lock name, a random token, a lease or a session. */
   perhaps?: PossibleLocks;
   markers?: MarkerFamilies;
+  /** Like `markers`, but with a TTL. Most such records are data, so they are only ranked. */
+  expiringMarkers?: MarkerFamilies;
   /** Tables that have the columns of a lock table, but probably hold application data. */
   unreadTables?: Text[];
   undescribedTables?: readonly UndescribedTable[];

@@ -1,26 +1,26 @@
 /**
- * Collects the records that never expire and hold only a token, a flag or a time. A killed holder
+ * Collects the records that outlast a worker and hold only a token, a flag or a time. A killed holder
  * leaves such a marker under any name. Data looks the same, but has many keys with similar names.
  */
 import type { Marker } from '../domain/lock/lock.ts';
-import type { Text } from '../domain/text.ts';
 import { namesAccount, namesData, namesWork } from './conventions/lock-names.ts';
 
 const maxFamilies = 5000;
 const maxNamed = 10;
 
 export class MarkerFamilies {
-  readonly #families = new Map<string, Omit<Marker, 'count'> & { count: number }>();
+  readonly #families = new Map<string, Marker>();
   /** Includes the markers that are not named. */
   count = 0;
 
-  add(name: Text, holds: Marker['holds'], idleMs?: number): void {
+  /** The oldest member stands for its family. */
+  add(marker: Omit<Marker, 'count'>): void {
     this.count += 1;
-    const pattern = name.replace(/[^:/.]+/g, (part) => (/\d/.test(part) ? '*' : part));
+    const pattern = marker.name.replace(/[^:/.]+/g, (part) => (/\d/.test(part) ? '*' : part));
     const family = this.#families.get(pattern);
-    if (family !== undefined) family.count += 1;
-    else if (this.#families.size < maxFamilies)
-      this.#families.set(pattern, { name, holds, count: 1, idleMs });
+    if (family === undefined && this.#families.size >= maxFamilies) return;
+    const oldest = family === undefined || isOlder(marker, family) ? marker : family;
+    this.#families.set(pattern, { ...oldest, count: (family?.count ?? 0) + 1 });
   }
 
   /** One marker of each family, the most likely lock first. */
@@ -37,4 +37,9 @@ export class MarkerFamilies {
 export function doubtOf({ name, holds, count }: Marker): number {
   const signsOfData = [namesData(name), namesAccount(name), !namesWork(name), holds !== 'owner'];
   return Math.log10(count) + signsOfData.filter(Boolean).length;
+}
+
+/** A client that polls a key resets its idle time, but not its TTL. */
+function isOlder({ ttlMs, idleMs = 0 }: Omit<Marker, 'count'>, other: Marker): boolean {
+  return ttlMs === undefined ? idleMs > (other.idleMs ?? 0) : ttlMs < (other.ttlMs ?? Infinity);
 }

@@ -67,6 +67,9 @@ describe('Redis', () => {
       ['SET', 'autoclaim:taskiq:events', randomUUID().replaceAll('-', '')],
       ['SET', 'horizon:metrics:snapshot', '1'],
       ['SET', 'horizon:monitor:time-to-clear', '1', 'EX', '600'],
+      ['SET', 'uniqueness:sync_job:1', randomUUID(), 'EX', '86400'],
+      ['SET', 'uniqueness:sync_job:2', randomUUID(), 'EX', '85000'],
+      ['SET', 'apikey:billing', randomUUID(), 'EX', '86400'],
       ['SET', 'greeting', 'hello'],
       ...Array.from({ length: 50 }, (_, at) => ['SET', `article:${at}:published`, '1']),
     );
@@ -76,6 +79,11 @@ describe('Redis', () => {
       { name: 'autoclaim:taskiq:events', holds: 'owner' },
       { name: 'horizon:metrics:snapshot', holds: 'flag' },
       { count: 50 },
+    ]);
+    expect(summary.stuck?.ranking?.map(({ name }) => name)).toEqual([
+      'uniqueness:sync_job:2',
+      'autoclaim:taskiq:events',
+      'horizon:metrics:snapshot',
     ]);
     expect(stderr).toContain('fencepost show autoclaim:taskiq:events');
   });

@@ -4,7 +4,7 @@ import { valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import { renewalIsOverdue, seemsDead } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
-import { timesOf } from './times.ts';
+import { timesOf, rangeWord } from './times.ts';
 import type { EarlierHolds } from './recorded.ts';
 
 const hourMs = 3_600_000;
@@ -176,7 +176,7 @@ function holdNote(lock: LockSnapshot): LockNote | undefined {
   const earlier = lock.recorded?.earlier;
   if (earlier === undefined || compareHold(lock) !== 'unusual' || isElection(lock))
     return undefined;
-  const held = formatDuration(timesOf(lock).held?.minMs ?? 0);
+  const held = rangeWord(timesOf(lock).held);
   return warning('unusual-hold', `held for ${held}; ${earlierHoldsSentence(earlier)}`);
 }
 

@@ -75,7 +75,10 @@ export function renewalReasons(facts: HolderFacts, sample?: RenewalSample): read
   const standing = standingRenewal(facts, sample);
   if (standing !== undefined) {
     const ago = formatDuration(standing.agoMs);
-    return [...observed, `the holder renewed ${ago} ago, and the next renewal is not overdue`];
+    return [
+      ...observed,
+      `the holder was seen to renew ${ago} ago, and the next renewal is not overdue`,
+    ];
   }
   const silence =
     recordedLapse(facts) ??

@@ -1,7 +1,7 @@
 /** Adjusts a lock's leases for the time elapsed since it was read. Pure. */
 import { mapKnown, valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
-import type { LockDetail, LockSnapshot, ServerCopy, TimeRange } from './lock.ts';
+import type { LockDetail, LockSnapshot, ServerCopy, TimeBounds } from './lock.ts';
 import { atLeast, later, narrowed } from './times.ts';
 import type { RecordedGrant } from './recorded.ts';
 import type { Waiter } from './holder.ts';
@@ -81,16 +81,17 @@ export function lockNow<L extends LockSnapshot & Pick<LockDetail, 'copies'>>(
 
 /** Time counts as silence only if it was observed. */
 function agesNow(
-  { bounds, seenRenewal, recorded }: LockSnapshot,
+  lock: LockSnapshot,
   sample: RenewalSample | undefined,
   goneMs: number,
   nowMs: number,
 ): Pick<LockSnapshot, 'bounds' | 'seenRenewal' | 'recorded'> {
   const silentMs = sample?.outcome === 'not-renewed' ? Math.min(goneMs, sample.windowMs) : 0;
+  const { bounds, seenRenewal, recorded } = lock;
   const grant = recorded?.grant;
   return {
     bounds: {
-      held: later(bounds?.held, goneMs),
+      held: heldNow(lock, sample, goneMs),
       sinceRenewal:
         sinceSeenRenewal(sample, goneMs, nowMs) ??
         longerSilence(bounds?.sinceRenewal, silentMs, goneMs),
@@ -100,11 +101,21 @@ function agesNow(
   };
 }
 
+/** Without a token, what looks like a renewal can also be a new grant to the same owner. */
+function heldNow(
+  lock: LockSnapshot,
+  sample: RenewalSample | undefined,
+  goneMs: number,
+): TimeBounds | undefined {
+  const mayBeNew = sample?.lastRenewal !== undefined && serverToken(lock) === undefined;
+  return mayBeNew ? undefined : later(lock.bounds?.held, goneMs);
+}
+
 function sinceSeenRenewal(
   sample: RenewalSample | undefined,
   goneMs: number,
   nowMs: number,
-): TimeRange | undefined {
+): TimeBounds | undefined {
   const last = sample?.lastRenewal;
   if (last !== undefined)
     return { minMs: Math.round(nowMs - last.beforeMs), maxMs: Math.round(nowMs - last.afterMs) };
@@ -112,10 +123,10 @@ function sinceSeenRenewal(
 }
 
 function longerSilence(
-  before: TimeRange | undefined,
+  before: TimeBounds | undefined,
   silentMs: number,
   goneMs: number,
-): TimeRange | undefined {
+): TimeBounds | undefined {
   const { minMs = 0, maxMs } = before ?? {};
   return narrowed(
     atLeast(minMs + silentMs),

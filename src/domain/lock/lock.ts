@@ -93,7 +93,7 @@ export function isOtherRecord({ recognition, notes }: LockSnapshot): boolean {
   );
 }
 
-/** A record without a lock's name that never expires, and holds what a lock would. */
+/** A record without a lock's name that never expires or expires late, and holds what a lock would. */
 export interface Marker {
   readonly name: Text;
   readonly holds: 'owner' | 'flag' | 'time';
@@ -101,6 +101,7 @@ export interface Marker {
   readonly count: number;
   /** No client has accessed it for at least this long. */
   readonly idleMs?: number | undefined;
+  readonly ttlMs?: number | undefined;
 }
 
 /** The server that replied. Shown with every result. */
@@ -125,16 +126,16 @@ export interface ServerView {
 }
 
 /** A duration that lies between two bounds. It is exact if they are equal. */
-export interface TimeRange {
+export interface TimeBounds {
   readonly minMs?: number | undefined;
   readonly maxMs?: number | undefined;
 }
 
 export interface LockTimes {
-  readonly held?: TimeRange | undefined;
+  readonly held?: TimeBounds | undefined;
   /** Since the last renewal, or since the grant if there was none. */
-  readonly sinceRenewal?: TimeRange | undefined;
-  readonly longestWait?: TimeRange | undefined;
+  readonly sinceRenewal?: TimeBounds | undefined;
+  readonly longestWait?: TimeBounds | undefined;
 }
 
 export interface LockSnapshot {

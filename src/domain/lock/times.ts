@@ -1,29 +1,38 @@
 /** How long a lock has been held, unrenewed and waited for. Most sources give only a bound. Pure. */
 import type { Known } from '../known.ts';
-import type { LockSnapshot, LockTimes, TimeRange } from './lock.ts';
+import type { LockSnapshot, LockTimes, TimeBounds } from './lock.ts';
+import { formatDuration } from '../duration.ts';
 
-export function exactly(ms: number | undefined): TimeRange | undefined {
+export function exactly(ms: number | undefined): TimeBounds | undefined {
   return ms === undefined || ms < 0 ? undefined : { minMs: Math.round(ms), maxMs: Math.round(ms) };
 }
 
 /** A lower bound of zero says nothing. */
-export function atLeast(ms: number | undefined): TimeRange | undefined {
+export function atLeast(ms: number | undefined): TimeBounds | undefined {
   return ms === undefined || ms <= 0 ? undefined : { minMs: Math.round(ms) };
 }
 
 /** Servers report these times in whole seconds, so closer bounds count as one value. */
 const resolutionMs = 1500;
 
-export function exactMs({ minMs, maxMs }: TimeRange = {}): number | undefined {
+export function exactMs({ minMs, maxMs }: TimeBounds = {}): number | undefined {
   if (minMs === undefined || maxMs === undefined) return undefined;
   return maxMs - minMs <= resolutionMs ? minMs : undefined;
 }
 
+/** Of two bounds, this prints the lower one. */
+export function rangeWord(range: TimeBounds | undefined): string {
+  const { minMs = 0, maxMs } = range ?? {};
+  if (exactMs(range) !== undefined) return formatDuration(minMs);
+  if (minMs > 0) return `≥${formatDuration(minMs)}`;
+  return maxMs === undefined ? '?' : `≤${formatDuration(maxMs)}`;
+}
+
 /** What two sources show together. If they contradict each other, the first one counts. */
 export function narrowed(
-  first: TimeRange | undefined,
-  second: TimeRange | undefined,
-): TimeRange | undefined {
+  first: TimeBounds | undefined,
+  second: TimeBounds | undefined,
+): TimeBounds | undefined {
   if (first === undefined || second === undefined) return first ?? second;
   const minMs = Math.max(first.minMs ?? 0, second.minMs ?? 0);
   const maxMs = Math.min(first.maxMs ?? Infinity, second.maxMs ?? Infinity);
@@ -31,7 +40,7 @@ export function narrowed(
   return maxMs === Infinity ? { minMs } : { minMs, maxMs };
 }
 
-export function later(range: TimeRange | undefined, byMs: number): TimeRange | undefined {
+export function later(range: TimeBounds | undefined, byMs: number): TimeBounds | undefined {
   const add = (ms: number | undefined): number | undefined =>
     ms === undefined ? undefined : Math.round(ms + byMs);
   return range && { minMs: add(range.minMs), maxMs: add(range.maxMs) };
@@ -52,12 +61,12 @@ export function timesOf(lock: LockSnapshot): LockTimes {
   };
 }
 
-function rangeOf(duration: Known<number>): TimeRange | undefined {
+function rangeOf(duration: Known<number>): TimeBounds | undefined {
   if (duration.kind === 'unknown') return undefined;
   return duration.kind === 'known' ? exactly(duration.value) : { minMs: duration.value };
 }
 
-function longestWaitOf({ waiters, chain = [], blockedBy }: LockSnapshot): TimeRange | undefined {
+function longestWaitOf({ waiters, chain = [], blockedBy }: LockSnapshot): TimeBounds | undefined {
   const queue = waiters.kind === 'exact' ? waiters.list : [];
   // The chain of a blocked holder also has sessions that do not wait for this lock.
   const waits = queue.some(hasWaited) || blockedBy !== undefined ? queue : chain.slice(1);

@@ -14,7 +14,7 @@ import { valueOf } from '../../domain/known.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
 import { grantOf, type Subject } from './observe.ts';
 import { serverToken } from '../../domain/lock/lock-now.ts';
-import { timesOf } from '../../domain/lock/times.ts';
+import { timesOf, rangeWord } from '../../domain/lock/times.ts';
 
 const inspectionsInFlight = 4;
 
@@ -26,9 +26,9 @@ export function hasHoldLimit(lock: LockSnapshot): boolean {
 
 /** For a hold whose length, or a lower bound of it, is known. */
 export function withStoredExcess(lock: LockSnapshot, maxHoldMs: number): LockSnapshot {
-  const heldMs = timesOf(lock).held?.minMs ?? 0;
-  return heldMs > maxHoldMs && hasHoldLimit(lock)
-    ? withExcess(lock, `held for ${formatDuration(heldMs)}, which exceeds --max-hold`)
+  const { held } = timesOf(lock);
+  return (held?.minMs ?? 0) > maxHoldMs && hasHoldLimit(lock)
+    ? withExcess(lock, `held for ${rangeWord(held)}, which exceeds --max-hold`)
     : lock;
 }
 

@@ -6,6 +6,7 @@ import { doubtOf } from '../../locks/markers.ts';
 import type { Subject } from './observe.ts';
 import { suspicionOf, suspicionOfMarker } from './suspicion.ts';
 import { verdictOf } from './verdict.ts';
+import { warning } from '../../domain/lock/diagnosis.ts';
 
 /** Each lock is compared with this many others. */
 const maxPeers = 200;
@@ -13,8 +14,9 @@ const maxPeers = 200;
 /** Stuck locks keep their order, and come first. The others follow by suspicion. */
 export function ranked(subjects: readonly Subject[]): readonly Subject[] {
   const peers = subjects.slice(-maxPeers);
+  const markers = subjects.flatMap(({ marker }) => marker ?? []);
   const scoreOf = (subject: Subject): number => {
-    if (subject.marker !== undefined) return suspicionOfMarker(subject.marker);
+    if (subject.marker !== undefined) return suspicionOfMarker(subject.marker, markers);
     if (verdictOf(subject).verdict === 'stuck') return Number.MAX_VALUE;
     // Locks that differ only by the moment of their read keep their order.
     return Math.round(20 * suspicionOf(subject, peers)) / 20;
@@ -36,6 +38,8 @@ export function deservesRow(marker: Marker): boolean {
 export function markerSubject(marker: Marker, server: ServerView, target: number): Subject {
   const gap = { kind: 'unknown', reason: 'not recognized as a lock' } as const;
   const title = 'possible lock';
+  const { ttlMs } = marker;
+  const text = `has ${ttlMs === undefined ? 'no' : 'a long'} TTL, and a value that a lock could have`;
   return {
     target,
     marker,
@@ -43,7 +47,7 @@ export function markerSubject(marker: Marker, server: ServerView, target: number
     undecided: undefined,
     lock: {
       ref: { name: marker.name },
-      state: 'no-ttl',
+      state: ttlMs === undefined ? 'no-ttl' : 'held',
       recognition: {
         convention: unrecognized,
         title,
@@ -53,19 +57,13 @@ export function markerSubject(marker: Marker, server: ServerView, target: number
       },
       mode: 'exclusive',
       holders: gap,
-      lease: { kind: 'never' },
+      lease: ttlMs === undefined ? { kind: 'never' } : { kind: 'ttl', ttlMs, grantedMs: gap },
       waiters: gap,
       fence: gap,
       heldForMs: gap,
       bounds: { held: atLeast(marker.idleMs) },
       helpers: [],
-      notes: [
-        {
-          code: 'no-ttl',
-          severity: 'warn',
-          text: 'never expires, and has a value that a lock could have',
-        },
-      ],
+      notes: [warning(ttlMs === undefined ? 'no-ttl' : 'long-ttl', text)],
       identity: undefined,
       server,
     },

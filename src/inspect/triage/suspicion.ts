@@ -14,9 +14,10 @@ const points = {
   missedRenewal: 5,
   symptom: 3,
   waiters: 2,
+  severalWaiters: 1,
   signOfData: -2,
   election: -3,
-  renewed: -3,
+  renewed: -2,
   usualHold: -4,
   moved: -20,
 } as const;
@@ -38,6 +39,7 @@ export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): n
     missedRenewal: hasMissedRenewal(subject),
     symptom: symptomsOf(lock).some((code) => !queueSymptoms.includes(code)),
     waiters: waiterCount(lock) > 0,
+    severalWaiters: waiterCount(lock) > 1,
     signOfData: lock.recognition.confidence === 'low',
     election: isElection(lock),
     renewed: sample?.outcome === 'renewed' || standingRenewal(lock, sample) !== undefined,
@@ -57,11 +59,16 @@ export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): n
 /** They only repeat that the lock has waiters. */
 const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue'];
 
-export function suspicionOfMarker(marker: Marker): number {
+/** Few markers are locks, so each likelier one is a further sign that this one is data. */
+export function suspicionOfMarker(marker: Marker, all: readonly Marker[]): number {
+  const position = all.toSorted((a, b) => markerPoints(b) - markerPoints(a)).indexOf(marker);
+  return markerPoints(marker) + points.signOfData * position;
+}
+
+function markerPoints(marker: Marker): number {
   const ageMs = Math.min(Math.max(minAgeMs, marker.idleMs ?? 0), maxDoubtfulAgeMs);
-  return (
-    points.symptom + magnitude(dayMs) + 2 * magnitude(ageMs) + points.signOfData * doubtOf(marker)
-  );
+  const asLock = points.symptom + magnitude(marker.ttlMs ?? dayMs) + 2 * magnitude(ageMs);
+  return asLock + points.signOfData * doubtOf(marker);
 }
 
 /** 0 for no time, 1 for about ten seconds, 5 for a day. */

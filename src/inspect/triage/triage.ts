@@ -93,7 +93,11 @@ export class Triage {
     const waitedMs = await this.#lookAgain(backends, sampledMs, signal);
     const observedMs = sampledMs + waitedMs + (await this.#timeHolds(backends, signal));
     // A listing is not atomic. A cycle counts only if none of its locks has changed hands since.
-    for (const [subject, note] of inCycles(this.#subjects.filter((one) => one.isInCycle === true)))
+    const ended = this.#subjects.filter(({ hasMoved, seemsMoved }) => hasMoved ?? seemsMoved);
+    for (const [subject, note] of inCycles(
+      this.#subjects.filter((one) => one.isInCycle === true),
+      ended,
+    ))
       subject.lock = withNotes(subject.lock, [note]);
     const ranked: { subject: Subject; rank: number; waiters: number }[] = [];
     for (const subject of this.#subjects.filter(({ isGone }) => isGone !== true)) {
@@ -200,10 +204,16 @@ export class Triage {
 }
 
 /** Session IDs are comparable only within one target. */
-function* inCycles(subjects: readonly Subject[]): Generator<readonly [Subject, LockNote]> {
+function* inCycles(
+  subjects: readonly Subject[],
+  ended: readonly Subject[] = [],
+): Generator<readonly [Subject, LockNote]> {
   for (const target of new Set(subjects.map((one) => one.target))) {
     const own = subjects.filter((one) => one.target === target);
-    const notes = findWaitCycles(own.map(({ detail, lock }) => detail ?? lock));
+    const notes = findWaitCycles(
+      own.map(({ detail, lock }) => detail ?? lock),
+      ended.filter((one) => one.target === target).map(({ lock }) => lock),
+    );
     for (const subject of own) {
       const note = notes.get(subject.lock.ref.name);
       if (note !== undefined) yield [subject, note];

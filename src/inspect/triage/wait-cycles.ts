@@ -13,20 +13,36 @@ interface Vertex {
   readonly previous: Vertex[];
 }
 
-/** Returns a note for each lock in a cycle, by name. Locks that only wait for a cycle have none. */
-export function findWaitCycles(locks: readonly LockSnapshot[]): ReadonlyMap<string, LockNote> {
+/**
+ * Returns a note for each lock in a cycle, by name. Locks that only wait for a cycle have none.
+ * @param ended grants that have ended since. A blocked thread releases nothing, so their sessions have several threads.
+ */
+export function findWaitCycles(
+  locks: readonly LockSnapshot[],
+  ended: readonly LockSnapshot[] = [],
+): ReadonlyMap<string, LockNote> {
+  const busy = new Set(ended.flatMap((lock) => [...holdingSessions(lock)]));
   const notes = new Map<string, LockNote>();
   for (const component of strongComponents(buildGraph(locks))) {
     const members = [...component].filter(({ isLock }) => isLock);
     const successors = new Map<Vertex | undefined, Vertex | undefined>(
       [...component].map((vertex) => [vertex, vertex.next.find((one) => component.has(one))]),
     );
+    // One thread waits for only one lock.
+    const isShared = [...component].some(
+      ({ isLock, name, next }) => !isLock && (busy.has(name) || next.length > 1),
+    );
     for (const lock of members) {
       const holder = successors.get(lock);
       const awaited = successors.get(holder);
       if (holder === undefined || awaited === undefined) continue;
       const text = `cycle of ${members.length} locks: holder ${holder.name} waits for ${awaited.name}`;
-      notes.set(lock.name, warning('wait-cycle', text));
+      notes.set(
+        lock.name,
+        isShared
+          ? warning('holder-waits', `${text}, but threads share these sessions`)
+          : warning('wait-cycle', text),
+      );
     }
   }
   return notes;
@@ -42,6 +58,12 @@ function sessionOf(
   return lease?.kind === 'ttl' ? lease.id : undefined;
 }
 
+function holdingSessions({ holders, lease }: LockSnapshot): ReadonlySet<string> {
+  return new Set(
+    (valueOf(holders) ?? []).flatMap((one) => sessionOf(one, one.lease ?? lease) ?? []),
+  );
+}
+
 function buildGraph(locks: readonly LockSnapshot[]): readonly Vertex[] {
   const sessions = new Map<string, Vertex>();
   const session = (name: string): Vertex => {
@@ -53,12 +75,13 @@ function buildGraph(locks: readonly LockSnapshot[]): readonly Vertex[] {
     from.next.push(to);
     to.previous.push(from);
   };
-  return locks.flatMap(({ ref, mode, holders, waiters, lease }) => {
+  return locks.flatMap((snapshot) => {
+    const { ref, mode, holders, waiters } = snapshot;
     const holds = valueOf(holders) ?? [];
     // Any holder of a semaphore can unblock its waiters.
     if (waiters.kind !== 'exact' || (mode === 'semaphore' && holds.length > 1)) return [];
     const lock: Vertex = { name: ref.name, isLock: true, next: [], previous: [] };
-    const holding = new Set(holds.flatMap((one) => sessionOf(one, one.lease ?? lease) ?? []));
+    const holding = holdingSessions(snapshot);
     for (const name of holding) link(lock, session(name));
     for (const waiter of waiters.list) {
       const name = sessionOf(waiter, waiter.lease);

@@ -257,7 +257,7 @@ export function summaryLines(summary: ListSummary): readonly string[] {
     ...claimLines(summary.claims, summary.targetFlags),
     ...(summary.hints ?? []),
     ...tailLines(summary),
-    ...markerLines(summary.stuck, summary.targetFlags),
+    ...markerLines(summary.stuck),
   ];
   return [parts.join(' · '), ...lines];
 }

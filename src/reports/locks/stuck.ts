@@ -11,7 +11,6 @@ import {
 } from '../../domain/lock/lock.ts';
 import { chainLines } from './chain.ts';
 import { groupBy } from '../../domain/group-by.ts';
-import { shellQuote } from '../../platform/terminal/escape.ts';
 import { needsAttention } from '../../domain/lock/diagnosis.ts';
 import { timesJson } from './times.ts';
 
@@ -134,27 +133,18 @@ export function unobservedLines(undecided: readonly Undecided[]): readonly strin
 }
 
 /** Names the markers that have no row in the table. */
-export function markerLines(
-  summary: StuckSummary | undefined,
-  targetFlags: readonly string[] = [],
-): readonly string[] {
+export function markerLines(summary: StuckSummary | undefined): readonly string[] {
   const { count = 0, likeliest: all = [] } = summary?.markers ?? {};
   const inTable = new Set(summary?.ranking?.map(({ name }) => name));
   const likeliest = all.filter(({ name }) => !inTable.has(name));
-  const [first] = likeliest;
-  if (first === undefined) return [];
+  if (likeliest.length === 0) return [];
   const names = likeliest.map(
-    (one) =>
-      `${one.name} (${one.holds}${one.count > 1 ? `, and ${countWord(one.count - 1)} similar` : ''})`,
+    (one) => `${one.name}${one.count > 1 ? ` (and ${countWord(one.count - 1)} similar)` : ''}`,
   );
   const rest = all.reduce((left, one) => left - one.count, count);
   const more = rest > 0 ? ` and ${countWord(rest)} more` : '';
-  const flags = [...targetFlags, ...(first.holds === 'owner' ? [] : ['--convention plain'])];
-  const name = shellQuote(first.name);
-  const words = first.name.startsWith('-') ? [...flags, '--', name] : [name, ...flags];
   return [
-    `not ranked: ${names.join(', ')}${more}: no TTL, and a value that a lock could have; may be application data`,
-    `  fencepost show ${words.join(' ')}`,
+    `not ranked: ${names.join(', ')}${more}: these keys never expire, but are probably application data`,
   ];
 }
 
@@ -180,7 +170,10 @@ export function doubtLines(locks: readonly DiagnosedLock[]): readonly string[] {
     .filter(({ lock }, at) => at === 0 || needsAttention(lock))
     .slice(0, maxChecked)
     .flatMap((one) => {
-      const data = mayBeData(one.lock) ? '; may be application data' : '';
+      const data =
+        mayBeData(one.lock) && one.diagnosis.evidence === noEvidence
+          ? '; may be application data'
+          : '';
       return [
         `undecided: ${labelOf(one.lock)}: ${evidenceOf(one)}${data}`,
         ...indentedChain(one.lock),

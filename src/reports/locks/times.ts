@@ -3,19 +3,11 @@ import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
 import { earlierHoldsSentence, waiterCount } from '../../domain/lock/diagnosis.ts';
-import type { LockSnapshot, LockTimes, TimeRange } from '../../domain/lock/lock.ts';
+import type { LockSnapshot, LockTimes, TimeBounds } from '../../domain/lock/lock.ts';
 import type { RecordedRenewals } from '../../domain/lock/recorded.ts';
-import { exactMs, timesOf } from '../../domain/lock/times.ts';
+import { exactMs, timesOf, rangeWord } from '../../domain/lock/times.ts';
 
-/** Of two bounds, a cell has the lower one. */
-function rangeWord(range: TimeRange | undefined): string {
-  const { minMs = 0, maxMs } = range ?? {};
-  if (exactMs(range) !== undefined) return formatDuration(minMs);
-  if (minMs > 0) return `≥${formatDuration(minMs)}`;
-  return maxMs === undefined ? '?' : `≤${formatDuration(maxMs)}`;
-}
-
-function rangeWords(range: TimeRange): string {
+function rangeWords(range: TimeBounds): string {
   const { minMs = 0, maxMs } = range;
   return minMs > 0 && maxMs !== undefined && exactMs(range) === undefined
     ? `${formatDuration(minMs)} to ${formatDuration(maxMs)}`
@@ -81,7 +73,9 @@ export function timeSentences(lock: LockSnapshot): readonly string[] {
   return [held === undefined ? [] : `held ${held}`, renewed ?? [], waitSentence(lock) ?? []].flat();
 }
 
-export function timesJson(lock: LockSnapshot): Readonly<Record<keyof LockTimes, TimeRange | null>> {
+export function timesJson(
+  lock: LockSnapshot,
+): Readonly<Record<keyof LockTimes, TimeBounds | null>> {
   const { held = null, sinceRenewal = null, longestWait = null } = timesOf(lock);
   return { held, sinceRenewal, longestWait };
 }

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Span } from '../../../src/domain/lock/times.ts';
+import type { TimeBounds } from '../../../src/domain/lock/lock.ts';
 import type { JavaThread } from '../../contract/locks/real-clients/jvm.ts';
 import { fencepost, startFencepost } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
@@ -63,7 +63,7 @@ interface Scene {
 
 interface LockJson {
   readonly expect: string;
-  readonly times: Readonly<Record<'held' | 'sinceRenewal' | 'longestWait', Span | null>>;
+  readonly times: Readonly<Record<'held' | 'sinceRenewal' | 'longestWait', TimeBounds | null>>;
   readonly heldForMs: { readonly kind: string };
   readonly liveness?: { readonly verdict: string };
 }
@@ -162,7 +162,7 @@ afterAll(async () => {
 });
 
 /** Whether the time from one of the events to some moment of the command lies within the span. */
-function agrees(span: Span | null, events: readonly Period[], command: Period): boolean {
+function agrees(span: TimeBounds | null, events: readonly Period[], command: Period): boolean {
   if (span === null) return true;
   const { minMs = 0, maxMs = Infinity } = span;
   return events.some(

@@ -88,9 +88,11 @@ export class StuckListing {
       this.#isShared.set(name, this.#isShared.has(name));
   }
 
-  addMarkers({ markers, server }: ListTally, target: number): void {
+  addMarkers({ markers, expiringMarkers, server }: ListTally, target: number): void {
     const origin = server ?? { endpoint: this.#origin(target).target, role: unknown('not read') };
-    for (const marker of markers?.likeliest().filter(deservesRow) ?? [])
+    for (const marker of [markers, expiringMarkers].flatMap(
+      (all) => all?.likeliest().filter(deservesRow) ?? [],
+    ))
       this.#markers.push(markerSubject(marker, origin, target));
   }
 
@@ -106,7 +108,9 @@ export class StuckListing {
     const ordered = ranked(await this.#withDetails(ranked(wanted)));
     this.#remember(ordered);
     const listed = await this.#listSymptoms(ordered, output);
-    const rows = await this.#rowsOf(ordered, listed);
+    // A lock that has changed hands is not stuck.
+    const held = ordered.filter(({ hasMoved }) => hasMoved !== true);
+    const rows = await this.#rowsOf(held, listed);
     if (this.#isTable) for (const row of rows) await sink.lock(row);
     const stuck = [...listed.values()].filter(isStuck);
     const undecided = rows.filter((row) => !isStuck(row));
@@ -115,7 +119,7 @@ export class StuckListing {
     );
     const lacksVerdicts = save !== undefined || this.#options.output === 'name';
     totals.setStuck({ ...summary, confirmed: stuck.length, ranking: rows.map(rankedJson) }, [
-      ...(this.#isTable && ordered.length > rows.length
+      ...(this.#isTable && held.length > rows.length
         ? [`the table has the ${rows.length} most suspicious locks; --limit N shows more`]
         : []),
       ...cureLines(stuck),

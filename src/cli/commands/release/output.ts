@@ -153,10 +153,15 @@ export function reasonFlags(
   overridden: readonly Guard[] = refusedBy,
 ): readonly string[] {
   const { reason, overrides, holderStopped } = request;
-  const soft = overridden.filter(
-    ({ level, name, settledBy }) => level === 'soft' && name !== 'row-state' && !settledBy,
+  // Nobody should be asked to state that a holder has stopped if it was just seen at work.
+  const isWorking = refusedBy.some(
+    ({ name, state }) => state === 'refused' && ['no-renewal', 'owner-connection'].includes(name),
   );
-  const states = holderStopped !== undefined || overridden.some(({ settledBy }) => settledBy);
+  const settled = overridden.filter(({ settledBy }) => settledBy !== undefined && !isWorking);
+  const soft = overridden.filter(
+    (guard) => guard.level === 'soft' && guard.name !== 'row-state' && !settled.includes(guard),
+  );
+  const states = holderStopped !== undefined || settled.length > 0;
   // The statement also serves as the reason.
   const hasReason =
     reason === undefined ? !states && refusedBy.length > 0 : reason !== holderStopped;

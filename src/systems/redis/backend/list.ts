@@ -273,8 +273,15 @@ class Chooser {
       isClaimed: isClaimed || mayLimitWork(record),
     });
     const holds = this.#query.withMarkers === true ? markerContent(record) : undefined;
-    if (holds !== undefined)
-      (this.#tally.markers ??= new MarkerFamilies()).add(record.key, holds, minIdleMs(record));
+    if (holds === undefined) return;
+    const { key: name, ttlMs } = record;
+    const kind = ttlMs === undefined ? 'markers' : 'expiringMarkers';
+    (this.#tally[kind] ??= new MarkerFamilies()).add({
+      name,
+      holds,
+      ttlMs,
+      idleMs: minIdleMs(record),
+    });
   }
 
   #isLock(record: RedisRecord, recognized: Candidate['recognized']): boolean {

@@ -170,9 +170,12 @@ const prose = /^[a-z]+ [a-z]+[ :,]/i;
 /** What clients store if they need no owner: a constant, or the time of the expiry. */
 const placeholder = /^(?:true|locked?|[\d.]+)$/i;
 
-/** What a string without a TTL holds, if a lock could hold the same. */
+/** What a string holds, if a lock could hold the same. */
 export function markerContent({ value, ttlMs }: RedisRecord): Marker['holds'] | undefined {
-  if (value === undefined || ttlMs !== undefined) return undefined;
+  if (value === undefined) return undefined;
+  // Caches and rate limiters are full of flags and times that expire.
+  if (ttlMs !== undefined)
+    return ttlMs > unnamedOwnerMaxTtlMs && looksLikeOwner(value) ? 'owner' : undefined;
   if (/^(?:1|true|yes|lock(?:ed)?|busy|running|processing)$/i.test(value)) return 'flag';
   if (/^(?:[12]\d{9}(?:\d{3}|\.\d+)?|2\d{3}-\d\d-\d\d[T ][\d:.Z +-]+)$/.test(value)) return 'time';
   return looksLikeOwner(value) ? 'owner' : undefined;

@@ -9,6 +9,7 @@ import type { SessionClaim, Claims, Gap, Reader, DatabaseSession } from './diale
 import { GrantIdentity } from './grant.ts';
 import type { Origin } from './row-snapshot.ts';
 import type { WaitGraph } from './wait-graph.ts';
+import { atLeast } from '../../../domain/lock/times.ts';
 
 export interface SessionLock {
   readonly ref: LockRef;
@@ -27,6 +28,14 @@ export function ownerOf({ session }: SessionClaim): Text {
 export function describeSession({ id, details }: DatabaseSession): string {
   const visible = Object.entries(details).filter(([, value]) => value !== null && value !== '');
   return stringToText([`session ${id}`, ...visible.map((entry) => entry.join(' '))].join(', '));
+}
+
+const idleResolutionMs = 1000;
+
+/** A statement took the lock, so it has been held for at least as long as its session has been idle. */
+function boundsOf(holder: SessionLock['claims'][number] | undefined): LockSnapshot['bounds'] {
+  if (holder === undefined || !('id' in holder.session)) return undefined;
+  return { held: atLeast((holder.session.idleMs ?? 0) - idleResolutionMs) };
 }
 
 /** @param all every claim on the server, to name the other locks of the holder */
@@ -62,6 +71,7 @@ export function sessionSnapshot(
     waiters: waitersOf(lock, graph),
     fence: { kind: 'none' },
     heldForMs: unknown('the server does not record when it granted the lock'),
+    bounds: boundsOf(only),
     helpers: [],
     notes: [
       ...holders.flatMap((claim) => holderNotes(claim, reader)),

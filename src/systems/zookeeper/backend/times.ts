@@ -3,7 +3,7 @@ import { valueOf, type Known } from '../../../domain/known.ts';
 import { exactly } from '../../../domain/lock/times.ts';
 import type { MemberConnection } from '../client/member-connection.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
-import type { TimeRange } from '../../../domain/lock/lock.ts';
+import type { TimeBounds } from '../../../domain/lock/lock.ts';
 
 /** ZooKeeper does not report its clock, so this uses the local one. A future time shows that they differ. */
 export function ageMs(node: ZooKeeperChild | undefined): number | undefined {
@@ -12,7 +12,7 @@ export function ageMs(node: ZooKeeperChild | undefined): number | undefined {
 }
 
 /** A contender gets the lock when its node is created, or later, when another node is deleted. */
-export function heldRange(holder: ZooKeeperChild, record: ZooKeeperRecord): TimeRange | undefined {
+export function heldRange(holder: ZooKeeperChild, record: ZooKeeperRecord): TimeBounds | undefined {
   const maxMs = ageMs(holder);
   if (maxMs === undefined) return undefined;
   // Clients can take and free a persistent node by rewriting it.

@@ -10,7 +10,7 @@ export function describeWatching(world: World): void {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const sample = await world.backend.sample(await world.look(grant.ref), 1_500, forever);
       expect(sample).toMatchObject({ outcome: 'not-renewed', renewals: { value: 0 } });
-      expect(judgeLiveness([], sample).verdict).toBe('undecided');
+      expect(judgeLiveness({}, sample).verdict).toBe('undecided');
       await world.seeder.end(grant);
     });
 

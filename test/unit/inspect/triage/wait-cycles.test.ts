@@ -27,3 +27,12 @@ test('a lock between two cycles, or one that its own session waits for, is in no
   ]);
   expect([...found.keys()].sort()).toEqual(['a', 'b', 'c', 'd']);
 });
+
+test('a cycle is no evidence if one of its sessions has several threads', () => {
+  const cycle = [lock('a', '1', '2'), lock('b', '2', '1')];
+  const codeOf = (...args: Parameters<typeof findWaitCycles>) =>
+    findWaitCycles(...args).get('a')?.code;
+  expect(codeOf(cycle, [lock('released', '3')])).toBe('wait-cycle');
+  expect(codeOf(cycle, [lock('released', '1')])).toBe('holder-waits');
+  expect(codeOf([...cycle, lock('also awaited', '3', '1')])).toBe('holder-waits');
+});
