@@ -256,7 +256,7 @@ class Pursuit {
     this.#locks.listed(first.locks, first.complete, first.startedMs);
     this.#writes.listed(first.startedMs);
     this.#lookedMs = first.endedMs;
-    return { target: this.#backend.display, at: new Date().toISOString(), ...first, appeared };
+    return { target: this.#backend.display, at: wallTime(first.endedMs), ...first, appeared };
   }
 
   #found(listed: Listed | FencepostError): void {
@@ -296,7 +296,7 @@ class Pursuit {
     this.#locks.postpone(notes.unread);
     const read = refs.filter(({ name }) => !notes.unread.has(name));
     const gone = this.#locks.reread(read, locks);
-    const [target, at] = [this.#backend.display, new Date().toISOString()];
+    const [target, at] = [this.#backend.display, wallTime(endedMs)];
     return {
       target,
       startedMs,
@@ -310,6 +310,11 @@ class Pursuit {
       appeared,
     };
   }
+}
+
+/** On a busy machine, a poll may have ended a while ago. */
+function wallTime(monotonicMs: number): string {
+  return new Date(Date.now() - (performance.now() - monotonicMs)).toISOString();
 }
 
 type Listed = Pick<Observation, 'startedMs' | 'endedMs' | 'locks' | 'complete'>;

@@ -174,9 +174,10 @@ function agrees(span: TimeBounds | null, events: readonly Period[], command: Per
 function checkTimes(
   { times }: LockJson,
   lock: HeldLock,
-  { sentMs }: LoggedClient,
+  holder: LoggedClient,
   command: Period,
 ): void {
+  const sentMs = holder.sentMs(lock.name);
   const last = sentMs.findLastIndex((ms) => ms < command.fromMs - toleranceMs);
   const log = {
     held: [lock.acquired],

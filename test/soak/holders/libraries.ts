@@ -35,7 +35,7 @@ export const libraries: readonly Library[] = [
 
 export interface LoggedClient extends Jvm {
   /** When it sent a request that takes or renews a lease. Most libraries do not report their renewals. */
-  readonly sentMs: readonly number[];
+  sentMs(name: string): readonly number[];
 }
 
 const installed = new Map<Library['driver'], Promise<ClientCommand>>();
@@ -45,11 +45,11 @@ export async function startClient(
   lab: Lab,
   leaseMs: number,
 ): Promise<LoggedClient> {
-  const sentMs: number[] = [];
+  const sent: { readonly atMs: number; readonly text: string }[] = [];
   const relay = createServer((client) => {
     const server = connect(lab.servers[0]?.port ?? 0, '127.0.0.1');
     client.on('data', (bytes) => {
-      if (system !== 'redis' || bytes.includes('lock-')) sentMs.push(Date.now());
+      sent.push({ atMs: Date.now(), text: bytes.toString() });
     });
     client.on('error', () => server.destroy()).pipe(server);
     server.on('error', () => client.destroy()).pipe(client);
@@ -63,7 +63,9 @@ export async function startClient(
   const client = await startJvm({ ...command, args: command.args.with(-1, `127.0.0.1:${port}`) });
   return {
     ...client,
-    sentMs,
+    // Only Redis renews a lock by its name.
+    sentMs: (name) =>
+      sent.filter(({ text }) => system !== 'redis' || text.includes(name)).map(({ atMs }) => atMs),
     async kill() {
       await client.kill();
       relay.close();

@@ -86,5 +86,8 @@ function compareTtls(before: TtlDeadline, now: TtlDeadline, unmovedAtMs: number)
   if (now.ttlMs <= 0) return { kind: 'lapsed', silentMs };
   if (fallMs >= now.fromMs - before.toMs - slackMs) return { kind: 'unmoved', silentMs };
   const usedMs = Math.max(before.fullMs, now.fullMs) - now.ttlMs;
+  const hasRisen = fallMs < unmovedAtMs - before.toMs - slackMs;
+  // A step of the local clock also moves the deadline, but it neither raises nor refills the TTL.
+  if (!hasRisen && usedMs > now.toMs - unmovedAtMs + slackMs) return { kind: 'unknown' };
   return { kind: 'renewed', atMs: Math.max(unmovedAtMs, now.fromMs - usedMs) };
 }

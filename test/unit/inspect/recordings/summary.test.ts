@@ -118,6 +118,13 @@ describe('the current grant', () => {
     }
   });
 
+  test('is not renewed by a step of the local clock', () => {
+    const fixed = renewing(0);
+    expect(started().poll(0, 60, fixed).read(63, fixed(61))?.grant).toEqual({
+      heldForMs: known(63_000),
+    });
+  });
+
   test('is not renewed by an etcd election', () => {
     const inTerm = (epoch: string, ttlMs: number): LockSnapshot => ({
       ...lockOf({ fence: 7n }),
