@@ -48,6 +48,8 @@ export interface MemberPoll<Member, T> {
   readonly unanswered: (member: Member) => T;
   /** How long to wait for the others, once half of the members have answered. */
   readonly graceMs: number;
+  /** How long to wait for that half after the first answer. Default: until the queries end. */
+  readonly minorityWaitMs?: number | undefined;
 }
 
 /**
@@ -56,10 +58,11 @@ export interface MemberPoll<Member, T> {
  */
 export async function pollMembers<Member extends object, T>(
   members: readonly Member[],
-  { query, isAnswer, unanswered, graceMs }: MemberPoll<Member, T>,
+  { query, isAnswer, unanswered, graceMs, minorityWaitMs }: MemberPoll<Member, T>,
 ): Promise<T[]> {
   const startedMs = performance.now();
   const results = new Map<Member, T>();
+  const firstAnswered = deferred<undefined>();
   const halfAnswered = deferred<undefined>();
   const onlySuspectsLeft = deferred<undefined>();
   let answers = 0;
@@ -74,6 +77,7 @@ export async function pollMembers<Member extends object, T>(
       results.set(member, result);
       noteSilence(member, !isAnswer(result) && performance.now() - startedMs > graceMs);
       if (isAnswer(result)) answers += 1;
+      if (answers > 0) firstAnswered.resolve(undefined);
       if (answers * 2 >= members.length) halfAnswered.resolve(undefined);
       if (answers > 0 && members.every((one) => results.has(one) || suspects.has(one)))
         onlySuspectsLeft.resolve(undefined);
@@ -83,7 +87,9 @@ export async function pollMembers<Member extends object, T>(
     all,
     onlySuspectsLeft.promise.then(() => resultWithin(all, suspectGraceMs)),
   ]);
-  await Promise.race([responsive, halfAnswered.promise]);
+  const enough = Promise.race([responsive, halfAnswered.promise]);
+  await Promise.race([enough, firstAnswered.promise]);
+  await (minorityWaitMs === undefined ? enough : resultWithin(enough, minorityWaitMs));
   await resultWithin(responsive, graceMs);
   isOver = true;
   for (const member of members) if (!results.has(member)) noteSilence(member, true);

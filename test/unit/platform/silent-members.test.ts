@@ -13,12 +13,17 @@ const never = () => deferred<never>().promise;
 const answering = (text: string) => ({ reply: () => Promise.resolve(text) });
 const longerThanTheTestMs = 3_600_000;
 
-function poll(members: readonly { reply(): Promise<string> }[], graceMs: number) {
+function poll(
+  members: readonly { reply(): Promise<string> }[],
+  graceMs: number,
+  minorityWaitMs?: number,
+) {
   return pollMembers(members, {
     query: (member) => member.reply(),
     isAnswer: (text) => text !== 'refused',
     unanswered: () => 'silent',
     graceMs,
+    minorityWaitMs,
   });
 }
 
@@ -34,6 +39,11 @@ describe('pollMembers', () => {
     late.resolve('a');
     expect(await poll(members, longerThanTheTestMs)).toEqual(['a', 'b', 'c']);
     expect(responsiveFirst(members)[0]).toBe(silent);
+  });
+
+  test('can limit the wait for a silent majority', async () => {
+    const members = [answering('a'), { reply: never }, { reply: never }];
+    expect(await poll(members, 1, 1)).toEqual(['a', 'silent', 'silent']);
   });
 
   test('does not settle for the answer of a minority', async () => {

@@ -4,6 +4,9 @@ import { neverAborted, untilAborted } from '../../../domain/waiting.ts';
 import { headStartMs, pollMembers } from '../../../platform/silent-members.ts';
 import type { RedisConnectionOptions } from './session.ts';
 
+/** Frozen hosts can silence most sentinels. A longer wait for a route would use up a lease. */
+const minorityWaitMs = 2000;
+
 /** Returns each server's reply or error, in order. */
 export function pollServers<Server extends { readonly endpoint: string }, T>(
   servers: readonly Server[],
@@ -22,6 +25,7 @@ export function pollServers<Server extends { readonly endpoint: string }, T>(
       }),
     // A lock client only needs a route. Other callers also report which servers agree.
     graceMs: asApplication === true ? headStartMs : connectTimeoutMs / 2,
+    minorityWaitMs: asApplication === true ? minorityWaitMs : undefined,
   });
   return untilAborted(poll, signal);
 }
