@@ -74,5 +74,8 @@ export async function untilProven(
 }
 
 function isUnproven({ problem, violations }: TrialReport): boolean {
-  return violations.length === 0 && problem?.code === 'fault-not-proven';
+  return (
+    violations.length === 0 &&
+    ['fault-not-proven', 'point-not-reached'].includes(problem?.code ?? '')
+  );
 }

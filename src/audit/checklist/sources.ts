@@ -118,5 +118,5 @@ export function answerResult(answer: Answer, nowMs: number): SourceResult {
     const next = 'review the answer and sign it again';
     return { source: who, state: 'stale', text: `expired on ${expires}: ${words}`, next };
   }
-  return { source: who, state: satisfied ? 'ok' : 'contradicted', text: words };
+  return { source: who, state: satisfied ? 'ok' : 'contradicted', text: words, isAnswer: true };
 }

@@ -104,6 +104,8 @@ export interface SourceResult {
   readonly need?: NeededEvidence | undefined;
   /** The fault to repeat on the team's own servers, because the lab cannot replace this result. */
   readonly serverFault?: string | undefined;
+  /** It is the signed answer of its point. */
+  readonly isAnswer?: true;
   /** The run whose report shows the violation. */
   readonly runId?: string;
 }

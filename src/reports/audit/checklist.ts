@@ -84,7 +84,8 @@ export function renderChecklist(
 }
 
 function blockers({ state, sources }: PointResult): readonly SourceResult[] {
-  const blocking: readonly SourceState[] = ['contradicted', 'missing', 'stale', 'unknown'];
+  const isSigned = sources.some(({ isAnswer }) => isAnswer === true);
+  const blocking = ['contradicted', 'missing', 'stale', ...(isSigned ? [] : ['unknown'])];
   return sources.filter((one) => state !== 'answered' && blocking.includes(one.state));
 }
 
