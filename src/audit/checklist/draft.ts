@@ -83,6 +83,7 @@ const exampleLines = [
   '    #   expires: "2027-06-01"',
   `    #   text: ${exampleAnswer.text}`,
   '    #   link: https://tickets.example.com/OPS-88',
+  '    #   acceptsRisks: false # true also accepts the risks that are listed for this point',
 ];
 
 function answerLines({ satisfied, link, ...answer }: Answer): readonly string[] {

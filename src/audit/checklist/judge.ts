@@ -31,7 +31,6 @@ export function judgeChecklist(checklist: Checklist, saved: SavedEvidence): Chec
     at: new Date(evidence.nowMs).toISOString(),
     verdict: has('failed') ? 'failed' : has('unanswered') ? 'unanswered' : 'passed',
     ...overviewOf(checklist, results, tracks, evidence),
-    points: results,
     decisions: decisionSeeds,
   };
 }

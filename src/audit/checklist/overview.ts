@@ -15,10 +15,7 @@ import { isProgramUntested, testedFaults, untestedFaults } from './tested-faults
 import type { CaseTrack } from './tracks.ts';
 import { pointIds } from '../../domain/audit/point-ids.ts';
 
-type Overview = Omit<
-  ChecklistReport,
-  'service' | 'file' | 'at' | 'verdict' | 'points' | 'decisions'
->;
+type Overview = Omit<ChecklistReport, 'service' | 'file' | 'at' | 'verdict' | 'decisions'>;
 
 export function overviewOf(
   checklist: Checklist,
@@ -43,6 +40,12 @@ export function overviewOf(
         cases.map((one) => ({ ...one, problems: [...one.problems, ...result.problems] })),
       ),
     ),
+    points: points.map((point) => ({
+      ...point,
+      areRisksAccepted: risks.every(
+        (risk) => risk.isAccepted || risk.points?.includes(point.id) !== true,
+      ),
+    })),
     risks: risks.map(({ text }) => text),
     acceptedRisks: risks.filter(({ isAccepted }) => isAccepted).map(({ text }) => text),
     isProgramUntested: isProgramUntested(tracks),

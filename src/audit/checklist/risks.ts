@@ -16,6 +16,7 @@ import { isOnOwnServers, type CaseTrack } from './tracks.ts';
 export interface Risk {
   readonly text: string;
   readonly isAccepted: boolean;
+  readonly points?: readonly PointId[];
 }
 
 /** The risks of the code come before those of the audit, because the page opens with only a few. */
@@ -50,6 +51,7 @@ function pointRisks(
     .filter(({ source }) => source.startsWith('check ') === areChecks);
   return [...groupBy(risks, sentenceOf)].map(([text, same]) => ({
     text: `${same.length > 1 ? 'Points' : 'Point'} ${same.map(({ point }) => point.number).join(', ')}: ${text}`,
+    points: same.map(({ point }) => point.id),
     isAccepted: same.some(
       ({ state, point }) => state === 'tolerated' || state === 'unknown' || accepts(point.id),
     ),

@@ -116,6 +116,8 @@ export interface PointResult {
   readonly question: string;
   readonly state: 'answered' | 'failed' | 'unanswered';
   readonly sources: readonly SourceResult[];
+  /** Also true if it has none. */
+  readonly areRisksAccepted?: boolean;
   /** What the tests saw that helps to answer the question. */
   readonly observed?: readonly string[];
 }

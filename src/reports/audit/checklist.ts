@@ -180,9 +180,9 @@ function questionLines(
 
 /** A point that is answered in spite of a risk is not a plain "yes". */
 export function wordOf(point: PointResult): string {
-  return point.state === 'answered' && risksOfPoint(point).length > 0
-    ? 'RISK'
-    : pointWords[point.state];
+  if (point.state !== 'answered' || risksOfPoint(point).length === 0)
+    return pointWords[point.state];
+  return point.areRisksAccepted === true ? 'yes*' : 'RISK';
 }
 
 /** Whether to ship. */
@@ -203,7 +203,7 @@ export function decisionSpan(report: ChecklistReport): TonedText {
 }
 
 export function toneOf(point: PointResult): Tone {
-  if (wordOf(point) === pointWords.answered) return 'good';
+  if (point.state === 'answered' && wordOf(point) !== 'RISK') return 'good';
   return point.state === 'failed' ? 'bad' : 'warn';
 }
 
@@ -228,7 +228,7 @@ export function countsText({ points, acceptedRisks }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
   const accepted =
-    acceptedRisks.length === 0 ? '' : ` · ${amount(acceptedRisks.length, 'risk')} accepted`;
+    acceptedRisks.length === 0 ? '' : ` · ${amount(acceptedRisks.length, 'risk')} accepted (*)`;
   return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open${accepted}`;
 }
 

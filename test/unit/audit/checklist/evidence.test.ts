@@ -47,11 +47,16 @@ const answer = {
 };
 
 /** Every point is signed, because a signature must not hide a gap either. */
-function judge({ audits, runs, tests, changedFile, files: folder }: Saved) {
+function judge({ audits, runs, tests, changedFile, files: folder }: Saved, acceptsRisks = false) {
   const points = new Map(
     pointIds.map((id) => [
       id,
-      { checks: checks[id] ?? [], scenarios: [], maxAgeMs: 7 * dayMs, answer },
+      {
+        checks: checks[id] ?? [],
+        scenarios: [],
+        maxAgeMs: 7 * dayMs,
+        answer: { ...answer, acceptsRisks },
+      },
     ]),
   );
   return judgeChecklist(
@@ -232,3 +237,17 @@ test('with statements alone, a signature does not hide that the program was not 
     acceptedRisks: [],
   });
 });
+
+test.each([true, false])(
+  'an answer with acceptsRisks: %s decides on the risks of its point',
+  (accepts) => {
+    const { risks, acceptedRisks, points } = judge(
+      { ...original, tests: [], files: [['wallet']] },
+      accepts,
+    );
+    expect([acceptedRisks, points.at(-1)?.areRisksAccepted]).toEqual([
+      accepts ? risks : [],
+      accepts,
+    ]);
+  },
+);
