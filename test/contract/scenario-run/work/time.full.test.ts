@@ -46,9 +46,14 @@ test('a reaper that reads and then writes can free a finished job', async () => 
       'UPDATE job SET taken = now() WHERE taken IS NULL RETURNING taken',
       'UPDATE job SET done = done + 1 WHERE taken = ${taken}',
     ],
-    reap: [['SELECT id FROM job WHERE done = 0 AND is_old(taken)', 'UPDATE job SET taken = NULL']],
+    reap: [
+      'SELECT id FROM job WHERE done = 0 AND is_old(taken) FOR UPDATE',
+      'UPDATE job SET taken = NULL',
+    ],
   };
-  expect((await firstViolation(await prepare({ work })))?.taken).toBe('AABAABBCCCC');
+  expect((await firstViolation(await prepare({ work, maxPause: '6m' })))?.taken).toBe(
+    'AABBAABBCCCC',
+  );
 });
 
 test('the job of a crashed worker is not lost while its lease lasts', async () => {
