@@ -1,6 +1,6 @@
 /** What ran where, and what did not run. */
 import type { SourceResult, TestedFaults } from '../../domain/audit/checklist.ts';
-import { appFaultNames, runsInLab, statementFaults } from '../../domain/faults/table.ts';
+import { appFaultNames, runsInLab, defaultStatementFaults } from '../../domain/faults/table.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { caseServersText } from '../../domain/result/result.ts';
 import { allFaults } from '../../domain/run/app-faults.ts';
@@ -30,7 +30,9 @@ export function untestedFaults(tracks: readonly CaseTrack[]): readonly string[] 
         .flatMap(({ servers, result }) => (servers.place === 'lab' ? result.omissions : []))
         .map(({ name }) => name.replace(`${subject}.`, ''))
         .filter(runsInLab);
-      const all = own.some(({ code }) => code === 'program') ? appFaultNames : statementFaults;
+      const all = own.some(({ code }) => code === 'program')
+        ? appFaultNames
+        : defaultStatementFaults;
       const untested = all.filter(
         (fault) => !skipped.includes(fault) && !own.some((one) => one.fault === fault),
       );

@@ -32,6 +32,10 @@ const constantTokens: Tokens = ['1', '1'];
 const writtenOnlyNote =
   'Without the lock, nothing is violated in the order of the steps. The work has too many other orders to run them.';
 
+export function runsOnlyItsSteps({ steps }: Pick<Scenario, 'steps'>, work: CompiledWork): boolean {
+  return steps.length > 0 && hasTooManyOrders(work);
+}
+
 export async function runControl(
   open: OpenWork & OrderSpace,
   { invariants, steps }: Scenario,
@@ -40,7 +44,7 @@ export async function runControl(
   const { work, time } = open;
   const mutate = noLockControl;
   let doubt: string | undefined;
-  const isWrittenOnly = steps.length > 0 && hasTooManyOrders(work);
+  const isWrittenOnly = runsOnlyItsSteps({ steps }, work);
   const orders = isWrittenOnly ? [] : ordersOf(open, constantTokens, 'overlap');
   for (const order of steps.length === 0 ? orders : [writtenOrder(work, steps), ...orders]) {
     const { violated, doubt: own } = await play(order, time.isReal);

@@ -8,8 +8,8 @@ import { untilAborted } from '../../domain/waiting.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import type { CustomChecks } from '../resource/scenario-checks.ts';
 import { badWork, type CompiledWork, type CompiledOperation } from './compile.ts';
-import { runControl } from './control.ts';
-import { inTurnOrder, operationPairs, hasTooManyOrders } from './orders.ts';
+import { runControl, runsOnlyItsSteps } from './control.ts';
+import { inTurnOrder, operationPairs, hasTooManyOrders, timeless } from './orders.ts';
 import { Replayer, type PlayOrder } from './replayer.ts';
 import { runSetup, type OpenWork } from './reset.ts';
 import { findLineups, type OrderSpace } from './third-holder.ts';
@@ -60,7 +60,9 @@ export async function prepareWork(
     );
   }
   return replayer.series(signal, async (play) => {
-    const time = await findTakeoverTime(open, scenario, play);
+    const time = runsOnlyItsSteps(scenario, work)
+      ? timeless
+      : await findTakeoverTime(open, scenario, play);
     const { lineups, leftOut } = await findLineups(work, play);
     const space = { ...open, time, lineups };
     let report: Promise<ControlReport> | undefined;
