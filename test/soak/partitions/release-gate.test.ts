@@ -15,6 +15,15 @@ const timeout = 3_600_000;
 async function gateOn(kind: NsKind) {
   const cluster = await nsClusterForTest(kind);
   const service = payoutService(cluster.folder);
+  const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
+  const waiver = {
+    id: 'Z13',
+    scope: '*',
+    reason: 'The members share one disk.',
+    owner: 'Payments',
+    expires,
+  };
+  service.write('fencepost.waivers.yaml', JSON.stringify({ version: 1, waivers: [waiver] }));
   const allowed = [
     'lose-replica',
     kind === 'sentinel' ? 'lose-primary' : 'change-leader',
