@@ -1,5 +1,5 @@
 /** What the user's own statements require of a database. `systems/sql/` implements it. */
-import type { RejectionKind } from '../domain/run/sql-work.ts';
+import type { WorkRejection } from '../domain/run/sql-work.ts';
 import type { RestoreData } from './server-data.ts';
 import type { ServerDescription, SqlRow } from './services.ts';
 
@@ -60,7 +60,7 @@ export interface WorkDatabase {
   readonly describe?: () => Promise<ServerDescription>;
   openSession(): Promise<WorkSession>;
   /** Undefined if the error shows a mistake in the statement, or a failure of the server. */
-  rejectionOf(error: unknown): RejectionKind | undefined;
+  rejectionOf(error: unknown): WorkRejection | undefined;
   close(): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import { mapKnown, valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import type { LockDetail, LockSnapshot, ServerCopy, TimeBounds } from './lock.ts';
 import { atLeast, later, narrowed } from './times.ts';
-import type { RecordedGrant } from './recorded.ts';
+import type { GrantInRecording } from './recorded.ts';
 import type { Waiter } from './holder.ts';
 
 /** Returns the selected holder's own lease, or else the record's. */
@@ -135,11 +135,11 @@ function longerSilence(
 }
 
 function grantNow(
-  { heldForMs, renewals, ...rest }: RecordedGrant,
+  { heldForMs, renewals, ...rest }: GrantInRecording,
   sample: RenewalSample | undefined,
   goneMs: number,
   silentMs: number,
-): RecordedGrant {
+): GrantInRecording {
   const isRenewed = sample?.outcome === 'renewed' || sample?.lastRenewal !== undefined;
   return {
     ...rest,

@@ -3,7 +3,7 @@ import type { Fence } from './fence.ts';
 import type { ChainLink, Holder, Waiters } from './holder.ts';
 import type { Known } from '../known.ts';
 import type { Lease, SeenRenewal } from './lease.ts';
-import type { RecordedLock } from './recorded.ts';
+import type { LockInRecording } from './recorded.ts';
 import type { ReleasedRecord } from './release.ts';
 import type { Text } from '../text.ts';
 
@@ -158,7 +158,7 @@ export interface LockSnapshot {
   readonly heldForMs: Known<number>;
   /** For a lease without a known TTL: the stored value that each renewal changes. */
   readonly renewalStamp?: string | undefined;
-  readonly recorded?: RecordedLock | undefined;
+  readonly recorded?: LockInRecording | undefined;
   /** What the server's metadata and our own observations show. Read it with `timesOf`. */
   readonly bounds?: Omit<LockTimes, 'longestWait'> | undefined;
   /** A renewal of this grant that an earlier command saw. */

@@ -1,14 +1,14 @@
 /** What a recording knows about a lock that has just been read. Ages are counted back from that read. */
 import type { Known } from '../known.ts';
 
-export interface RecordedLock {
+export interface LockInRecording {
   /** Missing unless the recording is shown to describe the grant that was read. */
-  readonly grant?: RecordedGrant | undefined;
+  readonly grant?: GrantInRecording | undefined;
   /** The earlier holds whose start and end were both recorded. */
   readonly earlier?: EarlierHolds | undefined;
 }
 
-export interface RecordedGrant {
+export interface GrantInRecording {
   /** A lower bound if the start was not recorded. */
   readonly heldForMs: Known<number>;
   readonly renewals?: RecordedRenewals | undefined;

@@ -80,9 +80,9 @@ export const rejectionKinds = [
   'lock-busy',
   'raised',
 ] as const;
-export type RejectionKind = (typeof rejectionKinds)[number];
+export type WorkRejection = (typeof rejectionKinds)[number];
 /** Programs repeat a transaction after these. */
-export const abortKinds: readonly RejectionKind[] = ['deadlock', 'serialization'];
+export const abortKinds: readonly WorkRejection[] = ['deadlock', 'serialization'];
 
 /** `unfinished`: the fault had another outcome the second time, or its scenario did not end. */
 export const confirmations = ['confirmed', 'contradicted', 'unfinished'] as const;
@@ -99,7 +99,7 @@ export interface OrdersReport {
   readonly skipped?: number | undefined;
   readonly violated: number;
   /** In the orders that ran. */
-  readonly errors?: Readonly<Partial<Record<RejectionKind, number>>> | undefined;
+  readonly errors?: Readonly<Partial<Record<WorkRejection, number>>> | undefined;
   readonly retries?: number | undefined;
   /** The orders in which the first holder lost an advisory lock with its session. */
   readonly sessionsEnded?: number | undefined;
@@ -144,7 +144,7 @@ export interface StatementReport {
   readonly result: string;
   /** The rows that it returned or matched, if the database counts them. */
   readonly rowCount?: number | undefined;
-  readonly error?: RejectionKind | undefined;
+  readonly error?: WorkRejection | undefined;
 }
 
 /** `a` for the first statement of a transaction. */

@@ -5,7 +5,7 @@ import { applyPoll, type Change } from './changes.ts';
 import { follow, type FollowOptions } from './follow.ts';
 import { copyMemory, nothingSeen, type Memory, type Observation } from './observation.ts';
 import type { ClusterIdentity } from '../../locks/lineage.ts';
-import { ClusterCheck } from './cluster-check.ts';
+import { LineageCheck } from './lineage-check.ts';
 
 /** One poll of a target, its changes and the resulting state. */
 export interface Watched {
@@ -79,7 +79,7 @@ async function* watchOne(
   signal: AbortSignal,
 ): AsyncGenerator<Watched> {
   const memory = copyMemory(options.remembered ?? nothingSeen);
-  const check = options.identifiesCluster === true ? new ClusterCheck(backend) : undefined;
+  const check = options.identifiesCluster === true ? new LineageCheck(backend) : undefined;
   for await (const poll of follow(backend, options, signal)) {
     const cluster = await check?.after(poll, signal);
     yield { backend, look: poll, cluster, changes: applyPoll(memory, poll), memory };

@@ -7,7 +7,7 @@ import {
   abortKinds,
   rejectionKinds,
   type HolderRelation,
-  type RejectionKind,
+  type WorkRejection,
 } from '../../domain/run/sql-work.ts';
 
 /** A single shard can have orders without the cell of their fault. */
@@ -71,7 +71,7 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
   ].flat();
 }
 
-const rejectionWords: Readonly<Record<RejectionKind, string>> = {
+const rejectionWords: Readonly<Record<WorkRejection, string>> = {
   deadlock: 'deadlock',
   serialization: 'serialization failure',
   'duplicate-key': 'duplicate key',
@@ -82,7 +82,7 @@ const rejectionWords: Readonly<Record<RejectionKind, string>> = {
 
 /** Faults share their orders, so each count is that of the fault with the most. */
 export function errorNotes(cells: readonly CellReport[]): readonly string[] {
-  const countOf = (kind: RejectionKind): number =>
+  const countOf = (kind: WorkRejection): number =>
     Math.max(
       0,
       ...cells.map(

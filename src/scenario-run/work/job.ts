@@ -9,7 +9,7 @@ import {
   noRow,
   abortKinds,
   sessionEnded,
-  type RejectionKind,
+  type WorkRejection,
 } from '../../domain/run/sql-work.ts';
 import { stringToText } from '../../domain/text.ts';
 import { type CompiledOperation, type CompiledStatement, stepsTo } from './compile.ts';
@@ -102,7 +102,7 @@ export class Job {
   }
 
   /** Ends the work at its current step. */
-  end(outcome: 'rejected' | 'failed', result: string, error?: RejectionKind): void {
+  end(outcome: 'rejected' | 'failed', result: string, error?: WorkRejection): void {
     if (this.ended !== undefined) return;
     const entry = this.#recordFailure({ outcome, result, error });
     this.ended = { outcome, detail: `statement ${entry?.statement ?? ''}: ${result}` };

@@ -9,8 +9,8 @@ const maxInterleavings = 1000;
 const maxOrders = 20_000;
 
 /** In the order of their grants. */
-export type Holders = readonly [Holder, Holder, ...Holder[]];
-export type Holder = Required<WorkHolder>;
+export type Holders = readonly [OrderHolder, OrderHolder, ...OrderHolder[]];
+export type OrderHolder = Required<WorkHolder>;
 export type Tokens = readonly (string | null)[];
 
 export interface StatementOrder extends Takeover {
@@ -23,7 +23,7 @@ export interface StatementOrder extends Takeover {
 
 /** Written steps can have more workers, with any names. Its turns are the `owner` of each. */
 export type AnyOrder = Omit<StatementOrder, 'holders'> & {
-  readonly holders: readonly Holder[];
+  readonly holders: readonly OrderHolder[];
 };
 
 /** What a takeover means for statements that read the clock. */
@@ -45,7 +45,7 @@ export const growingTokens: Tokens = ['1', '2'];
 
 /** Every pair of operations. If the statements can tell the workers apart, each is the victim once. */
 export function holderPairs(work: CompiledWork, tokens: Tokens): readonly Holders[] {
-  const holder = (workers: string, at: number, operation: CompiledOperation): Holder => {
+  const holder = (workers: string, at: number, operation: CompiledOperation): OrderHolder => {
     const worker = workers.charAt(at);
     return { worker, owner: worker, attempt: at + 1, fence: tokens[at] ?? null, operation };
   };
@@ -133,7 +133,7 @@ export function simplestFirst(orders: readonly StatementOrder[]): readonly State
 }
 
 /** The number of steps up to each commit. */
-export function commitSteps({ operation }: Holder): readonly number[] {
+export function commitSteps({ operation }: OrderHolder): readonly number[] {
   return operation.stops.flatMap(({ statement }, index) =>
     statement === undefined ? index + 1 : [],
   );

@@ -15,7 +15,7 @@ import { isDataCheck, withInvariants, workEnv } from './checks.ts';
 import { usesValue } from './compile.ts';
 import { Interleaver, stuckMs } from './interleaver.ts';
 import { KnownOrders } from './known-orders.ts';
-import type { AnyOrder, Holder } from './orders.ts';
+import type { AnyOrder, OrderHolder } from './orders.ts';
 import { resetter, type OpenWork } from './reset.ts';
 import { amount } from '../../domain/amount.ts';
 
@@ -198,8 +198,8 @@ async function takeTurns(
 }
 
 function isWorking(
-  holder: Holder | undefined,
-  active: readonly Holder[],
+  holder: OrderHolder | undefined,
+  active: readonly OrderHolder[],
   interleaver: Interleaver,
 ): boolean {
   return (
@@ -210,7 +210,7 @@ function isWorking(
 
 /** @param done the number of turns that each holder has taken */
 async function takeTurn(
-  holder: Holder,
+  holder: OrderHolder,
   done: Map<string, number>,
   { interleaver, checks }: Pick<Playing, 'interleaver' | 'checks'>,
   isLast: boolean,

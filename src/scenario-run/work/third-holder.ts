@@ -10,7 +10,7 @@ import {
   pairOrders,
   simplestFirst,
   upTo,
-  type Holder,
+  type OrderHolder,
   type StatementOrder,
   type TakeoverTime,
   type Tokens,
@@ -22,7 +22,7 @@ const maxOperations = 5;
 
 /** The operations of A, B and C. */
 type Lineup = readonly [CompiledOperation, CompiledOperation, CompiledOperation];
-type Trio = readonly [Holder, Holder, Holder];
+type Trio = readonly [OrderHolder, OrderHolder, OrderHolder];
 
 /** What determines the orders of a file, besides the outcome of a fault. */
 export interface OrderSpace {
@@ -52,7 +52,7 @@ export async function findLineups(
     );
   for (const lineup of allLineups(work)) {
     const holders = trioOf(lineup, growingTokens);
-    const inTurn = (some: readonly Holder[]): ReturnType<PlayOrder> =>
+    const inTurn = (some: readonly OrderHolder[]): ReturnType<PlayOrder> =>
       play({ holders: some, turns: some.map(allTurns).join(''), elapsedMs: 0 });
     const [two, three] = [await inTurn(holders.slice(0, 2)), await inTurn(holders)];
     const counted =
@@ -87,7 +87,7 @@ function trioOf([a, b, c]: Lineup, [first = null, second = null]: Tokens): Trio 
     attempt: number,
     fence: string | null,
     operation: CompiledOperation,
-  ): Holder => ({ worker, owner: worker, attempt, fence, operation });
+  ): OrderHolder => ({ worker, owner: worker, attempt, fence, operation });
   return [
     holder('A', 1, first, a),
     holder('B', 2, second, b),
@@ -95,7 +95,7 @@ function trioOf([a, b, c]: Lineup, [first = null, second = null]: Tokens): Trio 
   ];
 }
 
-function allTurns({ worker, operation }: Holder): string {
+function allTurns({ worker, operation }: OrderHolder): string {
   return worker.repeat(operation.stops.length);
 }
 

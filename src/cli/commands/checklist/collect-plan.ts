@@ -28,14 +28,17 @@ import { scenarioArgument } from './next-steps.ts';
 import type { ChecklistOptions } from './options.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 
-export interface Job extends Pick<SubjectFile, 'name' | 'file' | 'isApplication' | 'faults'> {
+export interface CollectJob extends Pick<
+  SubjectFile,
+  'name' | 'file' | 'isApplication' | 'faults'
+> {
   readonly column?: string | undefined;
   /** The checklist lists this scenario, which may be about the servers themselves. */
   readonly isListed?: boolean;
 }
 
 /** One `run` or `test`. */
-export interface Step {
+export interface CollectStep {
   /** Otherwise, it uses the servers of the command line. */
   readonly isInLab: boolean;
   readonly faults?: readonly string[];
@@ -52,7 +55,7 @@ export interface Collection {
   evidence: ServiceEvidence;
 }
 
-export function jobsOf({ checklist, servers, evidence }: Collection): readonly Job[] {
+export function jobsOf({ checklist, servers, evidence }: Collection): readonly CollectJob[] {
   const { identify, files } = evidence;
   const fits = (kind: string): boolean =>
     [undefined, identify(servers.kind ?? '')?.system].includes(identify(kind)?.system);
@@ -71,7 +74,7 @@ export function jobsOf({ checklist, servers, evidence }: Collection): readonly J
 }
 
 /** Each step is planned from the results of those before it. */
-export function stepsOf(job: Job, collection: Collection): Iterable<Step> {
+export function stepsOf(job: CollectJob, collection: Collection): Iterable<CollectStep> {
   return job.isApplication ? testSteps(job, collection) : scenarioSteps(job, collection);
 }
 
@@ -80,7 +83,7 @@ function exploresInLab({ compose, allowWrites = [] }: ChecklistOptions): boolean
   return compose === undefined && !allowWrites.includes(lockChannel);
 }
 
-function* testSteps(job: Job, collection: Collection): Iterable<Step> {
+function* testSteps(job: CollectJob, collection: Collection): Iterable<CollectStep> {
   const { checklist, servers, options, evidence } = collection;
   const isInLab = exploresInLab(options);
   const standing = standingOf(servers, evidence);
@@ -106,7 +109,7 @@ function* testSteps(job: Job, collection: Collection): Iterable<Step> {
 }
 
 /** A scenario injects each fault once, so it can run on the team's servers as a whole. */
-function* scenarioSteps(job: Job, collection: Collection): Iterable<Step> {
+function* scenarioSteps(job: CollectJob, collection: Collection): Iterable<CollectStep> {
   const { servers, options, evidence } = collection;
   const { allow = [], lab = false } = options;
   const mayUseLab = job.isListed !== true && exploresInLab(options);
@@ -123,7 +126,7 @@ function* scenarioSteps(job: Job, collection: Collection): Iterable<Step> {
 
 /** The results of the job's file and column, without those of some third cluster. */
 function tracksOf(
-  job: Job,
+  job: CollectJob,
   { checklist, servers, evidence }: Collection,
   select = allTracks,
 ): readonly CaseTrack[] {

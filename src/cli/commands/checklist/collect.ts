@@ -15,8 +15,8 @@ import {
   newResults,
   stepsOf,
   type Collection,
-  type Job,
-  type Step,
+  type CollectJob,
+  type CollectStep,
 } from './collect-plan.ts';
 import type { ChecklistOptions } from './options.ts';
 
@@ -62,7 +62,7 @@ export async function collect(
   return failure;
 }
 
-function* allSteps(collection: Collection, io: Io): Iterable<readonly [Job, Step]> {
+function* allSteps(collection: Collection, io: Io): Iterable<readonly [CollectJob, CollectStep]> {
   for (const job of jobsOf(collection)) {
     let isCurrent = true;
     for (const step of stepsOf(job, collection)) {
@@ -73,14 +73,14 @@ function* allSteps(collection: Collection, io: Io): Iterable<readonly [Job, Step
   }
 }
 
-function stepText({ isInLab, faults, trials }: Step): string {
+function stepText({ isInLab, faults, trials }: CollectStep): string {
   const items = (faults ?? trials)?.join(', ');
   return `running ${isInLab ? 'in the lab' : 'on your servers'}${items === undefined ? '' : `: ${items}`}`;
 }
 
 /** A program that works on the team's servers may have a part of their address in its code. */
 function explainLabFailure(
-  { isApplication }: Job,
+  { isApplication }: CollectJob,
   { servers, evidence }: Collection,
   before: SavedEvidence,
   io: Io,
@@ -118,8 +118,14 @@ function inLab({
 
 /** Its report goes to standard error, because the output is the checklist. */
 function runStep(
-  { file, column, isApplication }: Job,
-  { isInLab, faults = [], trials, laterTrials = 0, leftMs }: Step & { readonly leftMs: number },
+  { file, column, isApplication }: CollectJob,
+  {
+    isInLab,
+    faults = [],
+    trials,
+    laterTrials = 0,
+    leftMs,
+  }: CollectStep & { readonly leftMs: number },
   { servers: { kind = '' }, options }: Collection,
   io: Io,
 ): Promise<ExitCode> {

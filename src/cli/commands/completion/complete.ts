@@ -28,7 +28,8 @@ export function completeWords(
   const current = words.at(-1) ?? '';
   const place = placeAfter(program, words.slice(0, -1));
   const { command, pending } = place;
-  if (pending !== undefined) return matching(valuesOf(pending), current);
+  if (pending !== undefined && isValueOf(pending, current))
+    return matching(valuesOf(pending), current);
   if (current.startsWith('-') && !place.onlyOperands) return matching(optionsOf(command), current);
   if (place.operands === 0 && command.commands.length > 0) {
     return matching(commandsOf(command), current);
@@ -53,18 +54,26 @@ function placeAfter(program: Command, words: readonly string[]): Place {
 }
 
 function step(place: Place, word: string): Place {
-  if (place.pending !== undefined) return { ...place, pending: undefined };
+  if (place.pending !== undefined) {
+    const next = { ...place, pending: undefined };
+    return isValueOf(place.pending, word) ? next : step(next, word);
+  }
   if (word === '--') return { ...place, onlyOperands: true };
   if (word.startsWith('-') && !place.onlyOperands) {
     const option = place.command.options.find(
       (known) => known.long === word || known.short === word,
     );
-    return option?.required === true ? { ...place, pending: option } : place;
+    return option && (option.required || option.optional) ? { ...place, pending: option } : place;
   }
   const sub = place.operands === 0 ? find(place.command, word) : undefined;
   return sub === undefined
     ? { ...place, operands: place.operands + 1 }
     : { ...place, command: sub, operands: 0 };
+}
+
+/** An optional value is left out if another option follows. */
+function isValueOf({ required }: Option, word: string): boolean {
+  return required || !word.startsWith('-');
 }
 
 function find(command: Command, name: string): Command | undefined {

@@ -6,7 +6,7 @@ import { ofCluster } from '../of-cluster.ts';
 import { readRecording } from '../read-recording.ts';
 import { recordedLock, type RecordedHold } from '../recorded-holds.ts';
 import { EarlierHoldCounts } from './earlier-holds.ts';
-import type { Hold } from './holds.ts';
+import type { SummarizedHold } from './holds.ts';
 import { shortKey } from './keys.ts';
 import type { Summary } from './summary.ts';
 
@@ -41,7 +41,7 @@ export async function summaryFromEvents(
   };
 }
 
-function toHold({ owner, fence, seenAt, watchedUntil }: RecordedHold): Hold {
+function toHold({ owner, fence, seenAt, watchedUntil }: RecordedHold): SummarizedHold {
   return {
     owner: shortKey(owner),
     token: fence?.toString(),

@@ -16,7 +16,7 @@ import {
 } from './deadlines.ts';
 import { shortKey } from './keys.ts';
 
-export interface Hold {
+export interface SummarizedHold {
   readonly owner: string;
   readonly record?: string | undefined;
   readonly token?: string | undefined;
@@ -47,7 +47,11 @@ const maxWaiters = 3;
 const maxIntervals = 5;
 
 /** Describes each holder as if it had not been read before. */
-export function holdsIn(lock: LockSnapshot, read: ReadTime, sawStart: boolean): readonly Hold[] {
+export function holdsIn(
+  lock: LockSnapshot,
+  read: ReadTime,
+  sawStart: boolean,
+): readonly SummarizedHold[] {
   const [first] = valueOf(lock.holders) ?? [];
   // Some tables mark a row as held without naming its owner.
   const isAnonymous = lock.holders.kind === 'unknown' && lock.identity !== undefined;
@@ -68,7 +72,7 @@ export function holdsIn(lock: LockSnapshot, read: ReadTime, sawStart: boolean): 
   });
 }
 
-function waitersIn({ waiters }: LockSnapshot, { toMs }: ReadTime): Hold['waiters'] {
+function waitersIn({ waiters }: LockSnapshot, { toMs }: ReadTime): SummarizedHold['waiters'] {
   if (waiters.kind !== 'exact' || waiters.list.length === 0) return undefined;
   return waiters.list
     .slice(0, maxWaiters)
@@ -77,7 +81,7 @@ function waitersIn({ waiters }: LockSnapshot, { toMs }: ReadTime): Hold['waiters
 }
 
 /** Whether nothing tells the two apart. They may still be two grants to one owner. */
-export function looksAlike(one: Hold, other: Hold): boolean {
+export function looksAlike(one: SummarizedHold, other: SummarizedHold): boolean {
   const agree = (a: string | undefined, b: string | undefined): boolean =>
     a === undefined || b === undefined || a === b;
   return (
@@ -85,12 +89,16 @@ export function looksAlike(one: Hold, other: Hold): boolean {
   );
 }
 
-function isCurrent(hold: Hold, nowMs: number, maxAgeMs: number): boolean {
+function isCurrent(hold: SummarizedHold, nowMs: number, maxAgeMs: number): boolean {
   return hold.isInterrupted !== true && Math.abs(nowMs - hold.readMs) < maxAgeMs;
 }
 
 /** Undefined unless unbroken observation, a token or an unmoved deadline shows the same grant. */
-export function continued(before: Hold, now: Hold, maxAgeMs: number): Hold | undefined {
+export function continued(
+  before: SummarizedHold,
+  now: SummarizedHold,
+  maxAgeMs: number,
+): SummarizedHold | undefined {
   if (!looksAlike(before, now)) return undefined;
   const isWatched = isCurrent(before, now.readMs, maxAgeMs);
   const change = compareDeadlines(before.deadline, now.deadline, before.readMs);

@@ -6,7 +6,7 @@ import { lockKey, type Observation } from '../../watch/observation.ts';
 import type { Watched } from '../../watch/watch-locks.ts';
 import { mayHaveExpired, type ReadTime } from './deadlines.ts';
 import { EarlierHoldCounts } from './earlier-holds.ts';
-import { continued, holdsIn, looksAlike, type Hold } from './holds.ts';
+import { continued, holdsIn, looksAlike, type SummarizedHold } from './holds.ts';
 import { shortKey } from './keys.ts';
 import type { Summary } from './summary.ts';
 
@@ -19,7 +19,7 @@ const maxHolds = 10_000;
 interface ReadLock {
   readonly name: string;
   readonly readMs: number;
-  readonly holds: readonly Hold[];
+  readonly holds: readonly SummarizedHold[];
 }
 
 export class Summarizer {
@@ -27,7 +27,7 @@ export class Summarizer {
   /** By `lockKey`. */
   #locks = new Map<string, ReadLock>();
   /** The previous recorder's holds, until the first poll. */
-  readonly #inherited: Map<string, readonly Hold[]>;
+  readonly #inherited: Map<string, readonly SummarizedHold[]>;
   #earlier: EarlierHoldCounts;
   #cluster: ClusterIdentity | undefined;
   #isIdentified = false;
@@ -75,7 +75,7 @@ export class Summarizer {
   /** Undefined while it is not known which cluster answers. */
   summary(savedMs: number, saveIntervalMs: number): Summary | undefined {
     if (this.#cluster === undefined || !this.#isIdentified) return undefined;
-    const byName = new Map<string, readonly Hold[]>();
+    const byName = new Map<string, readonly SummarizedHold[]>();
     let count = 0;
     for (const { name, holds } of this.#locks.values()) {
       count += holds.length;
@@ -104,7 +104,7 @@ export class Summarizer {
     this.#cluster = cluster ?? this.#cluster;
   }
 
-  #read(lock: LockSnapshot, poll: Observation, read: ReadTime): readonly Hold[] {
+  #read(lock: LockSnapshot, poll: Observation, read: ReadTime): readonly SummarizedHold[] {
     const before = this.#locks.get(lockKey(lock));
     const old = before?.holds ?? this.#inherited.get(shortKey(lock.ref.name)) ?? [];
     const found = holdsIn(lock, read, this.#seesStart(lock, before, poll, read));
@@ -127,7 +127,11 @@ export class Summarizer {
     return toMs - Math.max(unchangedMs, before?.readMs ?? -Infinity) < precisionMs;
   }
 
-  #countEnded(before: ReadLock | undefined, remaining: readonly Hold[], nowMs: number): void {
+  #countEnded(
+    before: ReadLock | undefined,
+    remaining: readonly SummarizedHold[],
+    nowMs: number,
+  ): void {
     if (before === undefined) return;
     for (const hold of before.holds) {
       if (remaining.some((one) => looksAlike(one, hold))) continue;
@@ -138,12 +142,12 @@ export class Summarizer {
   }
 }
 
-function interrupted(holds: readonly Hold[]): readonly Hold[] {
+function interrupted(holds: readonly SummarizedHold[]): readonly SummarizedHold[] {
   return holds.map((hold) => ({ ...hold, isInterrupted: true }));
 }
 
 /** Such a hold does not show how long the work takes. */
-function wasAbandoned({ deadline, renewals, silentMs }: Hold, endedMs: number): boolean {
+function wasAbandoned({ deadline, renewals, silentMs }: SummarizedHold, endedMs: number): boolean {
   const intervalMs = renewals?.longestIntervalMs ?? 0;
   return mayHaveExpired(deadline, endedMs) || (intervalMs > 0 && silentMs > 3 * intervalMs);
 }

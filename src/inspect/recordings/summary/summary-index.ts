@@ -2,25 +2,25 @@
 import { groupBy } from '../../../domain/group-by.ts';
 import { known, partial, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { RecordedGrant, RecordedRenewals } from '../../../domain/lock/recorded.ts';
+import type { GrantInRecording, RecordedRenewals } from '../../../domain/lock/recorded.ts';
 import { withoutIds } from '../../metrics/lock-groups.ts';
 import type { ReadTime } from './deadlines.ts';
-import { earlierHoldsOf, type EndedHolds, type ForcedRelease } from './earlier-holds.ts';
-import { continued, holdsIn, type Hold, type Renewals } from './holds.ts';
+import { earlierHoldsOf, type EndedHolds, type LoggedRelease } from './earlier-holds.ts';
+import { continued, holdsIn, type SummarizedHold, type Renewals } from './holds.ts';
 import { shortKey } from './keys.ts';
 import type { Summary } from './summary.ts';
 
 interface Indexed {
   readonly maxAgeMs: number;
-  readonly holds: ReadonlyMap<string, readonly Hold[]>;
+  readonly holds: ReadonlyMap<string, readonly SummarizedHold[]>;
   readonly earlier: ReadonlyMap<string, EndedHolds>;
 }
 
 export class SummaryIndex {
   readonly #summaries: readonly Indexed[];
-  readonly #forced: ReadonlyMap<string, readonly ForcedRelease[]>;
+  readonly #forced: ReadonlyMap<string, readonly LoggedRelease[]>;
 
-  constructor(summaries: readonly Summary[], forced: readonly ForcedRelease[]) {
+  constructor(summaries: readonly Summary[], forced: readonly LoggedRelease[]) {
     this.#summaries = summaries.map(({ maxAgeMs, holds, earlier }) => ({
       maxAgeMs,
       holds: new Map(holds),
@@ -39,7 +39,7 @@ export class SummaryIndex {
   }
 
   /** Of several holders, describes the selected one, or else the oldest. */
-  #grantOf(lock: LockSnapshot, read: ReadTime): RecordedGrant | undefined {
+  #grantOf(lock: LockSnapshot, read: ReadTime): GrantInRecording | undefined {
     const { name, holder } = lock.ref;
     const present = holdsIn(lock, read, false).filter(
       ({ owner }) => holder === undefined || owner === shortKey(holder),
@@ -57,7 +57,7 @@ export class SummaryIndex {
   }
 }
 
-function grantOf(hold: Hold, nowMs: number): RecordedGrant {
+function grantOf(hold: SummarizedHold, nowMs: number): GrantInRecording {
   const { sinceMs, sawStart, renewals, silentMs, waiters = [] } = hold;
   const heldMs = Math.max(0, nowMs - sinceMs);
   const waitMs = Math.max(0, ...waiters.map(([, waitingSinceMs]) => nowMs - waitingSinceMs));

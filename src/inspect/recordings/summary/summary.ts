@@ -4,7 +4,7 @@
  */
 import type { ClusterIdentity } from '../../../locks/lineage.ts';
 import type { EndedHolds } from './earlier-holds.ts';
-import type { Hold } from './holds.ts';
+import type { SummarizedHold } from './holds.ts';
 
 export interface Summary {
   readonly cluster: ClusterIdentity;
@@ -12,7 +12,7 @@ export interface Summary {
   /** An older reading is not current. Zero if the recorder has stopped or lost its target. */
   readonly maxAgeMs: number;
   /** By the `shortKey` of the lock's name. */
-  readonly holds: readonly (readonly [string, readonly Hold[]])[];
+  readonly holds: readonly (readonly [string, readonly SummarizedHold[]])[];
   /** By the `shortKey` of a name or a family. */
   readonly earlier: readonly (readonly [string, EndedHolds])[];
 }

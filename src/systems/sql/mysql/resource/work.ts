@@ -14,14 +14,14 @@ import { urlForScripts } from '../app/script-database.ts';
 import { Types, type MysqlConnection } from '../client/connection.ts';
 import { openSessions, type Sessions } from '../client/sessions.ts';
 import { mysqlScheme } from '../target.ts';
-import type { RejectionKind } from '../../../../domain/run/sql-work.ts';
+import type { WorkRejection } from '../../../../domain/run/sql-work.ts';
 import { clockAhead, findFixedClock } from './clock.ts';
 import { isWaiting } from './waits.ts';
 import { within } from '../../../../domain/deferred.ts';
 import { serviceTimeoutMs } from '../../../../services/services.ts';
 
 /** These have a general SQLSTATE, or the one that SIGNAL chose. */
-const rejections: ReadonlyMap<unknown, RejectionKind> = new Map([
+const rejections: ReadonlyMap<unknown, WorkRejection> = new Map([
   [1020, 'serialization'], // ER_CHECKREAD
   [1062, 'duplicate-key'], // ER_DUP_ENTRY
   [1205, 'lock-busy'], // ER_LOCK_WAIT_TIMEOUT
@@ -32,7 +32,7 @@ const rejections: ReadonlyMap<unknown, RejectionKind> = new Map([
   [3572, 'lock-busy'], // ER_LOCK_NOWAIT
   [3819, 'constraint'], // ER_CHECK_CONSTRAINT_VIOLATED
 ]);
-const rejectionClasses: Readonly<Record<string, RejectionKind>> = {
+const rejectionClasses: Readonly<Record<string, WorkRejection>> = {
   23: 'constraint',
   40: 'serialization',
   45: 'raised',
@@ -83,7 +83,7 @@ export const workSystem: WorkSystem = {
   },
 };
 
-function rejectionOf(error: unknown): RejectionKind | undefined {
+function rejectionOf(error: unknown): WorkRejection | undefined {
   if (!(error instanceof Error && 'sqlState' in error && 'errno' in error)) return undefined;
   if (error.errno === ambiguousColumn) return undefined;
   return rejections.get(error.errno) ?? rejectionClasses[String(error.sqlState).slice(0, 2)];

@@ -1,5 +1,5 @@
 /** Runs the user's own statements on PostgreSQL. */
-import type { RejectionKind } from '../../../../domain/run/sql-work.ts';
+import type { WorkRejection } from '../../../../domain/run/sql-work.ts';
 import { statementTimeoutMs, type WorkSystem } from '../../../../services/work-database.ts';
 import { cannotConnect } from '../../client/failures.ts';
 import { clientConfig, openPostgresService } from '../app/app-service.ts';
@@ -55,7 +55,7 @@ export const workSystem: WorkSystem = {
 };
 
 /** By SQLSTATE. 55P03 is NOWAIT or `lock_timeout`. */
-const rejections: readonly (readonly [RegExp, RejectionKind])[] = [
+const rejections: readonly (readonly [RegExp, WorkRejection])[] = [
   [/^40P01/, 'deadlock'],
   [/^40001/, 'serialization'],
   [/^23505/, 'duplicate-key'],
@@ -64,7 +64,7 @@ const rejections: readonly (readonly [RegExp, RejectionKind])[] = [
   [/^P000[124]/, 'raised'],
 ];
 
-function rejectionOf(error: unknown): RejectionKind | undefined {
+function rejectionOf(error: unknown): WorkRejection | undefined {
   if (!(error instanceof DatabaseError)) return undefined;
   const kind = rejections.find(([state]) => state.test(error.code ?? ''))?.[1];
   // RAISE can give any SQLSTATE.

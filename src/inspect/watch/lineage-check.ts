@@ -7,7 +7,7 @@ import type { Observation } from './observation.ts';
 /** IDs can change without an outage, as when Redis gets its first replica. A probe costs more. */
 const everyMs = { lineage: 5000, probe: 60_000, unidentified: 1000 };
 
-export class ClusterCheck {
+export class LineageCheck {
   readonly #backend: Backend;
   #cluster: ClusterIdentity | undefined;
   #checkedMs = -Infinity;
