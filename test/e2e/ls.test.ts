@@ -149,7 +149,7 @@ describe('output formats', () => {
     const cells = (name: string): readonly string[] | undefined =>
       table.find((row) => row[0] === name)?.slice(4, 7);
     // The idle time gives a bound after two seconds.
-    const held: unknown = expect.stringMatching(/^(?:\?$|≥\d)/);
+    const held: unknown = expect.stringMatching(/^(?:\?$|[≥~]\d)/);
     expect(cells('NAME')).toEqual(['HELD', 'WAITERS', 'FENCE']);
     expect(cells('invoice:close')).toEqual([held, '0', 'none']);
     expect(cells('lock:sku:12')).toEqual([held, '?', 'none']);

@@ -129,6 +129,8 @@ export interface ServerView {
 export interface TimeBounds {
   readonly minMs?: number | undefined;
   readonly maxMs?: number | undefined;
+  /** Set instead of the bounds if the only source can overstate the time. */
+  readonly likelyMs?: number | undefined;
 }
 
 export interface LockTimes {
@@ -161,6 +163,8 @@ export interface LockSnapshot {
   readonly recorded?: LockInRecording | undefined;
   /** What the server's metadata and our own observations show. Read it with `timesOf`. */
   readonly bounds?: Omit<LockTimes, 'longestWait'> | undefined;
+  /** A lower bound in `bounds` that has no upper one is only an estimate. */
+  readonly mayOverstate?: boolean | undefined;
   /** A renewal of this grant that an earlier command saw. */
   readonly seenRenewal?: SeenRenewal | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */

@@ -22,7 +22,8 @@ export function exactMs({ minMs, maxMs }: TimeBounds = {}): number | undefined {
 
 /** Of two bounds, this prints the lower one. */
 export function rangeWord(range: TimeBounds | undefined): string {
-  const { minMs = 0, maxMs } = range ?? {};
+  const { minMs = 0, maxMs, likelyMs } = range ?? {};
+  if (likelyMs !== undefined) return `~${formatDuration(likelyMs)}`;
   if (exactMs(range) !== undefined) return formatDuration(minMs);
   if (minMs > 0) return `≥${formatDuration(minMs)}`;
   return maxMs === undefined ? '?' : `≤${formatDuration(maxMs)}`;
@@ -48,17 +49,30 @@ export function later(range: TimeBounds | undefined, byMs: number): TimeBounds |
 
 /** Combines the record, the server's metadata and the recording. */
 export function timesOf(lock: LockSnapshot): LockTimes {
-  const { bounds, recorded } = lock;
+  const { bounds = {}, recorded } = lock;
   const renewals = recorded?.grant?.renewals;
   const recordedRenewal = renewals && {
     minMs: Math.round(Math.min(renewals.silentMs, renewals.lastAgoMs)),
     maxMs: Math.round(renewals.lastAgoMs),
   };
+  const held = rangeOf(lock.heldForMs);
   return {
-    held: narrowed(rangeOf(lock.heldForMs), bounds?.held),
-    sinceRenewal: narrowed(bounds?.sinceRenewal, recordedRenewal),
+    held: preferred(held, bounds.held, lock) ?? narrowed(held, bounds.held),
+    sinceRenewal:
+      preferred(recordedRenewal, bounds.sinceRenewal, lock) ??
+      narrowed(bounds.sinceRenewal, recordedRenewal),
     longestWait: narrowed(longestWaitOf(lock), atLeast(recorded?.grant?.longestWaitMs)),
   };
+}
+
+/** An estimate narrows nothing, and is shown only without a better source. Undefined if `bound` is no estimate. */
+function preferred(
+  better: TimeBounds | undefined,
+  bound: TimeBounds | undefined,
+  { mayOverstate }: LockSnapshot,
+): TimeBounds | undefined {
+  if (mayOverstate !== true || bound === undefined || bound.maxMs !== undefined) return undefined;
+  return better ?? { likelyMs: bound.minMs };
 }
 
 function rangeOf(duration: Known<number>): TimeBounds | undefined {

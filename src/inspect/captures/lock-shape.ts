@@ -182,6 +182,7 @@ export const lockShape: z.ZodType<LockSnapshot> = z
     fence: fenceShape,
     heldForMs: knownShape(z.number()),
     bounds: z.object({ held: range.optional(), sinceRenewal: range.optional() }).optional(),
+    mayOverstate: z.boolean().optional(),
     helpers: z.array(text),
     notes: z.array(z.object({ code: text, severity: z.enum(['info', 'warn']), text })),
     identity: identity.optional(),

@@ -26,7 +26,9 @@ export function hasHoldLimit(lock: LockSnapshot): boolean {
 
 /** For a hold whose length, or a lower bound of it, is known. */
 export function withStoredExcess(lock: LockSnapshot, maxHoldMs: number): LockSnapshot {
-  const { held } = timesOf(lock);
+  // The idle time of a Redis key can be too long, so such a hold is observed instead.
+  const isCertain = serverToken(lock) !== undefined || lock.lease.kind === 'session';
+  const { held } = timesOf(isCertain ? lock : { ...lock, bounds: undefined });
   return (held?.minMs ?? 0) > maxHoldMs && hasHoldLimit(lock)
     ? withExcess(lock, `held for ${rangeWord(held)}, which exceeds --max-hold`)
     : lock;

@@ -78,7 +78,9 @@ function magnitude(ms: number): number {
 
 function knownAgeMs(lock: LockSnapshot): number {
   const { held = {}, sinceRenewal = {}, longestWait = {} } = timesOf(lock);
-  const lowerBounds = [held, sinceRenewal, longestWait].map(({ minMs = 0 }) => minMs);
+  const lowerBounds = [held, sinceRenewal, longestWait].map(
+    ({ likelyMs = 0, minMs = likelyMs }) => minMs,
+  );
   return Math.max(minAgeMs, ...lowerBounds, (held.maxMs ?? 0) / 2);
 }
 
@@ -87,7 +89,7 @@ function likelyLeaseMs(lock: LockSnapshot, peers: readonly Subject[]): number {
   const { lease, recognition } = lock;
   if (lease.kind !== 'ttl') return lease.kind === 'never' ? dayMs : usualSessionMs;
   const ttlMs = Math.max(0, ttlMsOf(lock) ?? 0);
-  const ownMs = ttlMs + (timesOf(lock).sinceRenewal?.minMs ?? 0);
+  const ownMs = ttlMs + (lock.bounds?.sinceRenewal?.minMs ?? 0);
   const similarMs = peers
     .filter((peer) => peer.lock.recognition.convention === recognition.convention)
     .map((peer) => ttlMsOf(peer.lock) ?? 0)

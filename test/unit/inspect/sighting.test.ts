@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
-import { known, unknown } from '../../../src/domain/known.ts';
+import { known, unknown, partial } from '../../../src/domain/known.ts';
 import { judgeLiveness } from '../../../src/domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../src/domain/lock/lock.ts';
 import { sightingOf, withSighting } from '../../../src/inspect/sightings/sighting.ts';
 import { guardInput, sample } from './release/guard-input.ts';
+import { timesOf } from '../../../src/domain/lock/times.ts';
 
 function lock(ttlMs: number | undefined, idleMs?: number): LockSnapshot {
   const idle = idleMs === undefined ? undefined : { minMs: idleMs };
@@ -48,4 +49,10 @@ test.each([
   const renewals = { count: 9, intervals, lastAgoMs: 70_000, silentMs: 70_000, ...change };
   const recorded = { grant: { heldForMs: known(900_000), renewals } };
   expect(judgeLiveness({ recorded }).verdict).toBe(verdict);
+});
+
+test('an idle time that may be too long is no bound, and yields to a stored time', () => {
+  const doubtful = { ...lock(600_000, 50_000), mayOverstate: true };
+  expect(timesOf({ ...doubtful, heldForMs: unknown('') }).held).toEqual({ likelyMs: 50_000 });
+  expect(timesOf({ ...doubtful, heldForMs: partial(9000, '') }).held).toEqual({ minMs: 9000 });
 });

@@ -5,6 +5,7 @@ import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import type { RedisRecord } from '../conventions/types.ts';
+import type { Recognized } from './recognize.ts';
 
 /** Milliseconds since any client last accessed the key. */
 export type IdleTime = Known<number>;
@@ -38,9 +39,26 @@ const resolutionMs = 1000;
 /** Keys with the same small integer share one object, and therefore one idle time. */
 const sharedInteger = /^\d{1,4}$/;
 
-/** For how long the key has certainly not been accessed. */
+/** For how long the key has not been accessed. */
 export function minIdleMs({ idleMs = 0, value }: RedisRecord): number | undefined {
   return idleMs <= resolutionMs || sharedInteger.test(value ?? '')
     ? undefined
     : idleMs - resolutionMs;
+}
+
+/** These libraries set their string in a script. */
+const scriptWriters: readonly string[] = [
+  'node-redlock',
+  'bullmq',
+  'spring-integration',
+  'bsm-redislock',
+  'redlock-rb',
+  'aioredlock',
+];
+
+/** Redis reuses the objects of script arguments, so a string from a script can begin with an old idle time. */
+export function mayOverstateIdle({ convention, candidates }: Recognized): boolean {
+  const libraries = [convention.id, ...candidates];
+  // Every token of redis-py also fits node-redlock, but the reverse is rare.
+  return libraries.some((id) => scriptWriters.includes(id)) && !libraries.includes('redis-py');
 }

@@ -18,7 +18,7 @@ import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { maskSecrets, withMaskedOwners } from '../../../locks/owner-secrets.ts';
 import { atLeast } from '../../../domain/lock/times.ts';
-import { minIdleMs } from './idle-time.ts';
+import { minIdleMs, mayOverstateIdle } from './idle-time.ts';
 
 export interface SnapshotContext extends GrantSource {
   readonly server: ServerView;
@@ -48,6 +48,7 @@ export function toSnapshot(
     fence: decoded.fence,
     heldForMs: decoded.heldForMs,
     bounds: boundsOf(record, decoded, recognized?.convention),
+    mayOverstate: recognized && mayOverstateIdle(recognized),
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
     // The leftovers of an ended hold are not a grant.
