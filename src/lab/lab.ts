@@ -10,6 +10,8 @@ export interface LabSpec {
   readonly tls: boolean;
   /** Server options, e.g. `maxmemory-policy=noeviction`. ZooKeeper: `4lw=off`. */
   readonly options: Readonly<Record<string, string>>;
+  /** The URL path of the servers that this lab stands in for. A Sentinel lab takes its primary's name from it. */
+  readonly targetPath?: string;
 }
 
 export interface LabServer {

@@ -22,6 +22,8 @@ export interface LabsRequest {
   readonly target: Target | undefined;
   /** The lab starts at least this many lock servers. */
   readonly minServers?: number;
+  /** See `LabSpec.targetPath`. */
+  readonly targetPath?: string | undefined;
   readonly labRecipe: (topology: string) => Promise<LabRecipe>;
   /** The environment variables that commands inherit. */
   readonly env: Variables;
@@ -35,7 +37,7 @@ type LabEntry = readonly [channel: string, system: string];
 
 /** @throws {UsageError} the lab cannot start `lock.members` servers */
 export async function labSpecOf(
-  { file, labRecipe, minServers = 1 }: LabsRequest,
+  { file, labRecipe, minServers = 1, targetPath }: LabsRequest,
   [channel, system]: LabEntry,
 ): Promise<LabSpec> {
   const recipe = await labRecipe(system);
@@ -44,7 +46,11 @@ export async function labSpecOf(
     channel === lockChannel
       ? (file.lock.members ?? Math.max(possible[0], minServers))
       : possible[0];
-  if (possible.includes(members)) return testLabSpec(recipe, system, members);
+  if (possible.includes(members))
+    return {
+      ...testLabSpec(recipe, system, members),
+      ...(targetPath !== undefined && { targetPath }),
+    };
   throw new UsageError(`the lab cannot start ${system} with ${members} members`, {
     code: 'bad-members',
     hint: `Set lock.members to ${possible.join(' or ')}.`,

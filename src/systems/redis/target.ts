@@ -113,7 +113,7 @@ export function serverTarget(target: Target, endpoint: Endpoint): Target {
 }
 
 /** The path of a Sentinel target is `PRIMARY` or `PRIMARY/DATABASE`. */
-export function primaryNameOf({ path }: Target): string {
+export function primaryNameOf({ path }: Pick<Target, 'path'>): string {
   return path.replace(/\/\d+$/, '');
 }
 

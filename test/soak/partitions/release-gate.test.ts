@@ -1,5 +1,5 @@
 /** The release gate of a program, with kills and partitions of a cluster in network namespaces. */
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ChecklistReport } from '../../../src/domain/audit/checklist.ts';
@@ -15,6 +15,9 @@ const timeout = 3_600_000;
 async function gateOn(kind: NsKind) {
   const cluster = await nsClusterForTest(kind);
   const service = payoutService(cluster.folder);
+  // Programs often have the name of their Sentinel primary in their code.
+  const client = readFileSync(join(service.folder, 'lock.js'), 'utf8');
+  service.write('lock.js', client.replace(/\bname: .*/, "name: 'main',"));
   const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
   const waiver = {
     id: 'Z13',

@@ -19,7 +19,9 @@ import { dirname, join } from 'node:path';
 import { faultsWhere } from '../../../domain/faults/table.ts';
 import { permissionsOf } from '../run/permission.ts';
 
-export type CollectingServers = Pick<CaseServers, 'kind' | 'place' | 'target'>;
+export type CollectingServers = Pick<CaseServers, 'kind' | 'place' | 'target'> & {
+  readonly targetPath?: string;
+};
 
 /** Adds the profile and the waivers beside the checklist, unless an option or a variable names others. */
 export function withFilesBeside(
@@ -75,7 +77,7 @@ export async function auditChosenServers(
     );
   }
   await saveAudit(options, io);
-  return servers;
+  return { ...servers, targetPath: target.path };
 }
 
 async function auditCopy(

@@ -91,7 +91,7 @@ function explainLabFailure(
   );
   if (isApplication && servers.place === 'live' && tookNoLock)
     io.err(
-      'fencepost: the program must also run on temporary servers; pass it their whole address in app.env, including the name of a Sentinel primary (${lock.path})\n',
+      'fencepost: the program must also run on temporary servers; pass it their address and account in app.env, for example ${lock.url}\n',
     );
 }
 
@@ -126,7 +126,7 @@ function runStep(
     laterTrials = 0,
     leftMs,
   }: CollectStep & { readonly leftMs: number },
-  { servers: { kind = '' }, options }: Collection,
+  { servers: { kind = '', targetPath }, options }: Collection,
   io: Io,
 ): Promise<ExitCode> {
   const out = (text: string): Promise<void> => {
@@ -147,6 +147,7 @@ function runStep(
   const selection = trials ? { only: trials.join() } : { fault: faults };
   const collecting = {
     lockSystem: kind,
+    targetPath,
     laterTrials,
     maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
   };

@@ -37,6 +37,8 @@ export interface TestOptions
   readonly collecting?: {
     /** For the lab, if the file names none. */
     readonly lockSystem: string | undefined;
+    /** The URL path of the team's servers. */
+    readonly targetPath: string | undefined;
     readonly maxAttempts: number;
     readonly laterTrials: number;
   };

@@ -94,6 +94,7 @@ async function runRequest(
     refresh: options.refreshData,
   });
   const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);
+  const { maxAttempts, laterTrials, targetPath } = options.collecting ?? {};
   const letExit = io.holdExit();
   try {
     const report = await runAppTest({
@@ -115,8 +116,9 @@ async function runRequest(
       maxPoints: options.maxPoints,
       maxPairs: options.maxPairs,
       jobs: options.jobs,
-      maxAttempts: options.collecting?.maxAttempts,
-      laterTrials: options.collecting?.laterTrials,
+      maxAttempts,
+      laterTrials,
+      targetPath,
       deadlineMs: options.deadline,
     });
     progress.clear();

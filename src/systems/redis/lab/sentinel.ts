@@ -2,12 +2,13 @@
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { request, isLockedOut, labUrl, planRedisServer, type Directive } from './server.ts';
 import { planReplicated } from './plan.ts';
+import { primaryNameOf } from '../target.ts';
 
-const primaryName = 'mymaster';
 const sentinels = 3;
 const replicas = 2;
 
 export async function planRedisSentinel(deployment: LabDeployment): Promise<LabPlan> {
+  const primaryName = primaryNameIn(deployment);
   const data = await planReplicated(deployment, replicas);
   const watchers: ServerPlan[] = [];
   for (let number = 1; number <= sentinels; number += 1) {
@@ -34,8 +35,16 @@ export async function planRedisSentinel(deployment: LabDeployment): Promise<LabP
   };
 }
 
+/** Programs often have this name in their code. It is used only if a configuration file and a URL need no quotes for it. */
+function primaryNameIn({ spec }: LabDeployment): string {
+  const name = primaryNameOf({ path: spec.targetPath ?? '' });
+  return /^[\w.:-]+$/.test(name) ? name : 'mymaster';
+}
+
 /** Timeouts are short because all lab servers are local. */
-function sentinelDirectives({ spec }: LabDeployment, port: number): readonly Directive[] {
+function sentinelDirectives(deployment: LabDeployment, port: number): readonly Directive[] {
+  const { spec } = deployment;
+  const primaryName = primaryNameIn(deployment);
   const password = spec.options['requirepass'];
   const user = spec.options['user'];
   return [
