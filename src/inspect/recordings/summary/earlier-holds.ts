@@ -11,7 +11,7 @@ export interface EndedHolds {
   readonly hasId?: true | undefined;
 }
 
-export interface LoggedRelease {
+export interface ReleasedGrant {
   readonly lock: string;
   readonly atMs: number;
 }
@@ -55,7 +55,7 @@ const releaseSkewMs = 5000;
 export function earlierHoldsOf(
   name: string,
   counts: ReadonlyMap<string, EndedHolds>,
-  forced: ReadonlyMap<string, readonly LoggedRelease[]>,
+  forced: ReadonlyMap<string, readonly ReleasedGrant[]>,
 ): EarlierHolds | undefined {
   const pattern = withoutIds(name);
   const releases = forced.get(pattern) ?? [];
@@ -70,7 +70,7 @@ export function earlierHoldsOf(
 
 function withoutForced(
   ended: EndedHolds | undefined,
-  releases: readonly LoggedRelease[],
+  releases: readonly ReleasedGrant[],
 ): EarlierHolds | undefined {
   if (ended === undefined) return undefined;
   const left = [...ended.longest];
