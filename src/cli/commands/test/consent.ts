@@ -56,7 +56,7 @@ export async function chooseLockService(
     throw usage(
       'which-target',
       `lock.system is ${system}, but the target is ${kind}`,
-      'Use a matching target, or --lab.',
+      `Set lock.system to ${kind}, or use a matching target or --lab.`,
     );
   }
   const permissions = await permissionsOf({ faultNames: appFaultNames }, chosen, options, io);

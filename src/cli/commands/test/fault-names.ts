@@ -1,5 +1,6 @@
 /** The faults that the command line and the application file may name. */
 import { ignoreExpected } from '../../../domain/errors.ts';
+import { isCustomFault } from '../../../domain/faults/table.ts';
 import { didYouMean } from '../../../domain/nearest.ts';
 import { allFaults, appFaultsWith } from '../../../domain/run/app-faults.ts';
 import { loadContexts } from '../../config/contexts-file.ts';
@@ -28,7 +29,9 @@ export function requireKnownFaults(options: TestOptions, known: readonly string[
       throw usage(
         'unknown-fault',
         `${flag}: unknown fault "${unknown}"`,
-        didYouMean(unknown, choices) ?? `Use one of: ${choices.join(', ')}.`,
+        isCustomFault(unknown)
+          ? (didYouMean(unknown, choices) ?? `Use one of: ${choices.join(', ')}.`)
+          : `That name belongs to a fault of \`run\`. If a context defines its own, rename it. Otherwise use one of: ${choices.join(', ')}.`,
       );
   };
   check('--fault', [...known, allFaults], options.fault);

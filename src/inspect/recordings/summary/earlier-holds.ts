@@ -11,7 +11,7 @@ export interface EndedHolds {
   readonly hasId?: true | undefined;
 }
 
-export interface ReleasedGrant {
+export interface ReleaseMoment {
   readonly lock: string;
   readonly atMs: number;
 }
@@ -55,7 +55,7 @@ const releaseSkewMs = 5000;
 export function earlierHoldsOf(
   name: string,
   counts: ReadonlyMap<string, EndedHolds>,
-  forced: ReadonlyMap<string, readonly ReleasedGrant[]>,
+  forced: ReadonlyMap<string, readonly ReleaseMoment[]>,
 ): EarlierHolds | undefined {
   const pattern = withoutIds(name);
   const releases = forced.get(pattern) ?? [];
@@ -70,7 +70,7 @@ export function earlierHoldsOf(
 
 function withoutForced(
   ended: EndedHolds | undefined,
-  releases: readonly ReleasedGrant[],
+  releases: readonly ReleaseMoment[],
 ): EarlierHolds | undefined {
   if (ended === undefined) return undefined;
   const left = [...ended.longest];

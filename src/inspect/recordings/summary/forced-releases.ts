@@ -1,15 +1,15 @@
 /** Reads when locks were released by force. A listing has no time to verify the whole release log. */
 import { parseJson } from '../../../domain/json.ts';
 import { hasRemoved } from '../../lock-history/forced-releases.ts';
-import type { ReleasedGrant } from './earlier-holds.ts';
+import type { ReleaseMoment } from './earlier-holds.ts';
 import { readEnds } from './file-ends.ts';
 
 const maxBytes = 2 * 1024 * 1024;
 
 /** A log that cannot be read has no releases. */
-export async function forcedReleases(releaseLog: string): Promise<readonly ReleasedGrant[]> {
+export async function forcedReleases(releaseLog: string): Promise<readonly ReleaseMoment[]> {
   const ends = await readEnds(releaseLog, maxBytes).catch(() => undefined);
-  const byIntent = new Map<unknown, ReleasedGrant>();
+  const byIntent = new Map<unknown, ReleaseMoment>();
   for (const line of ends?.lastLines ?? []) {
     const entry = line.includes('"kind":"outcome"') ? parseJson(line) : undefined;
     if (typeof entry !== 'object') continue;

@@ -5,7 +5,7 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { GrantInRecording, RecordedRenewals } from '../../../domain/lock/recorded.ts';
 import { withoutIds } from '../../metrics/lock-groups.ts';
 import type { ReadTime } from './deadlines.ts';
-import { earlierHoldsOf, type EndedHolds, type ReleasedGrant } from './earlier-holds.ts';
+import { earlierHoldsOf, type EndedHolds, type ReleaseMoment } from './earlier-holds.ts';
 import { continued, holdsIn, type SummarizedHold, type Renewals } from './holds.ts';
 import { shortKey } from './keys.ts';
 import type { Summary } from './summary.ts';
@@ -18,9 +18,9 @@ interface Indexed {
 
 export class SummaryIndex {
   readonly #summaries: readonly Indexed[];
-  readonly #forced: ReadonlyMap<string, readonly ReleasedGrant[]>;
+  readonly #forced: ReadonlyMap<string, readonly ReleaseMoment[]>;
 
-  constructor(summaries: readonly Summary[], forced: readonly ReleasedGrant[]) {
+  constructor(summaries: readonly Summary[], forced: readonly ReleaseMoment[]) {
     this.#summaries = summaries.map(({ maxAgeMs, holds, earlier }) => ({
       maxAgeMs,
       holds: new Map(holds),

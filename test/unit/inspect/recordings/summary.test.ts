@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { known } from '../../../../src/domain/known.ts';
 import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
-import type { ReleasedGrant } from '../../../../src/inspect/recordings/summary/earlier-holds.ts';
+import type { ReleaseMoment } from '../../../../src/inspect/recordings/summary/earlier-holds.ts';
 import { Summarizer } from '../../../../src/inspect/recordings/summary/summarizer.ts';
 import { SummaryIndex } from '../../../../src/inspect/recordings/summary/summary-index.ts';
 import type { Summary } from '../../../../src/inspect/recordings/summary/summary.ts';
@@ -36,7 +36,7 @@ class Recorder {
     return JSON.parse(JSON.stringify(this.summarizer.summary(0, 500))) as Summary;
   }
 
-  read(second: number, lock: LockSnapshot, forced: readonly ReleasedGrant[] = []) {
+  read(second: number, lock: LockSnapshot, forced: readonly ReleaseMoment[] = []) {
     const atMs = startMs + second * 1000;
     const index = new SummaryIndex([this.saved()], forced);
     return index.describe(lock, { fromMs: atMs, toMs: atMs }).recorded;
