@@ -172,14 +172,15 @@ describe('on Redis', () => {
     if (value !== token) expect(detail.recognition.convention).toBe('plain');
   });
 
-  test.each([
-    [90, ['no-renewal']],
-    [3600, []],
-  ])('on a terminal, a silent lease of %i s requires the overrides %j', async (ttlS, names) => {
-    await raw.set(name, token, 'EX', ttlS);
-    const { refusedBy } = await planOf(lab.target, name, { dialogue: true, observe: 0 });
-    expect(refusedBy.map((guard) => guard.name)).toEqual(names);
-  });
+  test.each([90, 3600])(
+    'on a terminal, a silent lease of %i s requires an answer',
+    async (ttlS) => {
+      await raw.set(name, token, 'EX', ttlS);
+      const plan = await planOf(lab.target, name, { dialogue: true, observe: 0 });
+      expect(plan.refusedBy).toEqual([]);
+      expect(plan.unanswered.map((guard) => guard.name)).toContain('no-renewal');
+    },
+  );
 
   judge(() => lab.target, name, [
     ...common(take),
