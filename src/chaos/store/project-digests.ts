@@ -27,6 +27,8 @@ const notCode = [
 const generatedFolder =
   /(?:^|\/)(?:\.git|\.idea|\.\w*cache|\.?venv|node_modules|__pycache__|fencepost-runs)(?:\/|$)/;
 const generatedFile = /\.(?:log|pid|sarif|sw[op])$|\.DS_Store$|checklist\.html$/;
+/** A CI job may keep the state folder of fencepost in its workspace. */
+const ownState = /(?:^|\/)fencepost\/(?:labs|journals)\//;
 /** A saved audit or checklist may be committed. Its content tells it from the project's own data. */
 const possibleReport = /(?:audit|checklist)[^/]*\.json$/;
 const reportStart =
@@ -89,8 +91,9 @@ function untrackedFiles(root: string): readonly string[] {
 }
 
 function untrackedDigests(root: string, paths: readonly string[]): readonly FileDigest[] {
+  const leftOut = [generatedFolder, generatedFile, ownState];
   return paths
-    .filter((path) => isCode(path) && !generatedFolder.test(path) && !generatedFile.test(path))
+    .filter((path) => isCode(path) && !leftOut.some((pattern) => pattern.test(path)))
     .flatMap((path) => digestsAt(root, path));
 }
 
