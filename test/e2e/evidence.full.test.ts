@@ -240,9 +240,10 @@ describe('ZooKeeper', () => {
     for (const [name, data] of Object.entries(nodes)) await client.create(`/app/${name}`, data);
     const operator = operatorOf(lab.target);
     const { locks, summary } = await operator.ls('--stuck', '/app/*');
-    expect(locks.map(({ name }) => name)).toEqual(['/app/import.lock', '/app/barrier']);
+    expect(locks.map(({ name }) => name).toSorted()).toEqual(['/app/barrier', '/app/import.lock']);
     expect(summary.perhaps.names.toSorted()).toEqual(['/app/lock', '/app/view']);
-    await operator.release(locks[1], ['owner-connection']);
+    const barrier = locks.find(({ name }) => name === '/app/barrier');
+    await operator.release(barrier, ['owner-connection']);
     expect(await client.read('/app/barrier')).toBeUndefined();
   });
 

@@ -94,7 +94,8 @@ describe('Redis', () => {
     expect(locks).toEqual([]);
     const [first, ...others] = summary.stuck.ranking ?? [];
     expect([first?.name, first?.verdict, others.length]).toEqual(['lock:z', 'undecided', 2]);
-    expect(first?.times.held?.minMs).toBeGreaterThanOrEqual(840_000);
+    // A script may have set a UUID, so its idle time is an estimate.
+    expect(first?.times.held?.likelyMs).toBeGreaterThanOrEqual(840_000);
   });
 
   test('finds a cycle of fair locks and a renewed lock; show names the suspected client', async () => {
