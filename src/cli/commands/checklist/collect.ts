@@ -147,9 +147,7 @@ function runStep(
   const selection = trials ? { only: trials.join() } : { fault: faults };
   const collecting = {
     lockSystem: kind,
-    targetPath,
-    laterTrials,
-    maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
+    request: { targetPath, laterTrials, maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'] },
   };
   return runTest(
     file,

@@ -2,6 +2,7 @@
 import type { TargetOptions } from '../../target-options.ts';
 import type { RunOptions } from '../run/options.ts';
 import type { ComposeOptions } from '../../shared-options.ts';
+import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
 
 export const defaultAppFile = 'fencepost.app.yaml';
 
@@ -37,10 +38,7 @@ export interface TestOptions
   readonly collecting?: {
     /** For the lab, if the file names none. */
     readonly lockSystem: string | undefined;
-    /** The URL path of the team's servers. */
-    readonly targetPath: string | undefined;
-    readonly maxAttempts: number;
-    readonly laterTrials: number;
+    readonly request: Pick<TestRequest, 'targetPath' | 'maxAttempts' | 'laterTrials'>;
   };
 }
 

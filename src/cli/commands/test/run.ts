@@ -94,7 +94,6 @@ async function runRequest(
     refresh: options.refreshData,
   });
   const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);
-  const { maxAttempts, laterTrials, targetPath } = options.collecting ?? {};
   const letExit = io.holdExit();
   try {
     const report = await runAppTest({
@@ -116,9 +115,7 @@ async function runRequest(
       maxPoints: options.maxPoints,
       maxPairs: options.maxPairs,
       jobs: options.jobs,
-      maxAttempts,
-      laterTrials,
-      targetPath,
+      ...options.collecting?.request,
       deadlineMs: options.deadline,
     });
     progress.clear();
