@@ -54,6 +54,13 @@ export function normalise(line: string): string {
     .trimEnd();
 }
 
+/** A final `…` stands for the rest of the line. */
+function sameLine(documented = '', printed = ''): boolean {
+  return documented.endsWith(' …')
+    ? printed.startsWith(documented.slice(0, -1))
+    : documented === printed;
+}
+
 /** Compares actual and documented output. A documented `…` matches any number of lines. */
 export function sameOutput(documented: readonly string[], printed: readonly string[]): boolean {
   const pattern = documented.map(normalise);
@@ -66,7 +73,7 @@ export function sameOutput(documented: readonly string[], printed: readonly stri
     if (pattern[at]?.trim() === '…') {
       return match(at + 1, line) || (line < lines.length && match(at, line + 1));
     }
-    return line < lines.length && pattern[at] === lines[line] && match(at + 1, line + 1);
+    return line < lines.length && sameLine(pattern[at], lines[line]) && match(at + 1, line + 1);
   };
   return match(0, 0);
 }
