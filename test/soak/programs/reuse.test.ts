@@ -1,7 +1,7 @@
 /** test/soak/engine/app-reuse.test.ts has more kinds of state, and the other servers. */
 import { expect, it } from 'vitest';
-import { expectExit } from './harness.ts';
-import { slots, wallet } from './wallet.ts';
+import { expectExit } from '../../e2e/app/harness.ts';
+import { slots, wallet } from '../../e2e/app/wallet.ts';
 
 it('runs a correct service in two sandboxes, without starting it for each trial', async () => {
   const { spec, starts, alive } = wallet('');
