@@ -24,8 +24,10 @@ describe.each(forOwnServers)(
 
     test.each(commands)('`%s` is valid and fails only to connect', async (command) => {
       const text = await reader.bash(`${withoutServers(command)}; echo "exit $?"`);
+      // Saving a context needs no server.
+      const exit = command.startsWith('fencepost context add ') ? /^exit 0$/m : /^exit 4$/m;
       expect(text).toMatch(
-        command.startsWith('fencepost ') ? /^exit 4$/m : /^Could not connect to Redis/m,
+        command.startsWith('fencepost ') ? exit : /^Could not connect to Redis/m,
       );
     });
   },
