@@ -2,7 +2,7 @@
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { without } from '../../domain/multiset.ts';
-import { isLongToken, isBinaryCell } from '../record/cells.ts';
+import { isLongToken, isBinaryCell, wordsOf } from '../record/cells.ts';
 import {
   type EncodedCell,
   type RecordedWrite,
@@ -65,7 +65,7 @@ function maskedWork(
     // A time inside a binary value would hide a lost update of a number beside it.
     if (isRewritten(table, column) && without(left, right).some(isBinaryCell)) return true;
     if (!isSameWork(column)) return numbers.length > 0 || variation.isMasked(table, column);
-    const mayBeId = runs[0].advanced === true && numbers.some(isLongToken);
+    const mayBeId = runs[0].advanced === true && numbers.flatMap(wordsOf).flat().some(isLongToken);
     const isUpdated = table.removed.some((row) => isAmount(row[column]));
     return numbers.length > 0 && isUpdated && !mayBeId && writeCount(runs[0], table, column) > 0;
   });

@@ -13,7 +13,11 @@ it.each([10, -10])('cannot check a balance that changes by %i or twice that', (a
     tables: { account: [{ id: 1, balance: count * amount * (firstId === 1 ? 1 : 2) }] },
   });
   const usual = { writes: ['account.balance'] };
-  expect(hintOf(tester(program, usual).reference)).toContain("ignore: ['account.balance']");
+  // The first letter of a digest must not be read as the kind of a value.
+  for (let keyByte = 0; keyByte < 64; keyByte += 1) {
+    const { reference } = tester(program, usual, { keyByte });
+    expect(hintOf(reference)).toContain("ignore: ['account.balance']");
+  }
   expect(hintOf(tester(program, usual, { ignore: ['account.balance'] }).reference)).toBeUndefined();
 });
 

@@ -30,7 +30,6 @@ export type Program = (
   nowMs: number,
 ) => { tables: Tables; answers?: unknown[] };
 
-const encoder = new CellEncoder();
 const startMs = Date.now();
 export const trialMs = startMs + 600_000;
 
@@ -84,9 +83,10 @@ function operation({
 export function tester(
   program: Program,
   usual: Operation,
-  settings: { ignore?: string[]; bodies?: boolean; noErrors?: string[] } = {},
+  settings: { ignore?: string[]; bodies?: boolean; noErrors?: string[]; keyByte?: number } = {},
 ) {
-  const { ignore = [], bodies = false, noErrors = [] } = settings;
+  const { ignore = [], bodies = false, noErrors = [], keyByte = 0 } = settings;
+  const encoder = new CellEncoder(Buffer.from([keyByte]));
   const initial = stateOf(program(0, 1, startMs).tables);
   const resultOf = (tables: Tables, operations: Operation[], atMs: number) => ({
     ...{ fromEpochMs: atMs - 100, toEpochMs: atMs + 100 },
