@@ -23,7 +23,7 @@ const knownConventions: Check = {
   severity: 'low',
   reads: [sampleReads],
   why: 'a lock in an unrecognized format cannot be checked or released',
-  fix: 'describe the format in a conventions file (docs/conventions.md)',
+  fix: 'describe the format in a conventions file (docs/reference/conventions.md)',
   judge: ({ locks }) =>
     judgeBy(
       [
@@ -56,7 +56,7 @@ const readOnlyAccount = (commands: AccountCommands): Check => ({
   severity: 'med',
   reads: [commands.account, commands.rights],
   why: 'inspection requires no write access, and a mistake with this account can acquire or delete a lock',
-  fix: 'inspect with a read-only account; docs/targets-and-accounts.md shows how to create one',
+  fix: 'inspect with a read-only account; docs/reference/targets-and-accounts.md shows how to create one',
   judge: ({ server }) =>
     judgeBy(
       [

@@ -32,7 +32,7 @@ function tokenIn({ stdout }: Ran): string {
   return /"expect": "([^"]+)"/.exec(stdout)?.[1] ?? '';
 }
 
-describe('the accounts of docs/redis.md', () => {
+describe('the accounts of docs/reference/redis.md', () => {
   test('are an inspector, a releaser and an auditor', () => {
     expect(accounts.map(([, , name]) => name)).toEqual(['inspector', 'releaser', 'auditor']);
     expect(accounts[0]?.join(' ')).toContain(inspectorRights);

@@ -133,11 +133,13 @@ function objectsAt(documents: readonly Json[], path: string): readonly Json[] {
   return objects;
 }
 
-const table = rowsOf('docs/command-line.md', 'JSON output').map(([command, path, list = '']) => ({
-  command: codesIn(command).join(),
-  path: codesIn(path).join(),
-  list,
-}));
+const table = rowsOf('docs/reference/command-line.md', 'JSON output').map(
+  ([command, path, list = '']) => ({
+    command: codesIn(command).join(),
+    path: codesIn(path).join(),
+    list,
+  }),
+);
 
 test.each(table)('$command $path', ({ command, path, list }) => {
   const objects = objectsAt(outputs.get(command) ?? [], path);

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { sectionOf } from './documents.ts';
 
-const text = sectionOf('docs/redis.md', 'Accounts');
+const text = sectionOf('docs/reference/redis.md', 'Accounts');
 
 /** `ACL SETUSER …` of each account, with the password `secret`. */
 export const accounts: readonly (readonly string[])[] = [
@@ -21,12 +21,12 @@ export const auditOnSentinel = rightsAfter(/^- `audit`: .*`([^`]+)` on a sentine
 
 /** The arguments of each etcdctl command, with the password `secret`. */
 export const etcdAccounts: readonly (readonly string[])[] = [
-  ...sectionOf('docs/etcd.md', 'Accounts').matchAll(/^etcdctl (.*)$/gm),
+  ...sectionOf('docs/reference/etcd.md', 'Accounts').matchAll(/^etcdctl (.*)$/gm),
 ].map(([, line = '']) => line.replace(/^user add \w+/, '$&:secret').split(' '));
 
 /** The zkCli command, with the password `secret`. */
 export const zooKeeperAccounts: string = (
-  /^setAcl .*$/m.exec(sectionOf('docs/zookeeper.md', 'Permissions'))?.[0] ?? ''
+  /^setAcl .*$/m.exec(sectionOf('docs/reference/zookeeper.md', 'Permissions'))?.[0] ?? ''
 ).replace(
   /(\w+):HASH/g,
   (_, user: string) => `${user}:${createHash('sha1').update(`${user}:secret`).digest('base64')}`,

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 const root = new URL('../../', import.meta.url);
 
 export interface Page {
-  /** Path relative to the repository root, such as `docs/redis.md`. */
+  /** Path relative to the repository root, such as `docs/reference/redis.md`. */
   readonly name: string;
   readonly text: string;
 }

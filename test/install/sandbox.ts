@@ -53,7 +53,7 @@ export function createSandbox(): Sandbox {
 
 /** Returns the command after checking that the installation guide shows it. */
 export function documented(command: string): string {
-  expect(textOf('docs/install.md')).toContain(command);
+  expect(textOf('docs/reference/install.md')).toContain(command);
   return command;
 }
 

@@ -26,7 +26,7 @@ test('the tarball installs into a project', async () => {
   const sandbox = await install(documented('npm install --save-dev ./fencepost-*.tgz'));
   await expectWorkingCommand(sandbox, documented('npx --no -- fencepost'), redis);
   const docs = await sandbox.run('ls node_modules/fencepost/docs');
-  expect(docs).toContain('on-call.md');
+  expect(docs).toContain('guides');
   expect(docs).not.toContain('contributing');
 });
 

@@ -1,4 +1,4 @@
-/** Renders docs/lock-libraries.md. */
+/** Renders docs/results/lock-libraries.md. */
 import { availableParallelism } from 'node:os';
 import { formatted } from '../helpers/formatted.ts';
 import {
@@ -84,9 +84,9 @@ export async function renderPage(measurements: readonly Measurement[], previous:
   const clients = ['ioredis', 'redis'].map((id) => titleOf({ id, source: 'npm' })).join(' or ');
   const page = `# Lock libraries compared
 
-This page shows how ${measurements.length} lock libraries behave under the [faults](app-test-method.md) of \`fencepost test\`. Instance A gets the
+This page shows how ${measurements.length} lock libraries behave under the [faults](../reference/app-test-method.md) of \`fencepost test\`. Instance A gets the
 fault, and instance B takes over. No library can stop a write that is already on its way, so a program also needs one of the
-[fixes](fixing-violations.md).
+[fixes](../reference/fixing-violations.md).
 
 ## Pause, cut and crash
 

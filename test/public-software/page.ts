@@ -1,4 +1,4 @@
-/** Renders the section on public software of docs/lock-libraries.md from the saved results. */
+/** Renders the section on public software of docs/results/lock-libraries.md from the saved results. */
 import { formatted } from '../helpers/formatted.ts';
 import type { Installed } from './packages.ts';
 import { reproductions, type Reproduction } from './reproductions.ts';

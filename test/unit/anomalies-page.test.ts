@@ -1,10 +1,10 @@
-/** docs/anomalies.md shows only code that test/soak/anomalies/anomalies.test.ts runs. */
+/** docs/reference/anomalies.md shows only code that test/soak/anomalies/anomalies.test.ts runs. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { pathOf, races } from '../anomalies/cases.ts';
 import { blocksOf, sectionOf, textOf } from '../helpers/documents.ts';
 
-const page = 'docs/anomalies.md';
+const page = 'docs/reference/anomalies.md';
 
 const unindent = (text: string) => `\n${text.replace(/^ +/gm, '')}\n`;
 const read = (name: string) => unindent(readFileSync(pathOf(name), 'utf8'));

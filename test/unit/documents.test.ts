@@ -109,7 +109,7 @@ describe('links', () => {
     const named = ['src', 'ci', 'prometheus', 'scenarios']
       .flatMap((folder) => [...filesBelow(folder, /^(?!.*\/(?:node_modules|target)\/)/).values()])
       .flatMap((text) => [...text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]);
-    expect(named.map(([, page]) => page)).toContain('docs/app-file.md');
+    expect(named.map(([, page]) => page)).toContain('docs/reference/app-file.md');
     // `textOf` throws if the page does not exist.
     for (const [, page = '', anchor = ''] of named)
       expect(['', ...anchorsOf(textOf(page))]).toContain(anchor);

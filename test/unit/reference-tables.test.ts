@@ -19,7 +19,7 @@ const matches = (text: string, pattern: RegExp): readonly string[] =>
   [...text.matchAll(pattern)].map(([, found = '']) => found);
 
 describe('the guards', () => {
-  const rows = rowsOf('docs/releasing.md', 'Guards');
+  const rows = rowsOf('docs/reference/releasing.md', 'Guards');
   const usedBy = (command: string): readonly string[] =>
     namesOf(rows.filter(([, , , users]) => users === 'both' || users === `\`${command}\``));
 
@@ -70,21 +70,21 @@ test('every metric is listed with its type and labels', () => {
     .getMetricsAsArray()
     .map((one) => metric.parse(one))
     .map(({ name, type, labelNames }) => [name, type, ...labelNames].join(' '));
-  const documented = rowsOf('docs/metrics.md', 'Metrics and alerts').map(([name, type, labels]) =>
-    [...codesIn(name), type, ...codesIn(labels)].join(' '),
+  const documented = rowsOf('docs/reference/metrics.md', 'Metrics and alerts').map(
+    ([name, type, labels]) => [...codesIn(name), type, ...codesIn(labels)].join(' '),
   );
   expect(documented.sort()).toEqual(actual.sort());
 });
 
 test.each([
-  ['docs/scenarios.md', 'Inconclusive results', reasonCodes],
+  ['docs/reference/scenarios.md', 'Inconclusive results', reasonCodes],
   [
-    'docs/app-test-method.md',
+    'docs/reference/app-test-method.md',
     'Inconclusive tests',
     // `code` indexes the type of the shard codes.
     literalsOf(declarationOf('ProblemCode')).filter((literal) => literal !== 'code'),
   ],
-  ['docs/ci.md', 'Shards', literalsOf(declarationOf('ShardProblem'))],
+  ['docs/reference/ci.md', 'Shards', literalsOf(declarationOf('ShardProblem'))],
 ])('%s lists every inconclusive reason with a remedy', (page, heading, codes) => {
   const withRemedy = rowsOf(page, heading).filter(([, , remedy = '']) => remedy !== '');
   expect(namesOf(withRemedy).toSorted()).toEqual(codes.toSorted());
@@ -92,11 +92,11 @@ test.each([
 
 test('the causes of ls --stuck are listed, worst first', () => {
   const causes = matches(declarationOf('causes', '/diagnosis.ts').getText(), /code: '([\w-]+)'/g);
-  expect(namesOf(rowsOf('docs/listing.md', 'Find the stuck locks'))).toEqual(causes);
+  expect(namesOf(rowsOf('docs/reference/listing.md', 'Find the stuck locks'))).toEqual(causes);
 });
 
 test('every fault of test is listed', () => {
-  const page = 'docs/app-test-method.md';
+  const page = 'docs/reference/app-test-method.md';
   const [overview = ''] = sectionOf(page, 'Faults').split(/^### /m);
   const [, list = ''] = /evidence: (.*)/.exec(sectionOf(page, 'Server faults')) ?? [];
   const onServers = matches(list, /`([\w-]+)`/g);

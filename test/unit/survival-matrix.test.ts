@@ -1,4 +1,4 @@
-/** Checks that docs/which-lock-survives-what.md lists every scenario and agrees with its file. */
+/** Checks that docs/results/which-lock-survives-what.md lists every scenario and agrees with its file. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { onColumn } from '../../src/scenario-run/plan/cells.ts';
@@ -20,7 +20,7 @@ const columns: readonly MatrixColumn[] = [
 
 /** Returns the documented marks by scenario and column. */
 function tabled(): Map<string, ReadonlyMap<string, string>> {
-  const text = textOf('docs/which-lock-survives-what.md');
+  const text = textOf('docs/results/which-lock-survives-what.md');
   const rows = [...text.matchAll(/^\|(.*)\|$/gm)].map(([, text = '']) =>
     text.split('|').map((cell) => cell.trim()),
   );
@@ -65,7 +65,9 @@ test('the tables have the correct mark for every scenario and column', async () 
 });
 
 test('each server fault that a lock survives is named with its scenario', () => {
-  const [, section = ''] = textOf('docs/which-lock-survives-what.md').split('## What was injected');
+  const [, section = ''] = textOf('docs/results/which-lock-survives-what.md').split(
+    '## What was injected',
+  );
   for (const [name, marks] of tabled()) {
     if (![...marks.values()].includes('✓')) continue;
     const text = readFileSync(new URL(`scenarios/${name}.yaml`, root), 'utf8');

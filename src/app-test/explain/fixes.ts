@@ -1,4 +1,4 @@
-/** The fix for each cause. Each has a section in docs/fixing-violations.md. */
+/** The fix for each cause. Each has a section in docs/reference/fixing-violations.md. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { Anomaly, AnomalyCode, CauseCode, Violation } from '../../domain/run/violation.ts';
 import { isHttpWrite } from '../verdict/differences.ts';
@@ -154,11 +154,11 @@ export function fixFor(
   // Whatever a program does, a fault can make it repeat a request.
   const isRace = anomaly !== undefined && (fault === 'overlap' || !repeatsRequest(violation));
   if (isRace && /^(?:no-lock|lock-order|lock-upgrade)$/.test(code))
-    return `${anomalyFix(anomaly)} (docs/anomalies.md#${anomaly.code}).`;
+    return `${anomalyFix(anomaly)} (docs/reference/anomalies.md#${anomaly.code}).`;
   const [section, text] = specificFix(violation, fault) ?? ['', strategyOf(fault).fix];
   const example =
     code === 'missing-cache-entry' ? `: after: [${reads.join(', ') || 'GET /PATH'}]` : '';
-  return `${text}${example} (docs/fixing-violations.md${section && `#${section}`}).`;
+  return `${text}${example} (docs/reference/fixing-violations.md${section && `#${section}`}).`;
 }
 
 function anomalyFix({ code, form, refused = false }: Anomaly): string {

@@ -21,7 +21,7 @@ type Results = StackCollector['results'];
 const maxReplays = 5;
 /** The time for one read of the stacks on a busy machine. */
 const readMs = 2000;
-const manual = 'See "Where in the code" in docs/app-test-method.md.';
+const manual = 'See "Where in the code" in docs/reference/app-test-method.md.';
 
 const lacksLine = (step: ScheduleStep): boolean =>
   step.point !== undefined && step.frames?.[0]?.line === undefined;

@@ -59,7 +59,7 @@ async function guarded<T>(
       throw new Inconclusive(
         'not-finished',
         'the permission to inject faults into these servers has expired or was revoked',
-        'Renew the permission key on the target (docs/staging.md).',
+        'Renew the permission key on the target (docs/guides/staging.md).',
       );
     }
     return await trial();

@@ -135,7 +135,7 @@ export function requireSuitable(
   if (obstacles.length === 0) return;
   throw new UsageError(`no fault was injected: ${obstacles.join('; ')}`, {
     code: 'fault-unavailable',
-    hint: `change context ${permissions.context ?? ''} in the config file (docs/staging.md)`,
+    hint: `change context ${permissions.context ?? ''} in the config file (docs/guides/staging.md)`,
   });
 }
 

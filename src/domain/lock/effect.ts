@@ -5,7 +5,7 @@ import type { Text } from '../text.ts';
 export const blockingKeyNote = 'older-key-under-prefix';
 
 export interface ReleaseEffect {
-  /** docs/releasing.md describes each kind. */
+  /** docs/reference/releasing.md describes each kind. */
   readonly kind:
     | 'cascade'
     | 'restricted'

@@ -16,7 +16,7 @@ import type { ComposeReport } from './compose-report.ts';
  */
 export type RunOutcome = 'passed' | 'failed' | 'inconclusive' | 'interrupted' | 'unreachable';
 
-/** Why a result is inconclusive. Documented in docs/scenarios.md. */
+/** Why a result is inconclusive. Documented in docs/reference/scenarios.md. */
 export const reasonCodes = [
   'scheduler-lag',
   'clock-step',

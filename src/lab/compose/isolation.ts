@@ -48,7 +48,7 @@ export function requireIsolated(
     code: 'compose-not-isolated',
     hint: [
       ...[...servicesByLine].map(([line, names]) => `${[...names].join(', ')}: ${line}`),
-      'To keep your file as it is, put the changes in a second one, and repeat --compose (docs/compose.md).',
+      'To keep your file as it is, put the changes in a second one, and repeat --compose (docs/reference/compose.md).',
     ].join('\n'),
   });
 }

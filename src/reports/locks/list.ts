@@ -330,7 +330,7 @@ function undescribedWords(tables: readonly UndescribedTable[], found: number): r
   if (found > 0) return [`${line} (-o json suggests conventions)`];
   return [
     line,
-    'to list them, check this guess, save it, and pass it with --conventions FILE (docs/sql.md):',
+    'to list them, check this guess, save it, and pass it with --conventions FILE (docs/reference/sql.md):',
     '  version: 1',
     '  conventions:',
     ...shown.map(({ convention }) => `    - ${convention}`),

@@ -27,7 +27,7 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
       hint:
         place.live === undefined
           ? 'use another target, or remove these steps'
-          : 'see docs/staging.md, or use --lab',
+          : 'see docs/guides/staging.md, or use --lab',
     },
   );
 }

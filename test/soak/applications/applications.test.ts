@@ -55,7 +55,7 @@ describe.each(applications.map((one) => [one.name, one] as const))(
 
 it.runIf(process.env.WRITE_PAGE === '1')('writes the page from the saved results', async () => {
   for (const [file, render] of [
-    ['docs/public-applications.md', withSummary],
+    ['docs/results/public-applications.md', withSummary],
     ['docs/contributing/application-findings.md', withFindings],
   ] as const) {
     const page = await render(readFileSync(file, 'utf8'));

@@ -204,7 +204,7 @@ function testSeveralHolders(stage: Stage): void {
     await doomed.kill();
     const observed = [live, dead].map((holder) => observe(stage.lab.target, name, { holder }));
     if (kind === 'read' && stage.version.startsWith('3.')) {
-      // The watchdog of Redisson 3 renews the leases of all readers, as docs/redis.md says.
+      // The watchdog of Redisson 3 renews the leases of all readers, as docs/reference/redis.md says.
       expect(await Promise.all(observed)).toEqual([alive, alive]);
       return;
     }

@@ -40,7 +40,9 @@ describe.each([
   });
 
   test('the documented accounts list and release', async () => {
-    const lines = sectionOf('docs/redis.md', heading).matchAll(/^ACL SETUSER .* &\* (.*)$/gm);
+    const lines = sectionOf('docs/reference/redis.md', heading).matchAll(
+      /^ACL SETUSER .* &\* (.*)$/gm,
+    );
     const [inspector = '', releaser = ''] = [...lines].map(([, rules]) => rules);
     await server.raw.hset('order', client(1), 1);
     const url = await server.account(inspector);

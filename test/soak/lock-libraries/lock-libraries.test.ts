@@ -10,7 +10,7 @@ import { measure } from '../../libraries/measure.ts';
 import { renderPage, tableRows } from '../../libraries/page.ts';
 import { sources } from '../../libraries/sources.ts';
 
-const file = new URL('../../../docs/lock-libraries.md', import.meta.url);
+const file = new URL('../../../docs/results/lock-libraries.md', import.meta.url);
 
 it('measurements match the lock library comparison page', async () => {
   const ids = libraries.map(({ id }) => id);

@@ -123,7 +123,7 @@ describe('script', concurrently, () => {
 });
 
 it.runIf(process.env.WRITE_PAGE === '1')('writes the page from the saved results', async () => {
-  const file = new URL('../../../docs/lock-libraries.md', import.meta.url);
+  const file = new URL('../../../docs/results/lock-libraries.md', import.meta.url);
   const page = await withPublicSoftware(readFileSync(file, 'utf8'));
   for (const row of rows) expect(page).toContain(`${row.folder}/${row.file}`);
   writeFileSync(file, page);

@@ -1,6 +1,6 @@
 /**
  * Tests Redis topologies with TLS, a password, client certificates, and the accounts in
- * docs/redis.md.
+ * docs/reference/redis.md.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

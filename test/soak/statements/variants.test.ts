@@ -183,7 +183,7 @@ test.each([
   [4, 0],
   [5, 1],
 ])('step %i of the tutorial exits %i with the lines shown', async (step, code) => {
-  const [work, output] = blocksOf(textOf('docs/own-statements.md')).slice(2 * step - 1);
+  const [work, output] = blocksOf(textOf('docs/guides/own-statements.md')).slice(2 * step - 1);
   const file = fileOf({ work: [] });
   await fencepost(['run', 'init', '--file', file, '--force']);
   const scenario = parseDocument(readFileSync(file, 'utf8'));

@@ -129,7 +129,10 @@ test.each([
 });
 
 test('every cause has a section on the page about fixes', () => {
-  const page = readFileSync(new URL('../../../docs/fixing-violations.md', import.meta.url), 'utf8');
+  const page = readFileSync(
+    new URL('../../../docs/reference/fixing-violations.md', import.meta.url),
+    'utf8',
+  );
   const anchors = [...page.matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
     title.toLowerCase().replaceAll(' ', '-'),
   );

@@ -77,7 +77,7 @@ export async function repairCluster(name: string, healing: Healing): Promise<Clu
     const usable = [...file.byName.values()].filter(hasCommands).map((one) => one.name);
     throw new UsageError(`there is no context "${name}" with \`chaos\` and server commands`, {
       code: 'unknown-context',
-      hint: `such contexts: ${usable.join(', ') || 'none'} (docs/staging.md)`,
+      hint: `such contexts: ${usable.join(', ') || 'none'} (docs/guides/staging.md)`,
     });
   }
   requireCustomCommands(context, file);

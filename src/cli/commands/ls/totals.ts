@@ -89,7 +89,7 @@ export class Totals {
     const [alike] = tally.alike ?? [];
     if (alike !== undefined && !this.#all) {
       this.#hints.add(
-        `${alike} is named like a lock, but its format is not recognized; describe it with --conventions FILE (docs/conventions.md)`,
+        `${alike} is named like a lock, but its format is not recognized; describe it with --conventions FILE (docs/reference/conventions.md)`,
       );
     }
   }

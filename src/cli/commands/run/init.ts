@@ -32,7 +32,7 @@ function scenarioText({ file, database }: RunInitOptions): string {
       .name.toLowerCase()
       .replaceAll(/[\W_]+/g, '-'),
   );
-  return `# Replace the statements, the invariant and setup.sql with your own. Tutorial: docs/own-statements.md in fencepost.
+  return `# Replace the statements, the invariant and setup.sql with your own. Tutorial: docs/guides/own-statements.md in fencepost.
 version: 1
 name: ${name?.[0] ?? 'wallet'}
 protocol: fenced

@@ -25,7 +25,7 @@ Examples:
 overlap delays instance A before each of its requests while instance B runs.
 Nothing fails, so fix these violations first. pause stops A until its lease ends
 and B has taken over. waiter disturbs B while it waits for the lock.
-For the other faults, see docs/app-test-method.md.
+For the other faults, see docs/reference/app-test-method.md.
 Exit codes: 0 passed, 1 violated, 2 bad input, 3 inconclusive.`;
 
 const initDetails = `

@@ -47,7 +47,7 @@ export function requireWritable(options: InitOptions): void {
 
 export function writeAppFile(text: string, options: InitOptions): void {
   const header = `# yaml-language-server: $schema=${relative(dirname(resolve(options.file)), schemaFile)}
-# Paths and commands are relative to this file. Reference: docs/app-file.md in fencepost.
+# Paths and commands are relative to this file. Reference: docs/reference/app-file.md in fencepost.
 `;
   write(header + text, options.force === true ? 'w' : 'wx', options);
 }

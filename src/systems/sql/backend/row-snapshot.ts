@@ -34,7 +34,7 @@ const oldHeartbeatMs = 60_000;
 export const neverMs = 1e15;
 const clockToleranceMs = 5000;
 
-const zoneRemedy = 'set time-zone for this table in a conventions file (docs/sql.md)';
+const zoneRemedy = 'set time-zone for this table in a conventions file (docs/reference/sql.md)';
 
 const noPlace = unknown("the lock's row does not identify the holder's connection");
 const noLength = unknown("the lock's row does not store the length of the lease");

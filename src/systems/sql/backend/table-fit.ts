@@ -70,7 +70,7 @@ function columnMisfit({ columns }: CatalogueTable, convention: SqlConvention): s
     const allowed =
       role === 'held' && description?.values !== undefined ? undefined : allowedKinds[role];
     if (column !== undefined && allowed?.includes(column.kind) === false) {
-      return `has a column ${column.sql} whose type cannot be used as "${role}" (docs/sql.md lists the types)`;
+      return `has a column ${column.sql} whose type cannot be used as "${role}" (docs/reference/sql.md lists the types)`;
     }
   }
   return filterMisfit(description?.where, find);

@@ -49,7 +49,7 @@ export interface SqlDriver {
 }
 
 const rejectionHints: Readonly<Record<RejectionKind, string>> = {
-  denied: 'grant the privileges in docs/sql.md, or use another account',
+  denied: 'grant the privileges in docs/reference/sql.md, or use another account',
   timeout: 'another transaction may hold a lock on the table or row; end it, or raise --timeout',
   'invalid-value': 'check the values of --set, or the columns in your conventions file',
   other:

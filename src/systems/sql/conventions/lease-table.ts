@@ -2,7 +2,7 @@
 import { stringToText } from '../../../domain/text.ts';
 import type { ConventionInfo } from '../../../locks/conventions/convention.ts';
 
-/** The optional columns of a lease table, by their meaning. docs/sql.md describes each. */
+/** The optional columns of a lease table, by their meaning. docs/reference/sql.md describes each. */
 export const columnRoles = [
   'owner',
   'held',

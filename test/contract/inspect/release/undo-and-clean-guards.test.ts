@@ -146,7 +146,7 @@ test("without the server's clock, a clean does not report that nothing is left",
 
 // reference-tables.test.ts compares that table with the code. `times-passed` only reports what the backend has selected.
 test('every guard of clean that can block is tested here', () => {
-  const blocking = rowsOf('docs/releasing.md', 'Guards')
+  const blocking = rowsOf('docs/reference/releasing.md', 'Guards')
     .filter(([, , how, users]) => how !== 'Never blocks' && users !== '`release`')
     .flatMap(([cell]) => codesIn(cell));
   expect(new Set([...Object.keys(ofClean), 'times-passed'])).toEqual(new Set(blocking));

@@ -216,7 +216,7 @@ describe('guards', () => {
 
   // reference-tables.test.ts compares that table with the code.
   test('every guard that can block has a case in which it does', () => {
-    const blocking = rowsOf('docs/releasing.md', 'Guards')
+    const blocking = rowsOf('docs/reference/releasing.md', 'Guards')
       .filter(([, , how, users]) => how !== 'Never blocks' && users !== '`clean`')
       .flatMap(([name]) => codesIn(name));
     const changes = [

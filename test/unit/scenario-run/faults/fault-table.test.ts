@@ -4,7 +4,7 @@ import { sectionOf } from '../../../helpers/documents.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
 const root = new URL('../../../../', import.meta.url);
-const rows = sectionOf('docs/writing-scenarios.md', 'Faults').matchAll(
+const rows = sectionOf('docs/reference/writing-scenarios.md', 'Faults').matchAll(
   /^\| `([\w-]+)` +\| .*\| (.*) \|$/gm,
 );
 

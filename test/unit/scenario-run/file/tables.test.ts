@@ -17,17 +17,17 @@ function rowsUnder(page: string, heading: string): readonly string[] {
 test('every invariant is documented', () => {
   // Policies are documented in a separate section.
   const names = checkers.map(({ name }) => name).filter((name) => name !== 'policy');
-  expect(rowsUnder('docs/writing-scenarios.md', 'Invariants')).toEqual(names.sort());
+  expect(rowsUnder('docs/reference/writing-scenarios.md', 'Invariants')).toEqual(names.sort());
 });
 
 test('every control is documented', () => {
   const ofResource = ['resource-accepts-any', 'resource-wants-greater'];
   const roles = [...ofResource, ...workerMutations, ...mutationRoles];
-  expect(rowsUnder('docs/writing-scenarios.md', 'Controls')).toEqual(roles.sort());
+  expect(rowsUnder('docs/reference/writing-scenarios.md', 'Controls')).toEqual(roles.sort());
 });
 
 test('every lock protocol is documented', () => {
-  expect(rowsUnder('docs/scenarios.md', 'Lock protocols')).toEqual(
+  expect(rowsUnder('docs/reference/scenarios.md', 'Lock protocols')).toEqual(
     [...catalog.protocolIds()].sort(),
   );
 });

@@ -28,7 +28,7 @@ async function requireKey(context: SqlContext, roles: ClaimRoles): Promise<void>
   if (sample?.isComplete === true) return;
   throw new UsageError(`table ${roles.shape.name} is large and has no primary key`, {
     code: 'no-key',
-    hint: 'describe it in a conventions file, with indexed columns as the name (docs/sql.md)',
+    hint: 'describe it in a conventions file, with indexed columns as the name (docs/reference/sql.md)',
   });
 }
 

@@ -4,7 +4,7 @@ import java.util.Map;
 import org.hibernate.exception.ConstraintViolationException;
 import org.hibernate.exception.ConstraintViolationException.ConstraintKind;
 
-/** The fixed route for each section of docs/anomalies.md. */
+/** The fixed route for each section of docs/reference/anomalies.md. */
 class Fixed extends Routes {
   Fixed(Map<String, String> query) {
     super(query);
