@@ -11,6 +11,6 @@ export async function loadFeature<T>(feature: Feature<T>, action: string): Promi
   if ('load' in feature) return feature.load();
   throw new UsageError(`cannot ${action}: ${feature.unsupported}`, {
     code: 'target-not-supported',
-    hint: 'use a lock system that supports this; see docs/reference/targets-and-accounts.md',
+    hint: 'use a lock system that supports this',
   });
 }

@@ -7,6 +7,7 @@ import { fencepost } from '../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onTerminal } from '../helpers/terminal.ts';
+import { packageFolder } from '../../src/platform/package-files.ts';
 
 const redis = useLab({ system: 'redis' });
 
@@ -127,7 +128,8 @@ describe('fencepost audit', () => {
     const rows = lines.slice(lines.findIndex((line) => line.startsWith('FAIL ')));
     expect(rows.join('\n')).toMatch(/^FAIL .*fix: .*\d+ passed/s);
     expect(rows.filter((line) => line.startsWith('pass '))).toEqual([]);
-    expect(rows.filter((line) => line.length > columns)).toEqual([]);
+    // A path into the manual is never broken, however long it is.
+    expect(rows.filter((line) => line.replace(packageFolder, '').length > columns)).toEqual([]);
   });
 
   test("derives severity from the profile's purpose, and is unknown without a profile", async () => {

@@ -4,6 +4,7 @@
 import { withUsualSpellings } from '../../src/app-test/file/spellings.ts';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
@@ -20,6 +21,7 @@ import { blocksOf, pages, textOf } from '../helpers/documents.ts';
 import { conventionCatalogs, appSystems } from '../../src/systems/registry.ts';
 import { catalog } from '../helpers/chaos.ts';
 import { sqlResourceShape } from '../../src/scenario-run/file/sql-resource.ts';
+import { withInstalledPages } from '../../src/platform/package-files.ts';
 
 const appFile = appShape(await appSystems());
 const catalogs = await conventionCatalogs();
@@ -114,6 +116,26 @@ describe('links', () => {
     for (const [, page = '', anchor = ''] of named)
       expect(['', ...anchorsOf(textOf(page))]).toContain(anchor);
   });
+
+  test('in messages are paths in the installed package, except in the fixes that reports save', () => {
+    const bare = /^(?!\s*\/?\*).*(?<!')\bdocs\/[\w/-]+\.md/m;
+    const files = [...filesBelow('src', /\.ts$/)].filter(([, text]) => bare.test(text));
+    expect(files.map(([name]) => name.replace(/.*src\//, '')).sort()).toEqual([
+      'app-test/explain/fixes.ts',
+      'audit/common.ts',
+      'reports/app/sarif.ts',
+    ]);
+  });
+
+  test.each(['docs/reference/anomalies.md', 'docs/anomalies.md'])(
+    'in a saved fix lead from %s to the installed page',
+    (page) => {
+      const installed = fileURLToPath(new URL('docs/reference/anomalies.md', root));
+      expect(withInstalledPages(`Lock it (${page}#lost-update).`)).toBe(
+        `Lock it (${installed}#lost-update).`,
+      );
+    },
+  );
 
   test.each([
     ['README.md', 'docs'],

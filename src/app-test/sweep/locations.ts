@@ -9,6 +9,7 @@ import { readers } from '../locate/readers.ts';
 import type { PartResult } from './part.ts';
 import { runTrial } from './trial.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
+import { packageFile } from '../../platform/package-files.ts';
 
 export interface Locations {
   /** The steps with their frames, by the steps of the trial. */
@@ -21,7 +22,7 @@ type Results = StackCollector['results'];
 const maxReplays = 5;
 /** The time for one read of the stacks on a busy machine. */
 const readMs = 2000;
-const manual = 'See "Where in the code" in docs/reference/app-test-method.md.';
+const manual = `See "Where in the code" in ${packageFile('docs/reference/app-test-method.md')}.`;
 
 const lacksLine = (step: ScheduleStep): boolean =>
   step.point !== undefined && step.frames?.[0]?.line === undefined;

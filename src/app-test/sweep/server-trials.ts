@@ -13,6 +13,7 @@ import { limitsFor, type TrialLimits } from './selection.ts';
 import type { FaultOn } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
 import { isServerFault, replacesPrimary } from '../../domain/faults/table.ts';
+import { packageFile } from '../../platform/package-files.ts';
 
 /** A typical election and rejoin, with the trial itself. Sentinel alone takes 10 s to demote a server. */
 const typicalTrialMs = 15_000;
@@ -59,7 +60,7 @@ async function guarded<T>(
       throw new Inconclusive(
         'not-finished',
         'the permission to inject faults into these servers has expired or was revoked',
-        'Renew the permission key on the target (docs/guides/staging.md).',
+        `Renew the permission key on the target (${packageFile('docs/guides/staging.md')}).`,
       );
     }
     return await trial();

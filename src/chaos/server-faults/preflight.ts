@@ -18,6 +18,7 @@ import {
   type RecoveryAction,
 } from '../../domain/run/server-command.ts';
 import { isDenial } from '../drivers/server-command.ts';
+import { packageFile } from '../../platform/package-files.ts';
 
 export function readHealth(
   { access, target, members }: ServerSource,
@@ -135,7 +136,7 @@ export function requireSuitable(
   if (obstacles.length === 0) return;
   throw new UsageError(`no fault was injected: ${obstacles.join('; ')}`, {
     code: 'fault-unavailable',
-    hint: `change context ${permissions.context ?? ''} in the config file (docs/guides/staging.md)`,
+    hint: `change context ${permissions.context ?? ''} in the config file (${packageFile('docs/guides/staging.md')})`,
   });
 }
 

@@ -23,6 +23,7 @@ import { pointIds, type PointId } from '../../domain/audit/point-ids.ts';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { CodeScope } from '../../domain/run/provenance.ts';
+import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
 
 const checklistFile: FileKind = {
   code: 'bad-checklist',
@@ -201,4 +202,16 @@ function checkDays(
       message: `the expiry date "${expires}" is not after the signing date "${when}"`,
     });
   }
+}
+
+export function checklistJsonSchema(): object {
+  const point = pointShape.meta({ id: 'point' }).optional();
+  const shape = fileShape.extend({
+    lock: fileShape.shape.lock
+      .unwrap()
+      .extend({ system: z.enum(targetKinds()) })
+      .optional(),
+    points: z.strictObject(Object.fromEntries(pointIds.map((id) => [id, point]))),
+  });
+  return jsonSchemaOf('fencepost checklist', shape);
 }

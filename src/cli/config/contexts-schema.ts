@@ -19,6 +19,7 @@ import {
 import { problemOf, type LockNames } from './lock-names.ts';
 import { parseTarget } from '../../systems/registry.ts';
 import { homeFolder } from '../../platform/user.ts';
+import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
 
 /** The source of a password. The config file contains no passwords. */
 export type PasswordPlace =
@@ -280,4 +281,14 @@ function toContext(key: string, found: z.output<typeof contextShape>): Context {
       hooks,
     })),
   };
+}
+
+export function contextsJsonSchema(): object {
+  const password = placeShape.optional();
+  const release = contextShape.shape.release.unwrap().extend({ password }).optional();
+  const contexts = z.record(
+    z.string().regex(contextName),
+    contextShape.extend({ password, release }),
+  );
+  return jsonSchemaOf('fencepost contexts', fileShape.extend({ contexts: contexts.nullable() }));
 }

@@ -7,6 +7,7 @@ import { FencepostError, systemCode, systemReason, UsageError } from '../../doma
 import type { FileProblem } from '../../platform/files/yaml-source.ts';
 import { replaceFile } from '../../platform/files/replace-file.ts';
 import { checkContext, parseContexts, type PasswordPlace } from './contexts-schema.ts';
+import { schemaComment } from '../../platform/package-files.ts';
 
 /** An entry to write. Undefined fields are omitted. */
 export interface ContextEntry {
@@ -98,14 +99,16 @@ function plain(entry: ContextEntry): unknown {
   return JSON.parse(JSON.stringify(entry));
 }
 
-const emptyFile = 'version: 1\ncontexts:\n';
+function emptyFile(file: string): string {
+  return `${schemaComment(file, 'schemas/contexts.schema.json')}version: 1\ncontexts:\n`;
+}
 
 async function edit(
   file: string,
   change: (document: Document, known: readonly string[]) => void,
 ): Promise<void> {
   try {
-    await replaceFile(file, (before = emptyFile) => {
+    await replaceFile(file, (before = emptyFile(file)) => {
       const known = [...parseContexts(before, file).byName.keys()];
       const document = parseDocument(before, { version: '1.2' });
       change(document, known);

@@ -16,6 +16,7 @@ import {
   type ComposeService,
 } from './model.ts';
 import { entriesOf } from './settings.ts';
+import { packageFile } from '../../platform/package-files.ts';
 
 /** The problem completes a sentence about a service. */
 type Obstacle = readonly [problem: string, remedy: string];
@@ -48,7 +49,7 @@ export function requireIsolated(
     code: 'compose-not-isolated',
     hint: [
       ...[...servicesByLine].map(([line, names]) => `${[...names].join(', ')}: ${line}`),
-      'To keep your file as it is, put the changes in a second one, and repeat --compose (docs/reference/compose.md).',
+      `To keep your file as it is, put the changes in a second one, and repeat --compose (${packageFile('docs/reference/compose.md')}).`,
     ].join('\n'),
   });
 }

@@ -6,6 +6,7 @@ import { pairName, raceOf } from '../../domain/run/operation-pairs.ts';
 import { valueName } from '../../domain/run/value-difference.ts';
 import { table, type Table, type TextSpan } from '../model.ts';
 import { formatDuration } from '../../domain/duration.ts';
+import { withInstalledPages } from '../../platform/package-files.ts';
 
 export interface Exhibit {
   /** Its schedule is the one that is shown. */
@@ -144,7 +145,7 @@ export function adviceLines(finding: Finding): readonly string[] {
     ...(heldMs === undefined
       ? []
       : [`Long delay: fencepost delayed A for ${formatDuration(heldMs)}.`]),
-    `Fix: ${fix}`,
+    `Fix: ${withInstalledPages(fix)}`,
     ...(ignore === undefined || hidesRace ? [] : [ignoreAdvice(invariant, ignore)]),
     ...(tolerated === undefined ? expiryNote(finding) : [`Accepted risk: ${tolerated}`]),
   ];

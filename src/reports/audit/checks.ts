@@ -4,6 +4,7 @@ import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { versionWord, type Threshold } from '../../domain/audit/profile.ts';
 import { ColumnLayout, type Column } from '../../platform/terminal/table.ts';
+import { withInstalledPages } from '../../platform/package-files.ts';
 
 /** The output of `--list`. */
 export function checkList(checks: readonly CheckDescription[], output: string): string {
@@ -30,7 +31,7 @@ export function explainCheck(check: CheckDescription): readonly string[] {
     `${id}   ${title}   ${severity}`,
     `  why    ${check.why}`,
     `  reads  ${check.reads.join('; ')}`,
-    `  fix    ${check.fix}`,
+    `  fix    ${withInstalledPages(check.fix)}`,
     ...(weights === undefined
       ? []
       : [`  severity by lock purpose, from --profile: ${milder.join(', ')}, else ${severity}`]),

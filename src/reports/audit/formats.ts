@@ -20,6 +20,7 @@ import {
   type TestResults,
 } from '../model.ts';
 import { oneLine } from '../writers/terminal.ts';
+import { withInstalledPages } from '../../platform/package-files.ts';
 
 export const stateWords: Readonly<Record<ResultState, string>> = {
   fail: 'FAIL',
@@ -33,7 +34,7 @@ const stateOrder: readonly ResultState[] = ['fail', 'unknown', 'waived', 'pass',
 
 export function fixLines({ fix, expiredWaiver }: AuditResult): readonly string[] {
   return [
-    `fix: ${fix}`,
+    `fix: ${withInstalledPages(fix)}`,
     ...(expiredWaiver === undefined ? [] : [`waiver: ${oneLine(expiredWaiver)}`]),
   ];
 }

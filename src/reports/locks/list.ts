@@ -32,6 +32,7 @@ import {
   unobservedLines,
 } from './stuck.ts';
 import { heldForWord, renewedWord, waitedWord } from './times.ts';
+import { packageFile } from '../../platform/package-files.ts';
 
 /** A lock, and where it was found. */
 export interface ListedLock {
@@ -330,7 +331,7 @@ function undescribedWords(tables: readonly UndescribedTable[], found: number): r
   if (found > 0) return [`${line} (-o json suggests conventions)`];
   return [
     line,
-    'to list them, check this guess, save it, and pass it with --conventions FILE (docs/reference/sql.md):',
+    `to list them, check this guess, save it, and pass it with --conventions FILE (${packageFile('docs/reference/sql.md')}):`,
     '  version: 1',
     '  conventions:',
     ...shown.map(({ convention }) => `    - ${convention}`),

@@ -14,7 +14,7 @@ const common = {
 };
 const text = z.string().min(1).max(20_000);
 
-const shapes = {
+export const customCheckShapes = {
   sql: z
     .strictObject({
       ...common,
@@ -37,11 +37,11 @@ const shapes = {
   }),
 };
 
-export type CustomCheckKind = keyof typeof shapes;
-export const customCheckKinds = Object.keys(shapes);
+export type CustomCheckKind = keyof typeof customCheckShapes;
+export const customCheckKinds = Object.keys(customCheckShapes);
 
 export function isCustomCheckKind(word: string): word is CustomCheckKind {
-  return Object.hasOwn(shapes, word);
+  return Object.hasOwn(customCheckShapes, word);
 }
 
 /** YAML reads `{ query: SELECT a, b FROM t }` as a query and a key `b FROM t` without a value. */
@@ -62,7 +62,7 @@ export function parseCustomCheck(
       problems.push({ path: [...place.path, 'query'], message, hint: 'put the query in quotes' });
       return undefined;
     }
-    const parsed = checkShape(shapes.sql, value, place.path, problems);
+    const parsed = checkShape(customCheckShapes.sql, value, place.path, problems);
     if (parsed === undefined) return undefined;
     const { name, when, query, rows, value: wanted } = parsed;
     const expected =
@@ -70,12 +70,12 @@ export function parseCustomCheck(
     return { name, probe: { kind, when, query, ...expected } };
   }
   if (kind === 'command') {
-    const parsed = checkShape(shapes.command, value, place.path, problems);
+    const parsed = checkShape(customCheckShapes.command, value, place.path, problems);
     if (parsed === undefined) return undefined;
     const { name, when, run, exit } = parsed;
     return { name, probe: { kind, when, run, exit, folder: place.folder } };
   }
-  const parsed = checkShape(shapes.http, value, place.path, problems);
+  const parsed = checkShape(customCheckShapes.http, value, place.path, problems);
   if (parsed === undefined) return undefined;
   const { name, when, url, status } = parsed;
   return { name, probe: { kind, when, url, status } };

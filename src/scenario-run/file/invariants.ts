@@ -23,7 +23,7 @@ import {
 export type InvariantNames = Readonly<Record<string, readonly string[]>>;
 
 const word = z.string().min(1).max(200);
-const invariantOptions = z.strictObject({
+export const invariantOptions = z.strictObject({
   level: word.optional(),
   within: spanShape.optional(),
   from: word.optional(),

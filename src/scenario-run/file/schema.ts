@@ -76,7 +76,7 @@ const workerShape = z.strictObject({
   targets: z.array(z.string()).optional(),
 });
 
-const fileShape = z.strictObject({
+export const fileShape = z.strictObject({
   name: z
     .string()
     .regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'use only lower-case letters, digits and "-"'),
@@ -109,7 +109,7 @@ const fileShape = z.strictObject({
     .optional(),
   expect: z.record(word, z.union([verdict, reasoned])).optional(),
 });
-const sqlFileShape = fileShape.extend({
+export const sqlFileShape = fileShape.extend({
   title: word.default('Your statements under the lock'),
   resource: sqlResourceShape(),
   workers: fileShape.shape.workers.default(['A', 'B']),

@@ -12,6 +12,7 @@ import {
   type WorkOperation,
 } from '../../domain/run/sql-work.ts';
 import type { FileProblem, Path, YamlSource } from '../../platform/files/yaml-source.ts';
+import { singleOrList } from '../../platform/files/json-schema.ts';
 
 const usualRetries = 3;
 const longestPauseMs = 400 * 86_400_000;
@@ -20,13 +21,15 @@ const longestPauseMs = 400 * 86_400_000;
 function listOf<T extends z.ZodType>(item: T, max: number): z.ZodType<z.output<T>[]> {
   const asList = (value: unknown): unknown =>
     value === undefined || Array.isArray(value) ? value : [value];
-  return z.preprocess(asList, z.array(item).min(1).max(max));
+  return z.preprocess(asList, z.array(item).min(1).max(max)).register(singleOrList);
 }
 
-const statement = z.custom<string>(
-  (value) => typeof value === 'string',
-  'a statement must be text; if it contains ": ", put it in quotes or after "- |"; for loops and branches, use `fencepost test`',
-);
+const statement = z
+  .custom<string>(
+    (value) => typeof value === 'string',
+    'a statement must be text; if it contains ": ", put it in quotes or after "- |"; for loops and branches, use `fencepost test`',
+  )
+  .meta({ type: 'string' });
 
 // The statements of a transaction are named by letters.
 const itemsShape = listOf(listOf(statement, 26), 100);

@@ -16,10 +16,10 @@ export function stepWords({ faultNames }: ChaosCatalog): readonly string[] {
   return ['wait', 'resume', 'end', 'id', 'expect', ...faultNames];
 }
 
-const lockVerbs = ['acquire', 'renew', 'confirm', 'release', 'go'] as const;
+export const lockVerbs = ['acquire', 'renew', 'confirm', 'release', 'go'] as const;
 type LockVerb = (typeof lockVerbs)[number];
 
-const expectation = z.strictObject({
+export const expectation = z.strictObject({
   outcome: z.enum(['ok', 'fail', 'unknown']).optional(),
   code: z.string().optional(),
   accepted: z.boolean().optional(),
@@ -28,7 +28,7 @@ const expectation = z.strictObject({
 const workerName = z.string();
 const name = z.string().min(1).max(200);
 export const lockName = z.string().regex(/^[\w./:-]{1,120}$/, 'use only letters, digits and ._/:-');
-const waitShape = z.strictObject({
+export const waitShape = z.strictObject({
   lock: z.enum(['absent', 'held-by', 'free-or-other']),
   worker: workerName.optional(),
   within: spanShape,
@@ -45,8 +45,8 @@ const businessKeys = {
   enqueue: name.optional(),
   relay: name.optional(),
 } satisfies Record<BusinessAction, unknown>;
-const faultHead = z.strictObject({ worker: workerName, lifetime: spanShape.optional() });
-const actionShape = z.strictObject({
+export const faultHead = z.strictObject({ worker: workerName, lifetime: spanShape.optional() });
+export const actionShape = z.strictObject({
   do: z.enum(lockVerbs).optional(),
   wait: spanShape.optional(),
   later: z.boolean().optional(),

@@ -5,6 +5,12 @@ import { allWork } from '../../domain/run/sql-work.ts';
 import { checkShape, memberOf } from '../../platform/files/shapes.ts';
 import type { FileProblem, Path } from '../../platform/files/yaml-source.ts';
 
+export const workOptions = z.strictObject({
+  park: z.literal('before-send').optional(),
+  'self-check': z.boolean().optional(),
+  bypass: z.boolean().optional(),
+});
+
 /** Whether the value of a worker's step is meant as work, not as an operation on the lock. */
 export function isWorkStep(value: unknown): boolean {
   return typeof value === 'string' ? value === 'work' : memberOf(value, 'do') === undefined;
@@ -21,9 +27,7 @@ export function parseWorkStep(
       (stop) => (typeof stop === 'number' ? String(stop) : stop),
       z.enum([allWork, ...stops]),
     ),
-    park: z.literal('before-send').optional(),
-    'self-check': z.boolean().optional(),
-    bypass: z.boolean().optional(),
+    ...workOptions.shape,
   });
   const parsed = checkShape(shape, value === 'work' ? { work: allWork } : value, path, problems);
   if (parsed === undefined) return undefined;

@@ -4,6 +4,7 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import { whyUnavailable, type FaultPlace } from '../../chaos/server-faults/fault.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { ChaosCatalog, FindFault } from '../faults/catalog.ts';
+import { packageFile } from '../../platform/package-files.ts';
 
 /** @throws {UsageError} `fault-unavailable` with every step whose fault cannot run, and why */
 export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: FindFault): void {
@@ -27,7 +28,7 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
       hint:
         place.live === undefined
           ? 'use another target, or remove these steps'
-          : 'see docs/guides/staging.md, or use --lab',
+          : `see ${packageFile('docs/guides/staging.md')}, or use --lab`,
     },
   );
 }

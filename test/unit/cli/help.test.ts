@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { displayWidth } from '../../../src/platform/terminal/width.ts';
 import { fullName, helpText, visibleCommands, wholeProgram } from './program-tree.ts';
+import { packageFolder } from '../../../src/platform/package-files.ts';
 
 const names = visibleCommands(await wholeProgram()).map(fullName);
 
@@ -71,7 +72,9 @@ describe.each(names)('help for %s', (name) => {
   });
 
   test('fits a terminal of 80 columns', async () => {
-    const lines = helpText(await named(name), 80).split('\n');
+    const lines = helpText(await named(name), 80)
+      .replaceAll(packageFolder, '')
+      .split('\n');
     expect(lines.filter((line) => displayWidth(line) > 80)).toEqual([]);
   });
 });

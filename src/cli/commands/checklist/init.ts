@@ -22,6 +22,7 @@ import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { auditSuite } from '../../../systems/registry.ts';
 import { provenanceOf } from '../../provenance.ts';
 import { pointIds, type PointId } from '../../../domain/audit/point-ids.ts';
+import { schemaComment } from '../../../platform/package-files.ts';
 
 export interface ChecklistInitOptions extends TargetOptions {
   readonly service?: string;
@@ -66,7 +67,11 @@ export async function checklistInit(
     seen,
     target,
   });
-  await write(file, text, options.force === true);
+  await write(
+    file,
+    schemaComment(file, 'schemas/checklist.schema.json') + text,
+    options.force === true,
+  );
   io.err(`wrote ${printable(file)}: ${answers.size} of ${points.length} points have an answer\n`);
   return exitCodes.ok;
 }

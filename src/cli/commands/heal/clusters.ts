@@ -14,6 +14,7 @@ import type { Context } from '../../config/contexts-schema.ts';
 import { contextPassword, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
 import { secretsFrom } from '../../../chaos/recovery/secrets.ts';
+import { packageFile } from '../../../platform/package-files.ts';
 
 /** An item of `clusters` in the JSON. */
 export interface ClusterState {
@@ -77,7 +78,7 @@ export async function repairCluster(name: string, healing: Healing): Promise<Clu
     const usable = [...file.byName.values()].filter(hasCommands).map((one) => one.name);
     throw new UsageError(`there is no context "${name}" with \`chaos\` and server commands`, {
       code: 'unknown-context',
-      hint: `such contexts: ${usable.join(', ') || 'none'} (docs/guides/staging.md)`,
+      hint: `such contexts: ${usable.join(', ') || 'none'} (${packageFile('docs/guides/staging.md')})`,
     });
   }
   requireCustomCommands(context, file);

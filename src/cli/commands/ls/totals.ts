@@ -7,6 +7,7 @@ import type { UndescribedTable } from '../../../domain/lock/undescribed-table.ts
 import type { ListSummary } from '../../../reports/locks/list.ts';
 import { needsAttention } from '../../../domain/lock/diagnosis.ts';
 import type { StuckSummary } from '../../../reports/locks/stuck.ts';
+import { packageFile } from '../../../platform/package-files.ts';
 
 export class Totals {
   readonly #startedMs = performance.now();
@@ -89,7 +90,7 @@ export class Totals {
     const [alike] = tally.alike ?? [];
     if (alike !== undefined && !this.#all) {
       this.#hints.add(
-        `${alike} is named like a lock, but its format is not recognized; describe it with --conventions FILE (docs/reference/conventions.md)`,
+        `${alike} is named like a lock, but its format is not recognized; describe it with --conventions FILE (${packageFile('docs/reference/conventions.md')})`,
       );
     }
   }

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { displayWidth } from '../../../platform/terminal/width.ts';
 import { exitCodeHelp } from '../../exit.ts';
 import { version } from '../../version.ts';
+import { packageFolder } from '../../../platform/package-files.ts';
 
 /** Environment variables and user files, which the option help does not cover. */
 const environment: readonly (readonly [string, string])[] = [
@@ -113,7 +114,11 @@ function textAfter(command: Command): string {
     text += part;
   };
   command.configureOutput({ writeOut }).outputHelp();
-  return text.slice(command.helpInformation().length).trim();
+  // The page is generated before the package's place is known.
+  return text
+    .slice(command.helpInformation().length)
+    .trim()
+    .replaceAll(packageFolder, '$(npm root -g)/fencepost/');
 }
 
 const pageColumns = 80;

@@ -6,6 +6,7 @@ import type { WorkDatabaseKind } from '../../../domain/run/sql-work.ts';
 import { makeFolder } from '../../../platform/files/make-folder.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
+import { packageFileFrom, schemaComment } from '../../../platform/package-files.ts';
 
 export interface RunInitOptions {
   readonly file: string;
@@ -32,7 +33,7 @@ function scenarioText({ file, database }: RunInitOptions): string {
       .name.toLowerCase()
       .replaceAll(/[\W_]+/g, '-'),
   );
-  return `# Replace the statements, the invariant and setup.sql with your own. Tutorial: docs/guides/own-statements.md in fencepost.
+  return `# Replace the statements, the invariant and setup.sql with your own. Guide: ${packageFileFrom(file, 'docs/guides/own-statements.md')}
 version: 1
 name: ${name?.[0] ?? 'wallet'}
 protocol: fenced
@@ -73,7 +74,10 @@ export async function writeStarterScenario(options: RunInitOptions, io: Io): Pro
   }
   try {
     makeFolder(dirname(file));
-    writeFileSync(file, scenarioText(options));
+    writeFileSync(
+      file,
+      schemaComment(file, 'schemas/scenario.schema.json') + scenarioText(options),
+    );
     writeFileSync(setup, setupText);
   } catch (cause) {
     throw new UsageError(`cannot write "${file}" and "${setup}": ${systemReason(cause)}`, {

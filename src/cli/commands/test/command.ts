@@ -8,6 +8,7 @@ import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { defaultAppFile, type InitOptions, type TestOptions } from './options.ts';
 import { appFaultNames, defaultAppFaults } from '../../../domain/faults/table.ts';
+import { packageFile } from '../../../platform/package-files.ts';
 
 const maxJobs = 32;
 
@@ -25,7 +26,8 @@ Examples:
 overlap delays instance A before each of its requests while instance B runs.
 Nothing fails, so fix these violations first. pause stops A until its lease ends
 and B has taken over. waiter disturbs B while it waits for the lock.
-For the other faults, see docs/reference/app-test-method.md.
+For the other faults, see
+${packageFile('docs/reference/app-test-method.md')}
 Exit codes: 0 passed, 1 violated, 2 bad input, 3 inconclusive.`;
 
 const initDetails = `

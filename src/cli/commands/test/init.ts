@@ -1,16 +1,12 @@
 /** `fencepost test init`: writes a commented application file. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, parse, relative, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { dirname, parse, resolve } from 'node:path';
 import { systemCode, systemReason, UsageError } from '../../../domain/errors.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
 import { defaultAppFile, type InitOptions } from './options.ts';
 import { temporaryFlags } from '../../shared-options.ts';
-
-const schemaFile = fileURLToPath(
-  new URL('../../../../scenarios/apps/app.schema.json', import.meta.url),
-);
+import { packageFileFrom, schemaComment } from '../../../platform/package-files.ts';
 
 export async function writeStarterFile(
   command: readonly string[],
@@ -46,9 +42,9 @@ export function requireWritable(options: InitOptions): void {
 }
 
 export function writeAppFile(text: string, options: InitOptions): void {
-  const header = `# yaml-language-server: $schema=${relative(dirname(resolve(options.file)), schemaFile)}
-# Paths and commands are relative to this file. Reference: docs/reference/app-file.md in fencepost.
-`;
+  const header =
+    schemaComment(options.file, 'scenarios/apps/app.schema.json') +
+    `# Paths and commands are relative to this file. Reference: ${packageFileFrom(options.file, 'docs/reference/app-file.md')}\n`;
   write(header + text, options.force === true ? 'w' : 'wx', options);
 }
 

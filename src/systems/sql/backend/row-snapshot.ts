@@ -22,6 +22,7 @@ import {
 import type { LeaseTable } from './tables.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
 import { atLeast, exactly } from '../../../domain/lock/times.ts';
+import { packageFile } from '../../../platform/package-files.ts';
 
 export interface Origin {
   readonly clusterId: string;
@@ -34,7 +35,7 @@ const oldHeartbeatMs = 60_000;
 export const neverMs = 1e15;
 const clockToleranceMs = 5000;
 
-const zoneRemedy = 'set time-zone for this table in a conventions file (docs/reference/sql.md)';
+const zoneRemedy = `set time-zone for this table in a conventions file (${packageFile('docs/reference/sql.md')})`;
 
 const noPlace = unknown("the lock's row does not identify the holder's connection");
 const noLength = unknown("the lock's row does not store the length of the lease");

@@ -6,6 +6,7 @@ import {
   type TableDescription,
 } from '../conventions/lease-table.ts';
 import type { SqlColumn } from './dialect.ts';
+import { packageFile } from '../../../platform/package-files.ts';
 
 export interface OwnerTable {
   readonly sql: string;
@@ -70,7 +71,7 @@ function columnMisfit({ columns }: CatalogueTable, convention: SqlConvention): s
     const allowed =
       role === 'held' && description?.values !== undefined ? undefined : allowedKinds[role];
     if (column !== undefined && allowed?.includes(column.kind) === false) {
-      return `has a column ${column.sql} whose type cannot be used as "${role}" (docs/reference/sql.md lists the types)`;
+      return `has a column ${column.sql} whose type cannot be used as "${role}" (${packageFile('docs/reference/sql.md')} lists the types)`;
     }
   }
   return filterMisfit(description?.where, find);

@@ -15,6 +15,7 @@ import { stringToText } from '../../../domain/text.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { tlsPolicy } from './tls.ts';
+import { packageFile } from '../../../platform/package-files.ts';
 
 /** Every value is text, so that 64-bit numbers and microseconds are exact. */
 export type Row = readonly (string | null)[];
@@ -49,7 +50,7 @@ export interface SqlDriver {
 }
 
 const rejectionHints: Readonly<Record<RejectionKind, string>> = {
-  denied: 'grant the privileges in docs/reference/sql.md, or use another account',
+  denied: `grant the privileges in ${packageFile('docs/reference/sql.md')}, or use another account`,
   timeout: 'another transaction may hold a lock on the table or row; end it, or raise --timeout',
   'invalid-value': 'check the values of --set, or the columns in your conventions file',
   other:

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loadContexts } from '../../../../src/cli/config/contexts-file.ts';
 import { addContext, removeContext, useContext } from '../../../../src/cli/config/edit-contexts.ts';
 import { FencepostError } from '../../../../src/domain/errors.ts';
+import { schemaComment } from '../../../../src/platform/package-files.ts';
 
 let folder = '';
 let file = '';
@@ -50,7 +51,8 @@ test('the first context creates a 0600 file and leaves no temporary files', asyn
     { replace: false, use: true },
   );
   expect(await readFile(file, 'utf8')).toBe(
-    'version: 1\ncurrent: prod\ncontexts:\n  prod:\n    target: redis://h\n    username: me\n' +
+    schemaComment(file, 'schemas/contexts.schema.json') +
+      'version: 1\ncurrent: prod\ncontexts:\n  prod:\n    target: redis://h\n    username: me\n' +
       '    password: { env: P }\n    production: true\n',
   );
   expect((await stat(file)).mode & 0o777).toBe(0o600);

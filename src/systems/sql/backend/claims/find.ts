@@ -17,6 +17,7 @@ import { rowCondition } from './row-view.ts';
 import { briefSample, deepSample, maxClaims, readClaimed, sampleTables } from './samples.ts';
 import { isDescribed } from './search.ts';
 import { shapeNamed, uniqueKeyOf, type TableShape } from './shapes.ts';
+import { packageFile } from '../../../../platform/package-files.ts';
 
 const rowsPerStatement = 100;
 const maxShownStates = 8;
@@ -28,7 +29,7 @@ async function requireKey(context: SqlContext, roles: ClaimRoles): Promise<void>
   if (sample?.isComplete === true) return;
   throw new UsageError(`table ${roles.shape.name} is large and has no primary key`, {
     code: 'no-key',
-    hint: 'describe it in a conventions file, with indexed columns as the name (docs/reference/sql.md)',
+    hint: `describe it in a conventions file, with indexed columns as the name (${packageFile('docs/reference/sql.md')})`,
   });
 }
 
