@@ -1,4 +1,4 @@
-# Requires the fault disk-stall in the context: see docs/guides/staging.md. Reproduces etcd#15247.
+# Requires the fault disk-stall in the context: see docs/reference/server-faults.md. Reproduces etcd#15247.
 name: stalled-leader
 title: The leader's disk stalls while A renews its lease
 version: 1

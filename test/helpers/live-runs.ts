@@ -24,9 +24,9 @@ export function useStaging(kind: StagingKind, options?: StagingOptions): () => S
   return () => staging;
 }
 
-/** The accounts of docs/guides/staging.md. */
+/** The accounts of docs/reference/server-faults.md. */
 export function documentedAccount(kind: StagingKind): StagingOptions {
-  const page = readFileSync(pathOf('docs/guides/staging.md'), 'utf8');
+  const page = readFileSync(pathOf('docs/reference/server-faults.md'), 'utf8');
   const all = (pattern: RegExp) => [...page.matchAll(pattern)].map(([, text = '']) => text);
   if (kind === 'zookeeper') return { rules: all(/the account needs `(\w+)` on/g).join() };
   if (kind === 'etcd')

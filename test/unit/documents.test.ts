@@ -138,7 +138,11 @@ describe('links', () => {
   );
 
   test.each([
-    ['README.md', 'docs'],
+    ['README.md', 'docs/guides'],
+    ['docs/README.md', 'docs'],
+    ['docs/README.md', 'docs/guides'],
+    ['docs/README.md', 'docs/reference'],
+    ['docs/README.md', 'docs/results'],
     ['docs/contributing/README.md', 'docs/contributing'],
   ])('in %s cover every page of %s', (index, folder) => {
     const linked = [index, ...links.filter(({ from }) => from === index).map(({ page }) => page)];

@@ -136,7 +136,7 @@ export function requireSuitable(
   if (obstacles.length === 0) return;
   throw new UsageError(`no fault was injected: ${obstacles.join('; ')}`, {
     code: 'fault-unavailable',
-    hint: `change context ${permissions.context ?? ''} in the config file (${packageFile('docs/guides/staging.md')})`,
+    hint: `change context ${permissions.context ?? ''} in the config file (${packageFile('docs/reference/server-faults.md')})`,
   });
 }
 

@@ -28,7 +28,7 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
       hint:
         place.live === undefined
           ? 'use another target, or remove these steps'
-          : `see ${packageFile('docs/guides/staging.md')}, or use --lab`,
+          : `see ${packageFile('docs/reference/server-faults.md')}, or use --lab`,
     },
   );
 }
