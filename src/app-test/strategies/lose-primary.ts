@@ -3,16 +3,35 @@ import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
 import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { finish, requireProof, takeOver, wait } from './steps.ts';
-import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
+import type { FinishedTrial, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import type { TrialState } from './state.ts';
 
 export const losePrimary: Strategy = {
   plan: ({ points }) => points.map((point) => ({ point })),
-  followUps: pairsOf,
+  followUps: failoverPairs,
   pairsAtEveryPoint: true,
   run,
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
 };
+
+/**
+ * Each pair costs a failover, so those that only repeat an order of the work are left out. If B is
+ * held at its release, its work precedes the rest of A's, as in the single trial. If A is held at its
+ * release, all of its work comes first. The first pair of a point stays, to test A's late release.
+ */
+export function failoverPairs(finished: readonly FinishedTrial[]): readonly TrialSpec[] {
+  const releases = finished
+    .flatMap(({ outcome }) => outcome.pairs ?? [])
+    .filter(({ lockEffect }) => lockEffect === 'release');
+  // With several locks or critical sections, work can follow a release.
+  if (new Set(releases.map(({ id }) => id)).size > 1) return pairsOf(finished);
+  const repeatsOrder = ({ point, pair }: TrialSpec): boolean =>
+    point.lockEffect === 'release' ||
+    (pair?.lockEffect === 'release' && point.channel !== lockChannel);
+  return finished.flatMap((trial) =>
+    pairsOf([trial]).filter((plan, at) => at === 0 || !repeatsOrder(plan)),
+  );
+}
 
 /** Cuts the primary from its replicas, and then runs A to the point of the trial. */
 export function* runUnreplicated(

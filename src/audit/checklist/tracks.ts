@@ -40,13 +40,31 @@ export interface CaseTrack extends Pick<
 export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
   const timeOf = ({ outcome, result }: CaseTrack): string =>
     outcome === 'passed' ? result.startedAt : result.lastStartedAt;
-  return evidence.results
+  const tracks = evidence.results
     .flatMap((result) =>
       [...groupBy(result.cases, (one) => keyOf(one, evidence)).values()].flatMap((cases) =>
         trackOf(result, cases, evidence, maxAgeMs),
       ),
     )
     .sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
+  const onOwnServers = tracks.filter(
+    (one) => isOnOwnServers(one) && one.isSample !== true && one.outdated === undefined && hasRun(one),
+  );
+  // Code that cannot start in the lab is judged where it did run.
+  return tracks.filter(
+    (track) =>
+      track.servers.place !== 'lab' ||
+      hasRun(track) ||
+      !onOwnServers.some(({ subject, code }) => subject === track.subject && code === track.code),
+  );
+}
+
+/** Whether the code got as far as its lock or a verdict, under any fault of that result. */
+export function hasRun({ result: { lockUse, cases } }: CaseTrack): boolean {
+  return (
+    lockUse !== undefined ||
+    cases.some(({ verdicts }) => verdicts.some(({ verdict }) => ['held', 'violated'].includes(verdict)))
+  );
 }
 
 export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {

@@ -53,6 +53,10 @@ function currentTracks(tracks: readonly CaseTrack[], standing: Standing): readon
   );
 }
 
+function isNewest(track: CaseTrack, tracks: readonly CaseTrack[]): boolean {
+  return track === tracks.find(({ fault }) => fault === track.fault);
+}
+
 /** A violation is final, because a repetition could only hide it. */
 function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
   const newest = current.find(
@@ -64,13 +68,14 @@ function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
   );
 }
 
-/** Those of `wanted` that a test must still explore on servers of this standing. */
+/** Those of `wanted` that a test must still explore on servers of this standing. After a violation, none. */
 export function missingFaults(
   wanted: readonly string[],
   tracks: readonly CaseTrack[],
   standing: Standing,
 ): readonly string[] {
   const current = currentTracks(tracks, standing).filter(({ isSample }) => isSample !== true);
+  if (current.some((one) => one.outcome === 'failed' && isNewest(one, current))) return [];
   const isSkipped = (fault: string): boolean =>
     current.every((one) => one.fault !== fault) &&
     current
@@ -83,7 +88,7 @@ export function missingFaults(
   // Only the default faults of the same test show whether the program waits for its lock.
   const isViolated = (fault: string): boolean =>
     current.some(
-      (one) => one.fault === fault && (one.outcome === 'failed' || hasDoubtfulViolation(one)),
+      (one) => one.fault === fault && hasDoubtfulViolation(one),
     );
   return wanted.filter(
     (fault) => missing.includes(fault) || (defaultAppFaults.includes(fault) && !isViolated(fault)),
@@ -102,9 +107,7 @@ export function sampleTrials(
   const explored = tracks.filter(
     ({ outdated, isSample }) => outdated === undefined && isSample !== true,
   );
-  const newest = explored.filter(
-    (one) => one === explored.find(({ fault }) => fault === one.fault),
-  );
+  const newest = explored.filter((one) => isNewest(one, explored));
   const failed = newest.filter(({ outcome }) => outcome === 'failed');
   const models = failed.length > 0 ? failed : newest.filter(({ outcome }) => outcome === 'passed');
   // Pauses and server faults have the same points.

@@ -2,8 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, fstatSync, readFileSync, realpathSync, statSync, type Stats } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { systemCode } from '../../domain/errors.ts';
+import { cacheFolder, stateFolder } from '../../lab/folders.ts';
 import { listProjectFiles } from '../../platform/files/project-files.ts';
 
 export type FileDigest = readonly [path: string, digest: string];
@@ -27,8 +28,6 @@ const notCode = [
 const generatedFolder =
   /(?:^|\/)(?:\.git|\.idea|\.\w*cache|\.?venv|node_modules|__pycache__|fencepost-runs)(?:\/|$)/;
 const generatedFile = /\.(?:log|pid|sarif|sw[op])$|\.DS_Store$|checklist\.html$/;
-/** A CI job may keep the state folder of fencepost in its workspace. */
-const ownState = /(?:^|\/)fencepost\/(?:labs|journals)\//;
 /** A saved audit or checklist may be committed. Its content tells it from the project's own data. */
 const possibleReport = /(?:audit|checklist)[^/]*\.json$/;
 const reportStart =
@@ -91,9 +90,14 @@ function untrackedFiles(root: string): readonly string[] {
 }
 
 function untrackedDigests(root: string, paths: readonly string[]): readonly FileDigest[] {
-  const leftOut = [generatedFolder, generatedFile, ownState];
+  const leftOut = [generatedFolder, generatedFile];
+  // A CI job may keep these in its workspace.
+  const ownFolders = [stateFolder(process.env), cacheFolder(process.env)]
+    .filter((folder) => existsSync(folder))
+    .map((folder) => `${relative(root, realpathSync(folder))}/`);
   return paths
     .filter((path) => isCode(path) && !leftOut.some((pattern) => pattern.test(path)))
+    .filter((path) => !ownFolders.some((folder) => path.startsWith(folder)))
     .flatMap((path) => digestsAt(root, path));
 }
 

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { SourceChanges } from '../../../src/chaos/store/source-changes.ts';
 import { testedSource } from '../../../src/chaos/store/tested-source.ts';
 import { parseChecklist } from '../../../src/cli/config/checklist-schema.ts';
@@ -47,6 +47,18 @@ test.each([true, false])('only code makes a result stale (with Git: %s)', (hasGi
   expect(change()).toContain('lib/pay.js');
   write('pay/lib/pay.js', 'old');
   expect(change()).toBeUndefined();
+});
+
+test('the state folder is left out by its place, and not by its name', () => {
+  const { root, write, change } = testedProject(true);
+  vi.stubEnv('XDG_STATE_HOME', join(root, 'state'));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+  });
+  write('state/fencepost/forgotten.jsonl');
+  expect(change()).toBeUndefined();
+  write('pay/fencepost/labs/lock.js');
+  expect(change()).toContain('labs/lock.js');
 });
 
 test('a checklist narrows the files, but not to a path that does not exist', () => {

@@ -102,6 +102,7 @@ function nextStep(runs: readonly Run[], servers = staging) {
     servers,
     options,
     evidence: withServices(checklist, saved(runs)),
+    unfitForLab: new Set<string>(),
   };
   const [step] = jobsOf(collection).flatMap((job) => [...stepsOf(job, collection)]);
   return step && `${step.isInLab ? 'lab' : 'cluster'} ${(step.faults ?? step.trials ?? []).join()}`;
@@ -132,6 +133,7 @@ test.each<[string, Run[], string | undefined]>([
     [{ pause: {}, 'lose-primary': { ...violated, keyTrial: 'lose-primary:db:1+db:2' } }],
     'cluster lose-primary:db:1+db:2',
   ],
+  ['a violation that ended the test', [{ pause: violated, 'lose-primary': { isPartial: true } }], undefined],
   ['a violation and Ctrl-C', [{ ...explored, pause: { ...violated, ...interrupted } }], undefined],
   [
     'a violation that did not repeat',

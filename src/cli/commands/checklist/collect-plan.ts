@@ -9,6 +9,7 @@ import {
 import {
   allTracks,
   decidingTracks,
+  hasRun,
   isResultOf,
   type CaseTrack,
 } from '../../../audit/checklist/tracks.ts';
@@ -53,6 +54,8 @@ export interface Collection {
   readonly options: ChecklistOptions;
   /** It is read again after each step. */
   evidence: ServiceEvidence;
+  /** The files whose code did not start in the lab. They run on the team's servers instead. */
+  readonly unfitForLab: Set<string>;
 }
 
 export function jobsOf({ checklist, servers, evidence }: Collection): readonly CollectJob[] {
@@ -74,8 +77,21 @@ export function jobsOf({ checklist, servers, evidence }: Collection): readonly C
 }
 
 /** Each step is planned from the results of those before it. */
-export function stepsOf(job: CollectJob, collection: Collection): Iterable<CollectStep> {
-  return job.isApplication ? testSteps(job, collection) : scenarioSteps(job, collection);
+export function* stepsOf(job: CollectJob, collection: Collection): Iterable<CollectStep> {
+  const steps = job.isApplication ? testSteps : scenarioSteps;
+  for (const step of steps(job, collection, exploresInLab(collection.options))) {
+    yield step;
+    if (collection.unfitForLab.has(job.file)) {
+      yield* steps(job, collection, false);
+      return;
+    }
+  }
+}
+
+export function hasRunInLab(job: CollectJob, collection: Collection): boolean {
+  return tracksOf(job, collection).some(
+    (track) => track.servers.place === 'lab' && track.outdated === undefined && hasRun(track),
+  );
 }
 
 /** A copy is temporary anyway, and the database of a lease table has data that the lab would lack. */
@@ -83,9 +99,8 @@ function exploresInLab({ compose, allowWrites = [] }: ChecklistOptions): boolean
   return compose === undefined && !allowWrites.includes(lockChannel);
 }
 
-function* testSteps(job: CollectJob, collection: Collection): Iterable<CollectStep> {
+function* testSteps(job: CollectJob, collection: Collection, isInLab: boolean): Iterable<CollectStep> {
   const { checklist, servers, options, evidence } = collection;
-  const isInLab = exploresInLab(options);
   const standing = standingOf(servers, evidence);
   const allowed = (options.allow ?? []).filter(
     (fault) => isServerFault(fault) && traitsOf(fault).test !== undefined,
@@ -103,16 +118,16 @@ function* testSteps(job: CollectJob, collection: Collection): Iterable<CollectSt
     (fault) => !isInLab || runsInLab(fault),
   );
   const faults = missingFaults(wanted, tracksOf(job, collection), isInLab ? 'lab' : standing);
-  if (faults.length > 0) yield { isInLab, faults, laterTrials: allowed.length };
+  if (faults.length > 0) yield { isInLab, faults, laterTrials: isInLab ? allowed.length : 0 };
   const trials = isInLab ? sampleTrials(allowed, tracksOf(job, collection), standing) : [];
   if (trials.length > 0) yield { isInLab: false, trials };
 }
 
 /** A scenario injects each fault once, so it can run on the team's servers as a whole. */
-function* scenarioSteps(job: CollectJob, collection: Collection): Iterable<CollectStep> {
+function* scenarioSteps(job: CollectJob, collection: Collection, hasLab: boolean): Iterable<CollectStep> {
   const { servers, options, evidence } = collection;
   const { allow = [], lab = false } = options;
-  const mayUseLab = job.isListed !== true && exploresInLab(options);
+  const mayUseLab = job.isListed !== true && hasLab;
   const usesChosen = !mayUseLab || allow.length > 0;
   if (
     usesChosen &&
@@ -146,7 +161,7 @@ function tracksOf(
   );
 }
 
-export function newResults(before: SavedEvidence, after: SavedEvidence): SavedEvidence['results'] {
+function newResults(before: SavedEvidence, after: SavedEvidence): SavedEvidence['results'] {
   const known = new Set(before.results.map(({ runId }) => runId));
   return after.results.filter(({ runId }) => !known.has(runId));
 }

@@ -1,7 +1,7 @@
 /** `checklist --collect`: audits the servers, and runs what has no current result. */
 import { withServices, type SavedEvidence } from '../../../audit/checklist/evidence.ts';
 import type { Checklist } from '../../../domain/audit/checklist.ts';
-import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
+import { exitCodes, TargetError, type ExitCode } from '../../../domain/errors.ts';
 import { traitsOf } from '../../../domain/faults/table.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
@@ -10,9 +10,9 @@ import { run } from '../run/run.ts';
 import { runTest } from '../test/run.ts';
 import { auditChosenServers, withFilesBeside } from './collect-audit.ts';
 import {
+  hasRunInLab,
   jobsOf,
   leftFault,
-  newResults,
   stepsOf,
   type Collection,
   type CollectJob,
@@ -24,6 +24,8 @@ import type { ChecklistOptions } from './options.ts';
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
 const maxAttempts = { lab: 3, chosen: 2 } as const;
+const unfitText =
+  'it did not run in the lab, so all of its trials run on your servers. To avoid that, pass the account with the address, as ${lock.url} does.';
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -40,6 +42,7 @@ export async function collect(
     servers,
     options,
     evidence: withServices(checklist, await read()),
+    unfitForLab: new Set<string>(),
   };
   let failure: ExitCode | undefined;
   for (const [job, step] of allSteps(collection, io)) {
@@ -49,17 +52,35 @@ export async function collect(
       return exitCodes.inconclusive;
     }
     io.err(`fencepost: ${printable(`${job.file}: ${stepText(step)}`)}\n`);
-    const code = await runStep(job, { ...step, leftMs }, collection, io).catch((error: unknown) =>
-      reportError(error, io),
+    const { code, mayNeedOwnServers } = await endOf(
+      runStep(job, { ...step, leftMs }, collection, io),
+      io,
     );
     const before = collection.evidence;
     collection.evidence = withServices(checklist, await read());
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
-    explainLabFailure(job, collection, before, io);
-    if (!verdictCodes.includes(code)) failure ??= code;
+    const canMove = step.isInLab && servers.place === 'live' && performance.now() < endsAtMs;
+    if (canMove && mayNeedOwnServers && !hasRunInLab(job, collection)) {
+      collection.unfitForLab.add(job.file);
+      io.err(`fencepost: ${printable(job.file)}: ${unfitText}\n`);
+    } else if (!verdictCodes.includes(code)) failure ??= code;
   }
   return failure;
+}
+
+/** The code may contain the team's account, or this machine may lack a server. Overload is no such reason. */
+async function endOf(
+  step: Promise<ExitCode>,
+  io: Io,
+): Promise<{ readonly code: ExitCode; readonly mayNeedOwnServers: boolean }> {
+  try {
+    const code = await step;
+    return { code, mayNeedOwnServers: !verdictCodes.includes(code) };
+  } catch (error) {
+    const mayNeedOwnServers = error instanceof TargetError && error.code !== 'lab-not-ready';
+    return { code: reportError(error, io), mayNeedOwnServers };
+  }
 }
 
 function* allSteps(collection: Collection, io: Io): Iterable<readonly [CollectJob, CollectStep]> {
@@ -76,23 +97,6 @@ function* allSteps(collection: Collection, io: Io): Iterable<readonly [CollectJo
 function stepText({ isInLab, faults, trials }: CollectStep): string {
   const items = (faults ?? trials)?.join(', ');
   return `running ${isInLab ? 'in the lab' : 'on your servers'}${items === undefined ? '' : `: ${items}`}`;
-}
-
-/** A program that works on the team's servers may have a part of their address in its code. */
-function explainLabFailure(
-  { isApplication }: CollectJob,
-  { servers, evidence }: Collection,
-  before: SavedEvidence,
-  io: Io,
-): void {
-  const tookNoLock = newResults(before, evidence).some(
-    ({ problems, lockUse, cases }) =>
-      problems.length > 0 && lockUse === undefined && cases[0]?.servers.place === 'lab',
-  );
-  if (isApplication && servers.place === 'live' && tookNoLock)
-    io.err(
-      'fencepost: the program must also run on temporary servers; pass it their address and account in app.env, for example ${lock.url}\n',
-    );
 }
 
 function inLab({
@@ -144,7 +148,7 @@ function runStep(
     return run([file], { ...common, matrix: column ?? kind, repeat: 1, controls: true }, stepIo);
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
-  const selection = trials ? { only: trials.join() } : { fault: faults };
+  const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);
   const collecting = {
     lockSystem: kind,
     request: { targetPath, laterTrials, maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'] },

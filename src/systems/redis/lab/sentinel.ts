@@ -1,5 +1,6 @@
 /** A primary with two replicas, watched by three sentinels. */
-import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
+import { createHash } from 'node:crypto';
+import type { LabPlan, LabDeployment } from '../../../lab/plan.ts';
 import { request, isLockedOut, labUrl, planRedisServer, type Directive } from './server.ts';
 import { planReplicated } from './plan.ts';
 import { primaryNameOf } from '../target.ts';
@@ -10,25 +11,28 @@ const replicas = 2;
 export async function planRedisSentinel(deployment: LabDeployment): Promise<LabPlan> {
   const primaryName = primaryNameIn(deployment);
   const data = await planReplicated(deployment, replicas);
-  const watchers: ServerPlan[] = [];
-  for (let number = 1; number <= sentinels; number += 1) {
-    watchers.push(
-      planRedisServer(deployment, {
-        name: `sentinel-${number}`,
-        port: await deployment.port(),
-        directives: sentinelDirectives(deployment, data.port),
-        sentinel: true,
-      }),
-    );
-  }
-  const ports = watchers.map(({ port }) => port);
+  const ports: number[] = [];
+  while (ports.length < sentinels) ports.push(await deployment.port());
+  const replicaPorts = data.servers.map(({ port }) => port).filter((port) => port !== data.port);
+  const watchers = ports.map((port, at) =>
+    planRedisServer(deployment, {
+      name: `sentinel-${at + 1}`,
+      port,
+      directives: [
+        ...sentinelDirectives(deployment, data.port),
+        ...knownMembers(deployment, port, replicaPorts, ports),
+      ],
+      sentinel: true,
+    }),
+  );
+  const queries = ['MASTER', 'REPLICAS', 'SENTINELS'].map((one) => ['SENTINEL', one, primaryName]);
   return {
     target: labUrl(deployment, ['redis+sentinel', 'rediss+sentinel'], ports, `/${primaryName}`),
     servers: [...data.servers, ...watchers],
     isTogether: async () => {
       if (!(await data.isTogether())) return false;
       const seen = await Promise.all(
-        ports.map((port) => request(deployment, port, [['SENTINEL', 'MASTER', primaryName]])),
+        ports.map((port) => request(deployment, port, queries)),
       );
       return seen.every((answer) => isLockedOut(answer) || isComplete(answer));
     },
@@ -62,13 +66,34 @@ function sentinelDirectives(deployment: LabDeployment, port: number): readonly D
   ];
 }
 
-/** The reply has alternating names and values on separate lines. */
+/** Discovery would take 2 s for a sentinel, and up to 10 s for a replica. */
+function knownMembers(
+  deployment: LabDeployment,
+  ownPort: number,
+  replicaPorts: readonly number[],
+  sentinelPorts: readonly number[],
+): readonly Directive[] {
+  const idOf = (port: number): string =>
+    createHash('sha1').update(`${deployment.id}:${port}`).digest('hex');
+  const member = (port: number): string => `${primaryNameIn(deployment)} 127.0.0.1 ${port}`;
+  return [
+    `myid ${idOf(ownPort)}`,
+    ...replicaPorts.map((port) => `known-replica ${member(port)}`),
+    ...sentinelPorts
+      .filter((port) => port !== ownPort)
+      .map((port) => `known-sentinel ${member(port)} ${idOf(port)}`),
+  ].map((line) => ['sentinel', line]);
+}
+
+/** Whether a sentinel reaches every member. Its replies have names and values on separate lines. */
 function isComplete(answer: string): boolean {
-  const field = (name: string): string | undefined =>
-    new RegExp(`\\r\\n${name}\\r\\n\\$\\d+\\r\\n([^\\r]*)`).exec(answer)?.[1];
+  const count = (name: string, value: string): number =>
+    answer.split(`\r\n${name}\r\n$${value.length}\r\n${value}\r\n`).length - 1;
   return (
-    field('flags') === 'master' &&
-    field('num-slaves') === String(replicas) &&
-    field('num-other-sentinels') === String(sentinels - 1)
+    count('flags', 'master') === 1 &&
+    count('flags', 'slave') === replicas &&
+    count('master-link-status', 'ok') === replicas &&
+    count('flags', 'sentinel') === sentinels - 1 &&
+    count('runid', '') === 0
   );
 }
