@@ -8,6 +8,11 @@ const optionName = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 // Values become lines of a configuration file.
 const controlCharacter = /\p{Cc}/u;
 
+/** Whether a configuration file and a URL need no quotes for it. */
+export function isPlainName(name: string): boolean {
+  return /^[\w.:-]+$/.test(name);
+}
+
 /** @throws {UsageError} `unknown-system` */
 export function recipeById(recipes: readonly LabRecipe[], id: string): LabRecipe {
   return lookUp(id, new Map(recipes.map((recipe) => [recipe.id, recipe])), 'install');

@@ -1,16 +1,20 @@
-/** `checklist --collect` and `run` on a cluster, without the opt-ins for its servers. */
-import { expect, onTestFinished, test } from 'vitest';
-import { payoutJob, useStaging } from '../helpers/live-runs.ts';
-import { walletGate } from '../helpers/release-gate.ts';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+/** `checklist --collect` on a cluster. The soak groups `live` and `partitions` have statements and failovers. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pointIds } from '../../src/domain/audit/point-ids.ts';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expectOn, useStaging } from '../helpers/live-runs.ts';
+import { mailerGate } from '../helpers/release-gate.ts';
 
 const staging = useStaging('sentinel');
 const collect = '--collect --context staging';
+let gate: Awaited<ReturnType<typeof mailerGate>>;
 
-test('collects once, again after a change, and never passes without a failover', async () => {
-  const { checklist, expectExit, saved, fix, folder } = await walletGate(staging(), 'expiry');
+beforeAll(async () => {
+  gate = await mailerGate(staging(), ['lose-replica']);
+});
+
+test('servers without --collect, and those of another system, are refused', async () => {
+  const { expectExit } = gate;
   await expectExit(2, 'checklist --context staging');
   await expectExit(
     2,
@@ -18,43 +22,27 @@ test('collects once, again after a change, and never passes without a failover',
       .target.replace(/^[^:]+/, 'etcd')
       .replace(/\/\w+$/, '')}`,
   );
-  const report = await checklist(3, collect);
-  expect(report.points.filter(({ state }) => state !== 'answered')).toMatchObject([{ number: 12 }]);
-  expect(report.coverage).toMatchObject([{ results: { expiry: 'held', failover: 'not-tested' } }]);
-  expect(report.servers.join()).toMatch(/^redis\+sentinel:.*\(Redis \d/);
-  const before = saved();
-  await checklist(3, collect);
-  expect(saved()).toEqual(before);
-  fix();
-  expect((await checklist(3)).coverage).toEqual([]);
-  expect((await checklist(3, collect)).coverage).toEqual(report.coverage);
-  writeFileSync(join(folder, 'typo.yaml'), 'version: 1\nname: typo\nap: {}\ninvariants: []\n');
-  await checklist(2, collect);
-  await expectExit(2, 'checklist --collect --context unknown');
-  expect(readFileSync(join(folder, 'fencepost-runs/checklist.html'), 'utf8')).toContain(
-    '<h1>No decision',
-  );
-  expect(staging().actions()).toEqual([]);
 });
 
-test('what the user named cannot be left out of a pass', async () => {
-  const { expectExit } = await walletGate(staging(), 'expiry, lose-replica');
-  const stdout = await expectExit(
-    3,
-    'run wallet.yaml replica-lost leader-changed --context staging -o json',
+test('no primary is killed if Sentinel may not promote a replica', async () => {
+  const setRule = (rule: string) => staging().admin(['ACL', 'SETUSER', 'admin', rule], 'r2');
+  onTestFinished(async () => {
+    await setRule('+slaveof');
+  });
+  await setRule('-slaveof');
+  const { stderr, actions } = await expectOn(
+    staging(),
+    4,
+    'run',
+    'primary-crashes',
+    '--allow',
+    'crash-primary',
   );
-  const { notApplicable } = JSON.parse(stdout) as {
-    notApplicable: { scenario: string; requested?: true }[];
-  };
-  expect(notApplicable.map(({ scenario, requested }) => [scenario, requested])).toEqual([
-    ['replica-lost', true],
-    ['leader-changed', undefined],
-    ['wallet.lose-replica', true],
-  ]);
+  expect([stderr, actions]).toEqual([expect.stringContaining('ACL SETUSER admin +slaveof\n'), []]);
 });
 
 test('the audit reads the replicas that can be promoted, with the waivers beside the checklist', async () => {
-  const { expectExit, checklist, folder } = await walletGate(staging(), 'expiry');
+  const { expectExit, checklist, folder } = gate;
   const configure = (settings: string) =>
     staging().admin(['CONFIG', 'SET', ...settings.split(' ')], 'r3');
   const audit = 'audit --context staging --check R04';
@@ -78,26 +66,23 @@ test('the audit reads the replicas that can be promoted, with the waivers beside
   await expectExit(0, audit);
 });
 
-test('a program is explored in the lab, and the cluster loses one replica', async () => {
-  const { checklist, expectExit, folder } = await walletGate(staging(), 'expiry');
-  rmSync(join(folder, 'wallet.yaml'));
-  const file = payoutJob({ folder }, 'fixed');
-  writeFileSync(file, readFileSync(file, 'utf8').replace('lose-primary', 'lose-replica'));
-  // With every point signed, no other fault is required.
-  const answers = pointIds.map((id) => `--answer ${id}=reviewed`).join(' ');
-  await expectExit(
-    0,
-    `checklist init --force --service pay --context staging --who Payments --expires 2099-01-01 ${answers}`,
-  );
+test('a program is explored in the lab, and the cluster loses one replica once that is allowed', async () => {
+  const { checklist, expectExit, folder } = gate;
+  await checklist(0, collect);
+  expect(staging().actions()).toEqual([]);
   const { tested, points } = await checklist(0, `${collect} --allow lose-replica`);
   expect(tested).toMatchObject([
     { isSample: true, faults: ['lose-replica'] },
     { isSample: false, faults: ['lose-replica'] },
   ]);
-  expect(points[0]?.observed).toEqual([expect.stringContaining('lock:{payout}')]);
+  expect(points[0]?.observed).toEqual([expect.stringContaining('lock:mail')]);
   expect(
     staging()
       .actions()
       .filter((one) => one.startsWith('kill')),
   ).toHaveLength(1);
+  await expectExit(2, 'checklist --collect --context unknown');
+  expect(readFileSync(join(folder, 'fencepost-runs/checklist.html'), 'utf8')).toContain(
+    '<h1>No decision',
+  );
 });

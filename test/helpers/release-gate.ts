@@ -1,14 +1,15 @@
-/** A folder with the starter wallet and a signed checklist, for a staging cluster. */
+/** Folders with a signed checklist, for a staging cluster. */
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
 import { inShell } from './fencepost.ts';
-import { stateOf } from './live-runs.ts';
+import { fixture, mailer } from '../e2e/app/harness.ts';
+import { appFile, stateOf } from './live-runs.ts';
 import type { Staging } from './staging.ts';
 import { pointIds } from '../../src/domain/audit/point-ids.ts';
 
-export async function walletGate(staging: Staging, faults: string) {
+function gateFolder(staging: Staging) {
   const folder = mkdtempSync(join(staging.folder, 'gate-'));
   const env = { ...stateOf(staging), FENCEPOST_CONFIG: join(staging.folder, 'config.yaml') };
   const expectExit = async (exitCode: number, args: string) => {
@@ -17,22 +18,38 @@ export async function walletGate(staging: Staging, faults: string) {
     expect(stdout + stderr).not.toContain(staging.env.FENCEPOST_PASSWORD);
     return stdout;
   };
-  const answers = pointIds
-    .filter((id) => id !== 'fault-tests')
-    .map((id) => `--answer ${id}=reviewed`);
-  await expectExit(0, 'run init');
-  const wallet = join(folder, 'wallet.yaml');
-  appendFileSync(wallet, `faults: [${faults}]\n`);
-  await expectExit(
-    0,
-    `checklist init --service wallet --context staging --who Payments --expires 2099-01-01 ${answers.join(' ')}`,
-  );
   return {
     folder,
     expectExit,
     saved: () => readdirSync(join(folder, 'fencepost-runs')),
     checklist: async (exitCode: number, args = '') =>
       JSON.parse(await expectExit(exitCode, `checklist ${args} -o json`)) as ChecklistReport,
+    sign: (points: readonly string[]) =>
+      expectExit(
+        0,
+        `checklist init --service wallet --context staging --who Payments --expires 2099-01-01 ${points.map((id) => `--answer ${id}=reviewed`).join(' ')}`,
+      ),
+  };
+}
+
+/** With every point signed, only these faults are required. */
+export async function mailerGate(staging: Staging, faults: string[], env: object = {}) {
+  const gate = gateFolder(staging);
+  const app = { command: [process.execPath, fixture('sentinel-mailer.js')] };
+  const account = { LOCK_USER: '${lock.user}', LOCK_PASSWORD: '${lock.password}', ...env };
+  appFile(gate.folder, mailer('', { app, env: account, lock: {}, faults }));
+  await gate.sign(pointIds);
+  return gate;
+}
+
+export async function walletGate(staging: Staging, faults: string) {
+  const gate = gateFolder(staging);
+  await gate.expectExit(0, 'run init');
+  const wallet = join(gate.folder, 'wallet.yaml');
+  appendFileSync(wallet, `faults: [${faults}]\n`);
+  await gate.sign(pointIds.filter((id) => id !== 'fault-tests'));
+  return {
+    ...gate,
     fix: () => {
       const text = readFileSync(wallet, 'utf8')
         .replace(

@@ -35,6 +35,9 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   }
   const end = yield* finish(yield { type: 'heal', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
-  // Each pair waits for a whole lease. One shows what A does to a lock that B holds.
-  return { ...afterTakeover(plan, end, ['B']), pairs: pointsAfterTakeover(taken).slice(0, 1) };
+  // Each pair waits for a whole lease, and only shows what A does to a lock that B holds.
+  // From its first point, A goes through all the later data requests.
+  const hasPair = point.channel === lockChannel || point.id === program.points[0]?.id;
+  const pairs = hasPair ? pointsAfterTakeover(taken).slice(0, 1) : [];
+  return { ...afterTakeover(plan, end, ['B']), pairs };
 }

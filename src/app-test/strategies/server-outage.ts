@@ -10,7 +10,7 @@ import type { Action } from '../record/action.ts';
 export const serverOutage: Strategy = {
   plan: ({ points }) => points.map((point) => ({ point })),
   run,
-  fix: 'While a lock server is replaced, a request can fail and a lease can end. Make the write conditional on a fencing token, and safe to retry',
+  fix: 'During a fault on a lock server, a request can fail and a lease can end. Make the write conditional on a fencing token, and safe to retry',
 };
 
 const endFault: Action<'server'> = { type: 'server', instance: 'A', fault: 'restore-replication' };

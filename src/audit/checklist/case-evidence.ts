@@ -4,7 +4,14 @@ import { groupBy } from '../../domain/group-by.ts';
 import { type ServiceEvidence, gatedFiles } from './evidence.ts';
 import { ruleOf, type PointRule, faultOption, faultsToShow } from './rules.ts';
 import { needFor, trackResult } from './track-result.ts';
-import { decidingTracks, isOnOwnServers, trackName, type CaseTrack, isResultOf } from './tracks.ts';
+import {
+  decidingTracks,
+  endedAtViolation,
+  isOnOwnServers,
+  trackName,
+  type CaseTrack,
+  isResultOf,
+} from './tracks.ts';
 import type { PointId } from '../../domain/audit/point-ids.ts';
 import type { Circumstance } from '../../domain/faults/traits.ts';
 import { untestedRisks } from './tested-faults.ts';
@@ -167,6 +174,12 @@ function gapOf(track: CaseTrack, lacking: readonly Circumstance[], id: PointId):
       state: 'unknown',
       text: `no run of your own code covers ${names}`,
       next,
+    };
+  if (track.outdated === undefined && endedAtViolation(track.result))
+    return {
+      source: trackName({ ...track, fault: names }),
+      state: 'missing',
+      text: 'the test ended at a violation; fix it, and collect again',
     };
   const faults = faultsToShow(lacking);
   const { omissions, cases } = track.result;

@@ -48,7 +48,8 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
     )
     .sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
   const onOwnServers = tracks.filter(
-    (one) => isOnOwnServers(one) && one.isSample !== true && one.outdated === undefined && hasRun(one),
+    (one) =>
+      isOnOwnServers(one) && one.isSample !== true && one.outdated === undefined && hasRun(one),
   );
   // Code that cannot start in the lab is judged where it did run.
   return tracks.filter(
@@ -63,14 +64,31 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
 export function hasRun({ result: { lockUse, cases } }: CaseTrack): boolean {
   return (
     lockUse !== undefined ||
-    cases.some(({ verdicts }) => verdicts.some(({ verdict }) => ['held', 'violated'].includes(verdict)))
+    cases.some(({ verdicts }) =>
+      verdicts.some(({ verdict }) => ['held', 'violated'].includes(verdict)),
+    )
   );
 }
 
 export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
   const groups = groupBy(allTracks(evidence, maxAgeMs), (one) => keyOf(one, evidence));
   const deciding = [...groups.values()].flatMap((tracks) => decide(tracks) ?? []);
-  return deciding.filter((track) => !deciding.some((other) => retires(other, track)));
+  return deciding.filter(
+    (track) => !isCutShort(track) && !deciding.some((other) => retires(other, track)),
+  );
+}
+
+/** Whether the test found a violation, and did not run all of its trials. */
+export function endedAtViolation({ cases }: ChaosResult): boolean {
+  return (
+    cases.some(({ isPartial }) => isPartial) &&
+    cases.some(({ verdicts }) => verdicts.some(isContrary))
+  );
+}
+
+/** The violation under another fault says all there is to say. */
+function isCutShort({ isPartial, outcome, result }: CaseTrack): boolean {
+  return isPartial && outcome === 'passed' && endedAtViolation(result);
 }
 
 /** Whether a current result makes another one of the same subject irrelevant. */

@@ -87,9 +87,7 @@ export function missingFaults(
   if (!missing.some((fault) => testTraitsOf(fault).need === 'wait')) return missing;
   // Only the default faults of the same test show whether the program waits for its lock.
   const isViolated = (fault: string): boolean =>
-    current.some(
-      (one) => one.fault === fault && hasDoubtfulViolation(one),
-    );
+    current.some((one) => one.fault === fault && hasDoubtfulViolation(one));
   return wanted.filter(
     (fault) => missing.includes(fault) || (defaultAppFaults.includes(fault) && !isViolated(fault)),
   );

@@ -147,7 +147,8 @@ export class ServerDriver {
     const withinMs = Math.min(frozenWithinMs, this.source.recoveryMs);
     const freezing = names.map((name) => {
       const isSilent = async (): Promise<boolean> =>
-        !(await this.answers(name, silenceMs[this.source.lab ? 'lab' : 'other'])) || (await areCutOff?.()) === true;
+        !(await this.answers(name, silenceMs[this.source.lab ? 'lab' : 'other'])) ||
+        (await areCutOff?.()) === true;
       return this.#takeDown('freeze', this.#member(name), isSilent, withinMs);
     });
     await Promise.allSettled(freezing);

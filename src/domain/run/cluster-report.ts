@@ -55,7 +55,7 @@ export function clusterText(cluster: ClusterReport): string {
   return [
     `Cluster: ${state}. ${killsText(cluster)}.`,
     ...(longestOutageMs > 0
-      ? [`The longest outage lasted ${formatDuration(longestOutageMs)}.`]
+      ? [`The longest fault on a server lasted ${formatDuration(longestOutageMs)}.`]
       : []),
     ...commandFailures.map((failure) => `The ${failure}.`),
   ].join(' ');

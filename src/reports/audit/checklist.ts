@@ -85,7 +85,9 @@ export function renderChecklist(
 
 function blockers({ state, sources }: PointResult): readonly SourceResult[] {
   const isSigned = sources.some(({ isAnswer }) => isAnswer === true);
-  const blocking = ['contradicted', 'missing', 'stale', ...(isSigned ? [] : ['unknown'])];
+  // A signature would not clear a failed point.
+  const needsSignature = !isSigned && state !== 'failed';
+  const blocking = ['contradicted', 'missing', 'stale', ...(needsSignature ? ['unknown'] : [])];
   return sources.filter((one) => state !== 'answered' && blocking.includes(one.state));
 }
 

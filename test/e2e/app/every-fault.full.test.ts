@@ -8,25 +8,28 @@ import { expectExit, mailer, fixture } from './harness.ts';
 import { mailerOn } from './topology-apps.ts';
 import { appFaultNames } from '../../../src/domain/faults/table.ts';
 
-/** The others run on Redis. */
-const programs: Partial<Record<AppFaultName, object | string>> = {
-  waiter: fixture('waiter.yaml'),
-  'crash-primary': mailerOn('redis-sentinel'),
-  'freeze-primary': mailerOn('redis-sentinel'),
-  failover: mailerOn('redis-sentinel'),
-  'change-leader': mailerOn('etcd'),
-};
+const onSentinel = ['crash-primary', 'freeze-primary', 'failover'];
+const notOnRedis = ['waiter', 'change-leader', 'partition', ...onSentinel];
+
+/** The faults of a row share their servers and baselines. */
+const programs: readonly (readonly [readonly AppFaultName[], object | string])[] = [
+  [appFaultNames.filter((name) => !notOnRedis.includes(name)), mailer('')],
+  [['waiter'], fixture('waiter.yaml')],
+  [onSentinel, mailerOn('redis-sentinel')],
+  [['change-leader'], mailerOn('etcd')],
+];
 
 const oneTrialOf = (fault: string) => ['--fault', fault, '--max-points', '1', '--max-pairs', '0'];
 
 function expectProven({ trials }: Pick<AppReport, 'trials'>, fault: AppFaultName) {
   const trial = trials.find((one) => one.fault === fault);
-  expect(trial?.outcome).toBe('passed');
+  expect(trial?.outcome, fault).toBe('passed');
   expect(new Set(trial?.evidence.map(({ holds }) => holds))).toEqual(new Set([true]));
 }
 
-test.each(appFaultNames.filter((name) => name !== 'partition'))('%s is proven', async (fault) => {
-  expectProven(await expectExit(0, programs[fault] ?? mailer(''), ...oneTrialOf(fault)), fault);
+test.each(programs)('proves %j', async (faults, program) => {
+  const report = await expectExit(0, program, ...oneTrialOf(faults.join()));
+  for (const fault of faults) expectProven(report, fault);
 });
 
 test.runIf(process.getuid?.() === 0)('as root: partition is proven', async () => {

@@ -1,10 +1,13 @@
 /** The whole release gate on a Sentinel cluster that fencepost did not start. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { useStaging } from '../../helpers/live-runs.ts';
-import { walletGate } from '../../helpers/release-gate.ts';
+import { mailerGate, walletGate } from '../../helpers/release-gate.ts';
 
 const staging = useStaging('sentinel');
-const collect = '--collect --context staging --allow lose-primary';
+const withoutFaults = '--collect --context staging';
+const collect = `${withoutFaults} --allow lose-primary`;
 
 test('the faulty wallet fails, its fix passes, and a repetition injects no fault', async () => {
   const { checklist, fix } = await walletGate(staging(), 'pause, lose-primary');
@@ -18,4 +21,60 @@ test('the faulty wallet fails, its fix passes, and a repetition injects no fault
   const before = staging().actions();
   await checklist(0, collect);
   expect([staging().actions(), await staging().isWhole()]).toEqual([before, true]);
+});
+
+test('collects once, again after a change, and never passes without a failover', async () => {
+  const { checklist, expectExit, saved, fix, folder } = await walletGate(staging(), 'expiry');
+  const actionsBefore = staging().actions();
+  const report = await checklist(3, withoutFaults);
+  expect(report.points.filter(({ state }) => state !== 'answered')).toMatchObject([{ number: 12 }]);
+  expect(report.coverage).toMatchObject([{ results: { expiry: 'held', failover: 'not-tested' } }]);
+  expect(report.servers.join()).toMatch(/^redis\+sentinel:.*\(Redis \d/);
+  const before = saved();
+  await checklist(3, withoutFaults);
+  expect(saved()).toEqual(before);
+  fix();
+  expect((await checklist(3)).coverage).toEqual([]);
+  expect((await checklist(3, withoutFaults)).coverage).toEqual(report.coverage);
+  writeFileSync(join(folder, 'typo.yaml'), 'version: 1\nname: typo\nap: {}\ninvariants: []\n');
+  await checklist(2, withoutFaults);
+  expect(staging().actions()).toEqual(actionsBefore);
+});
+
+test('what the user named cannot be left out of a pass', async () => {
+  const { expectExit } = await walletGate(staging(), 'expiry, lose-replica');
+  const stdout = await expectExit(
+    3,
+    'run wallet.yaml replica-lost leader-changed --context staging -o json',
+  );
+  const { notApplicable } = JSON.parse(stdout) as {
+    notApplicable: { scenario: string; requested?: true }[];
+  };
+  expect(notApplicable.map(({ scenario, requested }) => [scenario, requested])).toEqual([
+    ['replica-lost', true],
+    ['leader-changed', undefined],
+    ['wallet.lose-replica', true],
+  ]);
+});
+
+test('a program with its own account is tested on the cluster, and only once', async () => {
+  const account = { LOCK_USER: 'fencepost', LOCK_PASSWORD: staging().env.FENCEPOST_PASSWORD };
+  const { checklist } = await mailerGate(staging(), ['pause', 'lose-primary'], account);
+  const command = `${withoutFaults} --allow lose-replica`;
+  const { tested } = await checklist(0, command);
+  expect(tested).toMatchObject([{ isSample: false, faults: ['pause', 'lose-replica'] }]);
+  const before = staging().actions();
+  expect((await checklist(0, command)).tested).toEqual(tested);
+  expect(staging().actions()).toEqual(before);
+});
+
+test("--lab takes the primary's name from the checklist, and test has options for the same lab", async () => {
+  const { checklist, expectExit } = await mailerGate(staging(), ['overlap']);
+  expect((await checklist(3, '--collect --lab')).tested).toMatchObject([{ faults: ['overlap'] }]);
+  await expectExit(
+    0,
+    'test app.yaml --lab --lock-system redis-sentinel --primary-name main --list',
+  );
+  await expectExit(2, 'test app.yaml --lab --lock-system sentinel');
+  await expectExit(2, "test app.yaml --lab --lock-system redis-sentinel --primary-name 'a b'");
 });

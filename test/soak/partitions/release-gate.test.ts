@@ -67,7 +67,9 @@ async function gateOn(kind: NsKind) {
 test.each(kinds)('on %s, the faulty job does not ship', { timeout }, async (kind) => {
   const { collect, write } = await gateOn(kind);
   write('migrations/2.sql', 'DROP INDEX once;');
-  expect((await collect(1)).coverage).toMatchObject([{ results: { pause: 'violated' } }]);
+  const { coverage, remedy } = await collect(1);
+  expect(coverage).toMatchObject([{ results: { failover: 'not-tested' } }]);
+  expect(remedy).toBeUndefined();
   expect((await collect(1)).injected).toBe(0);
 });
 

@@ -133,7 +133,11 @@ test.each<[string, Run[], string | undefined]>([
     [{ pause: {}, 'lose-primary': { ...violated, keyTrial: 'lose-primary:db:1+db:2' } }],
     'cluster lose-primary:db:1+db:2',
   ],
-  ['a violation that ended the test', [{ pause: violated, 'lose-primary': { isPartial: true } }], undefined],
+  [
+    'a violation that ended the test',
+    [{ pause: violated, 'lose-primary': { isPartial: true } }],
+    undefined,
+  ],
   ['a violation and Ctrl-C', [{ ...explored, pause: { ...violated, ...interrupted } }], undefined],
   [
     'a violation that did not repeat',

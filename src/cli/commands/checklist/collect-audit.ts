@@ -3,6 +3,7 @@ import { standingOf, type ServiceEvidence } from '../../../audit/checklist/evide
 import type { CaseServers } from '../../../domain/result/result.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import { displayTarget } from '../../../domain/target.ts';
+import { isPlainName } from '../../../lab/lab-spec.ts';
 import { targetKinds } from '../../../systems/registry.ts';
 import { planCompose, withCopy } from '../../compose.ts';
 import type { Io } from '../../io.ts';
@@ -20,8 +21,14 @@ import { faultsWhere } from '../../../domain/faults/table.ts';
 import { permissionsOf } from '../run/permission.ts';
 
 export type CollectingServers = Pick<CaseServers, 'kind' | 'place' | 'target'> & {
-  readonly targetPath?: string;
+  readonly primaryName?: string | undefined;
 };
+
+/** Programs often have the name of their Sentinel primary in their code, so the lab uses it too. */
+function primaryNameIn(url = ''): string | undefined {
+  const [, name = ''] = /^\w+\+sentinel:\/\/[^/]*\/([^/?]+)/.exec(url) ?? [];
+  return isPlainName(name) ? name : undefined;
+}
 
 /** Adds the profile and the waivers beside the checklist, unless an option or a variable names others. */
 export function withFilesBeside(
@@ -61,7 +68,7 @@ export async function auditChosenServers(
       io.err(
         'fencepost: the lab is not audited; to audit your lock service, use --target or --context instead of --lab\n',
       );
-    return { kind, place: 'lab' };
+    return { kind, place: 'lab', primaryName: primaryNameIn(services[0]?.target) };
   }
   const chosen = await namedTarget(options, io);
   const { target } = chosen;
@@ -77,7 +84,7 @@ export async function auditChosenServers(
     );
   }
   await saveAudit(options, io);
-  return { ...servers, targetPath: target.path };
+  return { ...servers, primaryName: primaryNameIn(displayTarget(target)) };
 }
 
 async function auditCopy(

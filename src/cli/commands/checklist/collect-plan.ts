@@ -99,7 +99,11 @@ function exploresInLab({ compose, allowWrites = [] }: ChecklistOptions): boolean
   return compose === undefined && !allowWrites.includes(lockChannel);
 }
 
-function* testSteps(job: CollectJob, collection: Collection, isInLab: boolean): Iterable<CollectStep> {
+function* testSteps(
+  job: CollectJob,
+  collection: Collection,
+  isInLab: boolean,
+): Iterable<CollectStep> {
   const { checklist, servers, options, evidence } = collection;
   const standing = standingOf(servers, evidence);
   const allowed = (options.allow ?? []).filter(
@@ -124,7 +128,11 @@ function* testSteps(job: CollectJob, collection: Collection, isInLab: boolean): 
 }
 
 /** A scenario injects each fault once, so it can run on the team's servers as a whole. */
-function* scenarioSteps(job: CollectJob, collection: Collection, hasLab: boolean): Iterable<CollectStep> {
+function* scenarioSteps(
+  job: CollectJob,
+  collection: Collection,
+  hasLab: boolean,
+): Iterable<CollectStep> {
   const { servers, options, evidence } = collection;
   const { allow = [], lab = false } = options;
   const mayUseLab = job.isListed !== true && hasLab;

@@ -130,7 +130,7 @@ function runStep(
     laterTrials = 0,
     leftMs,
   }: CollectStep & { readonly leftMs: number },
-  { servers: { kind = '', targetPath }, options }: Collection,
+  { servers: { kind = '', primaryName }, options }: Collection,
   io: Io,
 ): Promise<ExitCode> {
   const out = (text: string): Promise<void> => {
@@ -149,13 +149,7 @@ function runStep(
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
   const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);
-  const collecting = {
-    lockSystem: kind,
-    request: { targetPath, laterTrials, maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'] },
-  };
-  return runTest(
-    file,
-    { ...common, ...(allow && { allow }), ...selection, collecting, jobs: 1 },
-    stepIo,
-  );
+  const collecting = { laterTrials, maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'] };
+  const settings = { lockSystem: kind, primaryName, collecting, jobs: 1 };
+  return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
 }

@@ -48,8 +48,15 @@ async function serverFlags(
   const open = report.points
     .filter(({ state }) => state !== 'answered')
     .flatMap(({ sources }) => sources);
-  const needs = open.flatMap(({ need }) => need?.kind ?? []);
-  const faults = open.flatMap(({ serverFault }) => serverFault ?? []);
+  // `--collect` does not test a program further while a violation of its current code stands.
+  const isViolated = open.some(
+    ({ state, runId, need, serverFault }) =>
+      state === 'contradicted' && runId !== undefined && (need ?? serverFault) === undefined,
+  );
+  const needs = open
+    .flatMap(({ need }) => need?.kind ?? [])
+    .filter((kind) => kind !== 'test' || !isViolated);
+  const faults = isViolated ? [] : open.flatMap(({ serverFault }) => serverFault ?? []);
   if (needs.length + faults.length === 0) return undefined;
   if (options.compose !== undefined) return temporaryFlags(options);
   const allow = flag('--allow', [...new Set([...(options.allow ?? []), ...faults])].join());

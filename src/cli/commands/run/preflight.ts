@@ -97,7 +97,7 @@ async function requireGrants(live: Live, access: ClusterAccess, io: Io): Promise
       );
   }
   throw new PermissionError(
-    `the account of ${displayTarget(target)} lacks permissions; nothing was changed`,
+    `an account of ${displayTarget(target)} lacks permissions; nothing was changed`,
     {
       code: 'permission-denied',
       hint: grants.map(({ place, command }) => `grant ${place}:\n  ${command}`).join('\n'),

@@ -9,6 +9,7 @@ import type { RegisterCommand } from '../command.ts';
 import { defaultAppFile, type InitOptions, type TestOptions } from './options.ts';
 import { appFaultNames, defaultAppFaults } from '../../../domain/faults/table.ts';
 import { packageFile } from '../../../platform/package-files.ts';
+import { isPlainName } from '../../../lab/lab-spec.ts';
 
 const maxJobs = 32;
 
@@ -53,6 +54,11 @@ function trialValue(text: string): string {
   throw new InvalidArgumentError(
     'write a trial ID from a report or from --list, such as pause:db:3fa2c1',
   );
+}
+
+function primaryNameValue(text: string): string {
+  if (isPlainName(text)) return text;
+  throw new InvalidArgumentError('use only letters, digits and the characters _ . : -');
 }
 
 function limitValue(text: string): number {
@@ -135,6 +141,12 @@ function addInitOptions(command: Command): Command {
 function addTestOptions(command: Command): void {
   command
     .option('--lab', 'start temporary servers')
+    .option('--lock-system <name>', 'lock system of the lab, if the file has no lock.system')
+    .option(
+      '--primary-name <name>',
+      "name of the lab's Sentinel primary (default: mymaster)",
+      primaryNameValue,
+    )
     .option(
       '--list',
       'run the program without faults and list the fault trials that a test would run',

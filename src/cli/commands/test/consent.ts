@@ -37,6 +37,8 @@ export async function chooseLockService(
   if (options.lab ?? (!hasTarget && options.dryRun)) {
     if (!named && system === undefined && usesLockService(file))
       throw usage('no-target', '--lab requires lock.system in the application file', choices);
+    if (system !== undefined && !supported.includes(system))
+      throw usage('unknown-system', `application tests do not support ${system}`, choices);
     refuseLiveServerOptions(options);
     return { lockSystem: system, target: undefined, permissions: undefined };
   }
@@ -63,8 +65,8 @@ export async function chooseLockService(
   return { lockSystem: kind, target: chosen.target, permissions };
 }
 
-function lockSystemOf(file: AppFile, { collecting }: TestOptions): string | undefined {
-  return file.lock.system ?? (usesLockService(file) ? collecting?.lockSystem : undefined);
+function lockSystemOf(file: AppFile, { lockSystem }: TestOptions): string | undefined {
+  return file.lock.system ?? (usesLockService(file) ? lockSystem : undefined);
 }
 
 /** Without one, the test observes only the dependencies. */

@@ -27,6 +27,9 @@ export interface TestOptions
       | 'output'
     > {
   readonly fault?: readonly string[];
+  /** For the lab, if the file names none. */
+  readonly lockSystem?: string | undefined;
+  readonly primaryName?: string | undefined;
   readonly only?: string;
   readonly naturalExpiry?: true;
   readonly refreshData?: true;
@@ -35,11 +38,7 @@ export interface TestOptions
   readonly maxPairs?: number;
   readonly jobs: number;
   /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
-  readonly collecting?: {
-    /** For the lab, if the file names none. */
-    readonly lockSystem: string | undefined;
-    readonly request: Pick<TestRequest, 'targetPath' | 'maxAttempts' | 'laterTrials'>;
-  };
+  readonly collecting?: Pick<TestRequest, 'maxAttempts' | 'laterTrials'>;
 }
 
 export interface InitOptions extends ComposeOptions {

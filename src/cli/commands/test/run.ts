@@ -107,7 +107,7 @@ async function runRequest(
       ...(servers && request.faults.includes('partition') && { target: servers.target }),
       signal: io.signal,
       tool: version(),
-      command: replayCommand(path, options),
+      command: replayCommand(path, request, options),
       listOnly: options.list === true,
       only: options.only,
       naturalExpiry: options.naturalExpiry === true,
@@ -115,7 +115,8 @@ async function runRequest(
       maxPoints: options.maxPoints,
       maxPairs: options.maxPairs,
       jobs: options.jobs,
-      ...options.collecting?.request,
+      targetPath: options.primaryName,
+      ...options.collecting,
       deadlineMs: options.deadline,
     });
     progress.clear();
@@ -217,11 +218,22 @@ function planText(name: string, plan: ReturnType<typeof planOf>): string {
   return `${name}: the file is valid\n${sections.join('\n')}\n`;
 }
 
-function replayCommand(path: string, options: TestOptions): string {
+/** The options without which the lab would start other servers. */
+function labFlags({ file, lockSystem }: Request, { primaryName }: TestOptions): readonly string[] {
+  return [
+    ...(lockSystem === undefined || file.lock.system !== undefined
+      ? []
+      : ['--lock-system', lockSystem]),
+    ...(primaryName === undefined ? [] : ['--primary-name', primaryName]),
+  ];
+}
+
+function replayCommand(path: string, request: Request, options: TestOptions): string {
   return [
     'fencepost test',
     ...(path === defaultAppFile ? [] : [shellQuote(path)]),
     ...((options.lab ?? options.compose) ? temporaryFlags(options) : targetFlag(options)),
+    ...(options.lab === true ? labFlags(request, options) : []),
     ...(options.allowWrites === undefined ? [] : ['--allow-writes', options.allowWrites.join(',')]),
     ...(options.allow === undefined ? [] : ['--allow', options.allow.join(',')]),
     ...(options.override ?? []).flatMap((override) => ['--override', shellQuote(override)]),

@@ -14,6 +14,8 @@ import type { ServerConnection } from '../client/outcomes.ts';
 import { redisServers, sentinelConnection } from '../client/routing.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import { sentinelParams } from '../target.ts';
+import { replacesPrimary } from '../../../domain/faults/table.ts';
+import { missingPromotionGrants } from './sentinel-account.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
 import { connectionTo, faultClient } from './redis-servers.ts';
 
@@ -92,7 +94,9 @@ export async function missingGrants(
   ]);
   // Worker faults alone can do without the list of replicas.
   const isEnough = use.faults.length === 0 && sentinelRules.join() === '+sentinel|replicas';
+  const needsPromotion = sentinels.length > 0 && use.faults.some(replacesPrimary);
   return [
+    ...(needsPromotion ? await missingPromotionGrants(target, [...servers.values()]) : []),
     ...grant('Redis server', user, serverRules),
     ...grant(
       'sentinel',

@@ -1,5 +1,6 @@
 /** A primary with two replicas, watched by three sentinels. */
 import { createHash } from 'node:crypto';
+import { isPlainName } from '../../../lab/lab-spec.ts';
 import type { LabPlan, LabDeployment } from '../../../lab/plan.ts';
 import { request, isLockedOut, labUrl, planRedisServer, type Directive } from './server.ts';
 import { planReplicated } from './plan.ts';
@@ -31,18 +32,16 @@ export async function planRedisSentinel(deployment: LabDeployment): Promise<LabP
     servers: [...data.servers, ...watchers],
     isTogether: async () => {
       if (!(await data.isTogether())) return false;
-      const seen = await Promise.all(
-        ports.map((port) => request(deployment, port, queries)),
-      );
+      const seen = await Promise.all(ports.map((port) => request(deployment, port, queries)));
       return seen.every((answer) => isLockedOut(answer) || isComplete(answer));
     },
   };
 }
 
-/** Programs often have this name in their code. It is used only if a configuration file and a URL need no quotes for it. */
+/** Programs often have this name in their code. */
 function primaryNameIn({ spec }: LabDeployment): string {
   const name = primaryNameOf({ path: spec.targetPath ?? '' });
-  return /^[\w.:-]+$/.test(name) ? name : 'mymaster';
+  return isPlainName(name) ? name : 'mymaster';
 }
 
 /** Timeouts are short because all lab servers are local. */
