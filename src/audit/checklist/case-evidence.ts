@@ -3,7 +3,7 @@ import type { PointSources, SourceResult } from '../../domain/audit/checklist.ts
 import { groupBy } from '../../domain/group-by.ts';
 import { type ServiceEvidence, gatedFiles } from './evidence.ts';
 import { ruleOf, type PointRule, faultOption, faultsToShow } from './rules.ts';
-import { needFor, trackResult } from './track-result.ts';
+import { needFor, stoppedAtViolation, trackResult } from './track-result.ts';
 import {
   decidingTracks,
   endedAtViolation,
@@ -178,8 +178,7 @@ function gapOf(track: CaseTrack, lacking: readonly Circumstance[], id: PointId):
   if (track.outdated === undefined && endedAtViolation(track.result))
     return {
       source: trackName({ ...track, fault: names }),
-      state: 'missing',
-      text: 'the test ended at a violation; fix it, and collect again',
+      ...stoppedAtViolation,
     };
   const faults = faultsToShow(lacking);
   const { omissions, cases } = track.result;

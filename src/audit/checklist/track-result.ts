@@ -3,11 +3,22 @@ import type { NeededEvidence, SourceResult } from '../../domain/audit/checklist.
 import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
 import { caseServersText } from '../../domain/result/result.ts';
 import type { PointRule } from './rules.ts';
-import { hasDoubtfulViolation, isOnOwnServers, trackName, type CaseTrack } from './tracks.ts';
+import {
+  endedAtViolation,
+  hasDoubtfulViolation,
+  isOnOwnServers,
+  trackName,
+  type CaseTrack,
+} from './tracks.ts';
 import { runsInLab } from '../../domain/faults/table.ts';
 import { noFault } from '../../domain/result/of-run.ts';
 
 type Statement = Pick<SourceResult, 'state' | 'text'>;
+
+export const stoppedAtViolation: Statement = {
+  state: 'missing',
+  text: 'the test ended at a violation; fix it, and collect again',
+};
 
 export function trackResult(track: CaseTrack, rule: PointRule = {}): SourceResult {
   const head = { source: trackName(track), next: `fencepost report ${track.result.runId}` };
@@ -70,6 +81,7 @@ function whyOpen(track: CaseTrack): Statement | undefined {
     ] = [result, ...cases].flatMap(({ problems }) => problems);
     return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problem}` };
   }
+  if (isPartial && endedAtViolation(result)) return stoppedAtViolation;
   const text = 'some trials were not run (--only, --max-points or --fail-fast)';
   return isPartial ? { state: 'unknown', text } : undefined;
 }

@@ -23,6 +23,7 @@ import {
   isAffected,
   isAnswering,
   requireBack,
+  silenceMsOf,
   silentMembers,
   watchProcess,
   watchAddress,
@@ -49,8 +50,6 @@ interface Outage {
   recovery?: Promise<void> | undefined;
 }
 
-/** A frozen server is one that does not answer within this time. The lab's SIGSTOP acts at once. */
-const silenceMs = { lab: 100, other: 700 } as const;
 /** A partition may leave a server reachable from here, so the wait for its silence is short. */
 const frozenWithinMs = 15_000;
 
@@ -147,8 +146,7 @@ export class ServerDriver {
     const withinMs = Math.min(frozenWithinMs, this.source.recoveryMs);
     const freezing = names.map((name) => {
       const isSilent = async (): Promise<boolean> =>
-        !(await this.answers(name, silenceMs[this.source.lab ? 'lab' : 'other'])) ||
-        (await areCutOff?.()) === true;
+        !(await this.answers(name, silenceMsOf(this.source))) || (await areCutOff?.()) === true;
       return this.#takeDown('freeze', this.#member(name), isSilent, withinMs);
     });
     await Promise.allSettled(freezing);

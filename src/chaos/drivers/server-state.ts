@@ -27,6 +27,11 @@ export interface ServerReach extends Pick<ServerSource, 'act' | 'recoveryMs'> {
 /** A `proof` can be a request to a cloud's API, and the check of a partition can be a write. */
 const costlyIntervalMs = 250;
 
+/** A frozen server is one that does not answer within this time. The lab's SIGSTOP acts at once. */
+export function silenceMsOf({ lab }: ServerSource): number {
+  return lab === undefined ? 700 : 100;
+}
+
 export function intervalFor(undo: RecoveryAction): number {
   return undo === 'start' || undo === 'thaw' ? probeIntervalMs : costlyIntervalMs;
 }

@@ -24,7 +24,7 @@ test('the faulty wallet fails, its fix passes, and a repetition injects no fault
 });
 
 test('collects once, again after a change, and never passes without a failover', async () => {
-  const { checklist, expectExit, saved, fix, folder } = await walletGate(staging(), 'expiry');
+  const { checklist, saved, fix, folder } = await walletGate(staging(), 'expiry');
   const actionsBefore = staging().actions();
   const report = await checklist(3, withoutFaults);
   expect(report.points.filter(({ state }) => state !== 'answered')).toMatchObject([{ number: 12 }]);

@@ -322,3 +322,22 @@ test('a renewal that a leader has not sent yet prevents a pass', () => {
   const release = request('DEL', { point: point('DEL', { lockEffect: 'release' }) });
   expect(playWith({ requests: [release] }).outcome).toBe('not-reached');
 });
+
+test('a failover keeps every pair of data requests, and one late release', () => {
+  const release = point('DEL', { channel: 'lock', lockEffect: 'release' });
+  const pairsAt = (held: typeof update, pairs: readonly (typeof update)[]) =>
+    strategyOf('lose-primary')
+      .followUps?.([
+        {
+          report: at('lose-primary', { point: held }) as TrialReport,
+          outcome: { outcome: 'passed', pairs },
+        },
+      ])
+      .map(({ pair }) => pair);
+  const work = [point('SELECT'), update];
+  expect(pairsAt(update, [...work, release])).toEqual(work);
+  expect(pairsAt(release, [...work, release])).toEqual(work.slice(0, 1));
+  // A check of the lock can be deceived by an equal token, until B has released.
+  expect(pairsAt(point('GET', { channel: 'lock' }), [...work, release])).toHaveLength(3);
+  expect(pairsAt(release, [release, ...work, { ...release, id: 'second' }])).toHaveLength(4);
+});

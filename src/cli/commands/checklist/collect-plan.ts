@@ -88,8 +88,14 @@ export function* stepsOf(job: CollectJob, collection: Collection): Iterable<Coll
   }
 }
 
-export function hasRunInLab(job: CollectJob, collection: Collection): boolean {
-  return tracksOf(job, collection).some(
+/** After a step without a verdict: whether this code has never started in the lab, and other servers were chosen. */
+export function needsOwnServers(
+  job: CollectJob,
+  { isInLab }: CollectStep,
+  collection: Collection,
+): boolean {
+  if (!isInLab || collection.servers.place !== 'live') return false;
+  return !tracksOf(job, collection).some(
     (track) => track.servers.place === 'lab' && track.outdated === undefined && hasRun(track),
   );
 }

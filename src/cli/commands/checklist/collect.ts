@@ -10,9 +10,9 @@ import { run } from '../run/run.ts';
 import { runTest } from '../test/run.ts';
 import { auditChosenServers, withFilesBeside } from './collect-audit.ts';
 import {
-  hasRunInLab,
   jobsOf,
   leftFault,
+  needsOwnServers,
   stepsOf,
   type Collection,
   type CollectJob,
@@ -60,8 +60,8 @@ export async function collect(
     collection.evidence = withServices(checklist, await read());
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
-    const canMove = step.isInLab && servers.place === 'live' && performance.now() < endsAtMs;
-    if (canMove && mayNeedOwnServers && !hasRunInLab(job, collection)) {
+    const hasTimeLeft = performance.now() < endsAtMs;
+    if (mayNeedOwnServers && hasTimeLeft && needsOwnServers(job, step, collection)) {
       collection.unfitForLab.add(job.file);
       io.err(`fencepost: ${printable(job.file)}: ${unfitText}\n`);
     } else if (!verdictCodes.includes(code)) failure ??= code;

@@ -30,15 +30,13 @@ export async function chooseLockService(
   options: TestOptions,
   io: Io,
 ): Promise<ChosenServers> {
-  const system = lockSystemOf(file, options);
+  const system = lockSystemOf(file, supported, options);
   const named = namesServers(options);
   const choices = `Use one of: ${supported.join(', ')}.`;
   const hasTarget = named || urlsOfEnvironment(io) !== undefined;
   if (options.lab ?? (!hasTarget && options.dryRun)) {
     if (!named && system === undefined && usesLockService(file))
       throw usage('no-target', '--lab requires lock.system in the application file', choices);
-    if (system !== undefined && !supported.includes(system))
-      throw usage('unknown-system', `application tests do not support ${system}`, choices);
     refuseLiveServerOptions(options);
     return { lockSystem: system, target: undefined, permissions: undefined };
   }
@@ -65,7 +63,18 @@ export async function chooseLockService(
   return { lockSystem: kind, target: chosen.target, permissions };
 }
 
-function lockSystemOf(file: AppFile, { lockSystem }: TestOptions): string | undefined {
+/** @throws {UsageError} `unknown-system` */
+function lockSystemOf(
+  file: AppFile,
+  supported: readonly string[],
+  { lockSystem }: TestOptions,
+): string | undefined {
+  if (lockSystem !== undefined && !supported.includes(lockSystem))
+    throw usage(
+      'unknown-system',
+      `application tests do not support ${lockSystem}`,
+      `Use one of: ${supported.join(', ')}.`,
+    );
   return file.lock.system ?? (usesLockService(file) ? lockSystem : undefined);
 }
 
