@@ -26,8 +26,6 @@ export interface LabRecipe {
   compose?(): Promise<ComposeSupport>;
   /** Whether the plan copies executables into the lab folder. */
   copiesPrograms?(env: Environment): boolean;
-  /** Its timeouts read the wall clock in a signal handler, which libfaketime must be adapted to. */
-  readonly hasSignalTimers?: true;
   /** The libraries that the server must preload after libfaketime. */
   clockPreloads?(env: Environment): Promise<readonly string[]>;
 }

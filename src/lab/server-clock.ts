@@ -50,12 +50,12 @@ export async function withMovableClocks(
   await installServers([{ ...recipe, programs: [libfaketime] }], options);
   const { file } = requireProgram(libfaketime.find(options.env), name, recipe.id);
   const preloads = (await recipe.clockPreloads?.(options.env)) ?? [];
-  const preload = (server: ServerPlan, library: string): ServerPlan => ({
+  const preload = (server: ServerPlan): ServerPlan => ({
     ...server,
     files: { ...server.files, [clockFile(server)]: '+0' },
     env: {
       ...server.env,
-      LD_PRELOAD: [library, ...preloads].concat(server.env['LD_PRELOAD'] ?? []).join(':'),
+      LD_PRELOAD: [file, ...preloads].concat(server.env['LD_PRELOAD'] ?? []).join(':'),
       NO_FAKE_STAT: '1',
       FAKETIME_TIMESTAMP_FILE: clockFile(server),
       FAKETIME_NO_CACHE: '1',
@@ -66,32 +66,11 @@ export async function withMovableClocks(
     members: topology.members,
     async plan(deployment) {
       const plan = await topology.plan(deployment);
-      const library = recipe.hasSignalTimers ? copyForSignalTimers(file, deployment.folder) : file;
-      return { ...plan, servers: plan.servers.map((server) => preload(server, library)) };
+      return { ...plan, servers: plan.servers.map(preload) };
     },
   });
   const topologies = Object.entries(recipe.topologies).map(([id, one]) => [id, wrap(one)] as const);
-  return {
-    ...recipe,
-    ...(recipe.hasSignalTimers && { copiesPrograms: () => true }),
-    topologies: Object.fromEntries(topologies),
-  };
-}
-
-/**
- * libfaketime turns itself off inside its `epoll_wait`, so a signal handler that interrupts the wait reads
- * the real time. PostgreSQL then misses its deadlocks and timeouts. The wrapper only serves clocks that run
- * at another speed, and no setting disables it. So the copy exports it under a name that nothing calls.
- */
-function copyForSignalTimers(library: string, folder: string): string {
-  const bytes = readFileSync(library);
-  // The names of the exported symbols precede all other strings.
-  const offset = bytes.indexOf('\0epoll_wait\0');
-  if (offset !== -1) bytes.write('_', offset + 1);
-  const copy = join(folder, 'libfaketime.so');
-  writeFileSync(copy, bytes);
-  chmodSync(copy, 0o755);
-  return copy;
+  return { ...recipe, topologies: Object.fromEntries(topologies) };
 }
 
 /** Sets the server's wall clock forward until it restarts. Its monotonic clock is unaffected. */

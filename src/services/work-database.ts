@@ -52,6 +52,10 @@ export interface WorkDatabase {
   findFixedClock(statements: readonly string[]): Promise<string | undefined>;
   /** Moves the clock of the whole server. If present, `clockAheadMs` is ignored. */
   readonly setClockAhead?: (aheadMs: number) => void;
+  /** Sets the time of a lab server, to which `clockAheadMs` is added. Undefined selects the real time. */
+  readonly setTime?: (epochMs: number | undefined) => void;
+  /** If these sessions wait for each other, fails the statement of the last with a deadlock. */
+  readonly breakDeadlock?: ((sessionIds: readonly number[]) => Promise<void>) | undefined;
   /** Called only on a temporary server. */
   snapshot(): Promise<RestoreData | undefined>;
   /** Deletes all data. Called only on a temporary server. */
@@ -71,9 +75,10 @@ export interface WorkSystem {
   readonly binaryScripts: boolean;
   /** Takes a session lock that stands for the current database. Returns no row if it is held. */
   readonly reserveQuery: string;
-  /** How all clocks of a lab server are made movable: with server options, or under libfaketime. */
+  readonly labOptions: Readonly<Record<string, string>>;
+  /** How the clock of a lab server is set: with a statement in each session, or by libfaketime. */
   readonly labClock:
-    | { readonly options: Readonly<Record<string, string>> }
+    | { readonly sessionSetting: (epochMs: number) => string }
     | { readonly epochQuery: string };
   /** Creates the database that these scripts select on a temporary server, and returns its URL. */
   urlForScripts(url: string, scripts: readonly string[]): Promise<string>;

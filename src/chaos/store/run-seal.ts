@@ -17,8 +17,9 @@ function filesOf({ cells }: RunReport): readonly string[] {
     main,
     ...controls.map(({ arm: execution }) => execution),
   ]);
+  // Without steps, no workers ran, and there is no history.
   const folders = executions.flatMap((execution) =>
-    execution === undefined ? [] : [execution.folder],
+    execution === undefined || execution.steps.length === 0 ? [] : [execution.folder],
   );
   return [
     'plan.json',

@@ -42,7 +42,8 @@ export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []
       ...neverFailed(cells).map((name) => `whether ${name} can fail`),
       ...new Set(cells.flatMap(({ orders }) => orders?.leftOut ?? [])),
       ...[...new Set(cells.flatMap(({ orders }) => orders?.dependent ?? []))].map(
-        (name) => `a fault in ${name}, which needs a setup in which it can run first`,
+        (name) =>
+          `${name} as the first worker, because it has nothing to do after setup (add rows for it there)`,
       ),
     ],
     cleanup: isLeftBroken(cluster) ? 'urgent' : undoFailed ? 'failed' : 'done',
@@ -140,7 +141,7 @@ function circumstancesOf({ main, situation }: CellReport): readonly Circumstance
   const outlived =
     situation?.fault !== undefined &&
     traitsOf(situation.fault).standsFor.includes('takeover') &&
-    main.steps.length > 0 &&
+    (main.steps.length > 0 || proven('takeover')) &&
     main.steps.every(({ status }) => status === 'done');
   const takeover = outlived || decided('takeover', ['held']);
   return circumstancesWhere({

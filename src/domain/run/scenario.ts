@@ -92,6 +92,8 @@ export type CustomCheck = { readonly when: readonly CustomCheckTime[] } & (
   | {
       readonly kind: 'sql';
       readonly query: string;
+      /** The file does not say when to check it. */
+      readonly hasDefaultWhen?: boolean;
       /** The expected row count, or the expected first value of the first row. */
       readonly rows?: number;
       readonly value?: string | null;

@@ -115,7 +115,9 @@ function cellSection(cell: CellReport, report: RunReport, pictureOf: PictureOf):
   const controlRows = controls.map((one) => [one.mutate, controlSpan(one), one.note]);
   const result = resultSection(`${cellName(cell, report)}: ${cell.outcome}`, [
     paragraph({ text: title, style: 'strong' }),
-    paragraph({ text: `protocol ${protocol} on ${target}`, tone: 'faint' }),
+    main?.steps.length === 0
+      ? undefined
+      : paragraph({ text: `protocol ${protocol} on ${target}`, tone: 'faint' }),
     ...executionBlocks(main, pictureOf),
     paragraph(shortfalls && [`${shortfallTitle}: `, shortfallSpan(shortfalls)]),
     section('Controls', [table(['control', 'result', 'why'], controlRows)]),
@@ -134,7 +136,7 @@ function executionBlocks(execution: ExecutionReport | undefined, pictureOf: Pict
   if (execution === undefined) return [];
   const { invariants, faults, steps, problems } = execution;
   return [
-    timeline(execution, pictureOf),
+    steps.length === 0 ? undefined : timeline(execution, pictureOf),
     section('Invariants', [table(['invariant', 'verdict', 'why'], invariants.map(invariantRow))]),
     section('Statements', [statementList(statementLines(execution)), paragraph(execution.advice)]),
     section('Faults and their evidence', [

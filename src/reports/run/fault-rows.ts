@@ -42,12 +42,12 @@ export function faultColumns({
 }: CellReport): readonly string[] {
   const name =
     situation?.fault === undefined ? 'none' : scenario.slice(situation.scenario.length + 1);
-  if (orders === undefined) return [name, '', ''];
+  if (orders === undefined) return protocol === 'none' ? [name, ''] : [name, '', ''];
   const { relation, tokens, count, ran = count } = orders;
   const withTokens = tokens.length > 1 ? `, tokens ${tokens.join(' and ')}` : '';
   return [
     name,
-    protocol === 'none' ? 'no lock service' : relationWords[relation] + withTokens,
+    ...(protocol === 'none' ? [] : [relationWords[relation] + withTokens]),
     ran === count
       ? amount(count, 'order')
       : `${amount(ran, 'order')} (+${countWord(count - ran)} equivalent)`,

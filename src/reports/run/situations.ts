@@ -16,7 +16,6 @@ import {
 import { verdictSpan } from './tables.ts';
 import { cellName, isControlPassed, unexpected } from './words.ts';
 import { errorNotes, faultColumns, orderNotes } from './fault-rows.ts';
-import { amount, countWord } from '../../domain/amount.ts';
 
 /** The generated cells, by a heading such as `wallet on redis`. */
 export function situationGroups(report: RunReport): ReadonlyMap<string, readonly CellReport[]> {
@@ -44,11 +43,13 @@ export function situationTable(cells: readonly CellReport[]): Table<TextSpan> | 
   );
   const heads = names.size === 0 ? ['result'] : [...names];
   const hasOrders = cells.some(({ orders }) => orders !== undefined);
+  const hasLock = cells.some(({ protocol }) => protocol !== 'none');
+  const faultHeads = hasLock ? ['fault', 'injected', 'replayed'] : ['fault', 'replayed'];
   const rows = cells.map((cell) => [
     ...(hasOrders ? faultColumns(cell) : [situationText(cell)]).map((text) => ({ text })),
     ...heads.map((name) => resultOf(cell, name, heads.length === 1)),
   ]);
-  return table([...(hasOrders ? ['fault', 'injected', 'replayed'] : ['']), ...heads], rows);
+  return table([...(hasOrders ? faultHeads : ['']), ...heads], rows);
 }
 
 function situationText({ title, main }: CellReport): string {
@@ -94,10 +95,17 @@ interface Cause {
 }
 
 const confirmationTexts = {
-  confirmed: 'This one was confirmed end to end.',
-  contradicted: 'This one violated nothing end to end.',
+  confirmed: 'This order was confirmed end to end.',
+  contradicted: 'This order violated nothing end to end.',
   unfinished:
-    'This one is not confirmed end to end: that execution did not finish, or its fault had another outcome.',
+    'This order is not confirmed end to end: that execution did not finish, or its fault had another outcome.',
+} as const;
+
+/** Without a lock service, an order is repeated on the database alone. */
+const repetitionTexts = {
+  confirmed: 'This order was repeated, with the same result.',
+  contradicted: 'This order violated nothing when it was repeated.',
+  unfinished: 'The repetition of this order did not finish.',
 } as const;
 
 /** Whether its statements explain its violations. A built-in invariant has a witness instead. */
@@ -121,8 +129,9 @@ export function causesOf(cells: readonly CellReport[]): readonly Cause[] {
 }
 
 function causeOf(cell: CellReport): Cause {
-  const { firstViolation: first, violated = 0, count = 0, skipped = 0 } = cell.orders ?? {};
-  const rest = skipped === 0 ? '' : `; ${countWord(skipped)} more did not run`;
+  const { firstViolation: first, skipped = 0 } = cell.orders ?? {};
+  const texts = cell.main?.steps.length === 0 ? repetitionTexts : confirmationTexts;
+  const rest = skipped === 0 ? '' : ' The search stopped early, so run it again after the fix.';
   return {
     title: first?.title ?? cell.title,
     violations: unexpected(cell).map(({ invariant, note }) => `${invariant}: ${note}`),
@@ -137,14 +146,16 @@ function causeOf(cell: CellReport): Cause {
               : [
                   `This order needs a pause of about ${formatDuration(first.pauseMs)}. resource.maxPause limits the pause.`,
                 ]),
-            `Violated in ${countWord(violated)} of ${amount(count, 'order')}${rest}. ${confirmationTexts[first.confirmation]}`,
+            texts[first.confirmation] + rest,
           ],
     advice: cell.main?.advice,
   };
 }
 
 export function statementLines(execution: ExecutionReport | undefined): readonly string[] {
-  return (execution?.statements ?? []).map(statementLine);
+  const statements = execution?.statements ?? [];
+  const bindsToken = statements.some(({ text }) => /\$\{\s*fence\s*\}/i.test(text));
+  return statements.map((one) => statementLine(bindsToken ? one : { ...one, fence: null }));
 }
 
 function statementLine({

@@ -59,14 +59,19 @@ export function seconds(ms: number): string {
 export function cellName(cell: CellReport, report: RunReport): string {
   const rounds = report.cells.some(({ round }) => round > 1);
   const seed = cell.seed === undefined ? '' : `, seed ${cell.seed}`;
-  return `${cell.scenario} on ${cell.column}${rounds ? `, round ${cell.round}` : ''}${seed}`;
+  return `${placedName(cell)}${rounds ? `, round ${cell.round}` : ''}${seed}`;
+}
+
+/** `wallet on redis`. The column `none` has no lock service to name. */
+export function placedName({ scenario, column }: Pick<CellReport, 'scenario' | 'column'>): string {
+  return column === 'none' ? `${scenario} without a lock service` : `${scenario} on ${column}`;
 }
 
 export const notApplicableWord = 'n/a';
 
 /** One line per inapplicable cell, such as `primary-lost on etcd: REASON`. */
 export function notApplicableLines({ notApplicable }: RunReport): readonly string[] {
-  return notApplicable.map(({ scenario, column, reason }) => `${scenario} on ${column}: ${reason}`);
+  return notApplicable.map((one) => `${placedName(one)}: ${one.reason}`);
 }
 
 /** The verdict of every report. */

@@ -39,6 +39,8 @@ import { allEnded } from '../../domain/deferred.ts';
 import { noLockControl } from '../../domain/run/sql-work.ts';
 import { withoutLockService } from '../work/control.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
+import { needsNoWorkers } from '../plan/situation-groups.ts';
+import { emptyExecution } from './without-workers.ts';
 
 export const executionsAtOnce = 3;
 /** The time for clients of a live service to recover between faults. */
@@ -257,6 +259,7 @@ export class CellRunner {
     deployment: Deployment,
     mutation: string | undefined,
   ): Promise<ExecutionReport> {
+    if (needsNoWorkers(cell)) return Promise.resolve(emptyExecution(cell));
     const changesServers = serversNeeded(cell.scenario, this.#request.catalog) > 0;
     const on = (servers: Deployment): Promise<ExecutionReport> =>
       this.#execute(cell, servers, mutation);

@@ -3,11 +3,11 @@ import type { ExecutionReport } from '../../domain/run/run-report.ts';
 import type { HolderRelation } from '../../domain/run/sql-work.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import type { Cell } from '../plan/cells.ts';
-import type { SituationGroup } from '../plan/situation-groups.ts';
+import { needsNoWorkers, type SituationGroup } from '../plan/situation-groups.ts';
 import { handOver, type WrittenSteps } from '../plan/situation-steps.ts';
 import { workStep } from '../plan/named-orders.ts';
 import { generateScenario } from '../plan/generated-scenarios.ts';
-import { endToEndInvariants, isDataCheck, withInvariants } from '../work/checks.ts';
+import { checkedDuring, endToEndInvariants, isDataCheck, withInvariants } from '../work/checks.ts';
 import {
   isExhaustive,
   holderPairs,
@@ -87,14 +87,14 @@ export function plannedOrders(
 
 /** Splits the turns into those before the fault, those of the new holder after it, and the rest. */
 export function aroundFault(
-  { situation }: SituationGroup,
+  { situation, lead }: SituationGroup,
   { order: { holders, elapsedMs }, result }: PlayedOrder,
   { time }: PreparedWork,
 ): Readonly<Record<'first' | 'second' | 'rest', readonly TurnStretch[]>> {
   const rest = [...stretchesOf(holders, result.taken)];
   // The wait for the lease would change this order, so it comes before the first statement.
-  if (situation.awaitsExpiry && elapsedMs === 0 && time.isDecisive)
-    return { first: [], second: [], rest };
+  const waits = situation.awaitsExpiry && situation.relation !== 'crash' && !needsNoWorkers(lead);
+  if (waits && elapsedMs === 0 && time.isDecisive) return { first: [], second: [], rest };
   const first = rest.splice(0, rest[0]?.worker === holders[0].worker ? 1 : 0);
   const resumption = rest.findIndex(({ worker }) => worker === holders[0].worker);
   return { first, second: rest.splice(0, resumption === -1 ? rest.length : resumption), rest };
@@ -107,7 +107,7 @@ export function confirmationCell(
   catalog: ChaosCatalog,
 ): Cell {
   const { lead, situation } = group;
-  const { scenario } = lead;
+  const scenario = checkedDuring(lead.scenario, played.result.transient);
   const { holders, elapsedMs, earlyShare, endsSession } = played.order;
   const [{ worker: A }, { worker: B }, third] = holders;
   // A scenario checks its invariants after each of its own steps.

@@ -5,10 +5,11 @@ import type { CellReport, ExecutionReport, InvariantReport } from '../../domain/
 import { falseResult, noRow, sessionEnded, type OrdersReport } from '../../domain/run/sql-work.ts';
 import type { Cell } from '../plan/cells.ts';
 import type { SituationGroup } from '../plan/situation-groups.ts';
-import { adviceFor } from '../work/advice.ts';
+import { adviceFor, transientAdvice } from '../work/advice.ts';
 import { isTakeover, stretchesOf, type StatementOrder } from '../work/orders.ts';
 import type { PreparedWork } from '../work/prepare.ts';
-import { stopText } from '../work/replayer.ts';
+import type { OrderResult } from '../work/replayer.ts';
+import { stopText } from '../work/turns.ts';
 import { aroundFault, type GroupOrders, type PlayedOrder } from './group-plan.ts';
 import { coded, withProblems } from './problems.ts';
 import { cellReasons, invariantReports, judgeCell } from './verdicts.ts';
@@ -18,6 +19,8 @@ export interface GroupReplay {
   readonly played: ReadonlyMap<StatementOrder, PlayedOrder>;
   /** The shortest pause that the first violation needs. */
   readonly pauseMs?: number | undefined;
+  /** The second result of the first violation, if no workers confirm it. */
+  readonly replayed?: OrderResult | undefined;
   /** Why the other orders did not run. */
   readonly failure: string | undefined;
 }
@@ -106,12 +109,12 @@ function cellReport(cell: Cell, group: SituationGroup, facts: GroupFacts): CellR
   };
 }
 
-function confirmationOf({ first, repeated }: GroupFacts): FirstViolation['confirmation'] {
-  const verdicts = (repeated?.invariants ?? [])
+function confirmationOf({ first, repeated, replayed }: GroupFacts): FirstViolation['confirmation'] {
+  const verdicts = (repeated?.invariants ?? replayed?.checks ?? [])
     .filter(({ invariant }) => first?.result.violated.includes(invariant))
     .map(({ verdict }) => verdict);
   if (verdicts.includes('violated')) return 'confirmed';
-  return verdicts.includes('held') && repeated?.problems.length === 0
+  return verdicts.includes('held') && (repeated?.problems ?? []).length === 0
     ? 'contradicted'
     : 'unfinished';
 }
@@ -131,7 +134,7 @@ function invariantsOf(
           ? one
           : { ...one, verdict: 'inconclusive', note: 'not every order was decided' };
       if (confirmationOf(facts) !== 'contradicted') return one;
-      const note = `an order violated it on the database alone, but not with the real fault; remove what is random from the statements: ${one.note}`;
+      const note = `an order violated it once, but not when it was repeated; remove what is random from the statements: ${one.note}`;
       return { ...one, verdict: 'inconclusive', note };
     },
   );
@@ -154,6 +157,8 @@ function statementsOf(
     ...one,
     fence: holders.find(({ worker }) => worker === one.worker)?.fence ?? null,
   }));
+  const [transient] = violation?.result.transient ?? [];
+  if (transient !== undefined) return { statements, advice: transientAdvice(transient) };
   const advice =
     violation &&
     adviceFor(prepared.work, statements, {

@@ -3,6 +3,7 @@
  * 1. The fault is injected once, which shows who gets the lock, and with which tokens.
  * 2. The orders that this allows run on the database alone.
  * 3. The first violation is repeated with the fault, the workers and the database.
+ * Without a lock service, there is no first step, and the third repeats the order on the database alone.
  */
 import pLimit from 'p-limit';
 import type { EarlyEnd } from '../../chaos/early-end.ts';
@@ -10,7 +11,7 @@ import { allEnded } from '../../domain/deferred.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { CellReport, ExecutionReport } from '../../domain/run/run-report.ts';
 import type { Cell } from '../plan/cells.ts';
-import { situationGroups, type SituationGroup } from '../plan/situation-groups.ts';
+import { needsNoWorkers, situationGroups, type SituationGroup } from '../plan/situation-groups.ts';
 import { serverFaultsOf } from '../plan/require-faults.ts';
 import type { PlayOrder } from '../work/replayer.ts';
 import type { StatementOrder, Tokens } from '../work/orders.ts';
@@ -26,7 +27,9 @@ import {
   type PlayedOrder,
 } from './group-plan.ts';
 import { groupReports, sharedReports, type GroupReplay } from './group-reports.ts';
+import { withProgress } from '../work/progress.ts';
 import { whyNot } from './problems.ts';
+import { replayedFaults } from './without-workers.ts';
 import { workOf, type RunContext, type RunRequest } from './run-request.ts';
 
 const longLeaseMs = 10_000;
@@ -98,14 +101,18 @@ async function finishGroup(
   const planned = plannedOrders(group, prepared, tokens);
   const replay = await replayOrders(group, planned, prepared, run);
   const first = firstViolation(replay.played);
+  const needsWorkers = !needsNoWorkers(group.lead);
   const confirmation =
-    first && (await run.runner.run(confirmationCell(group, first, prepared, run.request.catalog)));
+    first && needsWorkers
+      ? await run.runner.run(confirmationCell(group, first, prepared, run.request.catalog))
+      : undefined;
   const repeated = confirmation?.main;
   const isComparable =
     repeated !== undefined && isComplete(repeated) && tokenPattern(repeated) === tokenPattern(main);
+  const faults = needsWorkers ? main.faults : replayedFaults(group, [...replay.played.values()]);
   return groupReports(group, {
     ...replay,
-    injected: { ...injected, main },
+    injected: { ...injected, main: { ...main, faults } },
     prepared,
     planned,
     first,
@@ -131,15 +138,18 @@ async function playUntilDecided(
   orders: readonly StatementOrder[],
   play: PlayOrder,
   played: Map<StatementOrder, PlayedOrder>,
+  onNote: (note: string) => void,
 ): Promise<void> {
-  const violated = new Set<string>();
-  for (const order of orders) {
+  const [checked, violated] = [new Set<string>(), new Set<string>()];
+  for (const order of withProgress(orders, onNote)) {
     const result = await play(order);
     played.set(order, { order, result });
-    for (const { invariant, verdict } of result.checks)
+    for (const { invariant, verdict } of result.checks) {
+      checked.add(invariant);
       if (verdict === 'violated') violated.add(invariant);
-    if (orders.length > fewOrders && violated.size > 0 && violated.size === result.checks.length)
-      return;
+    }
+    const isDecided = violated.size > 0 && violated.size === checked.size && !order.isBeforeExpiry;
+    if (isDecided && orders.length > fewOrders) return;
   }
 }
 
@@ -148,23 +158,26 @@ async function replayOrders(
   { lead }: SituationGroup,
   planned: GroupOrders,
   { replayer, time }: PreparedWork,
-  { end }: CellsRun,
+  { end, context }: CellsRun,
 ): Promise<GroupReplay> {
   const played = new Map<StatementOrder, PlayedOrder>();
   // The orders of the lead cell come first. They include those of the other cells.
   const lists = [...planned.byCell.values()].reverse();
+  const onNote = (note: string): void => context.onNote?.(`${lead.scenario.name}: ${note}`);
   try {
     const pauseMs = await replayer.series(
       end.signal,
       async (play) => {
         for (const orders of lists)
-          await playUntilDecided(orders, (order) => play(order, time.isReal), played);
+          await playUntilDecided(orders, (order) => play(order, time.isReal), played, onNote);
         const first = firstViolation(played);
         return first && shortestPauseMs(first.order, time, play);
       },
       lead.round,
     );
-    return { played, pauseMs, failure: undefined };
+    const first = needsNoWorkers(lead) ? firstViolation(played) : undefined;
+    const replayed = first && (await replayer.repeat(first.order, time.isReal, end.signal));
+    return { played, pauseMs, replayed, failure: undefined };
   } catch (error) {
     if (end.result !== undefined) return { played, failure: end.result.problem };
     if (error instanceof FencepostError) return { played, failure: whyNot(error) };

@@ -16,6 +16,7 @@ import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
 import { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { isLeftBroken } from '../../domain/run/cluster-report.ts';
 import { withRunOutcome } from '../../domain/result/of-run.ts';
+import { needsNoWorkers } from '../plan/situation-groups.ts';
 import { runCells } from './run-cells.ts';
 
 /** Describes the run without contacting a server. @throws {UsageError} if no cell can run */
@@ -77,7 +78,8 @@ async function runAndUndo(
     context.folder,
     request.live?.origin,
   );
-  const watchdog = startWatchdog(journal.file, context.secrets);
+  const hasNothingToUndo = context.target === undefined && cells.every(needsNoWorkers);
+  const watchdog = hasNothingToUndo ? undefined : startWatchdog(journal.file, context.secrets);
   const end = new EarlyEnd(context.signal, context.deadline);
   const servers =
     context.servers &&
@@ -101,7 +103,7 @@ async function runAndUndo(
     end.close();
     await releaseMarker(marker, context);
     clean = journal.close();
-    if (clean || isLeftBroken(servers?.report())) watchdog.stop();
+    if (clean || isLeftBroken(servers?.report())) watchdog?.stop();
   }
   // An interrupted execution reports no undo failures, but they remain in the journal.
   return { reports, cluster: servers?.report(), isUndone: clean && run.undoFailures.length === 0 };

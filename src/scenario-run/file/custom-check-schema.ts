@@ -1,7 +1,7 @@
 /** The custom invariants in a scenario file: `- sql: { … }`, `- command: { … }`, `- http: { … }`. */
 import { z } from 'zod';
 import type { CustomCheck, CustomCheckTime } from '../../domain/run/scenario.ts';
-import { checkShape, entriesOf } from '../../platform/files/shapes.ts';
+import { checkShape, entriesOf, memberOf } from '../../platform/files/shapes.ts';
 import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
 
 const times = ['before', 'during', 'after'] as const satisfies readonly CustomCheckTime[];
@@ -67,7 +67,8 @@ export function parseCustomCheck(
     const { name, when, query, rows, value: wanted } = parsed;
     const expected =
       rows === undefined ? { value: wanted === null ? null : String(wanted) } : { rows };
-    return { name, probe: { kind, when, query, ...expected } };
+    const hasDefaultWhen = memberOf(value, 'when') === undefined;
+    return { name, probe: { kind, when, hasDefaultWhen, query, ...expected } };
   }
   if (kind === 'command') {
     const parsed = checkShape(customCheckShapes.command, value, place.path, problems);

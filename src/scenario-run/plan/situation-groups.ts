@@ -1,7 +1,7 @@
 /** The cells of each situation, which share one injection of its fault, and what they will cost. Pure. */
 import { groupBy } from '../../domain/group-by.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
-import { endToEndInvariants } from '../work/checks.ts';
+import { endToEndInvariants, isDataCheck } from '../work/checks.ts';
 import { usesValue } from '../work/compile.ts';
 import type { Works } from '../work/databases.ts';
 import { growingTokens, isExhaustive, holderPairs, timeless } from '../work/orders.ts';
@@ -66,6 +66,17 @@ export function situationGroups(
   });
 }
 
+/** Without a lock service, a fault is only what it does to the statements, so its orders inject it. */
+export function needsNoWorkers({ scenario, protocol }: Cell): boolean {
+  const { generated, worker, invariants, reportOnly } = scenario;
+  return (
+    protocol.excludes === false &&
+    generated?.group !== undefined &&
+    worker === undefined &&
+    [...invariants, ...reportOnly].every(isDataCheck)
+  );
+}
+
 /** Undefined without generated scenarios. Scenarios with their own steps are not included. */
 export function estimateRun(
   cells: readonly Cell[],
@@ -74,7 +85,7 @@ export function estimateRun(
 ): RunEstimate | undefined {
   const groups = situationGroups(cells, catalog);
   if (groups.length === 0) return undefined;
-  const leads = groups.map(({ lead }) => lead);
+  const leads = groups.map(({ lead }) => lead).filter((lead) => !needsNoWorkers(lead));
   const single = cells.filter(({ scenario: { generated } }) => generated && !generated.group);
   const killsOf = ({ scenario, column }: Cell): number =>
     faultsOf(scenario, catalog)

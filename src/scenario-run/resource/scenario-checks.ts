@@ -53,7 +53,7 @@ export class CustomChecks {
 
   /** The checks that fail before the first step. */
   async initialFailures(): Promise<readonly { readonly name: string; readonly note: string }[]> {
-    const answers = await this.#queryAll('before');
+    const answers = await this.#queryAll(this.dueAt('before'));
     return answers.flatMap(({ name, answer }) => (answer ? [{ name, note: answer.note }] : []));
   }
 
@@ -66,12 +66,30 @@ export class CustomChecks {
 
   /** @param where `after step B-acquire`, `at the end` */
   async run(when: 'during' | 'after', where: string): Promise<void> {
-    for (const { name, answer } of await this.#queryAll(when)) {
+    const due = this.dueAt(when);
+    if (when === 'during' && due.length > 0 && (await this.#context.isLocked?.()) === true) return;
+    await this.runNamed(due, where);
+  }
+
+  dueAt(when: CustomCheckTime): readonly string[] {
+    return this.#specs.filter(({ probe }) => probe.when.includes(when)).map(({ name }) => name);
+  }
+
+  /** Those of `names` that pass now. This does not count towards the results. */
+  async satisfied(names: readonly string[]): Promise<readonly string[]> {
+    return (await this.#queryAll(names)).flatMap(({ name, answer }) => (answer ? [] : name));
+  }
+
+  /** @returns those that are violated */
+  async runNamed(names: readonly string[], where: string): Promise<readonly string[]> {
+    const answers = await this.#queryAll(names);
+    for (const { name, answer } of answers) {
       const tally = this.#tallies.get(name);
       if (tally === undefined) continue;
       tally.runs += 1;
       if (answer) tally[answer.verdict] ??= { ...answer, note: `${where}: ${answer.note}` };
     }
+    return answers.flatMap(({ name, answer }) => (answer?.verdict === 'violated' ? name : []));
   }
 
   results(): readonly CheckResult[] {
@@ -87,12 +105,8 @@ export class CustomChecks {
     });
   }
 
-  async #queryAll(
-    when: CustomCheckTime,
-  ): Promise<readonly { name: string; answer: CheckFailure }[]> {
-    const due = this.#specs.filter(({ probe }) => probe.when.includes(when));
-    if (when === 'during' && due.length > 0 && (await this.#context.isLocked?.()) === true)
-      return [];
+  #queryAll(names: readonly string[]): Promise<readonly { name: string; answer: CheckFailure }[]> {
+    const due = this.#specs.filter(({ name }) => names.includes(name));
     return Promise.all(
       due.map(async ({ name, probe }) => ({ name, answer: await queryOne(probe, this.#context) })),
     );

@@ -31,6 +31,10 @@ export function adviceFor(
   );
 }
 
+export function transientAdvice(invariant: string): string {
+  return `The resumed worker left ${invariant} violated until another worker went on. That never happens if they take turns. Make each write check that its worker still owns the row. If only the final state matters, add \`when: [before, after]\` to the invariant.`;
+}
+
 function tookEffect({ outcome, rowCount, writes, isExternal }: Ran): boolean {
   return outcome === 'committed' && rowCount !== 0 && (writes || isExternal);
 }

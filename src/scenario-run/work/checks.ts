@@ -45,3 +45,13 @@ export function withInvariants(
   const { invariants, reportOnly } = scenario;
   return { ...scenario, invariants: invariants.filter(keep), reportOnly: reportOnly.filter(keep) };
 }
+
+/** Also checks these invariants after every step. */
+export function checkedDuring(scenario: Scenario, names: readonly string[]): Scenario {
+  const invariants = scenario.invariants.map((spec): InvariantSpec => {
+    const { name, probe } = spec;
+    if (probe === undefined || !names.includes(name)) return spec;
+    return { ...spec, probe: { ...probe, when: [...probe.when, 'during'] } };
+  });
+  return { ...scenario, invariants };
+}

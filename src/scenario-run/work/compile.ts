@@ -27,6 +27,8 @@ export interface CompiledStatement extends WorkStatement {
   readonly code: string;
   /** A guess from its keywords, for names and advice. No order depends on it. */
   readonly writes: boolean;
+  /** It gives a setting of its session a constant value, which no other worker can observe. */
+  readonly isSetting: boolean;
   readonly needsRow: boolean;
   readonly needsTrue: boolean;
   /** It commits at once on another connection, so no rollback undoes it. */
@@ -126,6 +128,9 @@ const mistakes: readonly (readonly [pattern: RegExp, what: string, hint: string]
   ],
 ];
 
+const sessionSetting =
+  /^\s*set\s(?![^]*(?:\(|\b(?:constraints|global|persist|statement|autocommit|next)\b))/i;
+
 function compileStatement(
   statement: WorkStatement,
   opaque: string,
@@ -157,6 +162,7 @@ function compileStatement(
     parts: [...parts, text.slice(offset)],
     names: parts.flatMap((part) => (typeof part === 'string' ? [] : [part.name])),
     code,
+    isSetting: sessionSetting.test(code),
     ...marksOf(statement, opaque, noRow),
     writes: /\b(?:insert|(?<!(?:for|key)\s+)update|delete|merge|call)\b|^\s*replace\b/i.test(code),
   };

@@ -23,6 +23,7 @@ import {
   type Tokens,
   type AnyOrder,
 } from './orders.ts';
+import { withProgress } from './progress.ts';
 import { playAll, type PlayOrder } from './replayer.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { ordersOf, type OrderSpace } from './third-holder.ts';
@@ -40,13 +41,15 @@ export async function runControl(
   open: OpenWork & OrderSpace,
   { invariants, steps }: Scenario,
   play: PlayOrder,
+  onNote: (note: string) => void,
 ): Promise<ControlReport> {
   const { work, time } = open;
   const mutate = noLockControl;
   let doubt: string | undefined;
   const isWrittenOnly = runsOnlyItsSteps({ steps }, work);
   const orders = isWrittenOnly ? [] : ordersOf(open, constantTokens, 'overlap');
-  for (const order of steps.length === 0 ? orders : [writtenOrder(work, steps), ...orders]) {
+  const all = steps.length === 0 ? orders : [writtenOrder(work, steps), ...orders];
+  for (const order of withProgress(all, onNote)) {
     const { violated, doubt: own } = await play(order, time.isReal);
     if (violated.length > 0)
       return {
@@ -64,7 +67,7 @@ export async function runControl(
   const notes = tested.length > 0 ? [limitNote ?? (await lockNote(work, tested, play))] : [];
   if (neverFailed.length > 0)
     notes.push(
-      `The invariant ${neverFailed.join(', ')} never failed, not even with a statement dropped or repeated. Unless a constraint enforces it, check that it can fail: a comparison with NULL finds no row, and damage that a later statement repairs requires \`when: [before, during, after]\`.`,
+      `The invariant ${neverFailed.join(', ')} never failed, not even with a statement dropped or repeated. Unless a constraint enforces it, check that it can fail: a comparison with NULL finds no row.`,
     );
   return { mutate, result: 'not-needed', note: notes.join(' '), neverFailed };
 }

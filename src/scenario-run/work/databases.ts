@@ -75,7 +75,7 @@ export async function withPreparedWork<T>(
         byUrl.get(url) ?? (await openDatabase(system, url, temporary, labs.get(labKey(work))));
       byUrl.set(url, database);
       if (!temporary) reservation ??= await reserve(database, system, host.addressOf(url));
-      host.onNote(`${scenario.name}: running the statements without the lock`);
+      host.onNote(`${scenario.name}: checking the setup and the statements`);
       await prepareWork(
         scenario,
         { work, database, url, temporary },

@@ -17,6 +17,8 @@ export interface WorkResult {
   readonly detail?: string;
 }
 
+export type HolderState = 'ready' | 'blocked' | 'over';
+
 interface Request {
   readonly job: Job;
   readonly stop: string;
@@ -46,6 +48,8 @@ export class Interleaver {
   readonly #serial = pLimit(1);
   readonly #takeover: Takeover;
   #answers = 0;
+  /** The number of answers at the last search for a deadlock. One victim is enough. */
+  #brokenAt = -1;
 
   constructor(work: CompiledWork, database: WorkDatabase, takeover: Takeover = { elapsedMs: 0 }) {
     this.#work = work;
@@ -68,7 +72,11 @@ export class Interleaver {
     return (await this.#database.locksTable?.(sessionIds)) ?? false;
   }
 
-  stateOf(owner: string): 'ready' | 'blocked' | 'over' {
+  get hasOpenTransaction(): boolean {
+    return this.#inFlight.size > 0 || [...this.#jobs.values()].some((job) => job.inTransaction);
+  }
+
+  stateOf(owner: string): HolderState {
     const job = this.#jobs.get(owner);
     if (job === undefined) return 'ready';
     if (this.#inFlight.has(job)) return 'blocked';
@@ -170,11 +178,12 @@ export class Interleaver {
       const canGoOn = [...this.#jobs.values()].some(
         (job) => !this.#inFlight.has(job) && job.sessionIds.length > 0,
       );
+      const answers = [...this.#inFlight.values()].map(({ answered }) => answered);
       if (this.#blocked.size === this.#inFlight.size) {
         if (canGoOn) return;
+        await this.#breakDeadlock();
         if (waitedMs > stuckMs) await this.#failBlocked();
       }
-      const answers = [...this.#inFlight.values()].map(({ answered }) => answered);
       if ((await within(Promise.race(answers), pollMs)) === undefined)
         await this.#findBlocked(canGoOn && waitedMs > silenceMs);
     }
@@ -190,6 +199,13 @@ export class Interleaver {
       if (answers !== this.#answers) return;
       if (isWaiting ?? isSilent) this.#blocked.set(job, isWaiting === true ? 'seen' : 'silent');
     }
+  }
+
+  async #breakDeadlock(): Promise<void> {
+    const { setClockAhead, breakDeadlock } = this.#database;
+    if (setClockAhead === undefined || this.#brokenAt === this.#answers) return;
+    this.#brokenAt = this.#answers;
+    await breakDeadlock?.([...this.#inFlight.values()].map(({ sessionId }) => sessionId));
   }
 
   async #failBlocked(): Promise<void> {

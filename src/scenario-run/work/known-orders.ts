@@ -3,13 +3,13 @@
  * or rejected cannot take its turns. Which those are is observed, and not read from the statements.
  */
 export class KnownOrders<Result> {
-  /** By the turns so far: the only worker that could go on. */
-  readonly #forced = new Map<string, string>();
-  /** By the turns after which only one worker was left. */
+  /** By the turns so far: the workers that could go on. */
+  readonly #ready = new Map<string, string>();
+  /** By all turns that were taken. */
   readonly #results = new Map<string, Result>();
 
-  noteForced(taken: string, worker: string): void {
-    this.#forced.set(taken, worker);
+  noteReady(taken: string, workers: string): void {
+    this.#ready.set(taken, workers);
   }
 
   noteResult(taken: string, result: Result): void {
@@ -18,11 +18,17 @@ export class KnownOrders<Result> {
 
   find(turns: string): Result | undefined {
     let [taken, left] = ['', turns];
-    while (!this.#results.has(taken) && left !== '') {
-      const worker = this.#forced.get(taken) ?? left.charAt(0);
+    for (;;) {
+      const worker = nextWorker(left, this.#ready.get(taken) ?? '');
+      if (worker === undefined) return this.#results.get(taken);
       taken += worker;
       left = left.replace(worker, '');
     }
-    return this.#results.get(taken);
   }
+}
+
+/** A blocked worker takes its turns as soon as it can. */
+export function nextWorker(turns: string, ready: string): string | undefined {
+  for (const worker of turns) if (ready.includes(worker)) return worker;
+  return undefined;
 }

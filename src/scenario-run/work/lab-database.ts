@@ -12,18 +12,14 @@ const trialJumpMs = 3_600_000;
 
 export async function startDatabase(
   recipe: LabRecipe,
-  { labClock }: WorkSystem,
+  { labClock, labOptions }: WorkSystem,
   options: InstallOptions,
 ): Promise<Lab> {
   await installServers([recipe], options);
-  const spec = testLabSpec(recipe, recipe.id, 1);
-  if ('options' in labClock)
-    return startLab(
-      recipe,
-      { ...spec, options: { ...spec.options, ...labClock.options } },
-      options,
-    );
-  if (options.platform !== 'linux') return startLab(recipe, spec, options);
+  const plain = testLabSpec(recipe, recipe.id, 1);
+  const spec = { ...plain, options: { ...plain.options, ...labOptions } };
+  if ('sessionSetting' in labClock || options.platform !== 'linux')
+    return startLab(recipe, spec, options);
   try {
     return await startLab(await withMovableClocks(recipe, options), spec, options);
   } catch (error) {
@@ -39,7 +35,9 @@ export async function withServerClock(
   { labClock }: WorkSystem,
   { servers: [server] }: Lab,
 ): Promise<WorkDatabase> {
-  if (server === undefined || !('epochQuery' in labClock)) return database;
+  if ('sessionSetting' in labClock) return withSessionClocks(database, labClock.sessionSetting);
+  if (server === undefined) return database;
+  let baseMs = 0;
   let currentMs = 0;
   const set = (aheadMs: number): void => {
     if (aheadMs !== currentMs) setClockAhead(server, aheadMs);
@@ -52,7 +50,13 @@ export async function withServerClock(
   if (!hasMoved) return database;
   return {
     ...database,
-    setClockAhead: set,
+    setTime(epochMs) {
+      baseMs = offsetMs(epochMs);
+      set(baseMs);
+    },
+    setClockAhead(aheadMs) {
+      set(baseMs + aheadMs);
+    },
     findFixedClock: () => Promise.resolve(undefined),
     query: (statement) => database.query(statement),
     async openSession() {
@@ -60,4 +64,33 @@ export async function withServerClock(
       return { ...session, run: (parts) => session.run(parts) };
     },
   };
+}
+
+function withSessionClocks(
+  database: WorkDatabase,
+  setting: (epochMs: number) => string,
+): WorkDatabase {
+  let baseMs = 0;
+  return {
+    ...database,
+    setTime(epochMs) {
+      baseMs = offsetMs(epochMs);
+    },
+    // Without a line break, the errors of the script keep their line numbers.
+    execute: (script, signal) =>
+      database.execute(
+        baseMs === 0 ? script : `${setting(Date.now() + baseMs)}; ${script}`,
+        signal,
+      ),
+    query: (statement, aheadMs = 0) => database.query(statement, baseMs + aheadMs),
+    async openSession() {
+      const session = await database.openSession();
+      return { ...session, run: (parts, aheadMs = 0) => session.run(parts, baseMs + aheadMs) };
+    },
+  };
+}
+
+/** Never negative: on a clock that is behind, the timeouts of PostgreSQL fire too early. */
+function offsetMs(epochMs: number | undefined): number {
+  return epochMs === undefined ? 0 : Math.max(0, epochMs - Date.now());
 }

@@ -19,6 +19,11 @@ export interface StatementOrder extends Takeover {
   readonly turns: string;
   /** The third holder gets the lock from the second, and so waits until that has finished. */
   readonly isRelay?: true;
+  /**
+   * The first holder has crashed, and its lease still protects its work. The orders with a pause decide
+   * the invariants that it left unsatisfied, and this order decides the rest.
+   */
+  readonly isBeforeExpiry?: true;
 }
 
 /** Written steps can have more workers, with any names. Its turns are the `owner` of each. */
@@ -125,8 +130,8 @@ export function simplestFirst(orders: readonly StatementOrder[]): readonly State
     .map((order) => ({ order, rank: complexityOf(order) }))
     .sort(
       (a, b) =>
-        a.order.holders.length - b.order.holders.length ||
         a.rank - b.rank ||
+        a.order.holders.length - b.order.holders.length ||
         a.order.elapsedMs - b.order.elapsedMs,
     )
     .map(({ order }) => order);
@@ -139,53 +144,71 @@ export function commitSteps({ operation }: OrderHolder): readonly number[] {
   );
 }
 
+/** The number of steps up to each place at which another worker can get in between. */
+export function visibleSteps({ operation }: OrderHolder): readonly number[] {
+  return operation.stops.flatMap(({ statement }, index) => (statement?.isSetting ? [] : index + 1));
+}
+
+/** A setting shares a block with the step after it. */
+function turnBlocks(holder: OrderHolder): readonly string[] {
+  return visibleSteps(holder).map((steps, at, all) =>
+    holder.worker.repeat(steps - (all[at - 1] ?? 0)),
+  );
+}
+
+function blockCounts([first, second]: Holders): readonly [number, number] {
+  return [visibleSteps(first).length, visibleSteps(second).length];
+}
+
 function turnsOf(
   holders: Holders,
   relation: HolderRelation,
   isReduced: boolean,
 ): readonly string[] {
-  const [[first, second], [m, n]] = [holders, stepCounts(holders)];
+  const [[first, second], [m]] = [holders, stepCounts(holders)];
   switch (relation) {
     case 'turns':
       return [inTurnOrder(holders).turns];
     case 'alone':
       return first.operation === second.operation ? [first.worker.repeat(m)] : [];
     case 'crash':
-      return upTo(m).map((steps) => crashTurns(holders, steps));
+      return visibleSteps(first).map((steps) => crashTurns(holders, steps));
     case 'overlap':
-      if (isReduced) return reducedTurns(holders);
-      if (hasAllInterleavings(holders))
-        return interleavings(first.worker.repeat(m), second.worker.repeat(n));
+      // A setting can begin a transaction and so fix its `now()`. The simplest orders also pause there.
       return [
-        inTurnOrder(holders).turns,
-        ...upTo(m).flatMap((a) => upTo(n).map((b) => interruptedTurns(holders, a - 1, b))),
+        ...new Set([
+          ...overlapTurns(holders, isReduced),
+          ...upTo(m).map((a) => interruptedTurns(holders, a)),
+        ]),
       ];
   }
 }
 
-function reducedTurns(holders: Holders): readonly string[] {
+function overlapTurns(holders: Holders, isReduced: boolean): readonly string[] {
   const [first, second] = holders;
-  const whole = upTo(first.operation.stops.length).map((a) => interruptedTurns(holders, a));
-  const atCommits = [0, ...commitSteps(first)].flatMap((a) =>
-    commitSteps(second).map((b) => interruptedTurns(holders, a, b)),
+  if (!isReduced && hasAllInterleavings(holders))
+    return interleavings(turnBlocks(first), turnBlocks(second));
+  const placesOf = isReduced ? commitSteps : visibleSteps;
+  return [0, ...placesOf(first)].flatMap((a) =>
+    placesOf(second).map((b) => interruptedTurns(holders, a, b)),
   );
-  return [...new Set([...whole, ...atCommits])];
 }
 
 export function upTo(last: number): readonly number[] {
   return Array.from({ length: last }, (_, index) => index + 1);
 }
 
-function interleavings(a: string, b: string): readonly string[] {
-  if (a === '' || b === '') return [a + b];
+function interleavings(a: readonly string[], b: readonly string[]): readonly string[] {
+  const [[ofA], [ofB]] = [a, b];
+  if (ofA === undefined || ofB === undefined) return [[...a, ...b].join('')];
   return [
-    ...interleavings(a.slice(1), b).map((rest) => a.charAt(0) + rest),
-    ...interleavings(a, b.slice(1)).map((rest) => b.charAt(0) + rest),
+    ...interleavings(a.slice(1), b).map((rest) => ofA + rest),
+    ...interleavings(a, b.slice(1)).map((rest) => ofB + rest),
   ];
 }
 
 function interleavingCount(holders: Holders): number {
-  const [m, n] = stepCounts(holders);
+  const [m, n] = blockCounts(holders);
   return upTo(m).reduce((count, index) => (count * (n + index)) / index, 1);
 }
 
@@ -201,7 +224,7 @@ function hasAllInterleavings(holders: Holders): boolean {
 
 function overlapCount(pairs: readonly Holders[]): number {
   return pairs.reduce((sum, holders) => {
-    const [m, n] = stepCounts(holders);
+    const [m, n] = blockCounts(holders);
     return sum + (hasAllInterleavings(holders) ? interleavingCount(holders) : m * n + 1);
   }, 0);
 }

@@ -10,10 +10,12 @@ import type { CustomChecks } from '../resource/scenario-checks.ts';
 import { badWork, type CompiledWork, type CompiledOperation } from './compile.ts';
 import { runControl, runsOnlyItsSteps } from './control.ts';
 import { inTurnOrder, operationPairs, hasTooManyOrders, timeless } from './orders.ts';
-import { Replayer, type PlayOrder } from './replayer.ts';
-import { runSetup, type OpenWork } from './reset.ts';
+import { checkedDuring } from './checks.ts';
+import { withStartTime } from './start-time.ts';
+import { playAll, Replayer, type OrderResult, type PlayOrder } from './replayer.ts';
+import { resetData, type OpenWork } from './reset.ts';
 import { findLineups, type OrderSpace } from './third-holder.ts';
-import { sampleOf } from './samples.ts';
+import { sampleOf, signatureOf } from './samples.ts';
 import { defaultMaxPauseMs, findTakeoverTime } from './takeover-time.ts';
 
 export interface PreparedWork extends OpenWork, OrderSpace {
@@ -39,26 +41,35 @@ interface Preparation extends Pick<PreparedWork, 'inTurn'> {
 /** @throws {InputFileError} if `setup`, a statement or an invariant does not work */
 export async function prepareWork(
   scenario: Scenario,
-  open: OpenWork,
-  { signal, inTurn, onNote }: Preparation,
+  opened: OpenWork,
+  preparation: Preparation,
 ): Promise<PreparedWork> {
-  const { work } = open;
-  const replayer = new Replayer(scenario, open, inTurn, onNote);
+  const { signal, inTurn } = preparation;
+  const { work } = opened;
+  const onNote = (note: string): void => preparation.onNote?.(`${scenario.name}: ${note}`);
+  const open = await withStartTime(opened, scenario, async (candidate) =>
+    signatureOf(await playInTurn(scenario, candidate, preparation)),
+  );
   const requireSetup = async (): Promise<void> => {
-    await runSetup(open, signal);
-    await untilAborted(requireInvariants(replayer.checks(signal), work), signal);
+    await resetData(open, signal);
+    await untilAborted(
+      requireInvariants(new Replayer(scenario, open, inTurn).checks(signal), work),
+      signal,
+    );
   };
   await requireSetup();
   const server = await open.database.describe?.().catch(ignoreExpected);
-  if (server?.caveat !== undefined) onNote?.(`${scenario.name}: ${server.caveat}`);
-  const dependent = await replayer.series(signal, (play) => requireAccepted(work, play));
+  if (server?.caveat !== undefined) onNote(server.caveat);
+  const validate = (): Promise<readonly string[]> =>
+    new Replayer(scenario, open, inTurn).series(signal, (play) => requireAccepted(work, play));
+  const dependent = await validate();
   if (!open.temporary) {
     // Only `setup` resets the user's database, so it must undo the work.
     await requireSetup();
-    await new Replayer(scenario, open, inTurn).series(signal, (play) =>
-      requireAccepted(work, play),
-    );
+    await validate();
   }
+  const steady = await findSteady(scenario, open, preparation);
+  const replayer = new Replayer(scenario, open, inTurn, steady);
   return replayer.series(signal, async (play) => {
     const time = runsOnlyItsSteps(scenario, work)
       ? timeless
@@ -74,10 +85,36 @@ export async function prepareWork(
       leftOut: leftOut.concat(time.leftOut ?? [], hasTooManyOrders(work) ? reducedOrders : []),
       control: () =>
         (report ??= replayer.series(signal, (later) =>
-          runControl(space, replayer.scenario, later),
+          runControl(space, replayer.scenario, later, onNote),
         )),
     };
   });
+}
+
+function playInTurn(
+  scenario: Scenario,
+  open: OpenWork,
+  { signal, inTurn }: Preparation,
+): Promise<readonly OrderResult[]> {
+  const orders = operationPairs(open.work).map((holders) => inTurnOrder(holders));
+  return new Replayer(scenario, open, inTurn).series(signal, (play) => playAll(play, orders));
+}
+
+/** An invariant that unfinished work violates even without a fault describes only the final state. */
+async function findSteady(
+  scenario: Scenario,
+  open: OpenWork,
+  preparation: Preparation,
+): Promise<readonly string[]> {
+  const names = scenario.invariants
+    .filter(({ probe }) => probe?.kind === 'sql' && probe.hasDefaultWhen)
+    .map(({ name }) => name);
+  if (names.length === 0 || scenario.steps.length > 0) return [];
+  const results = await playInTurn(checkedDuring(scenario, names), open, preparation);
+  const failures = results
+    .flatMap(({ checks }) => checks)
+    .filter(({ verdict }) => verdict !== 'held');
+  return names.filter((name) => failures.every(({ invariant }) => invariant !== name));
 }
 
 async function requireInvariants(checks: CustomChecks, work: CompiledWork): Promise<void> {

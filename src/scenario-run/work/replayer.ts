@@ -2,22 +2,17 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { LimitFunction } from 'p-limit';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import {
-  allWork,
-  type StatementReport,
-  type Stop,
-  type WorkStatement,
-} from '../../domain/run/sql-work.ts';
+import type { StatementReport } from '../../domain/run/sql-work.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
-import { sleep, untilAborted } from '../../domain/waiting.ts';
+import { untilAborted } from '../../domain/waiting.ts';
 import { CustomChecks } from '../resource/scenario-checks.ts';
 import { isDataCheck, withInvariants, workEnv } from './checks.ts';
 import { usesValue } from './compile.ts';
 import { Interleaver, stuckMs } from './interleaver.ts';
 import { KnownOrders } from './known-orders.ts';
-import type { AnyOrder, OrderHolder } from './orders.ts';
-import { resetter, type OpenWork } from './reset.ts';
-import { amount } from '../../domain/amount.ts';
+import type { AnyOrder } from './orders.ts';
+import { resetData, type OpenWork } from './reset.ts';
+import { takeTurns, type TurnContext } from './turns.ts';
 
 export interface OrderResult {
   /** The turns as they were taken. */
@@ -27,22 +22,14 @@ export interface OrderResult {
   readonly checks: readonly CheckResult[];
   /** The invariants that count, and are violated. */
   readonly violated: readonly string[];
+  /** Those of them that a resumed worker violated, and that were satisfied again at the end. */
+  readonly transient: readonly string[];
   /** Why the order is no pass, apart from a violation. */
   readonly doubt: string | undefined;
 }
 
 /** @param waits its time really passes @throws {Interrupted | TargetError | InputFileError} */
 export type PlayOrder = (order: AnyOrder, waits?: boolean) => Promise<OrderResult>;
-
-interface Playing {
-  readonly interleaver: Interleaver;
-  readonly checks: CustomChecks;
-  readonly known: KnownOrders<OrderResult>;
-  readonly sleepMs: number;
-  readonly signal: AbortSignal;
-}
-
-const noteEveryMs = 15_000;
 
 export class Replayer {
   /** With only the invariants that the database decides. */
@@ -51,17 +38,15 @@ export class Replayer {
   readonly #inTurn: LimitFunction;
   readonly #bound: readonly ('fence' | 'attempt')[];
   readonly #known = new Map<string, KnownOrders<OrderResult>>();
-  readonly #onNote: ((note: string) => void) | undefined;
-  #played = 0;
-  #notedMs = performance.now();
+  readonly #steady: readonly string[];
 
   constructor(
     scenario: Scenario,
     open: OpenWork,
     inTurn: LimitFunction,
-    onNote?: (note: string) => void,
+    steady: TurnContext['steady'] = [],
   ) {
-    this.#onNote = onNote;
+    this.#steady = steady;
     this.scenario = withInvariants(scenario, isDataCheck);
     this.#open = open;
     this.#inTurn = inTurn;
@@ -73,8 +58,6 @@ export class Replayer {
    * @param round each round of `--repeat` runs its own orders
    */
   series<T>(signal: AbortSignal, use: (play: PlayOrder) => Promise<T>, round = 1): Promise<T> {
-    const reset = resetter(this.#open, signal);
-    const { work, database } = this.#open;
     // Hundreds of other orders would run into the same timeout.
     let timedOut: string | undefined;
     const play: PlayOrder = async (order, waits = false) => {
@@ -83,24 +66,39 @@ export class Replayer {
       // Thousands of these in a row must not keep the workers of an execution waiting.
       if (earlier !== undefined) return nextTurn(earlier);
       if (timedOut !== undefined)
-        return { taken: '', statements: [], checks: [], violated: [], doubt: timedOut };
-      await reset();
+        return {
+          taken: '',
+          statements: [],
+          checks: [],
+          violated: [],
+          transient: [],
+          doubt: timedOut,
+        };
+      await resetData(this.#open, signal);
       const sleepMs = waits ? order.elapsedMs : 0;
-      const interleaver = new Interleaver(work, database, {
-        ...order,
-        elapsedMs: order.elapsedMs - sleepMs,
-      });
-      const checks = this.checks(signal, interleaver);
       const limitMs = performance.now() + sleepMs + stuckMs;
-      const playing = this.#play(order, { interleaver, checks, known, sleepMs, signal });
-      const result = await untilAborted(playing, signal, { definite: false }).finally(() =>
-        interleaver.close(),
-      );
-      this.#noteProgress();
+      const result = await this.#play(order, {
+        sleepMs,
+        signal,
+        onReady: known.noteReady.bind(known),
+      });
+      known.noteResult(result.taken, result);
       if (performance.now() > limitMs) timedOut = result.doubt;
       return result;
     };
     return this.#inTurn(() => use(play));
+  }
+
+  /** Runs an order again, even if its result is known. */
+  repeat(order: AnyOrder, waits: boolean, signal: AbortSignal): Promise<OrderResult> {
+    return this.#inTurn(async () => {
+      await resetData(this.#open, signal);
+      return this.#play(order, {
+        sleepMs: waits ? order.elapsedMs : 0,
+        signal,
+        onReady: () => undefined,
+      });
+    });
   }
 
   checks(signal: AbortSignal, interleaver?: Interleaver): CustomChecks {
@@ -112,16 +110,9 @@ export class Replayer {
     });
   }
 
-  #noteProgress(): void {
-    this.#played += 1;
-    if (performance.now() - this.#notedMs < noteEveryMs) return;
-    this.#notedMs = performance.now();
-    this.#onNote?.(`${this.scenario.name}: ${amount(this.#played, 'order')} replayed so far`);
-  }
-
   /** The orders that differ from this one only in the sequence of their turns. */
   #knownLike(
-    { holders, turns, elapsedMs, earlyShare, endsSession }: AnyOrder,
+    { holders, turns, elapsedMs, earlyShare, endsSession, isRelay, isBeforeExpiry }: AnyOrder,
     round: number,
   ): KnownOrders<OrderResult> {
     const roles = holders.map((holder) =>
@@ -133,101 +124,48 @@ export class Replayer {
         ...this.#bound.map((name) => holder[name]),
       ].join(),
     );
-    // Only orders of two holders are compared.
-    const sequence = holders.length > 2 ? turns : '';
-    const key = [round, elapsedMs, earlyShare, endsSession, sequence, ...roles.sort()].join(' ');
+    const takeover = [elapsedMs, earlyShare, endsSession, isRelay, isBeforeExpiry];
+    const key = [round, ...takeover, ...roles.sort()].join(' ');
     const known = this.#known.get(key) ?? new KnownOrders();
     this.#known.set(key, known);
     return known;
   }
 
-  async #play(order: AnyOrder, playing: Playing): Promise<OrderResult> {
-    const { interleaver, checks, known, signal } = playing;
-    const { taken, decisive } = await takeTurns(order, playing);
-    await checks.run('after', 'at the end');
-    signal.throwIfAborted();
+  async #play(
+    order: AnyOrder,
+    settings: Pick<TurnContext, 'sleepMs' | 'signal' | 'onReady'>,
+  ): Promise<OrderResult> {
+    const { work, database } = this.#open;
+    const { sleepMs, signal } = settings;
+    const interleaver = new Interleaver(work, database, {
+      ...order,
+      elapsedMs: order.elapsedMs - sleepMs,
+    });
+    const checks = this.checks(signal, interleaver);
+    const turns = takeTurns(order, { ...settings, interleaver, checks, steady: this.#steady });
+    const { taken, transient } = await untilAborted(turns, signal, { definite: false }).finally(
+      () => interleaver.close(),
+    );
     const { statements } = interleaver;
     const [failure] = statementFailures(statements);
     // The data of work that an error ended says nothing about the order.
-    const results = failure === undefined ? checks.results() : [];
+    const results = (failure === undefined ? checks.results() : []).filter(
+      ({ exercised }) => exercised > 0 || !order.isBeforeExpiry,
+    );
     const counted = results.filter((one) =>
       this.scenario.invariants.some(({ name }) => name === one.invariant),
     );
-    const result = {
+    return {
       taken,
       statements,
       checks: results,
       violated: counted.filter(({ verdict }) => verdict === 'violated').map((one) => one.invariant),
+      transient,
       doubt:
         failure ??
         counted.find(({ verdict }) => verdict !== 'held' && verdict !== 'violated')?.note,
     };
-    known.noteResult(order.holders.length > 2 ? '' : decisive, result);
-    return result;
   }
-}
-
-/** A blocked worker takes its turns as soon as it can. @returns `decisive`: the turns until one worker was left */
-async function takeTurns(
-  { holders, turns, isRelay }: AnyOrder,
-  { interleaver, checks, known, sleepMs, signal }: Playing,
-): Promise<{ readonly taken: string; readonly decisive: string }> {
-  let [taken, left] = ['', turns];
-  let decisive: string | undefined;
-  const done = new Map<string, number>();
-  for (;;) {
-    signal.throwIfAborted();
-    const waiting = left;
-    const active = holders.filter(
-      ({ owner }) => waiting.includes(owner) && interleaver.stateOf(owner) !== 'over',
-    );
-    const queued = isRelay && isWorking(holders[1], active, interleaver) ? holders[2] : undefined;
-    const ready = active.filter(
-      (one) => one !== queued && interleaver.stateOf(one.owner) === 'ready',
-    );
-    const [holder] = ready.toSorted((a, b) => waiting.indexOf(a.owner) - waiting.indexOf(b.owner));
-    if (active.length < 2) decisive ??= taken;
-    if (holder === undefined) return { taken, decisive: decisive ?? taken };
-    const { owner } = holder;
-    if (ready.length < active.length) known.noteForced(taken, owner);
-    if (done.size === 1 && !done.has(owner)) await sleep(sleepMs, signal);
-    left = left.replace(owner, '');
-    taken += owner;
-    await takeTurn(holder, done, { interleaver, checks }, !left.includes(owner));
-  }
-}
-
-function isWorking(
-  holder: OrderHolder | undefined,
-  active: readonly OrderHolder[],
-  interleaver: Interleaver,
-): boolean {
-  return (
-    holder !== undefined &&
-    (active.includes(holder) || interleaver.stateOf(holder.owner) === 'blocked')
-  );
-}
-
-/** @param done the number of turns that each holder has taken */
-async function takeTurn(
-  holder: OrderHolder,
-  done: Map<string, number>,
-  { interleaver, checks }: Pick<Playing, 'interleaver' | 'checks'>,
-  isLast: boolean,
-): Promise<void> {
-  const { owner, operation } = holder;
-  const index = done.get(owner) ?? 0;
-  done.set(owner, index + 1);
-  const stop = operation.stops[index];
-  await interleaver.runTo(holder, stop?.name ?? allWork);
-  if (isLast && index + 1 < operation.stops.length) await interleaver.disconnect(owner);
-  await checks.run('during', `after ${stopText(stop)} of ${holder.worker}`);
-}
-
-/** @param stop undefined after the last */
-export function stopText(stop: Stop<WorkStatement> | undefined): string {
-  if (stop === undefined) return 'the release';
-  return stop.statement === undefined ? `commit ${stop.name}` : `statement ${stop.statement.label}`;
 }
 
 export function statementFailures(statements: readonly StatementReport[]): readonly string[] {

@@ -11,33 +11,51 @@ export interface OpenWork {
   readonly url: string;
   /** A temporary database is emptied before `setup`. */
   readonly temporary: boolean;
+  /** The time at which `setup` and each order begin, unless that is the real time. */
+  readonly startEpochMs?: number | undefined;
 }
 
 const setupTimeoutMs = 10 * 60_000;
-/** `setup` may store the current time, so a snapshot is kept for only this many times its cost. */
+/** `setup` may store the time. If that goes on, a snapshot is kept for only this many times its cost. */
 const snapshotLifeFactor = 10;
 
-/** For a series of orders, between which nothing else uses the database. */
-export function resetter(open: OpenWork, signal: AbortSignal): () => Promise<void> {
-  let restore: RestoreData | undefined;
-  let expiresMs = 0;
-  return async () => {
-    open.database.setClockAhead?.(0);
-    const startedMs = performance.now();
-    if (restore !== undefined && startedMs < expiresMs && (await untilAborted(restore(), signal)))
-      return;
-    await runSetup(open, signal);
-    if (open.temporary) restore = await open.database.snapshot();
-    expiresMs = startedMs + snapshotLifeFactor * (performance.now() - startedMs);
-  };
+interface Snapshot {
+  readonly open: OpenWork;
+  readonly restore: RestoreData;
+  readonly epochMs: number | undefined;
+  readonly expiresMs: number;
+}
+
+/** Scenarios can share a database. Any `setup` on it discards its snapshot. */
+const snapshots = new WeakMap<WorkDatabase, Snapshot>();
+
+/** Runs `setup` only if no snapshot can be restored. */
+export async function resetData(open: OpenWork, signal: AbortSignal): Promise<void> {
+  const { database, temporary, startEpochMs } = open;
+  const saved = snapshots.get(database);
+  const startedMs = performance.now();
+  if (saved?.open === open && startedMs < saved.expiresMs) {
+    const isRestored = await untilAborted(saved.restore(), signal);
+    database.setTime?.(saved.epochMs);
+    if (isRestored) return;
+  }
+  await runSetup(open, signal);
+  const epochMs = startEpochMs && startEpochMs + Math.ceil(performance.now() - startedMs);
+  const restore = temporary ? await database.snapshot() : undefined;
+  const lifeMs =
+    epochMs === undefined ? snapshotLifeFactor * (performance.now() - startedMs) : Infinity;
+  if (restore !== undefined)
+    snapshots.set(database, { open, restore, epochMs, expiresMs: startedMs + lifeMs });
+  database.setTime?.(epochMs);
 }
 
 /** @throws {InputFileError} at the statement that failed */
 export async function runSetup(
-  { work, database, temporary }: OpenWork,
+  { work, database, temporary, startEpochMs }: OpenWork,
   signal: AbortSignal,
 ): Promise<void> {
-  database.setClockAhead?.(0);
+  snapshots.delete(database);
+  database.setTime?.(startEpochMs);
   if (temporary) await database.erase();
   for (const { file, text } of work.setup) {
     try {

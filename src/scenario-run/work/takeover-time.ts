@@ -37,16 +37,17 @@ interface Survey {
 }
 
 export async function findTakeoverTime(
-  { work, database }: OpenWork,
+  open: OpenWork,
   { lock, invariants }: Scenario,
   play: PlayOrder,
 ): Promise<TakeoverTime> {
+  const { work, database } = open;
   const fixedClock = await database.findFixedClock([
     ...allStatements(work).map(({ text }) => text),
     ...invariants.flatMap(({ probe }) => (probe?.kind === 'sql' ? probe.query : [])),
   ]);
   const time = await (fixedClock === undefined
-    ? movedTime(work, play)
+    ? movedTime(open, play)
     : awaitedTime(work, lock.leaseMs, fixedClock, play));
   return { ...time, problem: time.problem ?? (await literalTimeProblem(work, play)) };
 }
@@ -67,9 +68,10 @@ async function surveyOf(
   };
 }
 
-async function movedTime(work: CompiledWork, play: PlayOrder): Promise<TakeoverTime> {
+async function movedTime(open: OpenWork, play: PlayOrder): Promise<TakeoverTime> {
+  const { work } = open;
   const { maxPauseMs } = work;
-  const midnightMs = untilMidnightMs();
+  const midnightMs = untilMidnightMs(open);
   const [todayMs, tomorrowMs] = [midnightMs - 20 * minuteMs, midnightMs + 1000];
   // A run takes time, so a pause that ends just before midnight would soon end after it.
   const candidatesMs =
@@ -81,7 +83,7 @@ async function movedTime(work: CompiledWork, play: PlayOrder): Promise<TakeoverT
   for (const pauseMs of candidatesMs.filter((ms) => ms > 0).sort((a, b) => a - b)) {
     const next = await surveyOf(work, pauseMs, play);
     const isCalendar =
-      pauseMs > dayMs || (pauseMs === tomorrowMs && (await lastsUntilMidnight(work, last, play)));
+      pauseMs > dayMs || (pauseMs === tomorrowMs && (await lastsUntilMidnight(open, last, play)));
     const change = maxPauseMs === undefined ? periodChange(last, next, isCalendar) : undefined;
     if (change !== undefined)
       return { ...distinctPauses(surveys), ...limitAt(last, change, isCalendar) };
@@ -91,18 +93,19 @@ async function movedTime(work: CompiledWork, play: PlayOrder): Promise<TakeoverT
   return distinctPauses(surveys);
 }
 
-function untilMidnightMs(): number {
-  return dayMs - (Date.now() % dayMs);
+function untilMidnightMs({ startEpochMs = Date.now() }: OpenWork): number {
+  return dayMs - (startEpochMs % dayMs);
 }
 
 /** If not, a lease only happens to end near midnight. */
 async function lastsUntilMidnight(
-  work: CompiledWork,
+  open: OpenWork,
   { signature }: Survey,
   play: PlayOrder,
 ): Promise<boolean> {
   return (
-    (await surveyOf(work, Math.max(0, untilMidnightMs() - minuteMs), play)).signature === signature
+    (await surveyOf(open.work, Math.max(0, untilMidnightMs(open) - minuteMs), play)).signature ===
+    signature
   );
 }
 

@@ -9,7 +9,7 @@ import {
   isTakeover,
   pairOrders,
   simplestFirst,
-  upTo,
+  visibleSteps,
   type OrderHolder,
   type StatementOrder,
   type TakeoverTime,
@@ -76,9 +76,12 @@ export function ordersOf(
       trioOrders(trioOf(lineup, tokens), relation === 'crash', time),
     ),
   ];
-  // Work that a lease still protects is not lost. So if B comes at once, the verdict waits for C, after the pause.
-  const awaitsLease = relation === 'crash' && time.isDecisive;
-  return simplestFirst(orders.filter(({ elapsedMs }) => !awaitsLease || elapsedMs > 0));
+  const hasLease = relation === 'crash' && time.isDecisive;
+  return simplestFirst(
+    orders.map((order) =>
+      hasLease && order.elapsedMs === 0 ? { ...order, isBeforeExpiry: true } : order,
+    ),
+  );
 }
 
 function trioOf([a, b, c]: Lineup, [first = null, second = null]: Tokens): Trio {
@@ -114,7 +117,8 @@ function trioOrders(
   ];
   // After a reaper, A can also resume while C has the job.
   const stopsOfC = hasCrashed || b.operation === c.operation ? [ofC.length] : commitSteps(c);
-  const sequences = (isReal ? commitSteps(a) : upTo(ofA.length)).flatMap((steps) =>
+  const placesOf = hasCrashed ? durableSteps : visibleSteps;
+  const sequences = (isReal ? commitSteps(a) : placesOf(a)).flatMap((steps) =>
     stopsOfC.map((stop) =>
       [
         ofA.slice(0, steps),
@@ -130,14 +134,21 @@ function trioOrders(
   );
 }
 
+/** A crash at any other step is rolled back to one of these. */
+function durableSteps({ operation }: OrderHolder): readonly number[] {
+  return operation.stops.flatMap(({ statement }, index) =>
+    statement?.isExternal === false ? [] : index + 1,
+  );
+}
+
 /** A finishes after a reaper has read its job, and before the reaper hands it to C. */
 function overtakenReaper([a, b, c]: Trio): readonly string[] {
   if (b.operation === a.operation || c.operation !== a.operation) return [];
   return commitSteps(a)
     .slice(0, -1)
     .flatMap((steps) =>
-      upTo(b.operation.stops.length - 1).map(
-        (stop) => interruptedTurns([a, b], steps, stop) + allTurns(c),
-      ),
+      visibleSteps(b)
+        .slice(0, -1)
+        .map((stop) => interruptedTurns([a, b], steps, stop) + allTurns(c)),
     );
 }

@@ -1,4 +1,5 @@
 /** The values that one holder can bind: its own, and the columns that its statements returned. */
+import { isDeepStrictEqual } from 'node:util';
 import { builtInValues, type CompiledOperation } from './compile.ts';
 import type { StatementReply, WorkValue } from '../../services/work-database.ts';
 
@@ -41,12 +42,15 @@ export class BoundValues {
 
   /** A column replaces one of the same name from an earlier statement. */
   add(label: string, { columns, rows, rowCount = 0 }: StatementReply): void {
-    const seen = new Set(builtInValues);
+    const names = columns.map(([column]) => column.toLowerCase());
     for (const [at, [column, value]] of columns.entries()) {
       const name = column.toLowerCase();
       const because = `ambiguous, because statement ${label} returns`;
+      const first = names.indexOf(name);
+      // A join with `RETURNING *` repeats its key.
+      if (first < at && rows.every((row) => isDeepStrictEqual(row[at], row[first]))) continue;
       this.#lists.delete(name);
-      if (seen.has(name))
+      if (first < at || builtInValues.includes(name))
         this.#values.set(name, `${because} another value of that name; rename the column with AS`);
       else if (rowCount > 1) {
         this.#values.set(
@@ -58,7 +62,6 @@ export class BoundValues {
           rows.map((row) => ({ ...value, value: row[at] ?? null })),
         );
       } else this.#values.set(name, value);
-      seen.add(name);
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Renders the plan that `run --dry-run` prints. */
+import { placedName } from '../../../reports/run/words.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
 import type { CellPlan, RunPlan } from '../../../scenario-run/plan/plan.ts';
@@ -11,8 +12,11 @@ export function estimateLines(estimate: RunEstimate | undefined): readonly strin
   const { durationMs, kills, mostKills, endToEnd } = estimate;
   const duration = formatDuration(Math.ceil(durationMs / 5000) * 5000);
   const most = mostKills > kills ? ` (at most ${amount(mostKills, 'kill')})` : '';
+  const orders = Math.max(0, ...estimate.faults.map((fault) => fault.orders));
   return [
-    `About ${duration} and ${amount(kills, 'kill')} of a lock server. A fault is injected once more to confirm a violation${most}.`,
+    kills === 0
+      ? `Each fault has up to about ${amount(orders, 'order')}. A long search reports the time that is left.`
+      : `About ${duration} and ${amount(kills, 'kill')} of a lock server. A fault is injected once more to confirm a violation${most}.`,
     ...endToEnd.map(
       (name) =>
         `${name} needs the lock service, so each named order gets its own fault. Remove it for a faster run.`,
@@ -24,11 +28,11 @@ export function estimateLines(estimate: RunEstimate | undefined): readonly strin
 export function renderEstimate(estimate: RunEstimate | undefined): string {
   if (estimate === undefined) return '';
   const width = Math.max(
-    ...estimate.faults.map(({ scenario, column }) => `${scenario} on ${column}`.length),
+    ...estimate.faults.map(({ scenario, column }) => placedName({ scenario, column }).length),
   );
   const rows = estimate.faults.map(({ scenario, column, orders, isExhaustive }) => {
     const limit = isExhaustive ? '' : ', each holder interrupted at most once';
-    return `  ${padCells(`${scenario} on ${column}`, width)}  ${amount(orders, 'order')}${limit}`;
+    return `  ${padCells(placedName({ scenario, column }), width)}  ${amount(orders, 'order')}${limit}`;
   });
   const legend =
     'The orders run on the database alone. One of each fault follows, as steps that you can copy.';
@@ -51,7 +55,7 @@ export function renderPlan(
       )
       .flatMap(generatedLines),
     ...plan.notApplicable.map(
-      ({ scenario, column, reason }) => `not run: ${scenario} on ${column}: ${reason}`,
+      ({ scenario, column, reason }) => `not run: ${placedName({ scenario, column })}: ${reason}`,
     ),
     `seed ${plan.seed} · plan ${plan.hash.slice(0, 12)} · each ${plan.repeat}x · ${effects}`,
   ];
@@ -62,7 +66,7 @@ function cellLines(cell: CellPlan): readonly string[] {
   const width = Math.max(...cell.steps.map(({ id }) => id.length));
   const lease = `requested lease ${cell.leaseMs} ms, ends up to ${cell.granularityMs} ms late`;
   return [
-    `${cell.scenario} on ${cell.column}: ${cell.title}`,
+    `${placedName(cell)}: ${cell.title}`,
     `  protocol   ${cell.protocol} (${cell.protocolTitle})`,
     `  lease      ${lease}`,
     ...(cell.statements?.map((one) => `  statement  ${one}`) ?? [
@@ -100,5 +104,5 @@ function generatedLines({
   const undos = steps.flatMap(({ id, undo }) =>
     undo === undefined ? [] : `# undo of ${id}: ${undo}`,
   );
-  return [`# ${scenario} on ${column}: ${title}`, ...undos, ...yaml, ''];
+  return [`# ${placedName({ scenario, column })}: ${title}`, ...undos, ...yaml, ''];
 }

@@ -31,6 +31,7 @@ import { outageSummary, renderCommands, type CommandPlan } from './outage-text.t
 import { announceSetup, workHost } from './sql-work.ts';
 import { type ChaosCatalog, withCustomFaults } from '../../../scenario-run/faults/catalog.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
+import { placedName } from '../../../reports/run/words.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { stepWords } from '../../../scenario-run/file/steps.ts';
 import { executeRun, type ApprovedRun, type RunHost } from '../../../scenario-run/execute-run.ts';
@@ -115,9 +116,19 @@ function runAndPublish(approved: ApprovedRun, options: RunOptions, io: Io): Prom
   return executeRun(approved, host, async (report, context) => {
     progress.clear();
     const code = await publishReport(report, context.folder, options, io);
+    if (report.outcome === 'inconclusive' && report.tookMs >= (options.deadline ?? Infinity))
+      io.err(`fencepost: ${deadlineHint(approved)}\n`);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);
     return code;
   });
+}
+
+function deadlineHint({ works }: PreparedRun): string {
+  const shorter =
+    works.size > 0
+      ? 'For fewer orders, test fewer operations in one file, or remove statements that the invariants do not depend on.'
+      : 'To split the run, use --shard.';
+  return `To get a verdict, raise or remove --deadline. ${shorter}`;
 }
 
 async function dryRun(
@@ -213,13 +224,13 @@ function resourceOf(
 function printStart(runId: string, { seed, notApplicable }: RunPlan, io: Io): void {
   io.err(`fencepost: run ${runId}, seed ${seed}\n`);
   for (const { scenario, column, reason } of notApplicable) {
-    io.err(`fencepost: not run: ${scenario} on ${column}: ${reason}\n`);
+    io.err(`fencepost: not run: ${placedName({ scenario, column })}: ${reason}\n`);
   }
 }
 
 /** Includes the scenario name if there are several. */
 function nameOf({ scenario, column, execution }: StepProgress, several: boolean): string {
-  const cell = several ? `${scenario} on ${column}` : column;
+  const cell = several ? placedName({ scenario, column }) : column;
   return execution === 'main' ? cell : `${cell}, control ${execution}`;
 }
 

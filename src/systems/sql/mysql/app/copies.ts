@@ -222,6 +222,11 @@ export async function restoreTable(
     await insert(changedRows(copy, copy.source));
     return true;
   }
+  // TRUNCATE creates a new file, which takes longer than deleting a few rows.
+  if (copy.rowCount === 0 && period.length === 0 && !triggers.includes('DELETE')) {
+    log.deleted(source, await countWritten(send, `DELETE FROM ${source}`));
+    return true;
+  }
   const emptying = period.length > 0 ? ['DELETE FROM', 'DELETE HISTORY FROM'] : ['TRUNCATE TABLE'];
   for (const verb of emptying) await send(`${verb} ${source}`);
   await insert(copy.source);

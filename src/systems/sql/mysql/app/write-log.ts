@@ -40,6 +40,12 @@ const statusNames: Readonly<Record<keyof Status, RegExp>> = {
   lost: /^Performance_schema_(?:table_(?:handles|instances)|thread_instances|index_stat|locker)_lost$/,
 };
 
+const statusQuery = `SHOW GLOBAL STATUS WHERE Value <> '0' AND Variable_name RLIKE '${Object.values(
+  statusNames,
+)
+  .map(({ source }) => source.replaceAll('?:', ''))
+  .join('|')}'`;
+
 /** A write stays listed, because its transaction may commit at any later time. */
 export class WriteLog {
   /** By source in lower case, because the server may ignore the case. */
@@ -139,7 +145,7 @@ export class WriteLog {
   }
 
   async #readStatus(send: SendSql): Promise<Status> {
-    const rows = await send('SHOW GLOBAL STATUS');
+    const rows = await send(statusQuery);
     const sumOf = (names: RegExp): number =>
       rows
         .filter((row) => names.test(row['Variable_name'] ?? ''))

@@ -1,5 +1,5 @@
 /** Runs the user's own statements on MySQL or MariaDB. */
-import type { FieldPacket } from 'mysql2';
+import type { FieldPacket, RowDataPacket } from 'mysql2';
 import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import {
   statementTimeoutMs,
@@ -16,6 +16,9 @@ import { openSessions, type Sessions } from '../client/sessions.ts';
 import { mysqlScheme } from '../target.ts';
 import type { WorkRejection } from '../../../../domain/run/sql-work.ts';
 import { clockAhead, findFixedClock } from './clock.ts';
+import { IdleConnections } from './idle-connections.ts';
+import type { SendSql } from '../../app/read-tables.ts';
+import { statementFailed } from '../../client/failures.ts';
 import { isWaiting } from './waits.ts';
 import { within } from '../../../../domain/deferred.ts';
 import { serviceTimeoutMs } from '../../../../services/services.ts';
@@ -47,6 +50,7 @@ const exactValues = {
   jsonStrings: true,
   typeCast: true,
   rowsAsArray: true,
+  trace: false,
 };
 
 export const workSystem: WorkSystem = {
@@ -54,34 +58,61 @@ export const workSystem: WorkSystem = {
   binaryScripts: true,
   reserveQuery:
     "SELECT 1 FROM DUAL WHERE GET_LOCK(LEFT(CONCAT_WS(' ', 'fencepost run', DATABASE()), 64), 0)",
-  labClock: { options: { 'sysdate-is-now': 'ON' } },
+  labOptions: { 'sysdate-is-now': 'ON' },
+  labClock: { sessionSetting: (epochMs) => `SET timestamp = ${epochMs / 1000}` },
   urlForScripts,
   async open(url, origin) {
     const service = await openMysqlService(url, origin);
     const { connect, withSession } = await openSessions(parseTargetUrl(url, [mysqlScheme]));
+    const readers = new IdleConnections(() => connect({ trace: false }));
     return {
       ...service,
       ...service.sql,
+      execute(script, signal) {
+        // A script may change the settings of new sessions, or replace their database.
+        readers.closeAll();
+        return service.sql.execute(script, signal);
+      },
       query: (statement, clockAheadMs = 0) =>
-        clockAheadMs === 0
-          ? service.sql.query(statement)
-          : withSession(false, async (send) => {
-              for (const setting of [
-                'SET SESSION TRANSACTION READ ONLY',
-                ...clockAhead(clockAheadMs),
-              ])
-                await send(setting);
-              return send(statement);
-            }),
-      isWaiting: (sessionId) => withSession(false, (send) => isWaiting(send, sessionId)),
+        withReader(readers, async (send) => {
+          for (const setting of ['SET SESSION TRANSACTION READ ONLY', ...clockAhead(clockAheadMs)])
+            await send(setting);
+          const rows = await send(statement);
+          if (!Array.isArray(rows)) throw new Error('the statement is not a query');
+          return rows;
+        }),
+      isWaiting: (sessionId) => withReader(readers, (send) => isWaiting(send, sessionId)),
       findFixedClock: (statements) =>
         withSession(false, (send) => findFixedClock(statements, send)),
       snapshot: async () => service.data?.snapshot(),
       rejectionOf,
       openSession: async () => sessionOf(await connect(exactValues), withSession),
+      close() {
+        readers.closeAll();
+        return service.close();
+      },
     };
   },
 };
+
+async function withReader<T>(
+  readers: IdleConnections,
+  work: (send: SendSql) => Promise<T>,
+): Promise<T> {
+  const connection = await readers.take();
+  const send: SendSql = async (sql) =>
+    (await connection.client.query<RowDataPacket[]>({ sql, timeout: statementTimeoutMs }))[0];
+  try {
+    const result = await work(send);
+    // Without autocommit, the next reader would see the same data.
+    await send('SET timestamp = DEFAULT, autocommit = 1');
+    readers.keep(connection);
+    return result;
+  } catch (cause) {
+    connection.close();
+    throw statementFailed(cause);
+  }
+}
 
 function rejectionOf(error: unknown): WorkRejection | undefined {
   if (!(error instanceof Error && 'sqlState' in error && 'errno' in error)) return undefined;
@@ -94,6 +125,7 @@ function sessionOf(
   withSession: Sessions['withSession'],
 ): WorkSession {
   let isRunning = false;
+  let manualCommits: Promise<unknown> | undefined;
   const release = async (): Promise<unknown> => {
     // A busy thread does not notice that its client has gone.
     if (isRunning) return withSession(false, (send) => send(`KILL ${client.threadId}`));
@@ -103,7 +135,7 @@ function sessionOf(
   return {
     id: client.threadId,
     // After BEGIN, the first statement could not be SET TRANSACTION.
-    begin: () => client.query('SET autocommit = 0'),
+    begin: () => (manualCommits ??= client.query('SET autocommit = 0')),
     async run(parts, clockAheadMs = 0) {
       isRunning = true;
       for (const setting of clockAhead(clockAheadMs)) await client.query(setting);

@@ -13,6 +13,5 @@ export const recipe: LabRecipe = {
   // A test reads the log to find the rows that a trial has changed.
   testOptions: ['wal_keep_size=64MB'],
   tls: { unsupported: 'remove --tls' },
-  hasSignalTimers: true,
   copiesPrograms: mirrorsPostgres,
 };

@@ -4,6 +4,7 @@ import type { StatementReply, WorkSession, WorkValue } from '../../../../service
 import type { SqlAccess } from '../../../../services/services.ts';
 import { DatabaseError, PostgresConnection } from '../client/connection.ts';
 import { withClockAhead } from './clock.ts';
+import type { DeadlockDetector } from './deadlocks.ts';
 
 const applicationName = 'fencepost worker';
 const advisoryLocks = "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted";
@@ -17,10 +18,12 @@ interface WorkerConnection {
 export class WorkSessions {
   readonly #config: ClientConfig;
   readonly #sql: SqlAccess;
+  readonly #deadlocks: DeadlockDetector;
   readonly #idle: WorkerConnection[] = [];
   readonly #typeNames = new Map<number, string>();
 
-  constructor(config: ClientConfig, sql: SqlAccess) {
+  constructor(config: ClientConfig, sql: SqlAccess, deadlocks: DeadlockDetector) {
+    this.#deadlocks = deadlocks;
     this.#config = { ...config, application_name: applicationName };
     this.#sql = sql;
   }
@@ -31,10 +34,10 @@ export class WorkSessions {
     let unanswered = 0;
     const counted = async <T>(request: Promise<T>): Promise<T> => {
       unanswered += 1;
-      const reply = await request.catch((error: unknown) => {
+      const reply = await request.catch(async (error: unknown) => {
         // After a timeout, the statement is still running.
         if (error instanceof DatabaseError) unanswered -= 1;
-        throw error;
+        throw await this.#deadlocks.errorOf(pid, error);
       });
       unanswered -= 1;
       return reply;

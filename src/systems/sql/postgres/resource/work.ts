@@ -7,6 +7,7 @@ import { syntax } from '../app/run-script.ts';
 import { urlForScripts } from '../app/script-database.ts';
 import { DatabaseError } from '../client/connection.ts';
 import { findFixedClock, withClockAhead } from './clock.ts';
+import { DeadlockDetector } from './deadlocks.ts';
 import { WorkSessions } from './work-sessions.ts';
 
 const tableLocks = `SELECT pid FROM pg_locks JOIN pg_class c ON c.oid = relation
@@ -16,6 +17,7 @@ export const workSystem: WorkSystem = {
   opaque: syntax.opaque,
   binaryScripts: false,
   reserveQuery: "SELECT 1 WHERE pg_try_advisory_lock(hashtext('fencepost run'))",
+  labOptions: { autovacuum: 'off' },
   labClock: { epochQuery: 'SELECT extract(epoch FROM now()) AS seconds' },
   urlForScripts,
   async open(url, origin) {
@@ -24,7 +26,8 @@ export const workSystem: WorkSystem = {
     // Otherwise each deadlock takes a second. Only a superuser may set this.
     const settings = origin === 'temporary' ? { options: '-c deadlock_timeout=1' } : {};
     const config = { ...clientConfig(new URL(url), tls, statementTimeoutMs), ...settings };
-    const sessions = new WorkSessions(config, sql);
+    const deadlocks = new DeadlockDetector(sql);
+    const sessions = new WorkSessions(config, sql, deadlocks);
     return {
       async execute(script, signal) {
         // A script may change the settings of new sessions.
@@ -34,6 +37,7 @@ export const workSystem: WorkSystem = {
       query: (statement, clockAheadMs = 0) => sql.query(withClockAhead(statement, clockAheadMs)),
       isWaiting: async (sessionId, holderIds) =>
         (await sql.blockers([sessionId])).some((id) => holderIds.includes(id)),
+      breakDeadlock: origin === 'temporary' ? (pids) => deadlocks.breakCycle(pids) : undefined,
       async locksTable(sessionIds) {
         const holders = await sql.query(tableLocks);
         return holders.some(({ pid }) => sessionIds.includes(Number(pid)));

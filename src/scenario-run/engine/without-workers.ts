@@ -1,0 +1,57 @@
+/** The execution of a fault that has no lock service to act on. Its orders are all that runs. Pure. */
+import { amount } from '../../domain/amount.ts';
+import type { ExecutionReport, FaultReport } from '../../domain/run/run-report.ts';
+import { sessionEnded } from '../../domain/run/sql-work.ts';
+import type { Cell } from '../plan/cells.ts';
+import type { SituationGroup } from '../plan/situation-groups.ts';
+import { growingTokens } from '../work/orders.ts';
+import type { PlayedOrder } from './group-plan.ts';
+
+/** The orders add the invariants, the statements and the fault. */
+export function emptyExecution({ folderName, scenario }: Cell): ExecutionReport {
+  return {
+    arm: 'main',
+    folder: folderName,
+    tookMs: 0,
+    steps: [],
+    faults: [],
+    invariants: [],
+    timeline: [],
+    problems: [],
+    schedulerLagMs: 0,
+    grants: growingTokens.map((fence, at) => ({ worker: scenario.workers[at] ?? '', fence })),
+  };
+}
+
+export function replayedFaults(
+  { situation: { fault } }: SituationGroup,
+  played: readonly PlayedOrder[],
+): readonly FaultReport[] {
+  if (fault === undefined) return [];
+  const ran = [...new Set(played.map(({ result }) => result))].filter(
+    ({ taken }) => new Set(taken).size > 1,
+  );
+  const ended = ran.filter(({ statements }) =>
+    statements.some(({ result }) => result === sessionEnded),
+  );
+  const sessions =
+    ended.length === 0 ? '' : `; in ${ended.length}, the first lost its advisory lock`;
+  const proven = ran.length > 0;
+  const evidence = {
+    source: 'runner',
+    fact: `the database answered a second worker in ${amount(ran.length, 'order')} of this fault${sessions}`,
+    proves: 'the fault was applied to the statements',
+    holds: proven,
+  };
+  return [
+    {
+      id: `A-${fault}`,
+      fault,
+      target: 'A',
+      beganAtMs: 0,
+      endedAtMs: 0,
+      proven,
+      evidence: [evidence],
+    },
+  ];
+}
