@@ -12,13 +12,20 @@ import {
   works,
 } from '../helpers/own-statements.ts';
 import { codeSources } from '../helpers/checklist.ts';
+import type { RunEstimate } from '../../src/scenario-run/plan/situation-groups.ts';
 import { globSync } from 'tinyglobby';
 import type { PointId } from '../../src/domain/audit/point-ids.ts';
 
-const fileOf = useStatementFiles();
+const writeFile = useStatementFiles();
+/** The contract tests cover pauses. */
+const fileOf: typeof writeFile = (keys) => writeFile({ maxPause: '0s', ...keys });
 
 test('a crash between two transactions is in every report, and in the checklist', async () => {
-  const file = fileOf({ work: works.twoTransactions, faults: ['expiry', 'crash'] });
+  const file = fileOf({
+    work: works.twoTransactions,
+    protocol: 'none',
+    faults: ['expiry', 'crash'],
+  });
   const beside = (name: string): string => join(dirname(file), name);
   const report = await runStatements(file, '--junit', beside('r.xml'), '--summary', beside('r.md'));
   expect(notPassed(report)).toEqual(['crash-1', 'crash']);
@@ -35,8 +42,7 @@ test('a crash between two transactions is in every report, and in the checklist'
   );
   const { stdout } = await fencepost(['report', beside('runs/latest')]);
   for (const text of [stdout, ...saved])
-    for (const part of ['A crashes', 'units = 0', 'token 2', 'one transaction'])
-      expect(text).toContain(part);
+    for (const part of ['A crashes', 'units = 0', 'one transaction']) expect(text).toContain(part);
 
   const states = async (point: PointId) =>
     codeSources(point, await readEvidence(beside('runs'), [], []))
@@ -59,8 +65,8 @@ test('each fault is injected once, and its first violation once more', async () 
     'lose-primary',
   ]);
   expect(report.cells.slice(-2).map(({ orders }) => orders)).toMatchObject([
-    { tokens: ['1', '2'], count: 771, violated: 0, isExhaustive: true },
-    { tokens: ['1', '1'], count: 771, firstViolation: { confirmation: 'confirmed' } },
+    { tokens: ['1', '2'], count: 509, violated: 0, isExhaustive: true },
+    { tokens: ['1', '1'], count: 509, firstViolation: { confirmation: 'confirmed' } },
   ]);
   const histories = globSync('**/history.jsonl', {
     cwd: join(dirname(file), 'runs', report.runId),
@@ -98,25 +104,12 @@ test('`during` sees the state between two commits, and does not wait for a locke
 
 test('the deadline ends a statement that never returns', async () => {
   const report = await runStatements(
-    fileOf({ work: ['SELECT pg_sleep(3600)'] }),
+    fileOf({ work: ['SELECT pg_sleep(3600)'], protocol: 'none' }),
     '--deadline',
     '5s',
   );
   expect(report.exitCode).toBe(3);
   expect(report.cells[0]?.reasons).toEqual(['ended-early']);
-});
-
-test('a script from --dry-run runs as hand-written steps', async () => {
-  const file = fileOf({ work: tokenAtRead('postgres'), lock: { name: 'w', lease: '60s' } });
-  const { stdout } = await fencepost(['run', file, '--lab', '--dry-run']);
-  appendFileSync(
-    file,
-    stdout.split('\n\n').find((one) => one.includes('# shop.lose-primary ')) ?? '',
-  );
-  const report = await runStatements(file);
-  expect(notPassed(report)).toEqual(['shop']);
-  expect(report.cells[0]?.main?.invariants[0]?.rows).toEqual([{ balance: '10' }]);
-  expect(report.cells[0]?.main?.advice).toContain('Both holders had token 1');
 });
 
 test('work with more than 20,000 orders is planned with fewer', async () => {
@@ -135,6 +128,17 @@ test('work with more than 20,000 orders is planned with fewer', async () => {
   expect(JSON.parse(stdout)).toMatchObject({ estimate: { faults: [{}, { isExhaustive: false }] } });
 });
 
+test('settings add few orders', async () => {
+  const ordersOf = async (first: string) => {
+    const file = fileOf({ work: [[first, first, 'DELETE FROM credit']], faults: ['expiry'] });
+    const { stdout } = await fencepost(['run', file, '--lab', '--dry-run', '-o', 'json']);
+    return (JSON.parse(stdout) as { estimate: RunEstimate }).estimate.faults[1]?.orders ?? NaN;
+  };
+  expect(await ordersOf('SET LOCAL lock_timeout = 1')).toBeLessThan(
+    (await ordersOf('SELECT 1')) / 4,
+  );
+});
+
 test('without a lock, a violation in the control is no pass', async () => {
   const steps = [{ A: 'acquire' }, { A: 'work' }];
   const report = await runStatements(fileOf({ work: works.noToken, protocol: 'none', steps }));
@@ -142,16 +146,6 @@ test('without a lock, a violation in the control is no pass', async () => {
     exitCode: 3,
     cells: [{ column: 'none', controls: [{ result: 'inconclusive' }] }],
   });
-});
-
-test('written steps run work that has too many orders', async () => {
-  const padding = Array.from({ length: 8 }, () => Array.from({ length: 20 }, () => 'SELECT 1'));
-  const work = ['UPDATE stock SET units = -1', ...padding];
-  const invariants = [
-    { sql: { name: 'stock', query: 'SELECT units FROM stock WHERE units < 0', rows: 0 } },
-  ];
-  const steps = [{ A: 'acquire' }, { A: 'work' }];
-  expect((await runStatements(fileOf({ work, invariants, steps }))).exitCode).toBe(1);
 });
 
 test.each([

@@ -1,4 +1,5 @@
 /** The automatic control: does an invariant fail without the lock, and can each one fail at all? */
+import { isDeepStrictEqual } from 'node:util';
 import { traitsOf } from '../../domain/faults/table.ts';
 import type { ControlReport } from '../../domain/run/run-report.ts';
 import {
@@ -152,8 +153,12 @@ type Mutation = (operation: CompiledOperation) => CompiledOperation;
 function mutationsOf(work: CompiledWork, isTemporary: boolean): readonly Mutation[] {
   const mutation =
     (id: string, replace: (one: CompiledStatement) => readonly CompiledStatement[]): Mutation =>
-    ({ name = '', items }) =>
-      withStops({ name: `${name} ${id}`, items: items.map((item) => item.flatMap(replace)) });
+    (operation) => {
+      const items = operation.items.map((item) => item.flatMap(replace));
+      // An operation that keeps its name shares the known orders.
+      if (isDeepStrictEqual(items, operation.items)) return operation;
+      return withStops({ name: `${operation.name ?? ''} ${id}`, items });
+    };
   return [
     ...allStatements(work).flatMap((chosen) => [
       mutation(`without ${chosen.label}`, (one) => (one === chosen ? [] : [one])),

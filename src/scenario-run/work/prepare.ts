@@ -74,7 +74,7 @@ export async function prepareWork(
     const time = runsOnlyItsSteps(scenario, work)
       ? timeless
       : await findTakeoverTime(open, scenario, play);
-    const { lineups, leftOut } = await findLineups(work, play);
+    const { lineups, leftOut } = await findLineups(work, dependent, play);
     const space = { ...open, time, lineups };
     let report: Promise<ControlReport> | undefined;
     return {

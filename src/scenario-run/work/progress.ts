@@ -8,16 +8,15 @@ export function* withProgress<Order>(
   orders: readonly Order[],
   onNote: (note: string) => void,
 ): Generator<Order> {
-  let noted = { done: 0, atMs: performance.now() };
+  const startedMs = performance.now();
+  let notedMs = startedMs;
   for (const [done, order] of orders.entries()) {
-    const tookMs = performance.now() - noted.atMs;
-    if (tookMs > noteEveryMs && done > noted.done) {
-      const leftSeconds = Math.ceil(((orders.length - done) * tookMs) / (done - noted.done) / 1000);
-      // More and more of the later orders are equivalent to an earlier one.
+    if (done > 0 && performance.now() - notedMs > noteEveryMs) {
+      notedMs = performance.now();
+      const leftSeconds = Math.ceil(((orders.length - done) * (notedMs - startedMs)) / done / 1000);
       onNote(
-        `${countWord(done)} of ${amount(orders.length, 'order')} done, up to ${formatDuration(leftSeconds * 1000)} left`,
+        `${countWord(done)} of ${amount(orders.length, 'order')} done, about ${formatDuration(leftSeconds * 1000)} left`,
       );
-      noted = { done, atMs: performance.now() };
     }
     yield order;
   }

@@ -42,6 +42,7 @@ export function allLineups({ operations }: CompiledWork): readonly Lineup[] {
 /** A file may be written for two workers, with rows for only A and B, or an invariant such as `count(*) <= 2`. */
 export async function findLineups(
   work: CompiledWork,
+  dependent: readonly string[],
   play: PlayOrder,
 ): Promise<Pick<OrderSpace, 'lineups'> & { readonly leftOut: readonly string[] }> {
   const lineups: Lineup[] = [];
@@ -51,6 +52,7 @@ export async function findLineups(
       `a third worker with another operation than the first, because there are more than ${maxOperations} operations`,
     );
   for (const lineup of allLineups(work)) {
+    if (dependent.includes(lineup[0].name ?? '')) continue;
     const holders = trioOf(lineup, growingTokens);
     const inTurn = (some: readonly OrderHolder[]): ReturnType<PlayOrder> =>
       play({ holders: some, turns: some.map(allTurns).join(''), elapsedMs: 0 });

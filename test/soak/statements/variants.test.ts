@@ -76,6 +76,29 @@ test.each([
   expect(report.cells.flatMap(({ situation }) => situation?.fault ?? [])).toEqual(faults);
 });
 
+test('a script from --dry-run runs as hand-written steps', async () => {
+  const file = fileOf({ work: tokenAtRead('postgres'), lock: { name: 'w', lease: '60s' } });
+  const { stdout } = await fencepost(['run', file, '--lab', '--dry-run']);
+  appendFileSync(
+    file,
+    stdout.split('\n\n').find((one) => one.includes('# shop.lose-primary ')) ?? '',
+  );
+  const report = await runStatements(file);
+  expect(notPassed(report)).toEqual(['shop']);
+  expect(report.cells[0]?.main?.invariants[0]?.rows).toEqual([{ balance: '10' }]);
+  expect(report.cells[0]?.main?.advice).toContain('Both holders had token 1');
+});
+
+test('written steps run work that has too many orders', async () => {
+  const padding = Array.from({ length: 8 }, () => Array.from({ length: 20 }, () => 'SELECT 1'));
+  const work = ['UPDATE stock SET units = -1', ...padding];
+  const invariants = [
+    { sql: { name: 'stock', query: 'SELECT units FROM stock WHERE units < 0', rows: 0 } },
+  ];
+  const steps = [{ A: 'acquire' }, { A: 'work' }];
+  expect((await runStatements(fileOf({ work, invariants, steps }))).exitCode).toBe(1);
+});
+
 test('a custom worker runs the statements', async () => {
   const program = fileURLToPath(
     new URL('../../../scenarios/workers/redis_py_worker.py', import.meta.url),
@@ -178,12 +201,11 @@ describe("the user's database", () => {
 
 test.each([
   [1, 1],
-  [2, 1],
+  [2, 0],
   [3, 1],
-  [4, 0],
-  [5, 1],
-])('step %i of the tutorial exits %i with the lines shown', async (step, code) => {
-  const [work, output] = blocksOf(textOf('docs/guides/own-statements.md')).slice(2 * step - 1);
+])('run %i of the guide exits %i with the lines shown', async (step, code) => {
+  const blocks = blocksOf(textOf('docs/guides/own-statements.md'));
+  const [work, output] = blocks.slice(2 * step);
   const file = fileOf({ work: [] });
   await fencepost(['run', 'init', '--file', file, '--force']);
   const scenario = parseDocument(readFileSync(file, 'utf8'));

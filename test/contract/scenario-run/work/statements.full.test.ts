@@ -12,6 +12,7 @@ import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
 import { workSystem as mysql } from '../../../../src/systems/sql/mysql/resource/work.ts';
 import { workSystem as postgres } from '../../../../src/systems/sql/postgres/resource/work.ts';
 import {
+  balanceMatches,
   conditional,
   noRows,
   shopSetup,
@@ -85,10 +86,13 @@ describe.each([
     return { scenario, open: { work, database, url: lab.target, temporary: false } };
   }
 
-  async function prepare(keys: StatementFile) {
+  /** @param temporary restores a snapshot for each order, which is faster than `setup` */
+  async function prepare(keys: StatementFile, temporary = false) {
     const { scenario, open } = load(keys);
-    return prepareWork(scenario, open, { signal, inTurn: pLimit(1) });
+    return prepareWork(scenario, { ...open, temporary }, { signal, inTurn: pLimit(1) });
   }
+
+  const untimed = (keys: StatementFile) => prepare({ ...keys, maxPause: '0s' }, true);
 
   async function play(keys: StatementFile, turns = (one: Interleaver) => one.runTo(A, 'all')) {
     const { open } = load(keys);
@@ -166,6 +170,7 @@ describe.each([
 
   test('a trigger that checks the data does not see the other transaction', async () => {
     const { control } = await prepare({
+      maxPause: '0s',
       setup: shopSetup + dialect.checkingTrigger,
       work: ["INSERT INTO credit VALUES ('x', 1)"],
       invariants: [noRows('once', 'SELECT count(*) FROM credit HAVING count(*) > 1')],
@@ -206,7 +211,11 @@ describe.each([
       60_000,
     ],
   ])('a lease that is stored as %s runs out', async (_, statement, pauseMs) => {
-    expect(await firstViolation(await prepare(job(statement)))).toEqual({
+    expect(
+      await firstViolation(
+        await prepare({ ...job(statement), maxPause: `${2 * pauseMs}ms` }, true),
+      ),
+    ).toEqual({
       taken: 'AABBBBAA',
       pauseMs,
     });
@@ -235,6 +244,14 @@ describe.each([
       ]),
     ).toContain('stamped');
     expect(await database.findFixedClock(['SELECT now()'])).toBeUndefined();
+  });
+
+  test.each([
+    [1, 'committed'],
+    [2, 'ambiguous'],
+  ])('a column that is returned as 1 and as %i is %s', async (second, outcome) => {
+    const work = [`SELECT 1 AS n, ${second} AS n`, 'SELECT ${n}'];
+    expect((await play({ work }))[1]).toContain(outcome);
   });
 
   test('a result of several rows feeds IN', async () => {
@@ -280,12 +297,12 @@ describe.each([
 
   test('an operation may need another one first', async () => {
     const work = { add: conditional.work, take: ['UPDATE stock SET units = 0 WHERE units = 1'] };
-    expect((await prepare({ ...conditional, work })).dependent).toEqual(['take']);
+    expect((await untimed({ ...conditional, work })).dependent).toEqual(['take']);
   });
 
   test('the control also runs written steps with three workers', async () => {
     const workers = ['one', 'two', 'three'];
-    const { control } = await prepare({
+    const { control } = await untimed({
       work: ['UPDATE stock SET units = units + 1'],
       invariants: [noRows('stock', 'SELECT units FROM stock WHERE units > 2')],
       workers,
@@ -294,6 +311,11 @@ describe.each([
       ),
     });
     expect((await control()).result).toBe('went-red');
+  });
+
+  test("the control removes no condition on the user's database", async () => {
+    const { control } = await prepare({ ...conditional, maxPause: '0s' });
+    expect(await control()).toMatchObject({ result: 'not-needed', neverFailed: ['stock'] });
   });
 
   test('an update that changes nothing is accepted', async () => {
@@ -353,10 +375,14 @@ describe.each([
       'need no lock',
     ],
     ['a serializable transaction', { work: works.serializable }, 'not-needed', 'need no lock'],
-    ['a conditional update', conditional, 'not-needed', 'never failed'],
     ['a strict comparison', { work: tokenAtRead(name, '<') }, 'not-needed', 'growing token'],
   ])('the control for %s', async (_, keys, result, note) => {
-    const { control } = await prepare({ ...keys, maxPause: '0s' });
+    const { control } = await untimed({
+      invariants: [balanceMatches],
+      ...keys,
+      // With the name of a worker, each order would run twice.
+      work: keys.work.map((item) => [item].flat().map((one) => one.replace('${worker}', "'x'"))),
+    });
     expect((await control()).note).toContain(note);
     expect((await control()).result).toBe(result);
   });

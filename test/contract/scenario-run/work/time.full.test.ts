@@ -99,21 +99,81 @@ test('a literal lease is no pass, but the date of a booking is', async () => {
   expect((await prepare({ work: [booking, 'SELECT 1'] })).time.problem).toBeUndefined();
 });
 
-test('after a jump, a deadlock is detected, and a timeout fires only when it is due', async () => {
-  const [own, other] = ['${attempt}', '3 - ${attempt}'].map(
-    (key) => `SELECT pg_advisory_xact_lock(${key})`,
-  ) as [string, string];
+test('a quota for each calendar day has the same limit at every hour', async () => {
+  const { time } = await prepare({
+    work: [
+      'UPDATE job SET taken = now(), done = done + 1 WHERE taken IS NULL OR taken::date < current_date',
+    ],
+  });
+  expect(time).toMatchObject({ pausesMs: [(14 * 60 + 40) * 60_000], problem: undefined });
+});
+
+test('rows with a date in the near future stay valid', async () => {
+  const soon = new Date(Date.now() + 3_600_000).toISOString();
+  const work = [`UPDATE job SET done = done + 1 WHERE now() < '${soon}'`];
+  expect(
+    await firstViolation(await prepare({ work, noRow: 'continue', maxPause: '0s' })),
+  ).toBeDefined();
+});
+
+test('damage right after a crash counts, although a worker repairs it after the lease', async () => {
+  const work = [
+    'UPDATE job SET done = CASE WHEN NOT is_old(taken) THEN 2 ELSE 0 END',
+    claim(leased),
+    'UPDATE job SET taken = NULL',
+  ];
+  expect(await firstViolation(await prepare({ work, maxPause: '6m' }), 'crash')).toEqual({
+    taken: 'AAAABBB',
+    pauseMs: undefined,
+  });
+});
+
+test.each([
+  ['is found', 'true', undefined, 'AABBAABB'],
+  ['needs a missing check', 'taken = ${taken}', undefined, undefined],
+  ['is ignored with an explicit `when`', 'true', ['after'], undefined],
+])('damage that the next worker hides %s', async (_, check, when, taken) => {
+  const work = [
+    `UPDATE job SET taken = now(), done = done + 1, id = \${attempt} WHERE ${leased} RETURNING taken`,
+    `UPDATE job SET id = nullif(id, \${attempt}), taken = CASE WHEN NOT ${check} THEN taken END`,
+  ];
+  const query = 'SELECT id FROM job WHERE done > 0 AND id IS NOT NULL AND taken IS NULL';
+  const keys = {
+    work,
+    maxPause: '6m',
+    invariants: [{ sql: { name: 'leased', query, rows: 0, when } }],
+  };
+  expect((await firstViolation(await prepare(keys)))?.taken).toBe(taken);
+});
+
+test('an invariant that unfinished work always violates is checked only at the end', async () => {
+  const step = 'UPDATE job SET done = done + 1';
+  const even = noRows('even', 'SELECT id FROM job WHERE done % 2 = 1');
+  expect(
+    await firstViolation(await prepare({ work: [step, step], invariants: [even], maxPause: '0s' })),
+  ).toBeUndefined();
+});
+
+test.each([
+  ['pg_advisory_xact_lock', { outcome: 'rejected', error: 'deadlock' }],
+  ['catching_lock', { outcome: 'failed' }],
+])('after a jump, a deadlock in %s ends one worker: %j', async (lock, ending) => {
+  const locks = ['${attempt}', '3 - ${attempt}'].map((key) => `SELECT ${lock}(${key})`);
   const { work, database } = await prepare({
-    work: [["SET LOCAL lock_timeout = '10min'", own, other]],
+    setup: `${setup} CREATE FUNCTION catching_lock(key int) RETURNS void LANGUAGE plpgsql AS $$
+      BEGIN PERFORM pg_advisory_xact_lock(key); EXCEPTION WHEN OTHERS THEN NULL; END $$`,
+    work: [["SET LOCAL deadlock_timeout = '1min'", "SET LOCAL lock_timeout = '10min'", ...locks]],
+    maxPause: '0s',
   });
   const interleaver = new Interleaver(work, database, { elapsedMs: 32 * dayMs });
-  for (const stop of ['1b', 'all'])
+  for (const stop of ['1c', 'all'])
     for (const [at, worker] of ['A', 'B'].entries())
       await interleaver.runTo({ worker, owner: worker, attempt: at + 1, fence: null }, stop);
   await interleaver.close();
-  expect(interleaver.statements.flatMap(({ error }) => error ?? [])).toEqual(['deadlock']);
-  const session = await database.openSession();
-  await session.run(['SET statement_timeout = 200']);
-  await expect(session.run(['SELECT pg_sleep(20)'])).rejects.toMatchObject({ code: '57014' });
-  await session.close();
+  const lastOf = (worker: string) =>
+    interleaver.statements.findLast((one) => one.worker === worker);
+  expect([lastOf('A'), lastOf('B')]).toMatchObject([
+    { statement: '1d', outcome: 'committed' },
+    ending,
+  ]);
 });
