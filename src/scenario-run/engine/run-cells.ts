@@ -27,7 +27,6 @@ import {
   type PlayedOrder,
 } from './group-plan.ts';
 import { groupReports, sharedReports, type GroupReplay } from './group-reports.ts';
-import { withProgress } from '../work/progress.ts';
 import { whyNot } from './problems.ts';
 import { replayedFaults } from './without-workers.ts';
 import { workOf, type RunContext, type RunRequest } from './run-request.ts';
@@ -138,10 +137,10 @@ async function playUntilDecided(
   orders: readonly StatementOrder[],
   play: PlayOrder,
   played: Map<StatementOrder, PlayedOrder>,
-  onNote: (note: string) => void,
+  tracked: (orders: readonly StatementOrder[]) => Iterable<StatementOrder>,
 ): Promise<void> {
   const [checked, violated] = [new Set<string>(), new Set<string>()];
-  for (const order of withProgress(orders, onNote)) {
+  for (const order of tracked(orders)) {
     const result = await play(order);
     played.set(order, { order, result });
     for (const { invariant, verdict } of result.checks) {
@@ -169,7 +168,12 @@ async function replayOrders(
       end.signal,
       async (play) => {
         for (const orders of lists)
-          await playUntilDecided(orders, (order) => play(order, time.isReal), played, onNote);
+          await playUntilDecided(
+            orders,
+            (order) => play(order, time.isReal),
+            played,
+            (all) => replayer.tracked(all, onNote, lead.round),
+          );
         const first = firstViolation(played);
         return first && shortestPauseMs(first.order, time, play);
       },

@@ -24,7 +24,6 @@ import {
   type Tokens,
   type AnyOrder,
 } from './orders.ts';
-import { withProgress } from './progress.ts';
 import { playAll, type PlayOrder } from './replayer.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { ordersOf, type OrderSpace } from './third-holder.ts';
@@ -42,7 +41,7 @@ export async function runControl(
   open: OpenWork & OrderSpace,
   { invariants, steps }: Scenario,
   play: PlayOrder,
-  onNote: (note: string) => void,
+  tracked: (orders: readonly AnyOrder[]) => Iterable<AnyOrder>,
 ): Promise<ControlReport> {
   const { work, time } = open;
   const mutate = noLockControl;
@@ -50,7 +49,7 @@ export async function runControl(
   const isWrittenOnly = runsOnlyItsSteps({ steps }, work);
   const orders = isWrittenOnly ? [] : ordersOf(open, constantTokens, 'overlap');
   const all = steps.length === 0 ? orders : [writtenOrder(work, steps), ...orders];
-  for (const order of withProgress(all, onNote)) {
+  for (const order of tracked(all)) {
     const { violated, doubt: own } = await play(order, time.isReal);
     if (violated.length > 0)
       return {

@@ -85,7 +85,7 @@ export async function prepareWork(
       leftOut: leftOut.concat(time.leftOut ?? [], hasTooManyOrders(work) ? reducedOrders : []),
       control: () =>
         (report ??= replayer.series(signal, (later) =>
-          runControl(space, replayer.scenario, later, onNote),
+          runControl(space, replayer.scenario, later, (orders) => replayer.tracked(orders, onNote)),
         )),
     };
   });

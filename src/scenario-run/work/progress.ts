@@ -4,19 +4,20 @@ import { formatDuration } from '../../domain/duration.ts';
 
 const noteEveryMs = 15_000;
 
+/** @param costMs the time for these orders, if none of them turns out to be equivalent to another */
 export function* withProgress<Order>(
   orders: readonly Order[],
+  costMs: (rest: readonly Order[]) => number,
   onNote: (note: string) => void,
 ): Generator<Order> {
-  const startedMs = performance.now();
-  let notedMs = startedMs;
+  let notedMs = performance.now();
   for (const [done, order] of orders.entries()) {
-    if (done > 0 && performance.now() - notedMs > noteEveryMs) {
-      notedMs = performance.now();
-      const leftSeconds = Math.ceil(((orders.length - done) * (notedMs - startedMs)) / done / 1000);
+    if (performance.now() - notedMs > noteEveryMs) {
+      const left = formatDuration(Math.ceil(costMs(orders.slice(done)) / 1000) * 1000);
       onNote(
-        `${countWord(done)} of ${amount(orders.length, 'order')} done, about ${formatDuration(leftSeconds * 1000)} left`,
+        `${countWord(done)} of ${amount(orders.length, 'order')} done; at this speed, at most ${left} left`,
       );
+      notedMs = performance.now();
     }
     yield order;
   }

@@ -11,6 +11,7 @@ import { usesValue } from './compile.ts';
 import { Interleaver, stuckMs } from './interleaver.ts';
 import { KnownOrders } from './known-orders.ts';
 import type { AnyOrder } from './orders.ts';
+import { withProgress } from './progress.ts';
 import { resetData, type OpenWork } from './reset.ts';
 import { takeTurns, type TurnContext } from './turns.ts';
 
@@ -38,6 +39,7 @@ export class Replayer {
   readonly #inTurn: LimitFunction;
   readonly #bound: readonly ('fence' | 'attempt')[];
   readonly #known = new Map<string, KnownOrders<OrderResult>>();
+  readonly #measured = { orders: 0, tookMs: 0 };
   readonly #steady: readonly string[];
 
   constructor(
@@ -74,6 +76,7 @@ export class Replayer {
           transient: [],
           doubt: timedOut,
         };
+      const startedMs = performance.now();
       await resetData(this.#open, signal);
       const sleepMs = waits ? order.elapsedMs : 0;
       const limitMs = performance.now() + sleepMs + stuckMs;
@@ -82,11 +85,26 @@ export class Replayer {
         signal,
         onReady: known.noteReady.bind(known),
       });
+      this.#measured.orders += 1;
+      this.#measured.tookMs += performance.now() - startedMs;
       known.noteResult(result.taken, result);
       if (performance.now() > limitMs) timedOut = result.doubt;
       return result;
     };
     return this.#inTurn(() => use(play));
+  }
+
+  /** Yields the orders, and from time to time reports how long the rest may take. */
+  tracked<Order extends AnyOrder>(
+    orders: readonly Order[],
+    onNote: (note: string) => void,
+    round = 1,
+  ): Iterable<Order> {
+    const isNew = (order: Order): boolean =>
+      this.#knownLike(order, round).find(order.turns) === undefined;
+    const costMs = (rest: readonly Order[]): number =>
+      (rest.filter(isNew).length * this.#measured.tookMs) / this.#measured.orders;
+    return withProgress(orders, costMs, onNote);
   }
 
   /** Runs an order again, even if its result is known. */
