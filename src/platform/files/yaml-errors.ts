@@ -38,6 +38,9 @@ export function yamlErrors(
   const error = document.errors.find(({ code }) => code !== 'DUPLICATE_KEY');
   // Later syntax errors are usually consequences of the first.
   if (error !== undefined) return [pasteError(text) ?? syntaxError(error, text)];
+  // With old Mac line ends, a comment in the first line hides the whole file.
+  const hidden = document.contents === null ? pasteError(text) : undefined;
+  if (hidden !== undefined) return [hidden];
   const duplicates = document.errors.map(({ pos }) => ({
     offset: pos[0],
     message: 'duplicate key',
