@@ -277,7 +277,7 @@ export class Containers {
 }
 
 function notStarted(reason: string): TargetError {
-  if (!/pool overlaps|subnet .* already used/i.test(reason)) {
+  if (!/pool overlaps|networks have overlapping|subnet .* already used/i.test(reason)) {
     const hint = 'check that the servers start with: docker compose up';
     return new TargetError(`cannot start the copy: ${reason}`, {
       code: 'compose-not-started',
