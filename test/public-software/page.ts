@@ -34,7 +34,8 @@ function verdictOf({ exitCode, violations, problems }: RowResult) {
 function measuredLine(row: Row) {
   const result = savedRow(row);
   const needs = result.violations.map(
-    ({ need, expiry }) => needTexts[need] + (expiry === 'shortened' ? ' (shortened)' : ''),
+    ({ need, expiry }) =>
+      needTexts[need] + (expiry === 'shortened' ? ' (fencepost ended the lease early)' : ''),
   );
   const test = [`${row.folder}/${row.file}`, ...row.args].join(' ');
   return [titleOf(result), `\`${test}\``, verdictOf(result), list(needs)];
@@ -64,8 +65,6 @@ These packages contain a lock. Each row is the result of \`fencepost test FILE -
 them again.
 
 ${table(['Package', 'File and options', 'Result', 'Requires'], rows.map(measuredLine))}
-
-"Shortened" means that fencepost ended the lease early.
 
 ### Reproduced bugs
 
