@@ -1,0 +1,54 @@
+/** Mechanical edits of one line of Go, Python or embedded Lua, in a seeded order. */
+import { createHash } from 'node:crypto';
+
+export interface Edit {
+  /** Such as `mutex.go:74:negate`. */
+  readonly id: string;
+  readonly file: string;
+  /** The whole file after the edit. */
+  readonly text: string;
+}
+
+type Operator = readonly [name: string, pattern: RegExp, replacement: string];
+
+const operators: Readonly<Record<'go' | 'py', readonly Operator[]>> = {
+  go: [
+    ['negate', /\bif (.+; )?([^;]+) \{$/, 'if $1!($2) {'],
+    ['negate', /\b((?:else)?if) (.+?) then\b/, '$1 not ($2) then'],
+    [
+      'swallow',
+      /\b(return (?:.+, )?)(?:\w*[eE]rr\w*|[\w.]*(?:Err\w*|errors\.New)\(.*\))$/,
+      '$1nil',
+    ],
+    ['drop', /^\s+(?!\/\/|case |var )[\w<][^{}]*[^{}(,:`]$/, ''],
+  ],
+  py: [
+    ['negate', /^(\s+(?:el)?if) (.+):$/, '$1 not ($2):'],
+    ['swallow', /^(\s+)raise\b(?:.*[^(,])?$/, '$1pass'],
+    ['drop', /^(\s+)(?:[\w.]+(?: [+-]?= .*[^(,[]|\(.*\))|return\b.*|break|continue)$/, '$1pass'],
+  ],
+};
+
+const declaration = /^(?:func (?:\(.*?\) )?|var |type |class | {4}def |\t(?=lua\w+ +=))(\w+)/;
+
+/** @param parts the functions and scripts that the job uses */
+export function editsOf(file: string, source: string, parts: readonly string[]): readonly Edit[] {
+  const lines = source.split('\n');
+  let part = '';
+  return lines.flatMap((line, index) => {
+    part = declaration.exec(line)?.[1] ?? part;
+    if (!parts.includes(part) || /^\s*(?:\/\/|#)/.test(line)) return [];
+    return operators[file.endsWith('.go') ? 'go' : 'py']
+      .filter(([, pattern]) => pattern.test(line))
+      .map(([name, pattern, replacement]) => ({
+        id: `${file.replace(/.*\//, '')}:${index + 1}:${name}`,
+        file,
+        text: lines.with(index, line.replace(pattern, replacement)).join('\n'),
+      }));
+  });
+}
+
+export function shuffled(edits: readonly Edit[], seed: string): readonly Edit[] {
+  const keyOf = ({ id }: Edit) => createHash('sha256').update(seed).update(id).digest('hex');
+  return edits.toSorted((a, b) => keyOf(a).localeCompare(keyOf(b)));
+}

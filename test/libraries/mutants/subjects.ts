@@ -1,0 +1,122 @@
+/** The libraries that are mutated, and how a job is built with each. Their code stays under `build/`. */
+import { execFile } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { editsOf, type Edit } from './edits.ts';
+
+export interface Subject {
+  readonly name: string;
+  readonly system: 'redis' | 'etcd' | 'zookeeper';
+  /** The rules of `test` were written with the results of the `seen` half only. */
+  readonly half: 'seen' | 'unseen';
+  /** Its Go module and version. Without one, it is Debian's Python package. */
+  readonly module?: string;
+  /** The functions and scripts that the job uses, by file. */
+  readonly parts: Readonly<Record<string, string>>;
+}
+
+export const subjects: readonly Subject[] = [
+  {
+    ...{ name: 'redsync', system: 'redis', half: 'seen' },
+    module: 'github.com/go-redsync/redsync/v4 v4.13.0',
+    parts: {
+      'github.com/go-redsync/redsync/v4/mutex.go':
+        'lockContext UnlockContext ExtendContext genValue acquire deleteScript release touchScript touch actOnPoolsAsync',
+    },
+  },
+  {
+    ...{ name: 'etcd-mutex', system: 'etcd', half: 'seen' },
+    module: 'go.etcd.io/etcd/client/v3 v3.5.17',
+    parts: {
+      'go.etcd.io/etcd/client/v3/concurrency/mutex.go': 'Lock tryAcquire Unlock',
+      'go.etcd.io/etcd/client/v3/concurrency/key.go': 'waitDelete waitDeletes',
+    },
+  },
+  {
+    ...{ name: 'kazoo', system: 'zookeeper', half: 'seen' },
+    parts: {
+      'kazoo/recipe/lock.py':
+        'acquire _watch_session _inner_acquire _watch_predecessor _get_predecessor _find_node _delete_node _best_effort_cleanup release _inner_release',
+    },
+  },
+  {
+    ...{ name: 'redislock', system: 'redis', half: 'unseen' },
+    module: 'github.com/bsm/redislock v0.9.4',
+    parts: {
+      'github.com/bsm/redislock/redislock.go':
+        'luaRefresh luaRelease luaObtain Obtain obtain randomToken Refresh Release',
+    },
+  },
+  {
+    ...{ name: 'etcd3', system: 'etcd', half: 'unseen' },
+    parts: { 'etcd3/locks.py': '__init__ acquire release refresh is_acquired' },
+  },
+  {
+    ...{ name: 'go-zookeeper', system: 'zookeeper', half: 'unseen' },
+    module: 'github.com/go-zookeeper/zk v1.0.4',
+    parts: { 'github.com/go-zookeeper/zk/lock.go': 'parseSeq LockWithData Unlock' },
+  },
+];
+
+const run = promisify(execFile);
+const jobs = fileURLToPath(new URL('jobs', import.meta.url));
+const debianPackages = '/usr/lib/python3/dist-packages';
+
+export const folderOf = ({ name }: Subject) =>
+  fileURLToPath(new URL(`../../../build/mutants/${name}`, import.meta.url));
+
+/** @returns every possible edit */
+export async function install(subject: Subject): Promise<readonly Edit[]> {
+  const library = join(folderOf(subject), '_library');
+  if (!existsSync(library)) await download(subject, library);
+  return Object.entries(subject.parts).flatMap(([file, parts]) =>
+    editsOf(file, readFileSync(join(library, file), 'utf8'), parts.split(' ')),
+  );
+}
+
+async function download(subject: Subject, library: string) {
+  const { name, module } = subject;
+  const cwd = folderOf(subject);
+  if (module === undefined) {
+    cpSync(join(debianPackages, name), join(library, name), { recursive: true });
+    // With a later tenacity, python-etcd3 cannot wait for a lock.
+    if (name === 'etcd3')
+      await run('python3', ['-m', 'pip', 'install', '--target', library, 'tenacity==6.3.1']);
+    return;
+  }
+  for (const file of [`${name}.go`, 'deposit.go']) cpSync(join(jobs, file), join(cwd, file));
+  const [path = '', version = ''] = module.split(' ');
+  const { stdout } = await run('go', ['mod', 'download', '-json', `${path}@${version}`], { cwd });
+  // Go refuses an overlay for a file in its module cache.
+  cpSync((JSON.parse(stdout) as { Dir: string }).Dir, join(library, path), { recursive: true });
+  await run('chmod', ['-R', 'u+w', library]);
+  const lines = [
+    ...['module job', 'go 1.22', `require ${module}`, `replace ${path} => ./_library/${path}`],
+    'require github.com/redis/go-redis/v9 v9.5.1',
+  ];
+  writeFileSync(join(cwd, 'go.mod'), lines.join('\n'));
+  await run('go', ['list', '-mod=mod', '-buildvcs=false', '-deps'], { cwd });
+}
+
+/** @returns the command of the job @throws if the edit does not compile */
+export async function build(subject: Subject, edit?: Edit): Promise<readonly string[]> {
+  const cwd = folderOf(subject);
+  const folder = join(cwd, '_builds', edit?.id.replaceAll(':', '-') ?? 'unchanged');
+  mkdirSync(folder, { recursive: true });
+  if (subject.module === undefined) {
+    cpSync(join(cwd, '_library'), folder, { recursive: true });
+    cpSync(join(jobs, 'job.py'), join(folder, 'job.py'));
+    if (edit) writeFileSync(join(folder, edit.file), edit.text);
+    return ['/usr/bin/python3', join(folder, 'job.py'), subject.name];
+  }
+  const [source, overlay] = [join(folder, 'edited.go'), join(folder, 'overlay.json')];
+  if (edit) writeFileSync(source, edit.text);
+  const replaced = edit ? { [join(cwd, '_library', edit.file)]: source } : {};
+  writeFileSync(overlay, JSON.stringify({ Replace: replaced }));
+  const program = join(folder, 'job');
+  const options = ['-buildvcs=false', '-ldflags=-s -w', '-overlay', overlay];
+  await run('go', ['build', ...options, '-o', program], { cwd });
+  return [program];
+}

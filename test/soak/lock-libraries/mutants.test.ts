@@ -1,0 +1,50 @@
+/**
+ * Measures how many mutants of lock libraries `test` finds, and appends each result to
+ * `build/mutants/results.tsv`. MUTANTS is a pattern for `HALF LIBRARY EDIT`, and PROGRAM selects the
+ * `bin/fencepost.js` of another build.
+ */
+import { appendFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import pLimit from 'p-limit';
+import { expect, it } from 'vitest';
+import { isFailure } from '../../../src/domain/run/app-verdicts.ts';
+import { program } from '../../helpers/fencepost.ts';
+import { mutantsOf, testMutant, type Mutant } from '../../libraries/mutants/mutants.ts';
+import { folderOf, subjects, type Subject } from '../../libraries/mutants/subjects.ts';
+
+const selection = new RegExp(process.env.MUTANTS ?? '');
+const scores = readFileSync(new URL('../../libraries/mutants/scores.tsv', import.meta.url), 'utf8');
+/** Most of a test is the wait for a lease. */
+const sideBySide = pLimit(4);
+
+async function exitCodeOf(subject: Subject, mutant: Mutant) {
+  const report = await testMutant(subject, mutant, process.env.PROGRAM ?? program);
+  const { tool, exitCode, findings, problems } = report;
+  const reasons = [
+    ...findings.filter(isFailure).map(({ fault, invariant }) => `${fault}/${invariant}`),
+    ...problems.map(({ code }) => code),
+  ];
+  const row = [tool, subject.name, mutant.id, exitCode, reasons.join()];
+  appendFileSync(join(folderOf(subject), '../results.tsv'), `${row.join('\t')}\n`);
+  return exitCode;
+}
+
+it('passes each unchanged library, and finds the mutants that it found before', async () => {
+  const results = [];
+  for (const subject of subjects) {
+    for (const mutant of await mutantsOf(subject)) {
+      const name = [subject.half, subject.name, mutant.id].join(' ');
+      if (selection.test(name))
+        results.push(sideBySide(async () => ({ name, code: await exitCodeOf(subject, mutant) })));
+    }
+  }
+  expect(results.length).toBeGreaterThan(0);
+  const found = scores
+    .split('\n')
+    .map((line) => line.split('\t'))
+    .flatMap((fields) => (fields[5] === 'found' ? fields.slice(0, 3).join(' ') : []));
+  const wrong = (await Promise.all(results)).filter(({ name, code }) =>
+    name.endsWith('unchanged') ? code !== 0 : found.includes(name) && code !== 1,
+  );
+  expect(wrong).toEqual([]);
+}, 7_200_000);
