@@ -1,4 +1,4 @@
-/** Benchmarks what the fault `waiter` adds to a default test. */
+/** Benchmarks what the fault `waiter` adds to a test. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const programs = [
 
 export const appWaiter: Bench = {
   name: 'app-waiter',
-  about: 'a default test of a job with a lease of 2 s, beside one without the fault waiter',
+  about: 'a test of a job with a lease of 2 s, beside one without the fault waiter',
   async run(options) {
     const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));
     const rows: Row[] = [];
@@ -28,7 +28,12 @@ export const appWaiter: Bench = {
             measure(fencepost(build, ['test', path, '--lab', '--out', out, ...args]));
         const peer = { name: '--fault overlap,pause', measure: test('--fault', 'overlap,pause') };
         rows.push(
-          ...(await compare('app-waiter', peer, [{ name, goal, measure: test() }], options)),
+          ...(await compare(
+            'app-waiter',
+            peer,
+            [{ name, goal, measure: test('--fault', 'overlap,pause,waiter') }],
+            options,
+          )),
         );
       }
       return rows;

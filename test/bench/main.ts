@@ -11,6 +11,7 @@ import { appRequests } from './app-requests.ts';
 import { appOscar, appVendure } from './app-shops.ts';
 import { appSweep } from './app-sweep.ts';
 import { appUnusedData } from './app-unused-data.ts';
+import { appPeers } from './app-peers.ts';
 import { appWaiter } from './app-waiter.ts';
 import type { Bench, BenchOptions, Row, Sizes } from './bench.ts';
 import { buildOf, workingTree } from './builds.ts';
@@ -59,6 +60,7 @@ const benches: readonly Bench[] = [
   appRequests,
   appSweep,
   appWaiter,
+  appPeers,
   ownStatements,
   leasedQueue,
   appLoops,
