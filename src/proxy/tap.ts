@@ -11,6 +11,7 @@ import type {
   WireCodec,
   WireReply,
   WireRequest,
+  ReplyLoss,
 } from './wire.ts';
 
 /** The proxy's side of a tap. */
@@ -72,7 +73,7 @@ export class Tap {
 
   /** @returns the bytes to forward */
   async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer | undefined> {
-    if (subscribes === true) this.#gate.subscribed?.();
+    if (subscribes === true) this.#lose(await this.#gate.subscribing?.());
     if (request === undefined) return bytes;
     if (this.#codec.serial && this.#inFlight.size > 0) {
       await new Promise<void>((resolve) => (this.#onIdle = resolve));
@@ -116,12 +117,15 @@ export class Tap {
     const loss = await this.#inFlight.get(request)?.(
       failed ? { ...reply, ...injectedReply } : reply,
     );
-    if (loss !== undefined) {
-      this.#output.client.destroy();
-      loss.onClosed();
-    }
+    this.#lose(loss);
     this.#inFlight.delete(request);
     if (this.#inFlight.size === 0) this.#onIdle?.();
+  }
+
+  #lose(loss: ReplyLoss | undefined): void {
+    if (loss === undefined) return;
+    this.#output.client.destroy();
+    loss.onClosed();
   }
 
   *#decode<Frame extends ClientFrame | ServerFrame>(

@@ -39,6 +39,8 @@ export interface WireRequest {
   readonly tokens?: readonly string[];
   /** The write replaces any existing value, so it is unlikely to acquire a lock. */
   readonly unconditional?: boolean;
+  /** It writes only a record that exists, so it is no acquire. */
+  readonly onlyReplaces?: boolean;
   /**
    * Whether the write depends on the state of its record. By default, it does.
    * - `none`: it does not, or only as a counter does
@@ -49,6 +51,8 @@ export interface WireRequest {
   readonly copyOf?: WireRequest;
   /** A control request that renews a lease or a session. */
   readonly keepalive?: boolean;
+  /** A control request with which a lock client gets a lease, or asks to be notified. */
+  readonly opens?: 'lease' | 'subscription';
   /** The server may delay the reply until another client acts. */
   readonly blocking?: boolean;
   /** It waits until replicas have confirmed the client's writes. */
@@ -194,8 +198,8 @@ export interface RequestGate {
   untilReachable?(): Promise<void>;
   /** Reports a connection of the client, possibly more than once. */
   connected?(client: Socket): void;
-  /** Reports that the client has subscribed to notifications. */
-  subscribed?(): void;
+  /** Resolves when a subscription may be forwarded. With a loss, its connection is closed instead. */
+  subscribing?(): Promise<ReplyLoss | undefined>;
   /** Reports traffic that could not be decoded. */
   undecodable(reason: string): void;
   /** Reports a message of more than `maxMessageBytes`. It is not forwarded. */

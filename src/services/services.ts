@@ -162,8 +162,10 @@ export interface AppSupport {
     convention?: object,
     origin?: ServerOrigin,
   ) => Promise<LockConnection>;
-  /** @returns undefined unless a table of the database has lease columns */
-  readonly openJobLeases?: (target: Target) => Promise<(LockStore & { close(): void }) | undefined>;
+  /** For a worker whose file declares no lock. @returns undefined if the server cannot have its leases */
+  readonly openJobLeases?: (
+    target: Target,
+  ) => Promise<{ readonly store: LockStore; close(): unknown } | undefined>;
   /** Present if the system takes `lock.convention`. Reports its problems to `entry`. */
   readonly checkConvention?: (convention: object, entry: FileEntry) => void;
   /** The server faults that only this system has. */

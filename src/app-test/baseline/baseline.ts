@@ -44,7 +44,7 @@ import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { warmUpWithinLease } from './warm-up.ts';
 import { serialSettings, type FurtherRuns, chooseSecondStart } from './further-runs.ts';
-import { rulesUnder } from '../record/result.ts';
+import { comparesData } from '../record/result.ts';
 import { type SerialModel, baselineRun } from './serial-sequences.ts';
 import {
   requireDependenciesUsed,
@@ -132,7 +132,7 @@ export class BaselineRuns {
       ...points,
       ...replyPoints(first, instance),
       ...this.#facts(),
-      ...waiterFacts(this.#testbed, selection, model, faultFree),
+      ...waiterFacts(this.#testbed, model, faultFree),
       namedFaults: selection.namedFaults,
       leaderWork: settings.leaderWork,
       recoveryMs: file.app.takeover ?? file.app.timeout,
@@ -311,7 +311,7 @@ export class BaselineRuns {
   ): Promise<void> {
     const { file } = this.#testbed;
     const overlaps = faults.includes('overlap');
-    const compares = rulesUnder(serialRules(file), faults).length > 0;
+    const compares = comparesData(serialRules(file), faults);
     if (!symmetric && (compares || (file.app.b !== undefined && (overlaps || wantsReuse(file))))) {
       await this.#runs.further.prepareBoth(this.#pool);
       const { violations } = await this.#runs.inSequence(model, 'B', usual);

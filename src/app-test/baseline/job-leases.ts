@@ -1,26 +1,31 @@
-/** Finds the leases that a worker keeps in its job table, if the file declares no lock. */
+/** Finds the leases that a worker keeps in a dependency, such as its job table, if the file declares no lock. */
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import { resetServers } from '../engine/reset.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { leaseDatabases } from './fault-selection.ts';
 import { warmUp } from './warm-up.ts';
 
-/** Column names are only a guess, so a run must take such a lease and release it. @throws {Inconclusive} */
+/** Names are only a guess, so a run must take such a lease, and release or renew it. @throws {Inconclusive} */
 export async function withJobLeases(testbed: Testbed, undoing: Undoing): Promise<Testbed> {
   const { file, variables, systems, parseTarget } = testbed;
   for (const channel of leaseDatabases(testbed)) {
     await resetServers(testbed);
     const target = parseTarget(variables[`${channel}.url`] ?? '');
-    const store = await systems
+    const leases = await systems
       .get(file.dependencies[channel]?.type ?? '')
       ?.openJobLeases?.(target);
-    if (store === undefined) continue;
-    undoing.push(`leases in ${channel}`, () => {
-      store.close();
-      return Promise.resolve();
+    if (leases === undefined) continue;
+    undoing.push(`leases in ${channel}`, async () => {
+      await leases.close();
     });
-    const leased = { ...testbed, store, leaseChannel: channel };
-    if ((await warmUp(leased, 'A')).profile.releases.length > 0) return leased;
+    const leased = { ...testbed, store: leases.store, leaseChannel: channel };
+    if (await usesLease(leased)) return leased;
   }
   return testbed;
+}
+
+async function usesLease(testbed: Testbed): Promise<boolean> {
+  const { profile, scope } = await warmUp(testbed, 'A');
+  if (testbed.store.tables !== undefined) return profile.releases.length > 0;
+  return scope.guessed !== true && profile.releases.length + profile.renewals.length > 0;
 }

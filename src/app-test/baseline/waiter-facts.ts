@@ -3,21 +3,18 @@ import { guardedSignatures, type LockModel } from '../engine/lock-model.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import type { FaultSelection } from './fault-selection.ts';
 
 export function waiterFacts(
   { store, live }: Testbed,
-  { namedFaults }: FaultSelection,
   model: LockModel,
   faultFree: readonly Exchange[],
-): Pick<ProgramFacts, 'guarded' | 'namesWaiter' | 'canEnqueue'> {
+): Pick<ProgramFacts, 'guarded' | 'canEnqueue'> {
   const joinsQueue = faultFree.some(
     ({ lockEffect, request }) =>
       lockEffect === 'acquire' && request.records?.some((record) => record.endsWith('/')),
   );
   return {
     guarded: guardedSignatures(faultFree, model),
-    namesWaiter: namedFaults.includes('waiter'),
     canEnqueue: joinsQueue && store.enqueue !== undefined && !live,
   };
 }

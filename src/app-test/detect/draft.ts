@@ -8,6 +8,7 @@ import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';
 import { literal } from './commands.ts';
 import { ownPortOf, templateFor } from './values.ts';
+import { allFaults } from '../../domain/run/app-faults.ts';
 
 /** An HTTP action, as the file spells it. */
 export interface WrittenStep {
@@ -158,7 +159,7 @@ function contentOf(draft: AppFileDraft): object {
         serial: {
           name: 'same-as-serial',
           bodies: true,
-          under: lockSystem && ['overlap', 'pause', 'cut'],
+          under: [allFaults],
         },
       },
       { 'no-errors': { name: 'no-new-errors' } },

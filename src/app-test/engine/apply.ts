@@ -3,7 +3,7 @@ import type { Action, ActionType } from '../record/action.ts';
 import type { TrialState } from '../strategies/state.ts';
 import { expire } from './leases.ts';
 import { crash, pause, stop } from './process-faults.ts';
-import { cut, deliver, fail, loseReply } from './proxy-faults.ts';
+import { cut, deliver, fail, loseReply, noteTrap } from './proxy-faults.ts';
 import { applyServerFault } from './server-faults.ts';
 import { awaitTakeover, settle } from './settle.ts';
 import type { TrialExecutor } from './trial-executor.ts';
@@ -22,6 +22,7 @@ const handlers: { readonly [Type in ActionType]: Handler<Type> } = {
   deliver,
   fail,
   'lose-reply': loseReply,
+  'end-delay': (trial, { instance }) => trial.instance(instance).gate.trap?.release(),
   pause,
   resume: ({ undo }) => undo.pause?.(),
   crash,
@@ -50,6 +51,7 @@ export async function apply<Type extends ActionType>(
 ): Promise<TrialState> {
   trial.schedule.push(action as Action);
   await handlers[action.type](trial, action);
+  noteTrap(trial);
   return stateOf(trial);
 }
 

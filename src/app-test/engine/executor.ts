@@ -17,7 +17,7 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import { resetServers } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
 import { Completion, type ProgramKnowledge } from './completion.ts';
-import type { Breakpoint, Suspension } from '../record/action.ts';
+import type { Breakpoint, Suspension, Trap } from '../record/action.ts';
 import { InstanceGate } from '../instance/gate.ts';
 import { startProcess, type AppProcess } from '../instance/app-process.ts';
 import { Instance, type RequestObserver } from '../instance/instance.ts';
@@ -28,6 +28,7 @@ import { LockTracker } from '../lock/tracker.ts';
 import { lateTimerMs, lockPollMs, tickMs } from '../testbed/timing.ts';
 import type { RunData } from './serial-runs.ts';
 import type { SideOf } from '../../chaos/server-faults/fault.ts';
+import { RequestTrap } from '../instance/request-trap.ts';
 
 /** What earlier runs found out about the program. */
 export interface ProgramModel extends ProgramKnowledge {
@@ -38,6 +39,7 @@ export interface InstanceOptions {
   /** @returns a delay for a request that is about to be forwarded */
   readonly delayMs?: ((exchange: Exchange, instance: Instance) => number) | undefined;
   readonly breakpoint?: Breakpoint | undefined;
+  readonly trap?: Trap | undefined;
   /** It is not triggered, and its work is suspended. */
   readonly standby?: boolean | undefined;
   readonly untriggered?: boolean;
@@ -168,6 +170,7 @@ export class Executor {
     await this.#logInForRerun(name);
     const arm = (gate: InstanceGate): void => {
       gate.breakpoint = breakpoint;
+      gate.trap = options.trap && new RequestTrap(options.trap);
       gate.suspend(standby ? this.#standbySuspends : undefined);
     };
     const waiting = this.#waiting.get(name);

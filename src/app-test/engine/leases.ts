@@ -7,12 +7,12 @@ import { signatureOf, type Exchange, takesTask } from '../traffic/trace.ts';
 import { effectOf, isDataWrite, durableWrites } from '../traffic/transactions.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { Action } from '../record/action.ts';
-import type { HeldMessage } from '../instance/gate.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy, TrialState } from '../strategies/state.ts';
 import { jitterMs, minClientTimeoutMs, rowPrecisionMs, longDelayMs } from '../testbed/timing.ts';
 import { isData } from './lock-model.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
+import type { HeldMessage } from '../instance/held-message.ts';
 
 /** Ends the leases of an instance, or waits until they expire. */
 export async function expire(

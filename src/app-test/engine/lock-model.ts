@@ -13,11 +13,13 @@ export interface LockModel {
 
 /** Whether a request is for the business, rather than for the lock. */
 export function isBusinessRequest(exchange: Exchange, scope: LockScope): boolean {
-  const { records = [] } = exchange.request;
+  const { records = [], effect } = exchange.request;
+  const isOfLock = (record: string): boolean =>
+    scope.includes(record) ||
+    scope.includes(`${record}/`) ||
+    (effect === 'read' && scope.hasQueueUnder?.(record) === true);
   return (
-    !reachedLockServer(exchange) ||
-    exchange.tableUse?.business === true ||
-    records.some((record) => !scope.includes(record) && !scope.includes(`${record}/`))
+    !reachedLockServer(exchange) || exchange.tableUse?.business === true || !records.every(isOfLock)
   );
 }
 

@@ -14,6 +14,7 @@ import type { CellEncoder } from '../record/cells.ts';
 import type { CallerOutcome, OperationRecord, RecordedWrite } from '../record/result.ts';
 import { encodeBody } from '../record/rows.ts';
 import { isData, type LockModel } from './lock-model.ts';
+import { promptReplyMs } from '../testbed/timing.ts';
 
 /** Call it before the instance is stopped. */
 export function recordOperation(
@@ -31,7 +32,7 @@ export function recordOperation(
     after: afterRows(name, instance, encoder),
     writes: writesOf(name, instance, model),
     reads: rowDigests(own, (rows) => encoder.digest(rows)),
-    refusedLock: wasRefusedLock(own),
+    refusedLock: wasRefusedLock(own) || wasKeptFromWork(own, model),
     path: encoder.digest(steps.sort().join()),
     crashed: program.hasCrashed && !(isJob && program.exitCode !== undefined),
   };
@@ -193,5 +194,16 @@ function wasRefusedLock(exchanges: readonly Exchange[]): boolean {
     (one) =>
       one.lockEffect === 'acquire' ||
       (one.signature === last.signature && effectOf(one) === 'wrote'),
+  );
+}
+
+/** It never worked under the lock, which was busy or whose acquire fencepost had delayed. An error is then ordinary. */
+function wasKeptFromWork(exchanges: readonly Exchange[], model: LockModel): boolean {
+  const isObstacle = (one: Exchange): boolean =>
+    one.busyRecord !== undefined ||
+    (asksForLock(one, model) && (one.sentMs ?? Infinity) - one.arrivedMs > promptReplyMs);
+  const first = exchanges.findIndex(isObstacle);
+  return (
+    first !== -1 && !exchanges.slice(first).some((one) => one.occurrence > 0 && isData(one, model))
   );
 }

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { amount } from '../../domain/amount.ts';
 import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-report.ts';
-import type { Action } from '../record/action.ts';
+import type { Action, Trap } from '../record/action.ts';
 import type { InstanceGate } from '../instance/gate.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { proxyActionMs } from '../testbed/timing.ts';
@@ -28,13 +28,31 @@ export function noteHold(trial: TrialExecutor, name: InstanceName): void {
     trial.addEvent(name, 'hold', pointText(hold.point));
     return;
   }
-  if (trial.fault === 'overlap')
+  if (['overlap', 'slow-holder'].includes(trial.fault))
     trial.addEvent(name, 'hold', `the reply to ${pointText(hold.point)}`);
   const fact =
     reply === undefined
       ? `"${channel}" closed the connection without answering ${request.text}`
       : `"${channel}" answered ${request.text} (${reply.text})`;
   trial.addEvidence('the server executed the request', reply !== undefined, fact);
+}
+
+const trapTexts: Readonly<Record<Trap['effect'], string>> = {
+  delay: 'was delayed until the release before',
+  error: 'received an error for',
+  'lost-reply': 'did not receive the reply to',
+};
+
+/** Records that a trap has sprung, if it has. */
+export function noteTrap(trial: TrialExecutor): void {
+  for (const [instance, { gate }] of trial.actors) {
+    const { trap } = gate;
+    if (trap?.sprungMs === undefined || trial.isTrapped) continue;
+    const text = `${trapTexts[trap.plan.effect]} ${pointText(trap.plan.point)}`;
+    trial.isTrapped = true;
+    trial.events.push({ atMs: trap.sprungMs, instance, kind: 'fault', text });
+    trial.addEvidence('the request of the lock client was disturbed', true, `${instance} ${text}`);
+  }
 }
 
 export function deliver(

@@ -6,7 +6,7 @@ import { isDeadlocked, noteStuckQueue } from './deadlock.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { blockedStatement, lockAwaitedBy, obstacleOf } from './waiting.ts';
-import { idleMs, lockPollMs, maxLeaseReserveMs } from '../testbed/timing.ts';
+import { idleMs, lockPollMs, maxLeaseReserveMs, lateTimerMs } from '../testbed/timing.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { noteHold } from './proxy-faults.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
@@ -29,9 +29,7 @@ const checks: Readonly<Record<Condition, Check>> = {
   'gives-up': (trial, name) => hasStopped(trial, name) || hasGivenUp(trial, name),
   overtakes: (trial, name) => {
     const isDone = trial.tracker.grantsOf(name).length > 0 && trial.isFinished(name);
-    return (
-      isDone || trial.isHeld(name) || trial.instance(name).program.closed || leaseEnd(trial, name)
-    );
+    return isDone || trial.isHeld(name) || trial.instance(name).program.closed;
   },
   'stops-waiting': hasStoppedWaiting,
   quiet: (trial, name, quietMs) => {
@@ -49,6 +47,11 @@ const checks: Readonly<Record<Condition, Check>> = {
     const { events, baseline } = trial;
     const hasExited = trial.instances.every(({ program }) => program.closed);
     return hasExited || isLedAgain(events, trial.exchanges, baseline.leaderWork);
+  },
+  trapped: (trial, name) => {
+    const { gate, program } = trial.instance(name);
+    trial.wakeups.poll();
+    return gate.trap?.sprungMs !== undefined || program.closed;
   },
   finished: async (trial, name) => {
     await refresh(trial);
@@ -83,12 +86,17 @@ export async function settle(trial: TrialExecutor, wait: Action<'wait'>): Promis
 export async function awaitTakeover(trial: TrialExecutor, action: Action<'wait'>): Promise<void> {
   const { takeovers } = trial.settings;
   const { file, onProgress } = trial.testbed;
-  const withinMs = takeovers.limitMs(file.app.takeover);
+  const withinMs = takeovers.limitMs(file.app.takeover ?? usualExpiryMs(trial));
   if (withinMs > 0) onProgress(`waiting up to ${formatDuration(withinMs)} for B to take over`);
   await settle(trial, { ...action, withinMs });
   const { startedMs } = trial.instance(action.instance);
   if (trial.takeover !== undefined) takeovers.add(trial.takeover.fromMs - startedMs);
   else if (trial.timedOut) takeovers.add(undefined);
+}
+
+/** A lock that usually has a lease, and was left without one, should be free by the end of that lease. */
+function usualExpiryMs({ tracker, baseline: { profile } }: TrialExecutor): number | undefined {
+  return tracker.isAbandonedBy('A') && profile.leaseMs ? profile.leaseMs + lateTimerMs : undefined;
 }
 
 async function hasTakenOver(trial: TrialExecutor, name: InstanceName): Promise<Ending> {
@@ -112,7 +120,8 @@ async function hasStoppedWaiting(trial: TrialExecutor, name: InstanceName): Prom
 }
 
 function hasStopped(trial: TrialExecutor, name: InstanceName): boolean {
-  return trial.isHeld(name) || trial.isFinished(name);
+  const isDelayed = trial.actors.get(name)?.gate.trap?.isDelaying === true;
+  return isDelayed || trial.isHeld(name) || trial.isFinished(name);
 }
 
 /** The blocking read of a held worker would receive the task that is meant for the other. */
@@ -128,7 +137,7 @@ async function blocked(trial: TrialExecutor, name: InstanceName): Promise<Blocke
 
 function canBegin(trial: TrialExecutor, name: InstanceName): boolean {
   const { isReady, gate, program } = trial.instance(name);
-  return isReady || gate.hasSuspendedRequests || program.closed;
+  return isReady || gate.hasSuspendedRequests || program.closed || gate.trap?.isDelaying === true;
 }
 
 async function hasGivenUp(trial: TrialExecutor, name: InstanceName): Promise<BlockedBy | false> {

@@ -13,7 +13,6 @@ import type { Exchange } from '../traffic/trace.ts';
 import type { InstanceGrant, LockScope } from '../lock/grant.ts';
 import { Executor, type ProcessPool } from './executor.ts';
 import type { Violation } from '../../domain/run/violation.ts';
-import type { HeldMessage } from '../instance/gate.ts';
 import type { Action } from '../record/action.ts';
 import type { CellEncoder } from '../record/cells.ts';
 import type { RunResult } from '../record/result.ts';
@@ -21,6 +20,7 @@ import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 import type { BlockedBy, TrialState } from '../strategies/state.ts';
 import type { TakeoverTimes } from './takeover.ts';
 import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
+import type { HeldMessage } from '../instance/held-message.ts';
 
 /** What the engine needs from the runs without a fault. */
 export interface UsualBehavior extends ProgramFacts, UsualRequests {
@@ -81,6 +81,7 @@ export class TrialExecutor extends Executor {
   serverFault: ActiveFault | undefined;
   /** The records that A held when the fault began. */
   contested: readonly string[] = [];
+  isTrapped = false;
   expiry: Expiry = 'none';
   /** Set once A has lost them, or has stopped while they had no expiry. */
   vacancy: Vacancy | undefined;

@@ -6,7 +6,7 @@ import { disturbanceOf, judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
 import { separateTriggers } from './same-process.ts';
 import type { TrialExecutor } from './trial-executor.ts';
-import { type RunResult, rulesUnder } from '../record/result.ts';
+import { type RunResult, comparesData } from '../record/result.ts';
 
 export async function checkDuring(trial: TrialExecutor): Promise<void> {
   trial.takeoverMs = trial.takeover?.fromMs;
@@ -65,10 +65,6 @@ async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> 
 }
 
 function isCompared({ fault, expiry, basis }: TrialExecutor): boolean {
-  const faults = [
-    fault,
-    expiry === 'session' ? 'crash' : [],
-    fault === 'waiter' ? 'overlap' : [],
-  ].flat();
-  return rulesUnder(basis.reference.baseline.serial, faults).length > 0;
+  const faults = expiry === 'session' ? [fault, 'crash'] : [fault];
+  return comparesData(basis.reference.baseline.serial, faults);
 }

@@ -3,8 +3,8 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import type { RecordedRequest } from '../record/trial.ts';
-import type { BlockedBy, InstanceState, TrialState } from '../strategies/state.ts';
-import type { Exchange } from '../traffic/trace.ts';
+import type { BlockedBy, InstanceState, TrialState, LockRequest } from '../strategies/state.ts';
+import { type Exchange, anyPointOf } from '../traffic/trace.ts';
 import { recordedRequests } from './recorder.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { isDataWrite } from '../traffic/transactions.ts';
@@ -22,6 +22,7 @@ export function stateOf(trial: TrialExecutor): TrialState {
     unexpired: trial.unexpired,
     disturbance: trial.disturbance,
     deadlocked: trial.deadlock !== undefined,
+    trapped: trial.isTrapped,
     hasSessions: trial.tracker.sessions.some(({ timeoutMs }) => timeoutMs !== undefined),
     endedSession: trial.expiry === 'session',
     evidence: [...trial.evidence],
@@ -49,8 +50,19 @@ function instanceState(
     blockedBy: trial.obstacles.get(name),
     locks: locksOf(trial, name),
     requests: requests.filter((request) => request.instance === name),
+    controls: instance.gate.controls.exchanges.map(controlOf),
+    endedMs: endedMsOf(instance, name),
     summary: instance.summary,
   };
+}
+
+function controlOf(exchange: Exchange): LockRequest {
+  const { arrivedMs, request } = exchange;
+  return { point: anyPointOf(exchange), arrivedMs, control: request.opens ?? 'keepalive' };
+}
+
+function endedMsOf({ triggers, program }: Instance, name: InstanceName): number | undefined {
+  return triggers.get(name)?.atMs ?? program.endedMs;
 }
 
 function locksOf(trial: TrialExecutor, name: InstanceName): InstanceState['locks'] {
@@ -96,6 +108,8 @@ function lastHeldOf(
     channel: exchange.channel,
     text: exchange.request.text,
     delivered: gate.delivered,
+    blocksOthers: gate.isQueuedBehindHold,
+    fromMs: gate.hold.fromMs,
     abandoned: (program.endedMs ?? Infinity) < toMs,
     timedOut: hasTimedOut(trial, name, gate.hold),
   };

@@ -31,7 +31,8 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
   const deadlock = stalled && diagnoseDeadlock(record, stalled.atMs);
   const concernsData = record.violations.some(({ kind }) => kind !== 'lock');
   const ofData = concernsData
-    ? withBreach(diagnoseData(record, reference, deadlock), record)
+    ? (diagnoseKeptLock(record, reference) ??
+      withBreach(diagnoseData(record, reference, deadlock), record))
     : undefined;
   const conflictsMs = new Set<number | undefined>();
   const violations = record.violations.map((one) => {
@@ -42,6 +43,20 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
     return reported(one, diagnosis, record);
   });
   return { violations, steps: stepsOf(record, conflictsMs) };
+}
+
+/** Nothing has raced. B has merely done the work that the kept lock prevents in every serial run. */
+function diagnoseKeptLock(record: TrialRecord, reference?: Reference): Diagnosis | undefined {
+  const { grants, requests, violations, result } = record;
+  const next = grants.find(({ instance }) => instance === 'B');
+  const hasCaller = result?.operations.A?.outcome.kind !== 'none';
+  const isKept = reference?.baseline.runs.every((run) => Object.keys(run.operations).length < 2);
+  if (!next || !hasCaller || !isKept || !violations.some(({ kind }) => kind === 'serial'))
+    return undefined;
+  if (requests.some((one) => one.instance === 'A' && one.role === 'data' && one.atMs > next.fromMs))
+    return undefined;
+  const text = `The program never releases ${next.name}, so a serial run does the work only once. B did it again when the lease had ended.`;
+  return { cause: { code: 'never-released', text }, stepsMs: grants.map(({ fromMs }) => fromMs) };
 }
 
 /** The order of the requests alone would blame the program for these. */
@@ -140,6 +155,7 @@ const causesAfterFault: readonly (CauseCode | undefined)[] = [
   'failed-after-wait',
   'waits-for-itself',
   'missed-wakeup',
+  'unused-lock',
 ];
 
 /** The steps that violate a built-in invariant. */

@@ -64,7 +64,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'renewal-deletes-lock': [
     'faulty-renewal',
-    'Check the lease that the renewal sets. An expiry of 0, or one in the past, deletes the lock',
+    'A renewal must leave the lock in place, even after an error. Also check the lease that it sets: an expiry of 0, or one in the past, deletes the lock',
   ],
   'wait-ended-without-grant': [
     'faulty-waiter',
@@ -92,6 +92,14 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   'lock-upgrade': [
     'deadlock',
     'Lock the row with FOR UPDATE, or update it, before any statement that takes a shared lock on it',
+  ],
+  'unused-lock': [
+    'lock-left-behind',
+    'After a failed acquire or release, stop the renewals, and remove the entry or end its session',
+  ],
+  'never-released': [
+    'lock-left-behind',
+    'Release the lock when the work is done. If it is kept on purpose, so that the work is done once, record that in the data',
   ],
   'release-skipped': ['lock-left-behind', 'Release the lock in a finally block'],
   'no-expiry': ['missing-or-long-expiry', 'Set the expiry in the request that creates the lock'],

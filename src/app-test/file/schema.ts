@@ -115,10 +115,10 @@ const invariant = z.strictObject({
           'A different body of an operation that writes is a violation, and not only a warning.',
         ),
       under: z
-        .array(fault)
+        .array(faultChoice)
         .min(1)
         .default(['overlap'])
-        .describe('The faults under which it is checked.'),
+        .describe('The faults under which it is checked, or "all".'),
     })
     .optional()
     .describe(
@@ -309,6 +309,11 @@ export function serialRules({ invariants }: Pick<AppSpec, 'invariants'>): readon
   return invariants.flatMap(({ serial }) =>
     serial === undefined ? [] : { ...serial, bodies: serial.bodies ?? false },
   );
+}
+
+/** Whether no other kind of invariant checks the data. */
+export function hasOnlySerial({ invariants }: Pick<AppSpec, 'invariants'>): boolean {
+  return invariants.every((one) => (one.serial ?? one['no-errors']) !== undefined);
 }
 
 /** The declared invariants, then the built-in ones. */

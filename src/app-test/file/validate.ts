@@ -145,7 +145,7 @@ function* unknownFaults(
     yield* check(fault, ['tolerate', index, 'fault']);
   for (const [index, { serial }] of invariants.entries()) {
     for (const [at, name] of (serial?.under ?? []).entries())
-      yield* check(name, ['invariants', index, 'serial', 'under', at]);
+      yield* check(name, ['invariants', index, 'serial', 'under', at], [...known, allFaults]);
   }
 }
 

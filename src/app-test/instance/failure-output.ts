@@ -16,12 +16,20 @@ export function causeLine(output: string): string {
   const lines = lastLines(output);
   return (
     rootCause(output) ??
+    afterTraceback(output) ??
     lines.findLast((one) => /^\S*(?:error|exception|fatal|panic)\b/i.test(one)) ??
     lines.find((one) => shellError.test(one)) ??
     beforeStack(output) ??
     lines.at(-1) ??
     ''
   );
+}
+
+/** Python prints the indented frames first. The message that follows may have several lines. */
+function afterTraceback(output: string): string | undefined {
+  const lines = lastLines(output, maxTraceLines);
+  const start = lines.findLastIndex((one) => one.startsWith('Traceback (most recent call last)'));
+  return start === -1 ? undefined : lines.slice(start + 1).find((one) => /^\S/.test(one));
 }
 
 /** Ruby and Node.js print the message first, and then the indented frames. */

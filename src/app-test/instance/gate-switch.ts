@@ -39,7 +39,7 @@ export class GateSwitch {
           });
         this.#connections.add(client);
       },
-      subscribed: () => current().subscribed?.(),
+      subscribing: async () => current().subscribing?.(),
       oversized: (what) => current().oversized?.(what),
       undecodable: (reason) => {
         current().undecodable(reason);

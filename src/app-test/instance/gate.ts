@@ -5,7 +5,7 @@
 import { EventEmitter } from 'node:events';
 import { ParkedRequests } from './parked-requests.ts';
 import type { Socket } from 'node:net';
-import { lockChannel, type InstanceName, type PausePoint } from '../../domain/run/app-report.ts';
+import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import { maxMessageBytes } from '../../proxy/size-limits.ts';
 import type {
   CompleteRequest,
@@ -21,6 +21,8 @@ import { Partition } from './partition.ts';
 import { isAtPoint, Trace, type Exchange } from '../traffic/trace.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 import type { Breakpoint, Suspension } from '../record/action.ts';
+import { isReplyAt, wasDelivered, type HeldMessage } from './held-message.ts';
+import type { RequestTrap } from './request-trap.ts';
 
 /**
  * The stages of a request, in order. A listener may `delay` it at each.
@@ -38,20 +40,13 @@ interface GateEvents extends Record<Stage, [exchange: Exchange]> {
   failed: [error: unknown];
 }
 
-/** A request or reply at a breakpoint. */
-export interface HeldMessage extends Breakpoint {
-  readonly exchange: Exchange;
-  readonly fromMs: number;
-  toMs?: number;
-  /** When the client closed the connection of the request. */
-  closedMs?: number;
-}
-
 /** Bounds the memory of a trace. */
 const maxRequests = 20_000;
 
 export class InstanceGate extends EventEmitter<GateEvents> {
   readonly trace = new Trace();
+  /** The control requests of the lock client: leases, keepalives and subscriptions. */
+  readonly controls = new Trace();
   readonly parkedRequests = new ParkedRequests(this.trace);
   readonly partition = new Partition();
   /** The signatures of the writes that may keep a lease which fencepost does not follow. */
@@ -59,6 +54,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
   /** On whose behalf the process works. It differs from its name for a second trigger. */
   actor: InstanceName;
   breakpoint: Breakpoint | undefined;
+  trap: RequestTrap | undefined;
   /** The latest one. */
   hold: HeldMessage | undefined;
   /** The first keepalive under the lock. It is not part of the trace. */
@@ -106,7 +102,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
           : Promise.resolve(this.aside.record(this.#name, channel, request));
       },
       queueBehind: (request) => this.parkedRequests.queueBehind(request),
-      fails: (request) => request === this.#failing,
+      fails: (request) => request === this.#failing || this.trap?.fails(request) === true,
       untilReachable: async () => {
         // The tracker is waiting for the replies to requests from before the partition.
         const draining = [...this.trace.inFlight].some(
@@ -116,9 +112,12 @@ export class InstanceGate extends EventEmitter<GateEvents> {
         if (channel === lockChannel) await this.withheld;
         await this.partition.untilReachable(channel);
       },
-      subscribed: () => {
+      subscribing: async () => {
+        const request = { text: 'SUBSCRIBE', effect: 'control', opens: 'subscription' } as const;
+        await this.#noteControl(channel, request);
         this.subscribedMs = performance.now();
         this.emit('changed');
+        return this.trap?.complete(request, undefined);
       },
       undecodable: (reason) => {
         const message = `cannot decode what program instance ${this.#name} sends to the dependency "${channel}": ${reason}`;
@@ -147,7 +146,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     );
   }
 
-  /** Whether a second trigger has led to a request that must wait for the held one. */
+  /** Whether a later request must wait for the held one, on the same connection. */
   get isQueuedBehindHold(): boolean {
     return this.isHolding && (this.#heldConnection?.bytesRead ?? 0) > this.#heldBytes;
   }
@@ -200,30 +199,13 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     this.#open = false;
     this.breakpoint = undefined;
     this.partition.heal();
+    this.trap?.release();
     this.proceed();
     this.#closed.resolve(undefined);
   }
 
-  /**
-   * Whether the server answered the held request, or the client's retry on a new connection. A blocking
-   * read may never get an answer, so it only has to be sent on an open connection.
-   */
   get delivered(): boolean {
-    if (this.hold === undefined) return false;
-    const { exchange: held, suspends, closedMs = Infinity } = this.hold;
-    if (held.request.blocking === true && (held.sentMs ?? Infinity) < closedMs) return true;
-    const { exchanges } = this.trace;
-    const reconnectedByMs =
-      suspends === 'requests' && held.channel === lockChannel ? (held.sentMs ?? 0) : 0;
-    // After a new grant, the same request is new work and not a retry.
-    const retries = exchanges
-      .slice(exchanges.indexOf(held))
-      .filter(
-        (one) =>
-          one.signature === held.signature &&
-          (one.occurrence === 0 || one.arrivedMs < reconnectedByMs),
-      );
-    return [held, ...retries].some(({ reply }) => reply !== undefined);
+    return this.hold !== undefined && wasDelivered(this.hold, this.trace);
   }
 
   /** Ends the run with a problem that no proxy has seen. */
@@ -247,14 +229,25 @@ export class InstanceGate extends EventEmitter<GateEvents> {
 
   async #admitControl(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
     if (this.#suspension === 'all') await this.#untilResumed();
+    await this.#noteControl(channel, request);
     await this.partition.holdRequest(channel);
     if (!this.#open) return undefined;
     const keepalive = this.#recordKeepalive(channel, request);
     return async (reply) => {
       if (reply?.session !== undefined)
         this.#tracker.sessions.push({ ...reply.session, owner: this.#name });
-      return keepalive && this.#breakAt('reply', { ...keepalive, reply });
+      const loss = this.trap?.complete(request, reply);
+      return loss ?? (keepalive && this.#breakAt('reply', { ...keepalive, reply }));
     };
+  }
+
+  /** @returns a promise if the trap delays it */
+  #noteControl(channel: string, request: WireRequest): Promise<undefined> | undefined {
+    if (channel !== this.#rules.channel || !(request.opens ?? request.keepalive)) return undefined;
+    if (this.controls.exchanges.length >= maxRequests) return undefined;
+    const exchange = this.controls.add(this.#name, channel, request, false);
+    this.emit('changed');
+    return this.trap?.admit(exchange);
   }
 
   #recordKeepalive(channel: string, request: WireRequest): Exchange | undefined {
@@ -276,11 +269,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
       this.#exceed(`${maxRequests} requests`);
       return undefined;
     }
-    const holdsLock = this.#tracker.heldBy(this.#name).length > 0;
-    const exchange = this.trace.add(this.#name, channel, request, holdsLock);
-    exchange.actor = this.actor;
-    if (this.#tracker.queuesOf(this.#name).length > 0) exchange.queued = true;
-    if (isHeartbeat(exchange, this.trace)) this.#heartbeats.add(exchange.signature);
+    const exchange = this.#record(channel, request);
     const arriving = this.#announce('arrived', exchange);
     if (this.parked === exchange) return this.#keepParked(exchange, connection);
     if (arriving !== undefined) await arriving;
@@ -289,9 +278,19 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     if (admitting !== undefined) await admitting;
     const hold = this.#breakAt('request', exchange);
     if (hold !== undefined) this.#watchHeld(connection);
-    await hold;
+    await (hold ?? this.trap?.admit(exchange));
     await this.partition.holdRequest(channel);
     return this.#open ? this.#forward(exchange, connection) : undefined;
+  }
+
+  #record(channel: string, request: WireRequest): Exchange {
+    const holdsLock = this.#tracker.heldBy(this.#name).length > 0;
+    const exchange = this.trace.add(this.#name, channel, request, holdsLock);
+    exchange.actor = this.actor;
+    if (channel === this.#rules.channel && !this.#rules.tables) exchange.isAtLockServer = true;
+    if (this.#tracker.queuesOf(this.#name).length > 0) exchange.queued = true;
+    if (isHeartbeat(exchange, this.trace)) this.#heartbeats.add(exchange.signature);
+    return exchange;
   }
 
   async #keepParked(exchange: Exchange, connection: Socket | undefined): Promise<undefined> {
@@ -370,16 +369,10 @@ export class InstanceGate extends EventEmitter<GateEvents> {
       replied.resolve(reply);
       await finished;
       const hold = this.#breakAt('reply', exchange);
-      if (hold !== undefined) this.#heldConnection = connection;
+      if (hold === undefined) return this.trap?.complete(exchange.request, reply);
+      this.#heldConnection = connection;
+      this.#heldBytes = connection?.bytesRead ?? Infinity;
       return hold;
     };
   }
-}
-
-/** On several servers, this is the reply that completes the majority of an acquire or a release. */
-function isReplyAt(point: PausePoint, exchange: Exchange): boolean {
-  const operation = exchange.original ?? exchange;
-  const { lockEffect } = point;
-  if (!isAtPoint(point, operation)) return false;
-  return lockEffect === undefined || lockEffect === 'renew' || operation.lockEffect === lockEffect;
 }

@@ -5,7 +5,7 @@ import { parseText, stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { LockStore, RecordKind } from '../../services/services.ts';
-import { type InstanceGrant, type LockScope, lockInUse } from './grant.ts';
+import { type InstanceGrant, type LockScope, lockInUse, expires } from './grant.ts';
 import { getOrInsert } from '../../domain/get-or-insert.ts';
 
 export interface IdentifiedLock {
@@ -55,8 +55,8 @@ export class LockDiscovery {
     const exact = pattern !== undefined && isWholeName(pattern);
     // A queue's parent node has the lock's name, but is no lock.
     const isExact = (record: string): boolean => exact && !this.#records.includes(`${record}/`);
-    const isLock = (record: string, expires: boolean): boolean =>
-      this.#matches(record) && (expires || isExact(record));
+    const isLock = (record: string, canExpire: boolean): boolean =>
+      this.#matches(record) && (canExpire || isExact(record));
     const found =
       pattern === undefined ? [] : (await this.#store.find(pattern)).filter(this.#matches);
     if (exact) this.#records = found;
@@ -110,8 +110,11 @@ export class LockDiscovery {
         acquiredBy?.request.condition === 'hidden' && !acquiredBy.request.records?.includes(record),
     );
     const records = this.#records.filter(includes);
+    const hasQueueUnder = (prefix: string): boolean =>
+      prefix.endsWith('/') &&
+      [...shapes].some((shape) => shape.endsWith('/') && shape.startsWith(maskName(prefix)));
     return {
-      scope: { records, includes, isLock: includes, undeclared, guessed },
+      scope: { records, includes, hasQueueUnder, isLock: includes, undeclared, guessed },
       grants,
       otherNames: this.namesOf(others),
     };
@@ -142,7 +145,7 @@ export class LockDiscovery {
   }
 
   #certainty(grant: InstanceGrant): Certainty {
-    const signs = Number(grant.entry.expiry !== 'never') + Number(grant.releasedBy !== undefined);
+    const signs = Number(hasExpiry(grant)) + Number(grant.releasedBy !== undefined);
     const label = this.#labelOf(grant);
     if (label === 'auxiliary' || signs === 0) return 'none';
     if (label === 'lock') return 'clear';
@@ -159,6 +162,12 @@ export class LockDiscovery {
       hasLockWord(stringToText(record), true) || /semaphore/i.test(record) ? 'named' : 'other';
     return getOrInsert(this.#labels, grant, () => this.#store.kindOf?.(record, entry) ?? guess());
   }
+}
+
+/** A conditional write may get its expiry from a second request. A counter gets one in that way too. */
+function hasExpiry(grant: InstanceGrant): boolean {
+  const isConditional = grant.acquiredBy?.request.condition === undefined;
+  return isConditional ? expires(grant) : grant.entry.expiry !== 'never';
 }
 
 /** A lock that is taken by a read and then a plain write is faulty, but it is a lock. */

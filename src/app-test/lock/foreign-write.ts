@@ -19,8 +19,9 @@ export function foreignWrite(write: ForeignWrite): RecordedViolation {
   const verb = effect === 'renew' ? 'extended' : hasEntry ? 'overwrote' : 'deleted';
   const act = `${shortRequest(request.text)} ${verb} ${lock} without checking`;
   // Overwriting a lock with the same value looks like a renewal.
-  const acquires = hasEntry || request.unconditional === true;
-  const code = effect === 'renew' ? 'unchecked-renewal' : 'unchecked-release';
+  const { unconditional = false, onlyReplaces = false } = request;
+  const acquires = (hasEntry || unconditional) && !onlyReplaces;
+  const code = effect === 'renew' || onlyReplaces ? 'unchecked-renewal' : 'unchecked-release';
   const notAtomic = `The acquire is not atomic: ${act}, in the same step, that it was free.`;
   return {
     invariant: effect === 'renew' ? 'no-foreign-renewal' : 'no-foreign-release',

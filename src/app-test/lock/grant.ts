@@ -30,6 +30,8 @@ export interface LockScope {
   /** Read around every request, because a script may use a key that it does not declare. */
   readonly records: readonly string[];
   includes(record: string): boolean;
+  /** Whether a queue of the lock lies under this prefix. */
+  hasQueueUnder?(prefix: string): boolean;
   /** Until the lock is identified, `includes` accepts everything and this is a guess. */
   isLock(record: string, expires: boolean): boolean;
   /** The lock is not identified yet. */
@@ -52,8 +54,8 @@ export function isWorkUnder({ owner, record, fromMs }: InstanceGrant, exchange: 
 }
 
 /** Whether a request was sent to the server that has the lock. */
-export function reachedLockServer({ channel, tableUse }: Exchange): boolean {
-  return channel === lockChannel || tableUse !== undefined;
+export function reachedLockServer({ channel, tableUse, isAtLockServer }: Exchange): boolean {
+  return channel === lockChannel || (tableUse ?? isAtLockServer) !== undefined;
 }
 
 function changesData(exchange: Exchange, lock: string): boolean {
@@ -79,6 +81,7 @@ export function joinScopes(scopes: readonly LockScope[]): LockScope {
   return {
     records: [...new Set(scopes.flatMap(({ records }) => records))],
     includes: (record) => scopes.some((scope) => scope.includes(record)),
+    hasQueueUnder: (prefix) => scopes.some((scope) => scope.hasQueueUnder?.(prefix)),
     isLock: (record, expires) => scopes.some((scope) => scope.isLock(record, expires)),
     undeclared: scopes.some(({ undeclared }) => undeclared),
     guessed: scopes.some(({ guessed }) => guessed),

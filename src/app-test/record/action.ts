@@ -17,6 +17,14 @@ export interface Breakpoint {
   readonly suspends?: Suspension;
 }
 
+/** A fault at one request of the lock client. Unlike a breakpoint, it needs no further action. */
+export interface Trap {
+  readonly instance: InstanceName;
+  readonly point: PausePoint;
+  /** A delay lasts until `end-delay`. */
+  readonly effect: 'delay' | 'error' | 'lost-reply';
+}
+
 /**
  * What to wait for.
  * - `ready`: an instance on standby could begin its work, or has finished
@@ -33,6 +41,7 @@ export interface Breakpoint {
  * - `works`: it has sent work under its lock, has lost the lock, or has exited
  * - `unlocked`: it holds no lock, or has exited
  * - `led`: some instance has begun a leader's work since the fault, or all have exited
+ * - `trapped`: its trap has sprung, or it has exited
  * - `finished`
  * - `end`: all instances have finished, or can never finish
  */
@@ -50,12 +59,14 @@ export type Condition =
   | 'works'
   | 'unlocked'
   | 'led'
+  | 'trapped'
   | 'finished'
   | 'end';
 
 interface InstanceActions {
   readonly start: {
     readonly breakpoint?: Breakpoint | undefined;
+    readonly trap?: Trap | undefined;
     /** It starts up, but does not begin its work until `deliver`. */
     readonly standby?: boolean;
     /** No process is started. The trigger is sent to the other instance again. */
@@ -74,6 +85,8 @@ interface InstanceActions {
   readonly fail: { readonly breakpoint?: Breakpoint | undefined };
   /** Closes the connection instead of delivering the held reply. */
   readonly 'lose-reply': unknown;
+  /** Forwards the request that its trap has delayed. */
+  readonly 'end-delay': unknown;
   /** SIGSTOP. */
   readonly pause: {
     /** After the pause, its timers run before it receives what the lock service sent meanwhile. */

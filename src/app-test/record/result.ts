@@ -1,8 +1,9 @@
 /** What a run left behind and told its callers. It has digests in place of values, and no conclusions. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import { type AppFaultName, isUnder } from '../../domain/run/app-faults.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { WrittenObject } from '../../proxy/facts.ts';
 import type { KeyOrigin } from '../../domain/sql/columns.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 /** A value, as `cells.ts` encodes it. */
 export type EncodedCell = string | null;
@@ -141,5 +142,11 @@ export function identityColumns(
 
 /** Those that are checked under any of these faults. */
 export function rulesUnder(rules: readonly SerialRule[], faults: readonly string[]): SerialRule[] {
-  return rules.filter(({ under }) => under.some((one) => faults.includes(one)));
+  return rules.filter((rule) => faults.some((fault) => isUnder(rule, fault)));
+}
+
+/** After a fault that can abort the work, the data is compared even if a difference is no violation. */
+export function comparesData(rules: readonly SerialRule[], faults: readonly string[]): boolean {
+  const aborts = faults.some((fault) => testTraitsOf(fault).aborts !== undefined);
+  return (aborts ? rules : rulesUnder(rules, faults)).length > 0;
 }

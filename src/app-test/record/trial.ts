@@ -121,7 +121,9 @@ export const databaseLock = "the other instance's database lock";
 export interface ScheduleEnding extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
   /** If it is not the usual one of the fault. */
   readonly need?: FaultNeed | undefined;
-  /** Holding an instance has itself become a fault, so nothing that followed counts. */
+  /** The fault that the schedule amounts to, if it is not the planned one. */
+  readonly countsAs?: AppFaultName | undefined;
+  /** Holding an instance has itself become a fault, which may be the cause of what followed. */
   readonly disturbed?: boolean | undefined;
 }
 
@@ -134,6 +136,10 @@ export interface TrialFacts {
   readonly maxLeaseMs?: number | undefined;
   /** A breach of the lock client's contract is a violation even if this trial shows no damage. */
   readonly isStrict?: boolean | undefined;
+  /** The test includes `pause`, so a lease that ends by accident is one of its faults. */
+  readonly testsPause?: boolean | undefined;
+  /** The user named its fault, and only `serial` checks the data. It cannot pass with other data than in a serial run. */
+  readonly needsSerialData?: boolean | undefined;
   /** The record of the serial runs, relative to the run folder. */
   readonly baseline: string;
   readonly schedule: readonly Action[];

@@ -83,7 +83,9 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
   const end = yield* takeTurns(turn, program);
   const pairs = hasPairs(plan, program) ? anyPointsOf(turn.B.requests).slice(1) : [];
   const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
-  const outcome = notInterleaved(turn, end, program) ??
+  if (hasOutlastedLease(plan, held, turn))
+    return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
+  const outcome: StrategyResult = notInterleaved(turn, end, program) ??
     (timedOut ? notReached(impatient) : pairNotReached(plan, end)) ?? {
       outcome: 'passed',
       evidence: [...ranMeanwhile(turn), ...leaseKept(held)],
@@ -91,9 +93,14 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
   return {
     ...outcome,
     pairs,
-    busy: timedOut ? 'waited' : busyOutcome(turn.B),
+    busy: timedOut || (variant && outcome.disturbed) ? 'waited' : busyOutcome(turn.B),
     waits: waitsForLock(turn),
   };
+}
+
+/** Only a delay that the trial's ID asks for may do that. */
+function hasOutlastedLease({ delayMs }: TrialSpec, held: TrialState, turn: TrialState): boolean {
+  return delayMs !== undefined && held.A.locks.length > turn.A.locks.length;
 }
 
 function waitsForLock({ A, B }: TrialState): boolean | undefined {

@@ -14,6 +14,8 @@ import { serverOutage } from './server-outage.ts';
 import { partition } from './partition.ts';
 import { waiter } from './waiter.ts';
 import { isCustomFault, type FaultWith } from '../../domain/faults/table.ts';
+import { lockRequest } from './lock-request.ts';
+import { slowHolder } from './slow-holder.ts';
 
 type ClientFault = FaultWith<{ test: object; servers: undefined }>;
 
@@ -27,6 +29,8 @@ const strategies: Readonly<Record<ClientFault, Strategy> & Record<string, Strate
   'lose-reply': loseReply,
   cut,
   waiter,
+  'lock-request': lockRequest,
+  'slow-holder': slowHolder,
   'lose-primary': losePrimary,
   partition,
 };

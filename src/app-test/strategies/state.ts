@@ -1,6 +1,6 @@
 /** What a strategy sees of a trial after each action. It is plain data. */
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName, PausePoint } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import type { LockEntry } from '../../services/services.ts';
 import type { RecordedRequest } from '../record/trial.ts';
@@ -32,6 +32,17 @@ export interface HeldRequest extends Pick<RecordedRequest, 'channel' | 'text'> {
   readonly abandoned?: boolean;
   /** The program stopped waiting for it while it was held. */
   readonly timedOut?: boolean;
+  /** A later request waits for it, on the same connection. */
+  readonly blocksOthers?: boolean;
+  readonly fromMs?: number;
+}
+
+/** A request of the lock client. */
+export interface LockRequest {
+  readonly point: PausePoint;
+  readonly arrivedMs: number;
+  /** Undefined for one that reads or writes the lock. */
+  readonly control?: 'lease' | 'subscription' | 'keepalive' | undefined;
 }
 
 export interface InstanceState {
@@ -52,6 +63,10 @@ export interface InstanceState {
   readonly blockedBy?: BlockedBy | undefined;
   readonly locks: readonly HeldLock[];
   readonly requests: readonly RecordedRequest[];
+  /** Those of its lock client's requests that are not in `requests`. */
+  readonly controls?: readonly LockRequest[];
+  /** When it exited, or answered its trigger. */
+  readonly endedMs?: number | undefined;
   /** How it ended, for a message. */
   readonly summary: string;
 }
@@ -69,6 +84,8 @@ export interface TrialState extends Readonly<Record<InstanceName, InstanceState>
   /** Why a lease may have ended, or a request timed out, although no action caused it. */
   readonly disturbance?: string | undefined;
   readonly deadlocked: boolean;
+  /** The trap has sprung. */
+  readonly trapped?: boolean;
   /** The lock service has sessions, whose end closes a connection. */
   readonly hasSessions: boolean;
   /** An `expire` has ended a database session. */

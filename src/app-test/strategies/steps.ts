@@ -1,6 +1,6 @@
 /** The parts of a schedule that strategies share. */
 import type { InstanceName, PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
-import type { Action, Breakpoint, Condition } from '../record/action.ts';
+import type { Action, Breakpoint, Condition, Trap } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { ProgramFacts, Script } from './strategy.ts';
@@ -17,6 +17,11 @@ export function expireBeforeB(situation: string): Action<'expire'> {
 
 export function before(point: PausePoint | undefined): Breakpoint | undefined {
   return point && { point, at: 'request' };
+}
+
+/** @param trap applies only if it is for this instance */
+export function start(instance: InstanceName, trap?: Trap): Action<'start'> {
+  return { type: 'start', instance, ...(trap?.instance === instance && { trap }) };
 }
 
 /** Starts A, and waits until it is at the breakpoint or has finished. */

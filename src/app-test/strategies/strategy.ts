@@ -37,8 +37,8 @@ export interface ProgramFacts {
   readonly checksMemory?: boolean;
   /** Its lock servers grant a lock only with a majority. */
   readonly needsQuorum?: boolean;
-  /** The user asked for `waiter` by name. */
-  readonly namesWaiter?: boolean;
+  /** Those that the user asked for by name. */
+  readonly namedFaults?: readonly string[];
   /** fencepost can add a waiter to the queue of its lock. */
   readonly canEnqueue?: boolean;
   readonly operations?: OperationPair | undefined;
@@ -59,6 +59,11 @@ export interface StrategyResult extends ScheduleEnding {
   readonly exercised?: readonly string[];
   /** The points at which a pair could hold the instance that ran second. */
   readonly pairs?: readonly PausePoint[];
+  /** The faults at the requests of the lock client that this trial has shown. */
+  readonly targets?: readonly Pick<TrialSpec, 'variant' | 'target'>[];
+  readonly renewal?: TrialReport['renewal'];
+  /** It ended with a problem that does not prevent a pass. */
+  readonly dropped?: true;
   /** B met a busy lock. It was still waiting, or gave up and then did or did not use any data. */
   readonly busy?: 'waited' | 'used-data' | 'left' | undefined;
   /** Whether B waited for the recognized lock. Undefined if the trial does not show that. */

@@ -1,22 +1,30 @@
 /** Runs the instances in turns while both keep their leases, so that a schedule can be repeated. */
 import { amount } from '../../domain/amount.ts';
-import type { Breakpoint } from '../record/action.ts';
+import type { Breakpoint, Trap } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import { notReached, undelivered } from './outcomes.ts';
-import { conclude, wait } from './steps.ts';
+import { conclude, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
 import { maxStandbyMs } from '../testbed/timing.ts';
 
 /** Lets B start up first if it can, so that its start does not use up the lease of A. */
-export function* runBothTo(breakpoint: Breakpoint, { kind, profile }: ProgramFacts): Script {
-  if (kind === 'triggered' || profile.workMs < Math.max(maxStandbyMs, profile.startupMs)) {
-    yield { type: 'start', instance: 'A', standby: true };
-    if (profile.writesAtStartup) yield wait('A', 'ready');
-    yield { type: 'start', instance: 'B', standby: true };
-    yield wait('A', 'ready');
-    yield wait('B', 'ready');
-    yield { type: 'deliver', instance: 'A', breakpoint };
-  } else yield { type: 'start', instance: 'A', breakpoint };
+export function* startBoth(
+  breakpoint: Breakpoint,
+  { kind, profile }: ProgramFacts,
+  trap?: Trap,
+): Script {
+  if (kind !== 'triggered' && profile.workMs >= Math.max(maxStandbyMs, profile.startupMs))
+    return yield { ...start('A', trap), breakpoint };
+  yield { ...start('A', trap), standby: true };
+  if (profile.writesAtStartup) yield wait('A', 'ready');
+  yield { ...start('B', trap), standby: true };
+  yield wait('A', 'ready');
+  yield wait('B', 'ready');
+  return yield { type: 'deliver', instance: 'A', breakpoint };
+}
+
+export function* runBothTo(breakpoint: Breakpoint, program: ProgramFacts): Script {
+  yield* startBoth(breakpoint, program);
   return yield wait('A', 'point');
 }
 

@@ -1,13 +1,14 @@
 /** `waiter`: something happens to B while it waits for the lock that A holds. Then A releases it. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { TrialSpec, PausePoint } from '../../domain/run/app-report.ts';
-import type { Violation, ViolationCause } from '../../domain/run/violation.ts';
-import { maxOutwaitedLeaseMs, reactionMs, waiterReactionMs } from '../testbed/timing.ts';
+import type { Violation } from '../../domain/run/violation.ts';
+import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
 import { beginB, conclude, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
-import { runBothTo } from './turns.ts';
+import { runBothTo, takeTurns } from './turns.ts';
+import { awaitProgress, lastWrite, missedRelease, noProgress, whyNotOutwait } from './handover.ts';
 
 export const waiter: Strategy = {
   plan: places,
@@ -17,14 +18,26 @@ export const waiter: Strategy = {
 
 function places(program: ProgramFacts): readonly Place[] {
   const { points, profile, canEnqueue = false } = program;
-  const { inSession = false, leaseMs, outlivesLease } = profile;
+  const { inSession = false, outlivesLease } = profile;
   const release = points.find(({ lockEffect }) => lockEffect === 'release');
-  if (release === undefined || outlivesLease) return [];
   const point = lastWrite(program) ?? release;
-  return [
+  if (point === undefined || outlivesLease) return [];
+  const whileHeld: readonly Place[] = [
     ...(inSession ? [{ point, variant: 'session-ends' } as const] : []),
     ...(canEnqueue ? [{ point, variant: 'rival-leaves' } as const] : []),
     { point, variant: 'disconnected' },
+  ];
+  // A leader never releases its lock, but the candidates in its queue must go on waiting.
+  if (release === undefined) return canEnqueue ? whileHeld : [];
+  return [...whileHeld, ...aroundRelease(point, release, program)];
+}
+
+function aroundRelease(
+  point: PausePoint,
+  release: PausePoint,
+  { profile: { inSession = false, leaseMs }, canEnqueue = false }: ProgramFacts,
+): readonly Place[] {
+  return [
     // In a queue, the pairs of `overlap` have this schedule.
     ...(canEnqueue || leaseMs === undefined ? [] : [{ point, variant: 'early-release' } as const]),
     // At its release, the clock of A no longer matters. But a held release would stop the pings of a session.
@@ -34,14 +47,8 @@ function places(program: ProgramFacts): readonly Place[] {
   ];
 }
 
-/** While A is held there, the data shows a B that does not wait. Work that only reads is held at its first request. */
-function lastWrite({ points, guarded }: ProgramFacts): PausePoint | undefined {
-  const work = points.filter(({ lockEffect, id }) => !lockEffect && guarded?.has(id));
-  return work.findLast(({ writes }) => writes) ?? work[0];
-}
-
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const tooLong = plan.variant === 'long-wait' ? whyNotOutwait(program) : undefined;
+  const tooLong = plan.variant === 'long-wait' ? whyNotOutwait(plan, program) : undefined;
   if (tooLong !== undefined) return notReached(tooLong);
   const held = yield* runBothTo({ point: plan.point, at: 'request' }, program);
   if (!held.A.held) return pointNotReached(plan, program, held);
@@ -62,7 +69,7 @@ function* releaseEarly(held: TrialState, program: ProgramFacts): Script<Strategy
   // The turn can end between the answer of the server and the breakpoint.
   const { A, B } = yield wait('B', 'point', reactionMs);
   if (!B.held || A.locks.length === 0 || B.locks.length > 0)
-    return { ...notReached('the server did not refuse the acquire of B'), disturbed: true };
+    return yield* withoutFault('the server did not refuse the acquire of B', program);
   yield* release(false, program);
   yield {
     type: 'note',
@@ -71,12 +78,13 @@ function* releaseEarly(held: TrialState, program: ProgramFacts): Script<Strategy
     text: 'was told only after the release that the lock was busy',
   };
   yield { type: 'deliver', instance: 'B' };
-  const hang = yield* awaitWaiter(program);
+  const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;
   const end = yield* conclude(program);
   if (end.disturbance !== undefined) return { ...notReached(end.disturbance), disturbed: true };
-  return end.B.requests.some(({ lockEffect }) => lockEffect === 'acquire')
-    ? { ...passed, exercised: ['progress'] }
+  const violation = missedRelease(end, program);
+  return violation || end.B.requests.some(({ lockEffect }) => lockEffect === 'acquire')
+    ? { ...passed, exercised: ['progress'], violation }
     : notReached(`instance B did not wait for the lock (${end.B.summary})`);
 }
 
@@ -91,10 +99,7 @@ function* disturbWaiter(
   // A queue may admit several holders, so a place in it does not show that B waits.
   const { B, timedOut } = yield* keepWaiting(waiterReactionMs, program);
   if (!timedOut || B.finished || !B.requests.some(({ contests }) => contests))
-    return {
-      ...notReached(`instance B did not wait for the lock (${B.summary})`),
-      disturbed: true,
-    };
+    return yield* withoutFault(`instance B did not wait for the lock (${B.summary})`, program);
   const state = yield* disturb(plan, program);
   if (state.A.lastHeld?.timedOut === true && plan.point.lockEffect !== 'release')
     return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
@@ -103,22 +108,27 @@ function* disturbWaiter(
       ...notReached('the lease of A ended while B was waiting'),
       disturbed: isOverdue(state, program),
     };
-  return yield* handOver(state, plan, program);
+  return yield* (program.profile.keepsLock ? leadOn : handOver)(state, plan, program);
 }
 
-function whyNotOutwait({
-  profile: { leaseMs = 0 },
-  namesWaiter,
-  kind,
-  timeoutMs,
-}: ProgramFacts): string | undefined {
-  const reason = `the lease of ${formatDuration(leaseMs)} is too long to wait for`;
-  if (leaseMs > maxOutwaitedLeaseMs.named) return reason;
-  if (kind === 'triggered' && 2 * leaseMs > timeoutMs) return `${reason} within app.timeout`;
-  return leaseMs > maxOutwaitedLeaseMs.implied && namesWaiter !== true
-    ? `${reason} by default (use --fault waiter)`
-    : undefined;
+/** The fault was not injected, but the instances have overlapped, and that is judged. */
+function* withoutFault(note: string, program: ProgramFacts): Script<StrategyResult> {
+  yield { type: 'deliver', instance: 'B' };
+  const { disturbance } = yield* takeTurns(yield wait('B', 'turn'), program);
+  return { ...notReached(note), countsAs: 'overlap', disturbed: disturbance !== undefined };
 }
+
+/** A keeps its lock, so all that B does from now on is without a grant. @param state after the fault */
+function* leadOn(state: TrialState, _: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  if (!state.timedOut) yield { ...wait('B', 'quiet'), quietMs: reactionMs };
+  yield { type: 'deliver', instance: 'A' };
+  const { evidence } = yield* conclude(program);
+  return evidence.length > 0 ? passed : unaffected;
+}
+
+const unaffected = notReached(
+  'the waiter had no session, queue or connection that this fault could affect',
+);
 
 /** The clients do not know that fencepost has renewed the lease, so B may rightly remove the lock once its time is up. */
 function isOverdue(
@@ -171,15 +181,12 @@ function* handOver(
   if (!stillWaits) yield wait('B', 'turn');
   else if (isLong) yield { type: 'note', instance: 'B', kind: 'fault', text: fact };
   yield* release(stillWaits && plan.variant === 'disconnected', program);
-  const hang = yield* awaitWaiter(program);
+  const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;
   const end = yield* conclude(program);
   if (!hasWaited(end))
     return notReached(`instance B asked for the lock only once (${end.B.summary})`);
-  if (!isLong)
-    return end.evidence.length > 0
-      ? { ...passed, exercised: ['progress'] }
-      : notReached('the waiter had no session, queue or connection that this fault could affect');
+  if (!isLong) return end.evidence.length > 0 ? { ...passed, exercised: ['progress'] } : unaffected;
   if (!stillWaits) return notReached('instance B stopped waiting before a lease had passed');
   const evidence = [
     { source: 'proxies', fact: `B ${fact}`, proves: 'the wait was long', holds: true },
@@ -219,26 +226,6 @@ function* release(isUnheard: boolean, { points }: ProgramFacts): Script<void> {
   yield wait('A', 'unlocked');
 }
 
-/** A waiter that has missed the release may sleep for the rest of the lease. @returns the outcome, if B never proceeds */
-function* awaitWaiter({
-  timeoutMs,
-  profile,
-  lockNames,
-  kind,
-}: ProgramFacts): Script<StrategyResult | undefined> {
-  const { leaseMs = 0, triggerWaits } = profile;
-  const withinMs = timeoutMs + Math.min(leaseMs, maxOutwaitedLeaseMs.named);
-  const { timedOut, deadlocked, A } = yield wait('B', 'stops-waiting', withinMs);
-  if (!timedOut) return undefined;
-  if (deadlocked) return { outcome: 'violated' };
-  const detail = `B had neither begun its work nor given up ${formatDuration(withinMs)} after the release`;
-  // A worker gives up without a sign.
-  if (A.locks.length > 0 || withinMs < timeoutMs + leaseMs || (kind !== 'job' && !triggerWaits))
-    return notReached(detail);
-  const text = `B went on waiting for ${lockNames.join(', ')} after A had released it.`;
-  return { ...notReached(detail), violation: noProgress(detail, { code: 'missed-wakeup', text }) };
-}
-
 /** The verdict drops it if B also fails after A without a fault. */
 function failureAfterWait({ B }: TrialState, { lockNames }: ProgramFacts): Violation | undefined {
   if (!B.failed || !B.requests.some(({ lockEffect }) => lockEffect === 'acquire')) return undefined;
@@ -248,8 +235,4 @@ function failureAfterWait({ B }: TrialState, { lockNames }: ProgramFacts): Viola
     code: 'failed-after-wait',
     text,
   });
-}
-
-function noProgress(detail: string, cause: ViolationCause): Violation {
-  return { invariant: 'progress', kind: 'lock', detail, cause };
 }

@@ -16,6 +16,7 @@ import { busyProcess, heldConnection } from '../record/trial.ts';
 import { labelOf, signatureOf } from '../traffic/trace.ts';
 import type { SchedulerOptions } from './scheduler.ts';
 import { groupBy } from '../../domain/group-by.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export function coverageGaps(
   baseline: Baseline,
@@ -35,16 +36,19 @@ export function coverageGaps(
 function untested(trials: readonly TrialReport[]): readonly string[] {
   const noted = trials.filter(({ note }) => note !== undefined);
   const pairs = groupBy(
-    noted.filter(({ pair }) => pair),
+    noted.filter(({ pair, target }) => pair ?? target),
     ({ note = '' }) => note,
   );
   return [
     ...noted
-      .filter(({ pair }) => !pair)
+      .filter(({ pair, target }) => !(pair ?? target))
       .map(
         (one) => `${one.fault}, ${channelText(one.point)} ${placeText(one)}: ${one.note ?? ''}.`,
       ),
-    ...[...pairs].map(([note, { length }]) => `${amount(length, 'pair')}: ${note}.`),
+    ...[...pairs].map(
+      ([note, group]) =>
+        `${amount(group.length, group[0]?.target ? `${group[0].fault} trial` : 'pair')}: ${note}.`,
+    ),
   ];
 }
 
@@ -67,7 +71,9 @@ function unreachedWrites(
   trials: readonly TrialReport[],
   skipped: readonly string[],
 ): readonly string[] {
-  const planned = planTrials(baseline.faults, baseline).filter(({ fault }) => fault !== 'waiter');
+  const planned = planTrials(baseline.faults, baseline).filter(
+    ({ fault }) => testTraitsOf(fault).mayBeLeftOut !== 'always',
+  );
   const done = new Set([...trials.map(({ id }) => plannedId(id)), ...skipped]);
   if (planned.some((spec) => !done.has(trialId(spec)))) return [];
   const tried = new Set([...planned, ...trials].map(({ point }) => signatureOf(point)));

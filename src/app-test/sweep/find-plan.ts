@@ -32,16 +32,30 @@ export async function findPlan(
     .map((one) => ({ ...one, delayMs: delayIn(id) }))
     .find((one) => trialId(one) === plannedId(id));
   if (plan === undefined) throw unknown;
-  if (trialId(plan) === id) return plan;
+  const found =
+    trialId(plan) === id ? plan : await followUpOf(plan, id, runSingle, { anyPoints, underLock });
+  if (found === undefined) throw unknown;
+  return found;
+}
+
+async function followUpOf(
+  plan: TrialSpec,
+  id: string,
+  runSingle: (plan: TrialSpec) => Promise<FinishedTrial>,
+  { anyPoints, underLock }: Readonly<Record<'anyPoints' | 'underLock', readonly PausePoint[]>>,
+): Promise<TrialSpec | undefined> {
+  const { fault } = plan;
   if (fault === 'overlap' && !id.includes('+') && plan.variant === undefined)
     return { ...plan, variant: 'gives-up' };
-  if (strategyOf(fault).followUps === undefined || plan.variant !== undefined) throw unknown;
+  if (strategyOf(fault).followUps === undefined || plan.variant !== undefined) return undefined;
   const isPair = (pair: PausePoint): boolean => trialId({ ...plan, pair }) === id;
   // The instance that runs second may send requests that no baseline sends.
   const known = (plan.point.anywhere === true ? anyPoints : underLock).find(isPair);
-  const pair = known ?? (await runSingle(plan)).outcome.pairs?.find(isPair);
-  if (pair === undefined) throw unknown;
-  return { ...plan, pair };
+  if (known !== undefined) return { ...plan, pair: known };
+  const { pairs = [], targets = [] } = (await runSingle(plan)).outcome;
+  return [...pairs.map((pair) => ({ pair })), ...targets]
+    .map((more) => ({ ...plan, ...more }))
+    .find((one) => trialId(one) === id);
 }
 
 function delayIn(id: string): number | undefined {

@@ -1,4 +1,4 @@
-/** Ends the search for further bugs in two operations that are already known to race. */
+/** Ends the search for further bugs in a part of a test that has already failed. */
 import type { TrialReport } from '../../domain/run/app-report.ts';
 import { failures } from '../../domain/result/trial.ts';
 
@@ -8,15 +8,14 @@ export class KnownCauses {
   readonly #causes = new Set<string>();
   #fruitlessPairs = 0;
 
-  /** Set once further `overlap` pairs are unlikely to show another cause. Never set without a violation. */
+  /** Set once further pairs are unlikely to show another cause. Never set without a violation. */
   get reasonToStop(): string | undefined {
     return this.#fruitlessPairs < maxFruitlessPairs
       ? undefined
-      : `the operations are violated, and ${maxFruitlessPairs} pairs showed no other cause; --max-pairs runs more`;
+      : `an invariant is violated, and ${maxFruitlessPairs} pairs showed no other cause; --max-pairs runs more`;
   }
 
   note(trial: TrialReport): void {
-    if (trial.fault !== 'overlap') return;
     const known = this.#causes.size;
     for (const { invariant, anomaly, cause } of failures([trial]))
       this.#causes.add([invariant, anomaly?.code, cause?.code].join());

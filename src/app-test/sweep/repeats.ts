@@ -9,12 +9,19 @@ export function needsRepeat(
 ): boolean {
   // It had new processes, and a second wait would take as long.
   if (report.fault === 'waiter' && report.outcome === 'not-reached') return false;
-  if (keptState === true || outcome.disturbed === true) return true;
+  if (keptState === true) return true;
+  if (outcome.disturbed === true) return isWorthRepeating(report);
   // A turn may have ended before that work.
   if (report.outcome === 'passed') return foundLateWork === true;
   if (report.outcome === 'violated' && skippedWait === true && isBestEvidence(report, earlier))
     return true;
   return isDoubtful(report, earlier);
+}
+
+/** An accident may not recur, so its violation stands. A long delay would run into the same timeout. */
+function isWorthRepeating({ fault, variant, violations }: TrialReport): boolean {
+  const isLong = fault === 'slow-holder' || variant === 'gives-up';
+  return !isLong && violations.every(({ tolerated }) => tolerated !== undefined);
 }
 
 /** A violation that does not repeat prevents a pass, unless the first run is shown to be invalid. */
@@ -53,7 +60,7 @@ export function isDoubtful(trial: TrialReport, earlier: readonly TrialReport[]):
   if (trial.outcome === 'inconclusive' || trial.problem !== undefined) return true;
   if (trial.outcome === 'violated') return isBestEvidence(trial, earlier);
   // B often takes another path than a follow-up expects, or never gives up.
-  if (trial.variant === 'gives-up' || trial.pair !== undefined) return false;
+  if (trial.variant === 'gives-up' || (trial.pair ?? trial.target) !== undefined) return false;
   return !earlier.some(({ shared, note }) => shared !== true && note === trial.note);
 }
 

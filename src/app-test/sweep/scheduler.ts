@@ -37,9 +37,11 @@ import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { restartNote } from './speed-hints.ts';
 import { runTrial } from './trial.ts';
 import type { RequestObserver } from '../instance/instance.ts';
-import { mayWait, isStrictWithWaiter } from './implied-waiter.ts';
+import { mayWait } from './implied-waiter.ts';
 import { findPlan } from './find-plan.ts';
-import type { TestProgress } from '../../domain/run/test-progress.ts';
+import { failsOnBreach, failures } from '../../domain/result/trial.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
+import { SweepGaps } from './sweep-gaps.ts';
 
 export interface SchedulerOptions extends TrialLimits {
   readonly shard: Shard | undefined;
@@ -70,13 +72,12 @@ type Trials = Promise<readonly FinishedTrial[]>;
 /** Its results stay available if `run` is interrupted. */
 export class Scheduler {
   readonly confirmations: TrialReport[] = [];
-  readonly notCovered: string[] = [];
+  readonly gaps = new SweepGaps();
   /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
   readonly expected: string[] = [];
   readonly equivalent = { count: 0, points: [] as string[] };
   /** The faults whose selected trials and confirmations have all run. */
   readonly finishedFaults = new Set<AppFaultName>();
-  readonly untestedPairs: TestProgress['untestedPairs'][number][] = [];
   readonly #stoppedFaults = new Set<AppFaultName>();
   readonly #testbed: Testbed;
   readonly #baseline: Baseline;
@@ -90,7 +91,8 @@ export class Scheduler {
   readonly #causes = new KnownCauses();
   readonly #notes: LiveNotes;
   readonly #rankOf: (plan: TrialSpec) => number;
-  #overlaps: readonly FinishedTrial[] = [];
+  /** The single trials of `overlap`. They show whether the program waits for its lock. */
+  #overlaps: Trials = Promise.resolve([]);
   #jobs = 1;
 
   constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState) {
@@ -130,13 +132,9 @@ export class Scheduler {
     });
     try {
       const announced = announceServerTrials(this.#testbed, this.#baseline, this.#options);
-      const runs: Promise<void>[] = [];
-      for (const fault of faults) {
-        // The earlier faults show whether the program waits for its lock, and whether it needs it.
-        const ready = Promise.all([announced, ...(fault === 'waiter' ? runs : [])]);
-        runs.push(ready.then(() => this.#finishFault(fault)));
-      }
+      const runs = faults.map((fault) => announced.then(() => this.#finishFault(fault)));
       await this.#settle([...opened, ...runs]);
+      for (const fault of faults) await this.#repeatBreach(fault);
     } finally {
       clearInterval(ticker);
       if (performance.now() >= this.#options.endsAtMs)
@@ -167,10 +165,13 @@ export class Scheduler {
   }
 
   async #runFault(fault: AppFaultName): Promise<void> {
-    if (fault === 'waiter' && !mayWait(this.#baseline, this.#overlaps)) return;
+    if (fault === 'waiter' && !mayWait(this.#baseline, await this.#overlaps)) return;
     const { only } = this.#options;
-    if (only === undefined) await this.#followUp(fault, await this.#runPlanned(fault));
-    else {
+    if (only === undefined) {
+      const singles = this.#runPlanned(fault);
+      if (fault === 'overlap') this.#overlaps = singles;
+      await this.#followUp(fault, await singles);
+    } else {
       const plans: TrialSpec[] = [];
       const runSingle = (plan: TrialSpec): Promise<FinishedTrial> =>
         this.#queue.submit({ fault, rank: urgent }, (pool) => this.#runTrial(pool, plan));
@@ -184,12 +185,23 @@ export class Scheduler {
     await this.#confirming(() => this.#confirm(fault));
   }
 
+  /** A breach was only a warning, but a later trial has shown that the data depends on the lock. */
+  async #repeatBreach(fault: AppFaultName): Promise<void> {
+    const reports = this.#reports.get(fault) ?? [];
+    const trial = reports.find(({ breaches }) => breaches !== undefined);
+    if (!trial || !failsOnBreach(fault, this.#baseline.namedFaults, this.trials)) return;
+    const again = failures(reports).length > 0 ? undefined : await this.#runOne(trial);
+    if (again?.report.outcome !== 'violated') return;
+    reports[reports.indexOf(trial)] = again.report;
+    await this.#confirm(fault);
+  }
+
   #runPlanned(fault: AppFaultName): Trials {
     const { shard } = this.#options;
     const planned = planTrials([fault], this.#baseline);
     const { maxPoints } = limitsFor(fault, this.#options, this.#baseline);
     const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
-    this.#noteLimit(
+    this.gaps.noteLimit(
       planned.length - specs.length,
       planned.length,
       `${fault} point`,
@@ -197,7 +209,7 @@ export class Scheduler {
     );
     const isStable = ({ point }: TrialSpec): boolean =>
       this.#baseline.stable.some((one) => isSamePoint(one, point));
-    if (fault !== 'waiter' || this.#baseline.namesWaiter === true)
+    if (testTraitsOf(fault).mayBeLeftOut !== 'always' || this.#baseline.namedFaults.includes(fault))
       this.expected.push(...specs.filter(isStable).map(trialId));
     const own = specs.filter((spec) => isInShard(spec, shard));
     return this.#runEach(fault, 'point', new DistinctTrials(own, []));
@@ -205,10 +217,10 @@ export class Scheduler {
 
   async #followUp(fault: AppFaultName, singles: readonly FinishedTrial[]): Promise<void> {
     const finished = [...singles];
-    if (fault === 'overlap') this.#overlaps = singles;
     const seen = new Set<string>();
     const { maxPairs } = limitsFor(fault, this.#options, this.#baseline);
-    if (strategyOf(fault).pairsAtEveryPoint) this.#noteUnreached(fault, singles);
+    if (strategyOf(fault).pairsAtEveryPoint)
+      this.gaps.noteUnreached(fault, singles, this.#baseline.points);
     for (;;) {
       const plans = (strategyOf(fault).followUps?.(finished) ?? []).filter(
         (plan) => !seen.has(trialId(plan)),
@@ -220,9 +232,9 @@ export class Scheduler {
       const batch = new DistinctTrials(plans, finished);
       if (arePairs) batch.limit(maxPairs);
       finished.push(...(await this.#runEach(fault, noun, batch)));
-      if (arePairs) this.#noteUntestedPairs(fault, batch.excluded + batch.pending.length);
+      if (arePairs) this.gaps.noteUntestedPairs(fault, batch.excluded + batch.pending.length);
       if (batch.pending.length > 0) return;
-      this.#noteLimit(batch.excluded, plans.length, `${fault} ${noun}`, '--max-pairs');
+      this.gaps.noteLimit(batch.excluded, plans.length, `${fault} ${noun}`, '--max-pairs');
     }
   }
 
@@ -256,7 +268,9 @@ export class Scheduler {
       const reason = this.#reasonToStop(fault) ?? 'the test ended early';
       if (pending.length > 0) {
         this.#stoppedFaults.add(fault);
-        this.notCovered.push(`${amount(pending.length, `${fault} ${noun}`)} not run (${reason}).`);
+        this.gaps.notCovered.push(
+          `${amount(pending.length, `${fault} ${noun}`)} not run (${reason}).`,
+        );
       }
     }
   }
@@ -264,7 +278,8 @@ export class Scheduler {
   /** @returns undefined if it has stopped */
   async #runOne(plan: TrialSpec): Promise<FinishedTrial | undefined> {
     const { fault } = plan;
-    const result = await this.#queue.submit({ fault, rank: this.#rankOf(plan) }, async (pool) => {
+    const ticket = { fault, rank: this.#rankOf(plan), isPair: plan.pair !== undefined };
+    const result = await this.#queue.submit(ticket, async (pool) => {
       if (this.#reasonToStop(fault) !== undefined) return undefined;
       const place = `${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`;
       this.#show(place);
@@ -305,7 +320,7 @@ export class Scheduler {
     const leftMs = this.#options.endsAtMs - performance.now();
     const options = {
       isFresh: !shares,
-      isStrict: plan.fault === 'waiter' && isStrictWithWaiter(this.#baseline, this.trials),
+      isStrict: failsOnBreach(plan.fault, this.#baseline.namedFaults, this.trials),
       observer: this.#options.observer,
       naturalExpiry,
       maxLeaseMs: isReported ? undefined : this.#testbed.file.lock.maxLease,
@@ -324,8 +339,10 @@ export class Scheduler {
 
     const { failFast, maxPairs, only } = this.#options;
     if (failFast && this.results.some(isExplainedFailure)) return '--fail-fast';
-    const isOneOfMany = this.#testbed.file.pair !== undefined && (maxPairs ?? only) === undefined;
-    return isOneOfMany && fault === 'overlap' ? this.#causes.reasonToStop : undefined;
+    // Operations have many combinations, and each trial of a worker or a leader waits for its timers.
+    const isOneOfMany = this.#testbed.file.pair !== undefined && fault === 'overlap';
+    const isSlow = isOneOfMany || this.#baseline.kind === 'looping';
+    return isSlow && (maxPairs ?? only) === undefined ? this.#causes.reasonToStop : undefined;
   }
 
   async #confirm(fault: AppFaultName): Promise<void> {
@@ -366,27 +383,5 @@ export class Scheduler {
       reports[index] = { ...trial, unrepeated: trial.unrepeated ?? obstacle(trial) };
       this.#notes.addFindings(reports[index]);
     }
-  }
-
-  #noteUntestedPairs(fault: AppFaultName, count: number): void {
-    if (count > 0) this.untestedPairs.push({ fault, count });
-  }
-
-  #noteLimit(left: number, total: number, noun: string, flag: string): void {
-    const note = `${left} of ${amount(total, noun)} not run. Raise ${flag} to include them.`;
-    if (left > 0) this.notCovered.push(note);
-  }
-
-  #noteUnreached(fault: AppFaultName, singles: readonly FinishedTrial[]): void {
-    const unreached = singles
-      .filter(({ report }) => report.takeover && report.timing === undefined)
-      .flatMap(({ outcome: { pairs = [] } }) =>
-        this.#baseline.points.filter((point) => !pairs.some((one) => isSamePoint(one, point))),
-      );
-    this.#noteUntestedPairs(fault, unreached.length);
-    if (unreached.length > 0)
-      this.notCovered.push(
-        `${amount(unreached.length, `${fault} pair`)} not reached: instance B did not send the expected request, or was blocked.`,
-      );
   }
 }

@@ -1,10 +1,10 @@
 /** Collects the facts of a test from its parts. `domain/result` judges them. */
 import { actionText } from '../file/actions.ts';
-import type { AppProblem, AppReport, TestScope } from '../../domain/run/app-report.ts';
+import type { AppProblem, AppReport } from '../../domain/run/app-report.ts';
 import { invariantVerdicts } from '../../domain/run/app-verdicts.ts';
 import { amount, listOf } from '../../domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
-import { invariantsOf, serialRules } from '../file/schema.ts';
+import { invariantsOf, serialRules, hasOnlySerial } from '../file/schema.ts';
 import { planTrials } from '../strategies/registry.ts';
 import {
   acrossPairs,
@@ -22,7 +22,7 @@ import { withTestOutcome, type TestEnding } from '../../domain/result/of-test.ts
 import { lockAnswers } from '../../domain/run/app-answers.ts';
 import { processTable } from '../../platform/processes/system-table.ts';
 import type { TestFacts } from '../../domain/result/test-facts.ts';
-import type { PartProgress, TestProgress } from '../../domain/run/test-progress.ts';
+import type { PartProgress, TestProgress, TestScope } from '../../domain/run/test-progress.ts';
 import { lockTiming } from './lock-timing.ts';
 
 export function reportOf(
@@ -109,7 +109,7 @@ function* gapsOf(request: TestRequest, state: TestState): Iterable<string> {
   yield* [caveats, serialRules(file).length > 0 ? uncompared : [], plan?.notCovered ?? []].flat();
   yield* textsOf(state, ({ part, blindness, baseline, trials, scheduler }) => [
     ...(baseline ? coverageGaps(baseline, trials, request, scheduler?.equivalent.points) : []),
-    ...(scheduler?.notCovered ?? []),
+    ...(scheduler?.gaps.notCovered ?? []),
     ...(part.surveyed && blindness ? [`${blindness.message}.`] : []),
   ]);
   const renamed = listOf(runs.flatMap(({ baseline }) => baseline?.renamed ?? []));
@@ -157,17 +157,16 @@ function unobservable(): readonly string[] | undefined {
 function testProgress(request: TestRequest, state: TestState): TestProgress {
   const { file, namedFaults, isDefault = false, lockSystem } = request;
   const schedulers = state.runs.flatMap(({ scheduler }) => scheduler ?? []);
-  const isSerialOnly = file.invariants.every(
-    (one) => (one.serial ?? one['no-errors']) !== undefined,
-  );
   return {
     namedFaults,
     isDefault,
     hasLockService: lockSystem !== undefined,
-    serialOnly: isSerialOnly ? serialRules(file).map(({ name, under }) => ({ name, under })) : [],
+    serialOnly: hasOnlySerial(file)
+      ? serialRules(file).map(({ name, under }) => ({ name, under }))
+      : [],
     parts: state.runs.map((run) => partProgress(run, request, state)),
     expectedTrials: schedulers.flatMap(({ expected }) => expected),
-    untestedPairs: schedulers.flatMap(({ untestedPairs }) => untestedPairs),
+    untestedPairs: schedulers.flatMap(({ gaps }) => gaps.untestedPairs),
   };
 }
 

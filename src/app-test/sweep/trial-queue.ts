@@ -5,6 +5,8 @@ export interface Ticket {
   readonly fault: AppFaultName;
   /** Among the trials of a fault, the lowest runs first. A negative one goes before any other fault. */
   readonly rank: number;
+  /** It waits until no fault has a single trial left. */
+  readonly isPair?: boolean;
   /** Nothing else may run meanwhile. */
   readonly alone?: boolean;
 }
@@ -64,7 +66,12 @@ export class TrialQueue<Slot> {
     if (aborted)
       for (const { cancel } of this.#waiting.splice(0)) cancel(this.#failure.signal.reason);
     if (this.#free.length === 0) return;
-    this.#waiting.sort((a, b) => this.#turnOf(a) - this.#turnOf(b) || a.rank - b.rank);
+    this.#waiting.sort(
+      (a, b) =>
+        Number(a.isPair ?? false) - Number(b.isPair ?? false) ||
+        this.#turnOf(a) - this.#turnOf(b) ||
+        a.rank - b.rank,
+    );
     for (const entry of [...this.#waiting]) {
       const isExclusive = [entry, ...this.#running].some(({ alone }) => alone === true);
       const slot = isExclusive && this.#running.size > 0 ? undefined : this.#free.pop();

@@ -18,7 +18,7 @@ import { apply } from '../engine/apply.ts';
 import { wasAlreadySent } from '../explain/already-sent.ts';
 import { explain } from '../explain/explain.ts';
 import { trialTimeline } from '../explain/timeline.ts';
-import { invariantsOf } from '../file/schema.ts';
+import { invariantsOf, hasOnlySerial, serialRules } from '../file/schema.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { hasKeptState } from '../reuse/kept-state.ts';
@@ -35,6 +35,8 @@ import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
 import { strategyOf } from '../strategies/registry.ts';
 import { showsNotApplicable } from '../../domain/result/trial.ts';
 import { lockIntervals } from './lock-timing.ts';
+import { rulesUnder } from '../record/result.ts';
+import { namesOfFault } from '../../domain/run/app-faults.ts';
 
 export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'> {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
@@ -72,10 +74,11 @@ export async function runTrial(
 function execute(
   testbed: Testbed,
   baseline: Baseline,
-  { fault, point, timing, variant, pair, delayMs }: TrialSpec,
+  { fault, point, timing, variant, pair, target, delayMs }: TrialSpec,
   options: TrialOptions,
 ): Promise<FinishedTrial> {
-  const plan = { fault, point, timing, variant, pair, delayMs, operations: baseline.operations };
+  const { operations } = baseline;
+  const plan = { fault, point, timing, variant, pair, target, delayMs, operations };
   const startedMs = performance.now();
   const folder = folderOf(plan, options);
   const trial = new TrialExecutor(testbed, baseline, { ...options, fault: plan.fault, folder });
@@ -86,6 +89,7 @@ function execute(
       ...completed(recordTrial(trial), outcome),
       maxLeaseMs: options.maxLeaseMs,
       isStrict: options.isStrict,
+      ...demandsOn(fault, baseline, testbed.file),
     };
     const verdict = judgeTrial(facts, trial.basis.reference, (cell) => trial.reveal(cell));
     const { violations } = verdict;
@@ -98,6 +102,8 @@ function execute(
       ...resultOf(record, verdict, trial),
       ...faultEffects(trial, plan),
       ...lockIntervals(record),
+      dropped: (outcome.dropped ?? outcome.disturbed) ? true : undefined,
+      renewal: outcome.renewal,
       breaches: verdict.breaches,
       exercised: verdict.exercised,
       warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,
@@ -124,6 +130,18 @@ function execute(
       interleaving,
     };
   });
+}
+
+function demandsOn(
+  fault: TrialSpec['fault'],
+  { faults, namedFaults }: Baseline,
+  file: Testbed['file'],
+): Pick<TrialFacts, 'testsPause' | 'needsSerialData'> {
+  const isUnchecked = hasOnlySerial(file) && rulesUnder(serialRules(file), [fault]).length === 0;
+  return {
+    testsPause: faults.includes('pause'),
+    needsSerialData: isUnchecked && namedFaults.includes(fault) && !!testTraitsOf(fault).aborts,
+  };
 }
 
 function faultEffects(
@@ -172,7 +190,7 @@ async function play(
     const isNamed = namedFaults.includes(plan.fault);
     const hasLockService = trial.testbed.lock !== undefined;
     return showsNotApplicable(problem, plan.fault, { isNamed, hasLockService })
-      ? notReached(problem.message)
+      ? { ...notReached(problem.message), dropped: true }
       : { outcome: 'inconclusive', problem };
   }
 }
@@ -205,10 +223,11 @@ function interferenceIn(
 
 /** Adds what the strategy established. */
 function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): TrialFacts {
-  const { outcome, note, problem, need, disturbed, evidence = [], exercised = [] } = result;
+  const { outcome, note, problem, need, countsAs, disturbed } = result;
+  const { evidence = [], exercised = [] } = result;
   return {
     ...record,
-    ending: { outcome, note, problem, need, disturbed },
+    ending: { outcome, note, problem, need, countsAs, disturbed },
     evidence: [...record.evidence, ...evidence],
     observed: [record.observed, result.violation ?? []].flat(),
     checked: [...exercised, ...record.checked],
@@ -217,14 +236,15 @@ function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): 
 
 function resultOf(
   record: TrialRecord,
-  { outcome, note, problem, need }: TrialVerdict,
+  { outcome, note, problem, need, fault }: TrialVerdict,
   { testbed: { file }, basis }: TrialExecutor,
 ): Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'> {
   if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
-  const { fault } = record;
+  const names = [fault, record.fault].flatMap(namesOfFault);
   const { violations, steps } = explain(record, basis.reference);
   const reasonFor = ({ invariant }: Violation): string | undefined =>
-    file.tolerate.find((risk) => risk.invariant === invariant && risk.fault === fault)?.reason;
+    file.tolerate.find((risk) => risk.invariant === invariant && names.includes(risk.fault))
+      ?.reason;
   const isAlreadySent = ({ invariant }: Violation): boolean =>
     record.violations.some((one) => one.invariant === invariant && wasAlreadySent(record, one));
   const reported = violations.map((one): Violation => ({

@@ -91,7 +91,9 @@ export const sessionGraceMs = 4000;
 export const maxNaturalLeaseMs = 10_000;
 /** `cut`: silence beyond the length of the critical section. A is then taken to wait for the lock service. */
 export const cutOffSilenceMs = 200;
-/** `waiter`: B reacts to its fault. A then releases the lock. */
+/** `waiter`, `lock-request`: B reacts to its fault. A then releases the lock. */
 export const waiterReactionMs = 300;
-/** `waiter`: the longest lease that B outwaits, by default and if the user named the fault. */
+/** `slow-holder`: a step takes this many leases. A client that still has its lock then renews it. */
+export const slowHolderLeases = 1.25;
+/** The longest lease that a waiter or a slow holder outwaits, by default and if the user named the fault. */
 export const maxOutwaitedLeaseMs = { implied: 10_000, named: 120_000 };

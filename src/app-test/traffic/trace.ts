@@ -43,6 +43,8 @@ export interface Exchange {
   overtaken?: boolean;
   /** The record of a lock that it addressed while the other actor held it. */
   busyRecord?: string | undefined;
+  /** Its server has the keys of the lock, even if the file calls it a dependency. */
+  isAtLockServer?: true;
   /** Set if the lock is a row in the database that received this request. */
   tableUse?: TableUse;
   /** There, the writes of the transaction that this request committed, including itself. */

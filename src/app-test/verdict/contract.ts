@@ -45,7 +45,7 @@ export function breachesOf(facts: TrialFacts, reference: Reference): readonly Re
   ];
 }
 
-/** Only the schedule of `waiter` can observe this breach. */
+/** Only a strategy can observe this breach. */
 export function isLackOfProgress({ kind, invariant }: RecordedViolation): boolean {
   return kind === 'lock' && invariant === 'progress';
 }
@@ -90,6 +90,16 @@ function workWithoutGrant(name: InstanceName, facts: TrialFacts): RecordedViolat
     attempt,
     first,
   ]);
+}
+
+/** Whether an instance did all its work while the server showed no grant to it. */
+export function worksWithoutLock(facts: TrialFacts): boolean {
+  return (['A', 'B'] as const).some((name) => {
+    const work = sentBy(name, facts).filter(
+      (one) => one.guarded && !one.idle && !isGrantedAt(facts, one, one.atMs),
+    );
+    return work.length > 0 && isWorkOfHolder(work, facts);
+  });
 }
 
 function failedAttemptBefore(
@@ -204,7 +214,12 @@ function deletedByRenewal(
     !facts.requests.some(
       ({ signature, lockEffect }) => lockEffect && signature === release.signature,
     );
-  if (!isInVain && !renewals.includes(removal.signature)) return undefined;
+  const isRepeated = write.guarded === true && release?.signature === removal.signature;
+  const followsRenewal = later.some(
+    (one) => renewals.includes(one.signature) && one.atMs < removal.atMs,
+  );
+  const signs = [isInVain, isRepeated && followsRenewal, renewals.includes(removal.signature)];
+  if (!signs.some(Boolean)) return undefined;
   const detail = `${instance} sent ${shortRequest(write.text)} without holding ${name}`;
   const text = `A renewal deleted the lock: ${shortRequest(removal.text)} removed ${name}, and ${instance} continued as its holder.`;
   return breach('no-effect-without-grant', detail, { code: 'renewal-deletes-lock', text }, [

@@ -17,13 +17,18 @@ import type { Reference } from './reference.ts';
 import { responseFields, serialViolation, undecidedProblem } from './serial-findings.ts';
 import { judgeSerial, SerialCheck } from './serial.ts';
 import type { ViolationCause } from '../../domain/run/violation.ts';
-import { breachesOf, isLackOfProgress } from './contract.ts';
+import { breachesOf, isLackOfProgress, worksWithoutLock } from './contract.ts';
 import { listOf } from '../../domain/amount.ts';
+import { asItHappened, staleWorkers } from './actual-fault.ts';
+import { isUnder } from '../../domain/run/app-faults.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export interface TrialVerdict extends Pick<
   TrialReport,
   'outcome' | 'note' | 'problem' | 'need' | 'breaches'
 > {
+  /** The fault under which it was judged. */
+  readonly fault: TrialFacts['fault'];
   readonly violations: readonly RecordedViolation[];
   /** The invariants that the trial could have violated. */
   readonly exercised: readonly string[];
@@ -47,12 +52,13 @@ const lockInvariants: readonly string[] = [
 ];
 
 export function judgeTrial(
-  facts: TrialFacts,
+  planned: TrialFacts,
   reference: Reference,
   reveal: Reveal = (cell) => `(digest ${cell.slice(0, 10)})`,
 ): TrialVerdict {
   const { lock, renewals } = reference.baseline;
-  const judgements = facts.ending.disturbed === true ? [] : judgementsOf(facts, reference, reveal);
+  const facts = asItHappened(planned);
+  const judgements = judgementsOf(facts, reference, reveal);
   const isProven = (invariant: string): boolean =>
     lock !== 'guessed' || !lockInvariants.includes(invariant);
   const found = judgements.flatMap(({ violation }) => violation ?? []);
@@ -73,6 +79,7 @@ export function judgeTrial(
   const breaches = judgements.flatMap(({ breach }) => breach ?? []);
   return {
     ...ending,
+    fault: facts.fault,
     ...(violations.length > 0 && { outcome: 'violated' }),
     need: endedWritingSession(facts) ? 'crash' : facts.ending.need,
     violations,
@@ -114,16 +121,18 @@ function judgementsOf(
     .filter((one) => !isLackOfProgress(one))
     .map((violation) => ({ violation }));
   const breaches = breachesOf(facts, reference);
-  // A waiter that begins too early overlaps with the holder.
+  // An instance that works without the lock overlaps with the holder.
+  const overlaps = breaches.length > 0 || worksWithoutLock(facts);
   const rules = reference.baseline.serial.map((rule): SerialRule =>
-    breaches.length > 0 && rule.under.includes('overlap')
-      ? { ...rule, under: [...rule.under, 'waiter'] }
+    overlaps && testTraitsOf(facts.fault).testsClient && isUnder(rule, 'overlap')
+      ? { ...rule, under: [facts.fault] }
       : rule,
   );
   const ofData = [
     ...observed.filter(({ violation }) => violation.kind !== 'lock'),
     ...rules.map((rule) => judgeRule(rule, facts, reference, reveal)),
   ];
+  if (facts.ending.disturbed === true) return ofData.flatMap((one) => unplannedDamage(one, facts));
   const fails = facts.isStrict === true || ofData.some(({ violation }) => violation);
   return [
     ...ofData,
@@ -136,6 +145,16 @@ function judgementsOf(
       ? {}
       : { problem: leaderless },
   ];
+}
+
+/** The test does not include the fault that the delay turned into, such as a timeout. */
+function unplannedDamage(
+  { violation }: InvariantResult,
+  { ending }: TrialFacts,
+): InvariantResult[] {
+  if (violation === undefined) return [];
+  const warning = `${violation.invariant} was violated after fencepost's delay had become a fault of its own: ${ending.note ?? ''}`;
+  return [{ warning }];
 }
 
 /** The program may be correct without its lock. */
@@ -156,9 +175,26 @@ function judgeRule(
   reveal: Reveal,
 ): InvariantResult {
   const { result, oneProcess, fault } = facts;
-  const applies = rule.under.includes(endedWritingSession(facts) ? 'crash' : fault);
-  if (result?.changes === undefined || !applies || !reference.seesWork(rule.ignore)) return {};
-  const check = new SerialCheck(rule, { result, oneProcess, hasFault: hasFault(facts) }, reference);
+  if (result?.changes === undefined || !reference.seesWork(rule.ignore)) return {};
+  const trial = { result, oneProcess, hasFault: hasFault(facts), stale: staleWorkers(facts) };
+  const compare = (): InvariantResult =>
+    compareWithSerial(new SerialCheck(rule, trial, reference), facts, reveal);
+  if (isUnder(rule, endedWritingSession(facts) ? 'crash' : fault)) return compare();
+  if (facts.needsSerialData !== true) return {};
+  const compared = compare();
+  return compared.violation ? { problem: uncheckedDifference(rule, fault) } : compared;
+}
+
+function uncheckedDifference({ name, under }: SerialRule, fault: string): AppProblem {
+  return {
+    code: 'invariant-unchecked',
+    message: `${fault} left other data than any serial run, and no invariant says whether that is acceptable`,
+    hint: `Add an invariant that must be satisfied after this fault, or set in ${name}: under: [${[...under, fault].join(', ')}]`,
+  };
+}
+
+function compareWithSerial(check: SerialCheck, facts: TrialFacts, reveal: Reveal): InvariantResult {
+  const { rule } = check;
   const verdict = judgeSerial(check);
   const checked = rule.name;
   if (verdict.result === 'held') {

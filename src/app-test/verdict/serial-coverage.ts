@@ -5,6 +5,8 @@ import { type SerialRule, rulesUnder } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
 import { listOf } from '../../domain/amount.ts';
+import { isUnder } from '../../domain/run/app-faults.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 type Treatment = 'masked' | 'lock' | 'renamed';
 
@@ -82,9 +84,9 @@ export function serialGaps(
     )
     .map(({ channel }) => `"${channel}"`);
   return serial.flatMap((rule) => {
-    // Under `waiter`, it applies whenever the lock fails to keep B out.
+    // Under a fault of the lock client, it applies whenever an instance works without the lock.
     const unchecked = faults.filter(
-      (fault) => fault !== 'waiter' && !rule.under.some((one) => one === fault),
+      (fault) => testTraitsOf(fault).mayBeLeftOut !== 'always' && !isUnder(rule, fault),
     );
     const ignored = ignoredText(reference, rule);
     return [

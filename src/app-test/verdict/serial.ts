@@ -25,6 +25,8 @@ import { WriteKinds, writtenBy } from './writes.ts';
 export interface SerialTrial extends JudgedTrial {
   /** fencepost did something that can make a correct operation fail after its work. */
   readonly hasFault: boolean;
+  /** These worked after their lease. Many clients then throw at the release, which undoes nothing. */
+  readonly stale?: readonly InstanceName[];
 }
 
 /** The comparison of a trial with one serial run. */
@@ -162,7 +164,8 @@ export class SerialCheck {
     const isLost =
       participation.isComplete(name) &&
       !this.reference.hasData(result, ['AB', 'BA'], this.#covers, oneProcess);
-    return isLost ? 'maybe' : 'yes';
+    if (!isLost) return 'yes';
+    return this.trial.stale?.includes(name) === true ? 'no' : 'maybe';
   }
 
   #doubtAbout(

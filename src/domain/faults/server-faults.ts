@@ -31,6 +31,8 @@ function serverTrials(heading: string): TestTraits {
     isDefault: false,
     needsLock: true,
     aborts: undefined,
+    testsClient: false,
+    formOf: undefined,
     mayBeLeftOut: 'never',
   };
 }

@@ -76,7 +76,11 @@ export interface TestTraits {
   /** B must be able to take over a recognized lock. */
   readonly needsLock: boolean;
   /** The instance whose work it can abort. A correct program may then leave other data than in a serial run. */
-  readonly aborts: 'A' | 'B' | undefined;
+  readonly aborts: 'A' | 'B' | 'either' | undefined;
+  /** Its trials aim at the lock client, so a breach of the contract can fail them without damage to the data. */
+  readonly testsClient: boolean;
+  /** A fault of which it is a milder form. `under` and `tolerate` for that one cover it too. */
+  readonly formOf: string | undefined;
   /**
    * When a test can pass without a conclusive trial of it. A fault that the user named is never left out.
    * - `always`: many programs do not behave as it requires

@@ -3,13 +3,14 @@ import { testTraitsOf } from '../faults/table.ts';
 import { isFailure } from '../run/app-verdicts.ts';
 import { isRequired, isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
 import { isUntested } from './trial.ts';
+import { whyNoTrial } from './untested.ts';
 
 export function withoutUnusedFaults(test: TestFacts): TestFacts {
   const { isDefault } = progressOf(test);
   const unused = test.faults.filter((fault) => isUnused(test, fault));
   const skipped = unused.map((fault) => {
     const first = test.trials.find((trial) => trial.fault === fault);
-    const reason = first?.note ?? 'the program was not seen to wait for its lock';
+    const reason = first?.note ?? whyNoTrial(fault);
     return { fault, reason, lacksPermission: false };
   });
   // Most programs never wait, and a default test needs no line about that.

@@ -15,6 +15,7 @@ import {
 } from './test-facts.ts';
 import { preventsPass, trialProblem, showsNeedForLock } from './trial.ts';
 import { untestedFaults } from './untested.ts';
+import { isUnder } from '../run/app-faults.ts';
 
 export interface TestProblems {
   readonly all: readonly AppProblem[];
@@ -84,7 +85,7 @@ function trialProblems(test: TestFacts, part: PartProgress): readonly AppProblem
   });
 }
 
-/** A faulty waiter is a violation once the data is known to need the lock. Another shard may have shown that. */
+/** A faulty lock client is a violation once the data is known to need the lock. Another shard may have shown that. */
 function unjudgedBreaches(test: TestFacts, part: PartProgress): readonly AppProblem[] {
   const trials = trialsOf(part, test.trials);
   if (test.merged === undefined || !trials.some(showsNeedForLock)) return [];
@@ -92,9 +93,7 @@ function unjudgedBreaches(test: TestFacts, part: PartProgress): readonly AppProb
   return trials
     .filter(
       ({ fault, breaches }) =>
-        breaches !== undefined &&
-        testTraitsOf(fault).need === 'wait' &&
-        !namedFaults.includes(fault),
+        breaches !== undefined && testTraitsOf(fault).testsClient && !namedFaults.includes(fault),
     )
     .map(({ fault }) => ({
       code: 'invariant-unchecked',
@@ -143,14 +142,17 @@ function lostTrial(id: string, { merged }: TestFacts): AppProblem {
   };
 }
 
-/** A fault that the user named cannot pass on the lock alone, if the file asks for a check of the data. */
+/**
+ * A fault that the user named cannot pass on the lock alone, if the file asks for a check of the data.
+ * A fault that aborts the work has its data compared in each trial instead.
+ */
 function uncheckedFaults(test: TestFacts): readonly AppProblem[] {
   const { namedFaults, serialOnly } = progressOf(test);
   const [rule] = serialOnly;
   if (rule === undefined || test.origin?.only !== undefined) return [];
   return namedFaults
     .filter((fault) => test.faults.includes(fault) && testTraitsOf(fault).aborts === undefined)
-    .filter((fault) => !serialOnly.some(({ under }) => under.includes(fault)))
+    .filter((fault) => !serialOnly.some((one) => isUnder(one, fault)))
     .map((fault) => ({
       code: 'invariant-unchecked',
       message: `no invariant checks the data under ${fault}`,

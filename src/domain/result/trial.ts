@@ -59,3 +59,15 @@ export function failures(trials: readonly TrialReport[]): readonly Violation[] {
 export function showsNeedForLock({ need, violations }: TrialReport): boolean {
   return need === 'lost-lease' && violations.some(({ kind }) => kind !== 'lock');
 }
+
+/** Two instances cannot always show the damage that a faulty lock client does. Other trials can show that the data depends on the lock. */
+export function failsOnBreach(
+  fault: string,
+  namedFaults: readonly string[],
+  trials: readonly TrialReport[],
+): boolean {
+  return (
+    testTraitsOf(fault).testsClient &&
+    (namedFaults.includes(fault) || trials.some(showsNeedForLock))
+  );
+}

@@ -17,14 +17,23 @@ export function untestedFaults(
 
 function whyUntested(fault: string, trials: readonly TrialReport[]): AppProblem {
   if (trials.some(isAcceptable)) return nothingChecked(trials);
-  return testTraitsOf(fault).need === 'wait' ? noWaiter(trials) : nothingTested(trials);
+  return testTraitsOf(fault).mayBeLeftOut === 'always'
+    ? notApplicable(fault, trials)
+    : nothingTested(trials);
 }
 
-function noWaiter([first]: readonly TrialReport[]): AppProblem {
+/** For a fault that applies only to some programs. */
+export function whyNoTrial(fault: string): string {
+  return testTraitsOf(fault).need === 'wait'
+    ? 'the program was not seen to wait for its lock'
+    : 'it requires a job, or a request, that works under a lease and then releases it';
+}
+
+function notApplicable(fault: string, [first]: readonly TrialReport[]): AppProblem {
   return {
     code: 'point-not-reached',
-    message: `no waiter trial was conclusive: ${first?.note ?? 'the program does not release its lock'}`,
-    hint: 'This fault requires a program that waits for a busy lock, and releases it after its work. To leave it out, list the others under "faults".',
+    message: `no ${fault} trial was conclusive: ${first?.note ?? whyNoTrial(fault)}`,
+    hint: 'To leave this fault out, list the others under "faults".',
   };
 }
 

@@ -39,27 +39,40 @@ export function lockAnswers({
   const lostLease = answerOf(trials.filter(testsWrites), staleWrites, []);
   // The trial that is missing may be the only one with a stale write.
   const isOpen = lostLease.verdict === 'held' && problems.length > 0;
+  const client = answerOf(trials.filter(testsClient), findings.filter(concernsClient), breaches);
+  const isClientOpen =
+    client.verdict === 'held' &&
+    droppedClientTrials(trials).some(({ fault }) => !client.faults?.includes(fault));
   return {
-    client: answerOf(trials.filter(testsClient), findings.filter(concernsClient), breaches),
+    client: isClientOpen ? { ...client, verdict: 'not-exercised' } : client,
+    renewal: trials.find(({ renewal }) => renewal)?.renewal,
     lostLease: isOpen ? { ...lostLease, verdict: 'not-exercised' } : lostLease,
   };
 }
 
+/** Any of them may have been the one that shows a breach. */
+export function droppedClientTrials(trials: readonly TrialReport[]): readonly TrialReport[] {
+  return trials.filter(({ fault, dropped }) => dropped && testTraitsOf(fault).testsClient);
+}
+
 function answerOf(
-  { length: trials }: readonly TrialReport[],
+  tested: readonly TrialReport[],
   findings: readonly Finding[],
   breaches: readonly ViolationCause[],
 ): LockAnswer {
+  const trials = tested.length;
+  const faults = [...new Set(tested.map(({ fault }) => fault))];
   const proven = findings.filter(
     ({ confirmed, tolerated }) => confirmed || tolerated !== undefined,
   );
   const all = proven.length > 0 ? proven.flatMap(({ cause }) => cause ?? []) : breaches;
   const causes = all.filter((one) => all.find(({ code }) => code === one.code) === one);
-  if (proven.length + breaches.length > 0) return { verdict: 'violated', trials, causes };
+  if (proven.length + breaches.length > 0) return { verdict: 'violated', trials, faults, causes };
   // An unconfirmed violation is no evidence either way.
   return {
     verdict: trials > 0 && findings.length === 0 ? 'held' : 'not-exercised',
     trials,
+    faults,
     causes,
   };
 }

@@ -1,12 +1,22 @@
 /** How `fencepost test` selects and varies its faults. `domain/faults` declares them. */
-import { appFaultNames, isCustomFault } from '../faults/table.ts';
+import { appFaultNames, isCustomFault, testTraitsOf } from '../faults/table.ts';
 import type { CustomFault } from './server-command.ts';
 
 /** One of `appFaultNames`, or a fault of a context. */
 export type AppFaultName = string;
 
-/** In `--fault` and `faults:`, it selects every fault that applies. */
+/** In `--fault`, `faults:` and `under`, it selects every fault that applies. */
 export const allFaults = 'all';
+
+/** The names by which `under` and `tolerate` can refer to a fault. */
+export function namesOfFault(fault: AppFaultName): readonly string[] {
+  return [fault, testTraitsOf(fault).formOf ?? []].flat();
+}
+
+/** Whether a `serial` invariant is checked under this fault. */
+export function isUnder({ under }: { readonly under: readonly string[] }, fault: string): boolean {
+  return [allFaults, ...namesOfFault(fault)].some((name) => under.includes(name));
+}
 
 /** The faults that `test` can run. A built-in name keeps its meaning, even if a context uses it. */
 export function appFaultsWith(defined: readonly CustomFault[] = []): readonly AppFaultName[] {
@@ -36,6 +46,11 @@ export const trialVariants = [
   'rival-leaves',
   'disconnected',
   'early-release',
+  'holder-error',
+  'holder-lost-reply',
+  'waiter-delay',
+  'waiter-error',
+  'waiter-lost-reply',
 ] as const;
 export type TrialVariant = (typeof trialVariants)[number];
 
@@ -48,4 +63,9 @@ export const variantTexts: Readonly<Record<TrialVariant, string>> = {
   'rival-leaves': 'a waiter ahead leaves',
   disconnected: 'B is disconnected',
   'early-release': 'A releases as B begins to wait',
+  'holder-error': 'A gets an error',
+  'holder-lost-reply': 'A loses a reply',
+  'waiter-delay': 'B is delayed until the release',
+  'waiter-error': 'B gets an error',
+  'waiter-lost-reply': 'B loses a reply',
 };

@@ -8,11 +8,11 @@ import {
 } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
 import { shortRequest } from './short-request.ts';
-import type { CodeFrame, Violation, ViolationCause, LockAnswers } from './violation.ts';
+import type { CodeFrame, Violation, ViolationCause, LockAnswers, Renewal } from './violation.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestOrigin } from './provenance.ts';
 import type { FaultNeed } from '../faults/traits.ts';
-import type { TestProgress } from './test-progress.ts';
+import type { TestProgress, TestScope } from './test-progress.ts';
 import type { TimeRange } from '../duration.ts';
 
 export type InstanceName = 'A' | 'B';
@@ -183,11 +183,14 @@ export interface TrialSpec {
    * - `same-process`: B is a second trigger to the process of A
    * - `gives-up`: A is held until B gives up waiting
    * - `expired`: A has lost its lease to B
+   * - `holder-…`, `waiter-…`: what happens to `target`
    * - the others: what happens to B under `waiter`
    */
   readonly variant?: TrialVariant | undefined;
   /** In a pair: where B is held while A resumes. Under `error`: where A is held while B runs. */
   readonly pair?: PausePoint | undefined;
+  /** The request of the lock client that is delayed, fails or loses its reply. */
+  readonly target?: PausePoint | undefined;
   /** Under `overlap`: A is held until B has done the work under the lock, or for this long. */
   readonly delayMs?: number | undefined;
 }
@@ -214,6 +217,10 @@ export interface TrialReport extends TrialSpec {
   readonly warnings?: readonly string[] | undefined;
   /** How the lock client broke its contract, without any sign that the program depends on it. */
   readonly breaches?: readonly ViolationCause[] | undefined;
+  /** Its fault applied to the program, but the trial went wrong, as after a timeout. */
+  readonly dropped?: true | undefined;
+  /** Set by a slow holder. */
+  readonly renewal?: Renewal | undefined;
   /** How many earlier attempts could not prove the fault. */
   readonly unprovenAttempts?: number | undefined;
   /** The times between the attempts at a busy lock, and between renewals, if nothing failed. */
@@ -255,16 +262,6 @@ export interface Finding extends Violation, Pick<TrialReport, 'operations' | 'he
   readonly interleaving: readonly string[];
   readonly fix: string;
   readonly replay: string;
-}
-
-/** What the application file asked for. */
-export interface TestScope {
-  /** The operations by name, or the requests of the triggers. */
-  readonly operations: readonly string[];
-  /** `two`: the file has a second caller, or another trigger for B. */
-  readonly callers: 'one' | 'two';
-  /** What `serial` does not compare. */
-  readonly ignored: readonly string[];
 }
 
 export interface EquivalentTrials {
@@ -351,7 +348,8 @@ export function trialId({
   point,
   timing,
   variant,
-  pair,
+  target,
+  pair = target,
   operations,
   delayMs,
 }: TrialSpec): string {
@@ -365,7 +363,7 @@ export function trialId({
 
 /** The ID of the planned trial whose result led to this one, or else its own. */
 export function plannedId(id: string): string {
-  return id.replace(/:gives-up(?=@|$)|\+[^@]*/, '');
+  return id.replace(/:gives-up(?=@|$)|(?::(?:holder|waiter)-[\w-]+)?\+[^@]*/, '');
 }
 
 export const unrepeatedTexts: Readonly<Record<Unrepeated, string>> = {

@@ -20,6 +20,7 @@ const separateCauses: readonly CauseCode[] = [
   'ignored-failed-renewal',
   'renewal-retakes-lock',
   'missing-cache-entry',
+  'never-released',
 ];
 
 /**

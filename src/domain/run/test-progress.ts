@@ -30,3 +30,13 @@ export interface TestProgress {
   /** Pairs that were over the limit, did not run or were not reached. A fault can have several entries. */
   readonly untestedPairs: readonly { readonly fault: AppFaultName; readonly count: number }[];
 }
+
+/** What the application file asked for. */
+export interface TestScope {
+  /** The operations by name, or the requests of the triggers. */
+  readonly operations: readonly string[];
+  /** `two`: the file has a second caller, or another trigger for B. */
+  readonly callers: 'one' | 'two';
+  /** What `serial` does not compare. */
+  readonly ignored: readonly string[];
+}

@@ -64,6 +64,8 @@ export type CauseCode =
   | 'failed-after-wait'
   | 'waits-for-itself'
   | 'missed-wakeup'
+  | 'unused-lock'
+  | 'never-released'
   | 'missing-cache-entry'
   | 'not-excluded'
   | 'unchecked-release'
@@ -121,16 +123,29 @@ export interface Anomaly {
   readonly form?: 'upsert' | 'reread' | 'key' | 'other' | undefined;
 }
 
+/**
+ * What a client did while one step of its work took longer than the lease.
+ * - `renews`: it kept the lock, or renewed it until the step timed out
+ * - `none`: it sent nothing to the lock service, and the lease ended
+ * - `ineffective`: it sent requests there, and lost the lock all the same
+ * - `blocked`: its requests waited behind the slow step, on the same connection
+ */
+export type Renewal = 'renews' | 'none' | 'ineffective' | 'blocked';
+
 export interface LockAnswers {
   /** Whether the lock client kept its contract. */
   readonly client: LockAnswer;
   /** Whether the writes survive a lost lease. */
   readonly lostLease: LockAnswer;
+  /** Absent unless a slow holder was tested. */
+  readonly renewal?: Renewal | undefined;
 }
 
 export interface LockAnswer {
   readonly verdict: 'held' | 'violated' | 'not-exercised';
   /** The number of trials that tested it. */
   readonly trials: number;
+  /** The faults of those trials. Absent in older reports. */
+  readonly faults?: readonly string[];
   readonly causes: readonly ViolationCause[];
 }

@@ -1,28 +1,28 @@
-/** The two answers with which the report of a test with a lock begins. */
+/** The answers with which the report of a test with a lock begins. */
 import { amount } from '../../domain/amount.ts';
-import { concernsClient } from '../../domain/run/app-answers.ts';
+import { concernsClient, droppedClientTrials } from '../../domain/run/app-answers.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import { isFailure } from '../../domain/run/app-verdicts.ts';
 import type { TonedText } from '../model.ts';
-import type { LockAnswer } from '../../domain/run/violation.ts';
+import type { LockAnswer, Renewal } from '../../domain/run/violation.ts';
 
-export function answerLines({ answers, findings, problems }: AppReport): readonly TonedText[] {
+const renewalTexts: Readonly<Record<Renewal, TonedText>> = {
+  renews: { text: 'the client renews its lease during slow work.', tone: 'good' },
+  none: { text: 'NONE. One step that takes longer than the lease loses the lock.', tone: 'warn' },
+  ineffective: {
+    text: 'FAILED. During slow work, the client sent lock requests but lost its lock.',
+    tone: 'warn',
+  },
+  blocked: {
+    text: 'BLOCKED. Other requests waited behind a slow step on the same connection, and the lease ended.',
+    tone: 'warn',
+  },
+};
+
+export function answerLines(report: AppReport): readonly TonedText[] {
+  const { answers, findings } = report;
   if (answers === undefined) return [];
   const { client, lostLease } = answers;
-  const lineOf = (
-    subject: string,
-    { verdict, trials }: LockAnswer,
-    held: string,
-    violated: string,
-  ): TonedText => {
-    if (verdict === 'violated') return { text: `${subject}: ${violated}`, tone: 'bad' };
-    if (verdict === 'not-exercised')
-      return { text: `${subject}: ${trials > 0 ? 'inconclusive' : 'not tested'}.`, tone: 'faint' };
-    const text = `${subject}: ${held} in ${amount(trials, 'trial')}`;
-    return problems.length > 0
-      ? { text: `${text}, but the test is incomplete.`, tone: 'warn' }
-      : { text: `${text}.`, tone: 'good' };
-  };
   const fails = findings.filter(concernsClient).some(isFailure);
   const broken = [
     fails ? 'BROKE ITS CONTRACT.' : 'broke its contract, which does not fail this test.',
@@ -30,8 +30,56 @@ export function answerLines({ answers, findings, problems }: AppReport): readonl
   ];
   const isLate = lostLease.causes.some(({ code }) => code === 'write-after-lease');
   const unsafe = `NOT SAFE.${isLate ? ' No lock client can stop a write that is already on its way.' : ''}`;
-  return [
-    lineOf('Lock client', client, 'kept its contract', broken.join(' ')),
-    lineOf('Writes after a lost lease', lostLease, 'safe', unsafe),
-  ];
+  const lines = {
+    'Lock client':
+      client.verdict === 'violated' ? bad(broken.join(' ')) : withoutBreach(client, report),
+    Renewal: renewalLine(report),
+    'Writes after a lost lease':
+      lostLease.verdict === 'violated' ? bad(unsafe) : heldLine('safe', lostLease, report),
+  };
+  return Object.entries(lines).flatMap(([subject, line]) =>
+    line === undefined ? [] : { ...line, text: `${subject}: ${line.text}` },
+  );
+}
+
+function bad(text: string): TonedText {
+  return { text, tone: 'bad' };
+}
+
+function heldLine(
+  held: string,
+  { verdict, trials }: LockAnswer,
+  { problems }: AppReport,
+): TonedText {
+  if (verdict === 'not-exercised')
+    return { text: trials > 0 ? 'inconclusive.' : 'not tested.', tone: 'faint' };
+  const text = `${held} in ${amount(trials, 'trial')}`;
+  return problems.length > 0
+    ? { text: `${text}, but the test is incomplete.`, tone: 'warn' }
+    : { text: `${text}.`, tone: 'good' };
+}
+
+/** It claims the contract only if every trial that could have shown a breach was judged. */
+function withoutBreach(client: LockAnswer, report: AppReport): TonedText {
+  const { faults = [], trials } = client;
+  const shown = faults.length > 0 ? ` (${faults.join(', ')})` : '';
+  const dropped = droppedClientTrials(report.trials);
+  if (dropped.length > 0) {
+    const text = `no breach${shown} in ${amount(trials, 'trial')}, but ${dropped.length} more could not be judged: ${dropped[0]?.note ?? ''}.`;
+    return { text, tone: 'warn' };
+  }
+  const isCutShort =
+    report.origin?.only !== undefined ||
+    report.progress?.parts.some((part) => part.unfinishedFaults?.length) === true;
+  return heldLine(
+    `${isCutShort ? 'no breach so far' : 'kept its contract'}${shown}`,
+    client,
+    report,
+  );
+}
+
+function renewalLine({ answers, trials }: AppReport): TonedText | undefined {
+  if (answers?.renewal !== undefined) return renewalTexts[answers.renewal];
+  const note = trials.find(({ fault }) => fault === 'slow-holder')?.note;
+  return note === undefined ? undefined : { text: `not tested, because ${note}.`, tone: 'faint' };
 }

@@ -1,6 +1,7 @@
 /** What a test that passed has covered. */
 import { amount } from '../../domain/amount.ts';
-import type { AppReport, TestScope } from '../../domain/run/app-report.ts';
+import type { AppReport } from '../../domain/run/app-report.ts';
+import type { TestScope } from '../../domain/run/test-progress.ts';
 
 export function coveredLines(report: AppReport): readonly string[] {
   const { scope, outcome } = report;

@@ -7,6 +7,7 @@ import { valueName } from '../../domain/run/value-difference.ts';
 import { table, type Table, type TextSpan } from '../model.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { withInstalledPages } from '../../platform/package-files.ts';
+import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export interface Exhibit {
   /** Its schedule is the one that is shown. */
@@ -58,7 +59,7 @@ function isOneTrial(a: Finding, b: Finding): boolean {
 /** The same write does the damage, or the same two operations act on the same outdated read. */
 function haveOneCause(a: Finding, b: Finding): boolean {
   const keyOf = ({ cause, confirmed, tolerated }: Finding): string =>
-    JSON.stringify([cause?.code, confirmed, tolerated]);
+    JSON.stringify([cause?.code, tolerated ?? confirmed]);
   const readOf = ({ anomaly, operations }: Finding): string =>
     [anomaly?.read ?? anomaly?.id, operations && raceOf(operations)].join();
   return (
@@ -138,16 +139,32 @@ function wrongColumns({ values = [] }: Finding): readonly string[] {
 }
 
 export function adviceLines(finding: Finding): readonly string[] {
-  const { cause, fix, tolerated, ignore, invariant, anomaly, heldMs } = finding;
-  const hidesRace = ignore?.includes(anomaly?.objects[0] ?? '') === true;
+  const { cause, fix, tolerated, ignore, invariant, heldMs } = finding;
   return [
     ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
     ...(heldMs === undefined
       ? []
       : [`Long delay: fencepost delayed A for ${formatDuration(heldMs)}.`]),
     `Fix: ${withInstalledPages(fix)}`,
-    ...(ignore === undefined || hidesRace ? [] : [ignoreAdvice(invariant, ignore)]),
-    ...(tolerated === undefined ? expiryNote(finding) : [`Accepted risk: ${tolerated}`]),
+    ...(ignore === undefined || wouldHideBug(finding) ? [] : [ignoreAdvice(invariant, ignore)]),
+    ...(tolerated === undefined
+      ? [...expiryNote(finding), ...tolerateAdvice(finding)]
+      : [`Accepted risk: ${tolerated}`]),
+  ];
+}
+
+/** Data that a failed lock has damaged is what the lock was meant to protect. */
+function wouldHideBug({ ignore = [], anomaly, cause }: Finding): boolean {
+  const isOfLock = cause !== undefined && !['no-lock', 'missing-cache-entry'].includes(cause.code);
+  return isOfLock || ignore.includes(anomaly?.objects[0] ?? '');
+}
+
+function tolerateAdvice({ cause, invariant, fault }: Finding): readonly string[] {
+  if (cause?.code !== 'write-after-lease' || fault === 'overlap') return [];
+  const { testsClient, formOf = fault } = testTraitsOf(fault);
+  const name = /^[\w.-]+$/.test(invariant) ? invariant : JSON.stringify(invariant);
+  return [
+    `To accept this risk, add to the file: tolerate: [{ invariant: ${name}, fault: ${testsClient ? 'pause' : formOf}, reason: WHY }]`,
   ];
 }
 

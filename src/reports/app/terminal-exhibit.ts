@@ -54,6 +54,21 @@ export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly
   ];
 }
 
+/** Without its values and its schedule. An accepted risk needs no advice either. */
+export function briefExhibitLines(exhibit: Exhibit, { wrap }: TerminalLayout): readonly string[] {
+  const { main, findings } = exhibit;
+  const { summary = violationTitle(main), operations, tolerated, replay } = main;
+  const title = [exhibitTitle(exhibit) ?? [], summary].flat().join('. ');
+  if (findings.every((one) => one.tolerated !== undefined))
+    return [title, `Accepted risk: ${tolerated ?? ''}`].map((line) => wrap(`  ${line}`, 4));
+  const lines = [
+    title,
+    ...(operations ? [pairSentence(operations)] : []),
+    ...exhibitAdvice(exhibit),
+  ];
+  return [...lines.map((line) => wrap(`  ${line}`, 4)), `  Replay: ${printable(replay)}`];
+}
+
 function evidenceLines(
   finding: Finding,
   isMain: boolean,

@@ -1,6 +1,6 @@
 /** An application report for a terminal. */
 import { coveredLines } from './covered.ts';
-import { exhibitLines } from './terminal-exhibit.ts';
+import { exhibitLines, briefExhibitLines, type TerminalLayout } from './terminal-exhibit.ts';
 import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
 import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
@@ -21,33 +21,33 @@ import {
   type FaultTable,
 } from './text.ts';
 import { answerLines } from './answers.ts';
+import type { Exhibit } from './exhibits.ts';
 
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 100;
 const minRequestCells = 36;
-/** A longer table of points would push the findings off the screen. The HTML report has it. */
-const maxPointRows = 30;
-/** The same for what a test with a violation did not cover. */
-const maxGapLines = 6;
+/** Without `--verbose`. */
+const maxGapLines = 4;
 
+/** @param verbose adds the tables of points and invariants, and the schedule of every finding */
 export function renderAppTerminal(
   report: AppReport,
   paint: Paint,
   columns: number | undefined,
+  verbose = false,
 ): string {
   const wrap = (line: string, indent = 2): string =>
     hang(printable(line), indent, columns).join('\n');
   const layout = { paint, wrap, columns: columns ?? defaultColumns };
-  const groups = needGroups(report).flatMap(({ title, text, tone, exhibits }) => {
-    const [first = [], ...others] = exhibits.map((exhibit) => exhibitLines(exhibit, layout));
-    return [[paint[tone](wrap(`${title}: ${text}`)), ...first], ...others];
-  });
+  const groups = groupBlocks(report, layout, verbose);
   const listed = (title: string, lines: readonly string[]): readonly string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => wrap(`  - ${line}`, 4))];
-  const [, ...verdicts] = tableLines(verdictTable(report), paint);
+  const [, ...verdicts] = verbose ? tableLines(verdictTable(report), paint) : [];
   const overview = [
     ...matrixBlocks(report, paint, wrap),
-    ...shownTables(report).map((table) => pointTable(table, report, paint, layout.columns)),
+    ...shownTables(report, verbose).map((table) =>
+      pointTable(table, report, paint, layout.columns),
+    ),
   ];
   const servers = serversText(report);
   const blocks = [
@@ -59,7 +59,7 @@ export function renderAppTerminal(
     warningsOf(report.trials).map((text) => paint.warn(wrap(`Warning: ${text}`))),
     servers === undefined ? [] : [wrap(`Servers: ${servers}`)],
     listed('Covered:', coveredLines(report)),
-    listed('Not covered:', shownGaps(report)),
+    listed('Not covered:', shownGaps(report, verbose)),
     [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
     clusterLines(report).map((line) => wrap(line)),
     [paint[tones[report.outcome]](wrap(summary(report)))],
@@ -70,18 +70,48 @@ export function renderAppTerminal(
     .join('\n\n')}\n`;
 }
 
-function shownTables(report: AppReport): readonly FaultTable[] {
-  if (report.outcome === 'listed') return faultTables(report);
-  return report.operations === undefined
-    ? faultTables(report).filter(({ rows }) => rows.length <= maxPointRows)
-    : [];
+function groupBlocks(
+  report: AppReport,
+  layout: TerminalLayout,
+  verbose: boolean,
+): readonly (readonly string[])[] {
+  const groups = needGroups(report);
+  const shown = groups
+    .flatMap(({ exhibits }) => exhibits)
+    .find(({ findings }) => findings.some(({ tolerated }) => tolerated === undefined));
+  const linesOf = (exhibit: Exhibit): readonly string[] =>
+    (verbose || exhibit === shown ? exhibitLines : briefExhibitLines)(exhibit, layout);
+  const headingOf = ({ title, text, tone }: (typeof groups)[number]): string =>
+    layout.paint[tone](layout.wrap(`${title}: ${text}`));
+  return [
+    groups.filter(({ exhibits }) => exhibits.length === 0).map(headingOf),
+    ...groups.flatMap((group) =>
+      group.exhibits.map((exhibit, index) => [
+        ...(index === 0 ? [headingOf(group)] : []),
+        ...linesOf(exhibit),
+      ]),
+    ),
+  ];
 }
 
-function shownGaps(report: AppReport): readonly string[] {
-  const lines = coverageLines(report);
-  if (report.outcome !== 'violated' || lines.length <= maxGapLines + 1) return lines;
+function shownTables(report: AppReport, verbose: boolean): readonly FaultTable[] {
+  return report.outcome === 'listed' || verbose ? faultTables(report) : [];
+}
+
+function shownGaps(report: AppReport, verbose: boolean): readonly string[] {
+  const { outcome, verdicts = [] } = report;
+  const unexercised = verdicts.flatMap(({ invariant, builtIn, verdict }) =>
+    outcome === 'passed' && !builtIn && verdict === 'not-exercised'
+      ? `No trial exercised ${invariant}.`
+      : [],
+  );
+  const lines = [...coverageLines(report), ...unexercised];
+  if (verbose || outcome !== 'violated' || lines.length <= maxGapLines + 1) return lines;
   // The last lines say what did not run.
-  return [...lines.slice(-maxGapLines), `${lines.length - maxGapLines} more in the HTML report.`];
+  return [
+    ...lines.slice(-maxGapLines),
+    `${lines.length - maxGapLines} more with --verbose, and in the HTML report.`,
+  ];
 }
 
 function matrixBlocks(

@@ -161,7 +161,8 @@ export function resultOf(trials: readonly TrialReport[], { findings }: AppReport
 }
 
 export function trialTitle(trial: TrialReport): string {
-  const { fault, point, timing, variant, pair } = trial;
+  const { fault, point, timing, variant, pair, target } = trial;
+  if (target && variant) return `${variantTexts[variant]}: ${pointText(target)}`;
   const second = fault === 'error' ? 'then A' : 'B';
   const held = pair && `, ${second} delayed before ${channelText(pair)} ${pointText(pair)}`;
   const heading =

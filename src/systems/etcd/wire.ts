@@ -41,6 +41,8 @@ export function txnReply(succeeded: boolean, responses: readonly object[]): Wire
 
 export function requestOf(method: string, keys: readonly string[]): WireRequest {
   if (method === 'LeaseKeepAlive') return { text: method, effect: 'control', keepalive: true };
+  if (method === 'LeaseGrant') return { text: method, effect: 'control', opens: 'lease' };
+  if (method === 'Watch') return { text: method, effect: 'control', opens: 'subscription' };
   if (!dataMethods.includes(method)) return { text: method, effect: 'control' };
   const blocking = waitingMethods.includes(method);
   return {

@@ -65,6 +65,10 @@ export const chaos: ScenarioSupport = {
 export const app: AppSupport = {
   openLock: async (target, _convention, origin) =>
     (await import('./app/app-service.ts')).openRedis(target, origin),
+  async openJobLeases(target) {
+    const connection = await (await import('./app/app-service.ts')).openRedis(target, 'temporary');
+    return { store: connection.store, close: () => connection.close() };
+  },
   serverFaults: async () => (await import('./faults/all.ts')).redisServerFaults,
   dependency: {
     urlPattern: /^rediss?:\/\//i,

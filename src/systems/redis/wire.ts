@@ -171,7 +171,6 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   const tokens = words.filter((_, index) => !indexes.includes(index) && !(isScript && index < 2));
   // A script that declares no keys receives them as arguments.
   const named = isScript && keys.length === 0 ? tokens : keys;
-  const { unconditional, condition } = conditionOf(command, tokens);
   return {
     text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
     ...writeFacts(command, keys, tokens, args),
@@ -181,8 +180,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
     records: named.filter((key) => !isHelperKey(key)).map((key) => `${database}:${key}`),
     confined: known && isConfined(command, args, keys),
     tokens,
-    unconditional,
-    condition,
+    ...conditionOf(command, tokens),
     awaitsReplicas: command.startsWith('wait'),
     blocking: command.startsWith('wait') || (known && hasFlag(command, 'blocking')),
   };
@@ -214,11 +212,12 @@ function isConfined(command: string, args: readonly Buffer[], keys: readonly str
 function conditionOf(
   command: string,
   tokens: readonly string[],
-): Pick<WireRequest, 'condition'> & { readonly unconditional: boolean } {
+): Pick<WireRequest, 'condition' | 'unconditional' | 'onlyReplaces'> {
   if (scriptCall.test(command)) return { unconditional: false, condition: 'hidden' };
   if (command.endsWith('nx') || tokens.some((word) => /^nx$/i.test(word)))
     return { unconditional: false };
-  return { unconditional: /^(?:m?set|p?setex)$/.test(command), condition: 'none' };
+  const onlyReplaces = tokens.some((word) => /^xx$/i.test(word));
+  return { unconditional: /^(?:m?set|p?setex)$/.test(command), onlyReplaces, condition: 'none' };
 }
 
 function isRead(command: string): boolean {

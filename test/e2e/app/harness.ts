@@ -74,7 +74,10 @@ export function startTest(spec: object | string, ...args: string[]) {
   const out = join(folder, 'runs');
   const lab = args.includes('--target') || args.includes('--context') ? [] : ['--lab'];
   const env = { XDG_STATE_HOME: join(folder, 'state') };
-  return { out, ...startFencepost(['test', file, '--out', out, ...lab, ...args], env) };
+  return {
+    out,
+    ...startFencepost(['test', file, '--out', out, ...lab, '--verbose', ...args], env),
+  };
 }
 
 /** Runs a test, requires this exit code, and returns the stored report. */
@@ -135,4 +138,26 @@ export function service(
 export function racer(variants: string, { app = {}, ...rest }: Record<string, object> = {}) {
   const command = [process.execPath, fixture('racer.js'), ...variants.split(' ')];
   return { ...mailer('', { app: { command, ...app }, ...rest }), faults: undefined };
+}
+
+/** An application file for renewing-client.js, with the default faults. */
+export function renewingClient(variants = '', isService = false) {
+  return {
+    version: 1,
+    name: 'renewing-client',
+    app: {
+      command: [process.execPath, fixture('renewing-client.js'), ...variants.split(' ')],
+      env: {
+        LOCK_URL: '${lock.url}',
+        DATA_URL: '${data.url}',
+        ...(isService && { PORT: '${port}' }),
+      },
+      ...(isService && { mode: 'service', trigger: 'POST /' }),
+      timeout: '10s',
+    },
+    lock: { system: 'redis' },
+    dependencies: { data: { type: 'redis' } },
+    invariants: [{ serial: { name: 'same-as-serial', under: ['overlap', 'pause'] } }],
+    tolerate: [{ invariant: 'same-as-serial', fault: 'pause', reason: 'It has no fence.' }],
+  };
 }

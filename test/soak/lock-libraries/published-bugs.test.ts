@@ -4,24 +4,28 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { beforeAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { expectExit } from '../../e2e/app/harness.ts';
 import { readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 import { bugsFolder, publishedBugs } from '../../libraries/published-bugs.ts';
 
 const copy = fileURLToPath(new URL('../../../build/published-bugs', import.meta.url));
-const timeoutMs = 900_000;
+const timeoutMs = 1_500_000;
 
-beforeAll(async () => {
-  cpSync(bugsFolder, copy, { recursive: true });
+const installed = new Set<string>();
+
+async function install(folder: string) {
+  if (installed.has(folder)) return;
+  cpSync(new URL(folder, bugsFolder), join(copy, folder), { recursive: true });
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS };
-  for (const folder of new Set(publishedBugs.map((row) => row.folder)))
-    await promisify(execFile)('sh', [join(copy, folder, 'setup')], { env });
-}, timeoutMs);
+  await promisify(execFile)('sh', [join(copy, folder, 'setup')], { env });
+  installed.add(folder);
+}
 
 it.each(publishedBugs.map((row) => [row.name, row] as const))(
   '%s',
   async (name, { folder, file, args, exitCode, invariant, cause }) => {
+    await install(folder);
     const { answers, findings, out, stdout } = await expectExit(
       exitCode,
       join(copy, folder, file),

@@ -79,7 +79,10 @@ it('only warns about a faulty client if the program is correct without its lock'
 it('leaves the fault out for a program that never waits, and does not pass it by name', async () => {
   const spec = waiter('redis', 'atomic try-once');
   const report = await expectExit(0, spec, ...noPairs);
-  expect(report).toMatchObject({ faults: ['overlap', 'pause'], skippedFaults: [] });
+  expect(report).toMatchObject({
+    faults: ['overlap', 'pause', 'lock-request', 'slow-holder'],
+    skippedFaults: [],
+  });
   expect(report.trials.map(({ fault }) => fault)).not.toContain('waiter');
   expect((await expectExit(3, spec, '--fault', 'waiter')).codes).toEqual(['point-not-reached']);
 });

@@ -48,15 +48,10 @@ function stateOf(tables: Tables): DataState {
   );
 }
 
-function operation({
-  status = 200,
-  exit,
-  body,
-  page,
-  writes = [],
-  refusedLock = false,
-  path = 'usual',
-}: Operation): OperationRecord {
+function operation(
+  { status = 200, exit, body, page, writes = [], refusedLock = false, path = 'usual' }: Operation,
+  encoder: CellEncoder,
+): OperationRecord {
   const write = (target: string): RecordedWrite => {
     const [name = '', column] = target.replace('?', '').split('.');
     return {
@@ -90,7 +85,9 @@ export function tester(
   const initial = stateOf(program(0, 1, startMs).tables);
   const resultOf = (tables: Tables, operations: Operation[], atMs: number) => ({
     ...{ fromEpochMs: atMs - 100, toEpochMs: atMs + 100 },
-    operations: Object.fromEntries(operations.map((one, at) => ['AB'.charAt(at), operation(one)])),
+    operations: Object.fromEntries(
+      operations.map((one, at) => ['AB'.charAt(at), operation(one, encoder)]),
+    ),
     changes: changesOf(stateOf(tables), initial, encoder),
   });
   const runs = [1, 10_008].flatMap((firstId, round) =>

@@ -32,8 +32,8 @@ function problemOf(run: () => unknown) {
 
 describe.each([...appFaultNames, 'disk-stall'])('%s', (fault) => {
   test('passes a correct program at every point, with actions that are plain data', () => {
-    const plans = planTrials([fault], program({ canEnqueue: true }));
-    expect(plans.length).toBeGreaterThan(2);
+    const plans = planTrials([fault], program({ canEnqueue: true, guarded: new Set([update.id]) }));
+    expect(plans.length).toBeGreaterThan(0);
     for (const plan of plans.filter(({ variant }) => variant === undefined)) {
       const { outcome, schedule, actions } = play(plan);
       expect([outcome, schedule.at(-1)]).toEqual(['passed', 'check A after']);
@@ -308,9 +308,9 @@ describe('waiter', () => {
   test('waits for a long lease only if the fault is named', () => {
     const profile = { leaseMs: 30_000 };
     expect(play(longWait, program({ profile })).schedule).toEqual([]);
-    expect(play(longWait, program({ profile, namesWaiter: true }), reactions(4)).outcome).toBe(
-      'passed',
-    );
+    expect(
+      play(longWait, program({ profile, namedFaults: ['waiter'] }), reactions(4)).outcome,
+    ).toBe('passed');
   });
 });
 

@@ -15,6 +15,7 @@ of the merged result. A missing, duplicated or mismatched shard is inconclusive
 
 interface ReportOptions {
   readonly out: string;
+  readonly verbose?: true;
   readonly output: RunFormat | 'sarif';
 }
 
@@ -23,14 +24,15 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
     .command('report')
     .description('Print the report of a saved run or test, merging its shards.')
     .argument('[run...]', 'ID or folder of a run, or folders of shards (default: latest)')
-    .option('--out <folder>', 'folder of saved runs', 'fencepost-runs');
+    .option('--out <folder>', 'folder of saved runs', 'fencepost-runs')
+    .option('--verbose', 'for a test, also show every point, invariant and schedule');
   addOutputOption(command, [...runFormats, 'sarif']).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {
     const { readMergedRun, reportOf } = await import('../../../chaos/shards/saved.ts');
     const { printReport } = await import('./output.ts');
     const { storedExitCode } = await import('./files.ts');
     const found = readMergedRun(runs, options.out);
-    await printReport(found, options.output, io);
+    await printReport(found, options.output, io, options.verbose);
     const report = reportOf(found);
     if (report.merged !== undefined) setExit(storedExitCode(report));
   });

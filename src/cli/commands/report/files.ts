@@ -44,7 +44,12 @@ function whyNotWritable(file: string): string | undefined {
 export async function publishReport(
   report: RunReport | AppReport,
   folder: string,
-  { junit, summary, output }: Pick<RunOptions, 'junit' | 'summary' | 'output'>,
+  {
+    junit,
+    summary,
+    output,
+    verbose,
+  }: Pick<RunOptions, 'junit' | 'summary' | 'output'> & { readonly verbose?: true },
   io: Io,
 ): Promise<ExitCode> {
   const { run, lost } = saveReport(report, folder);
@@ -64,7 +69,7 @@ export async function publishReport(
     ...write(junit, 'junit'),
     ...write(summary, 'md'),
   ];
-  await printReport(run, output, io);
+  await printReport(run, output, io, verbose);
   printFiles(folder, unwritten, io);
   const code = storedExitCode(report);
   return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;

@@ -22,13 +22,18 @@ import { paintFor, type RunFormat } from '../../output.ts';
 export type ReportFormat = RunFormat | 'sarif';
 export type FileFormat = Exclude<ReportFormat, 'table' | 'text'>;
 
-export async function printReport(run: StoredRun, format: ReportFormat, io: Io): Promise<void> {
+export async function printReport(
+  run: StoredRun,
+  format: ReportFormat,
+  io: Io,
+  verbose = false,
+): Promise<void> {
   if (format !== 'table' && format !== 'text') return io.out(reportText(run, format));
   const paint = await paintFor(io);
   return io.out(
     'folder' in run
       ? `${renderRun(run.report, paint, io.columns).join('\n')}\n`
-      : renderAppTerminal(run, paint, io.columns),
+      : renderAppTerminal(run, paint, io.columns, verbose),
   );
 }
 

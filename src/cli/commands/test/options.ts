@@ -32,6 +32,7 @@ export interface TestOptions
   readonly primaryName?: string | undefined;
   readonly only?: string;
   readonly naturalExpiry?: true;
+  readonly verbose?: true;
   readonly refreshData?: true;
   readonly allowWrites?: readonly string[];
   readonly maxPoints?: number;

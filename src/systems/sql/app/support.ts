@@ -30,7 +30,7 @@ export function databaseSupport({ system, loadDialect, ...dependency }: Database
       let hasLeases = false;
       try {
         hasLeases = await store.followJobTables();
-        return hasLeases ? store : undefined;
+        return hasLeases ? { store, close: store.close.bind(store) } : undefined;
       } finally {
         if (!hasLeases) store.close();
       }

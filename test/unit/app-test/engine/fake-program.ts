@@ -83,7 +83,7 @@ export class FakeProgram {
   }
 
   subscribe(): void {
-    this.#gates.forChannel('lock').subscribed();
+    void this.#gates.forChannel('lock').subscribing();
   }
 
   /** @returns the text of the reply */

@@ -1,0 +1,119 @@
+/**
+ * `lock-request`: A takes the lock, B asks for it, and A releases it. The first trial shows the
+ * requests of both lock clients. In each further one, one of them is delayed, fails or loses its reply.
+ */
+import type { InstanceName, TrialSpec } from '../../domain/run/app-report.ts';
+import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
+import { awaitProgress, lastWrite, missedRelease, showsItsEnd, vacate } from './handover.ts';
+import { notReached, passed, pointNotReached } from './outcomes.ts';
+import type { TrialState } from './state.ts';
+import { conclude, start, wait } from './steps.ts';
+import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
+import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
+import { ranMeanwhile, startBoth } from './turns.ts';
+
+export const lockRequest: Strategy = {
+  plan(program) {
+    const point = lastWrite(program);
+    const { releases, outlivesLease } = program.profile;
+    return point && showsItsEnd(program) && releases.length > 0 && !outlivesLease
+      ? [{ point }]
+      : [];
+  },
+  followUps: targetTrials,
+  run,
+  fix: 'A lock request that failed may have taken effect or not. Work only after the server has confirmed the lock, and stop renewing a lock that you have given up',
+};
+
+type Obstacle = Script<StrategyResult | undefined>;
+
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const trap = trapOf(plan);
+  yield* startBoth({ point: plan.point, at: 'request' }, program, trap);
+  const hang = trap?.instance === 'A' ? yield* untilWork('A', program) : undefined;
+  if (hang !== undefined) return hang;
+  const held = yield wait('A', 'point');
+  if (!held.A.held && held.trapped !== true) return pointNotReached(plan, program, held);
+
+  // If A has given up, B is the newcomer.
+  const leftBehind = held.A.held ? undefined : yield* vacate('A', plan, program);
+  if (leftBehind !== undefined) return leftBehind;
+  const turn = yield* contend(held, plan);
+  return (
+    (yield* handOver(plan, program)) ?? outcomeOf(turn, yield* conclude(program), plan, program)
+  );
+}
+
+/** Runs B until it waits or has finished, and has had time to react to its fault. */
+function* contend({ B }: TrialState, plan: TrialSpec): Script {
+  const trap = trapOf(plan);
+  yield B.started ? { type: 'deliver', instance: 'B' } : start('B', trap);
+  let state = yield wait('B', 'turn');
+  if (trap?.instance !== 'A' && !state.B.finished) {
+    if (trap !== undefined) yield wait('B', 'trapped', waiterReactionMs);
+    if (trap?.effect !== 'delay') state = yield wait('B', 'stops-waiting', waiterReactionMs);
+    // A place in the queue ends a turn, even if B then begins its work.
+    if (state.B.requests.some(({ guarded }) => guarded)) yield wait('B', 'finished', reactionMs);
+  }
+  return yield { type: 'check', instance: 'B', when: 'during' };
+}
+
+function* handOver(plan: TrialSpec, program: ProgramFacts): Obstacle {
+  yield { type: 'deliver', instance: 'A' };
+  const leftBehind = yield* vacate('A', plan, program);
+  if (leftBehind !== undefined) return leftBehind;
+  yield { type: 'end-delay', instance: 'B' };
+  return (yield* untilWork('B', program)) ?? (yield* vacate('B', plan, program));
+}
+
+/** After a lost reply, a client may wait for its own lock. A lease would end that wait, so it is shortened. */
+function* untilWork(name: InstanceName, program: ProgramFacts): Obstacle {
+  const state = yield wait(name, 'stops-waiting', waiterReactionMs + program.profile.workMs);
+  if (!state.timedOut) return undefined;
+  const { locks, requests } = state[name];
+  const acquire = requests.findLast(({ lockEffect }) => lockEffect === 'acquire');
+  const isRefused = requests.some(
+    ({ signature, atMs, effect }) =>
+      signature === acquire?.signature && atMs > acquire.atMs && effect === 'wrote-nothing',
+  );
+  if (isRefused && locks.some(({ inSession, expiry }) => !inSession && expiry === 'server'))
+    yield { type: 'expire', instance: name, situation: 'lost the reply', only: 'shorten' };
+  return yield* awaitProgress(name, program);
+}
+
+/** @param turn the state before A resumed */
+function outcomeOf(
+  turn: TrialState,
+  end: TrialState,
+  plan: TrialSpec,
+  program: ProgramFacts,
+): StrategyResult {
+  if (end.deadlocked) return { outcome: 'violated' };
+  if (end.A.lastHeld?.timedOut === true && trapOf(plan)?.instance !== 'A')
+    return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
+  const isPlain = plan.target === undefined;
+  const losesNothing = isPlain || plan.variant === 'waiter-delay';
+  return {
+    ...(targetNotReached(plan, end) ?? passed),
+    ...(isPlain && { evidence: ranMeanwhile(turn), targets: targetsIn(end), countsAs: 'overlap' }),
+    exercised: ['progress'],
+    violation: losesNothing ? missedRelease(end, program) : undefined,
+  };
+}
+
+/** From its first work on, B is a holder like A. Only a slow holder is sure to send a keepalive. */
+function targetsIn({ A, B }: TrialState): NonNullable<StrategyResult['targets']> {
+  const workMs = B.requests.find(({ guarded }) => guarded)?.arrivedMs ?? Infinity;
+  const freedMs = A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.sentMs ?? 0;
+  const ofHolder = lockRequestsOf(A).filter(({ control }) => control !== 'keepalive');
+  const ofWaiter = lockRequestsOf(B).filter(
+    ({ control = 'subscription', arrivedMs }) => control === 'subscription' && arrivedMs < workMs,
+  );
+  const late = ofWaiter.filter(({ arrivedMs }) => arrivedMs > freedMs).map(({ point }) => point);
+  return [
+    ...targetsOf('A', ofHolder),
+    ...targetsOf('B', ofWaiter).filter(
+      ({ variant, target }) => variant !== 'waiter-delay' || !late.some((one) => one === target),
+    ),
+  ];
+}

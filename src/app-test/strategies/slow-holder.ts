@@ -1,0 +1,97 @@
+/**
+ * `slow-holder`: one step of A's work takes longer than its lease, while its renewals get through.
+ * Then B asks for the lock. In further trials, each of those renewals fails or loses its reply.
+ */
+import { lockChannel, type PausePoint, type TrialSpec } from '../../domain/run/app-report.ts';
+import type { Renewal } from '../../domain/run/violation.ts';
+import { reactionMs, slowHolderLeases, waiterReactionMs } from '../testbed/timing.ts';
+import { guardedPoints, lastWrite, showsItsEnd, vacate, whyNotOutwait } from './handover.ts';
+import { notReached, passed, pointNotReached } from './outcomes.ts';
+import type { LockRequest, TrialState } from './state.ts';
+import { beginB, conclude, start, wait } from './steps.ts';
+import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
+import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
+
+export const slowHolder: Strategy = {
+  plan(program) {
+    const point = slowStep(program);
+    const { leaseMs, releases } = program.profile;
+    return point && leaseMs && showsItsEnd(program) && releases.length > 0 ? [{ point }] : [];
+  },
+  followUps: targetTrials,
+  run,
+  fix: 'Renew the lease while the work runs, or limit the work to less than the lease. Only a fencing token also covers a pause',
+};
+
+/** The last write is still to come, if possible. A slow reply of the lock's own server could hold up the renewals. */
+function slowStep(program: ProgramFacts): PausePoint | undefined {
+  const [work, last] = [guardedPoints(program), lastWrite(program)];
+  const steps = last === undefined ? [] : [...work.slice(0, work.indexOf(last)).reverse(), last];
+  return steps.find(({ channel }) => channel !== lockChannel) ?? steps[0];
+}
+
+function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const tooLong = whyNotOutwait(plan, program);
+  if (tooLong !== undefined) return notReached(tooLong);
+  yield { ...start('A', trapOf(plan)), breakpoint: { point: plan.point, at: 'reply' } };
+  const held = yield wait('A', 'point');
+  if (!held.A.held) return pointNotReached(plan, program, held);
+
+  const slow = yield* workSlowly(plan, program);
+  if (hasGivenUp(slow)) return afterTimeout(slow);
+  const hasReleased = slow.A.requests.some(({ lockEffect }) => lockEffect === 'release');
+  if (slow.A.locks.length === 0 && !hasReleased)
+    yield { type: 'expire', instance: 'A', situation: 'was slow', only: 'wait' };
+  yield* beginB(slow);
+  yield wait('B', 'turn');
+  yield { type: 'check', instance: 'B', when: 'during' };
+  yield { type: 'deliver', instance: 'A' };
+  const leftBehind = yield* vacate('A', plan, program);
+  if (leftBehind !== undefined) return leftBehind;
+
+  const end = yield* conclude(program);
+  if (plan.target !== undefined) return targetNotReached(plan, end) ?? passed;
+  return { ...passed, renewal: renewalOf(slow), targets: targetsOf('A', sentMeanwhile(slow)) };
+}
+
+/** After a failed renewal, only the reaction of the client is new. */
+function* workSlowly({ target }: TrialSpec, { profile: { leaseMs = 0 } }: ProgramFacts): Script {
+  const slowMs = slowHolderLeases * leaseMs + reactionMs;
+  if (target === undefined) return yield wait('A', 'unlocked', slowMs);
+  yield wait('A', 'trapped', slowMs);
+  return yield wait('A', 'unlocked', waiterReactionMs);
+}
+
+/** The renewals until then still show what the client does. */
+function afterTimeout(slow: TrialState): StrategyResult {
+  const { fromMs = 0 } = slow.A.lastHeld ?? {};
+  const next = slow.A.requests.find(({ role, arrivedMs }) => role === 'data' && arrivedMs > fromMs);
+  const renewals = sentMeanwhile(slow)
+    .filter(({ control, point }) => control === 'keepalive' || point.lockEffect === 'renew')
+    .filter(({ arrivedMs }) => arrivedMs < (next?.arrivedMs ?? Infinity));
+  return {
+    ...notReached('A stopped waiting for the slow step (raise the timeout of that client)'),
+    disturbed: true,
+    renewal: renewals.length > 0 ? 'renews' : undefined,
+    targets: targetsOf('A', renewals),
+  };
+}
+
+/** A program that stops after a failed renewal has not run into a timeout of its own. */
+function hasGivenUp({ A, trapped = false }: TrialState): boolean {
+  const { fromMs = 0, timedOut = false } = A.lastHeld ?? {};
+  const hasMovedOn = A.requests.some(
+    ({ role, arrivedMs }) => role === 'data' && arrivedMs > fromMs,
+  );
+  return timedOut && (hasMovedOn || (!trapped && (A.exited || A.answered)));
+}
+
+function sentMeanwhile({ A }: TrialState): readonly LockRequest[] {
+  return lockRequestsOf(A).filter(({ arrivedMs }) => arrivedMs > (A.lastHeld?.fromMs ?? 0));
+}
+
+function renewalOf(slow: TrialState): Renewal {
+  if (slow.timedOut) return 'renews';
+  if (slow.A.lastHeld?.blocksOthers === true) return 'blocked';
+  return sentMeanwhile(slow).length > 0 ? 'ineffective' : 'none';
+}

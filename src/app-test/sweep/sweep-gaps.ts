@@ -1,0 +1,38 @@
+/** The trials that a sweep has left out. */
+import { amount } from '../../domain/amount.ts';
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { PausePoint } from '../../domain/run/app-report.ts';
+import type { TestProgress } from '../../domain/run/test-progress.ts';
+import { isSamePoint } from '../strategies/points.ts';
+import type { FinishedTrial } from '../strategies/strategy.ts';
+
+export class SweepGaps {
+  readonly notCovered: string[] = [];
+  readonly untestedPairs: TestProgress['untestedPairs'][number][] = [];
+
+  noteUntestedPairs(fault: AppFaultName, count: number): void {
+    if (count > 0) this.untestedPairs.push({ fault, count });
+  }
+
+  noteLimit(left: number, total: number, noun: string, flag: string): void {
+    const note = `${left} of ${amount(total, noun)} not run. Raise ${flag} to include them.`;
+    if (left > 0) this.notCovered.push(note);
+  }
+
+  noteUnreached(
+    fault: AppFaultName,
+    singles: readonly FinishedTrial[],
+    points: readonly PausePoint[],
+  ): void {
+    const unreached = singles
+      .filter(({ report }) => report.takeover && report.timing === undefined)
+      .flatMap(({ outcome: { pairs = [] } }) =>
+        points.filter((point) => !pairs.some((one) => isSamePoint(one, point))),
+      );
+    this.noteUntestedPairs(fault, unreached.length);
+    if (unreached.length > 0)
+      this.notCovered.push(
+        `${amount(unreached.length, `${fault} pair`)} not reached: instance B did not send the expected request, or was blocked.`,
+      );
+  }
+}

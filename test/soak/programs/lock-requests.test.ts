@@ -1,0 +1,70 @@
+/** The faults `lock-request` and `slow-holder`, and trials that leave their plan. */
+import { expect, it } from 'vitest';
+import { expectExit, pointId, renewingClient } from '../../e2e/app/harness.ts';
+
+const noPairs = ['--max-pairs', '0'];
+const atWrite = `lock-request:${pointId('SET balance', 'data')}`;
+
+it.each([false, true])('passes a sound client (service: %s)', async (isService) => {
+  const faults = ['--fault', 'pause,lock-request,slow-holder'];
+  const { trials, answers } = await expectExit(
+    0,
+    renewingClient('', isService),
+    ...faults,
+    ...noPairs,
+  );
+  const targeted = trials
+    .filter(({ target, outcome }) => target && outcome === 'passed')
+    .map(({ variant, target }) => [variant, target?.lockEffect].join(' ').trim());
+  expect(targeted).toEqual([
+    ...['holder-error acquire', 'holder-lost-reply acquire'],
+    ...['holder-error release', 'holder-lost-reply release'],
+    ...['waiter-delay', 'waiter-error', 'waiter-lost-reply'],
+    ...['holder-error renew', 'holder-lost-reply renew'],
+  ]);
+  expect(answers).toMatchObject({ client: { verdict: 'held' }, renewal: 'renews' });
+});
+
+it.each([
+  ['open-after-error', false, 'continued-after-error'],
+  ['releases-after-error', false, 'renewal-deletes-lock'],
+  ['renews-after-release', true, 'unused-lock'],
+])('finds %s', async (variant, isService, code) => {
+  const spec = renewingClient(variant, isService);
+  const { answers } = await expectExit(1, spec, '--fault', 'lock-request', '--fail-fast');
+  expect(answers?.client).toMatchObject({ verdict: 'violated', causes: [{ code }] });
+});
+
+it('delays a subscription until the release', async () => {
+  const trial = `${atWrite}:waiter-delay+${pointId('SUBSCRIBE')}`;
+  const { findings } = await expectExit(1, renewingClient('subscribes-late'), '--only', trial);
+  expect(findings).toMatchObject([
+    { trial, invariant: 'progress', cause: { code: 'missed-wakeup' } },
+  ]);
+});
+
+it('only warns about a faulty client if the program is correct without its lock', async () => {
+  const { answers } = await expectExit(0, renewingClient('open-after-error atomic'), ...noPairs);
+  expect(answers?.client.verdict).toBe('violated');
+});
+
+it('accepts the lost write of a slow holder, and its late release, with a tolerated pause', async () => {
+  const spec = renewingClient('no-renewal throws-late');
+  const { answers, findings } = await expectExit(0, spec, '--fault', 'slow-holder');
+  expect(answers?.renewal).toBe('none');
+  expect(findings).toMatchObject([{ tolerated: 'It has no fence.', expiry: 'natural' }]);
+  const { stdout } = await expectExit(1, { ...spec, tolerate: [] }, '--fault', 'slow-holder');
+  expect(stdout).toContain('tolerate: [{ invariant: same-as-serial, fault: pause, reason: WHY }]');
+});
+
+it('does not cut a delay short at the end of the lease', async () => {
+  const trial = `overlap:${pointId('SET balance', 'data')}:5000ms`;
+  const { findings } = await expectExit(1, renewingClient('no-renewal'), '--only', trial);
+  expect(findings).toMatchObject([{ need: 'lost-lease' }]);
+});
+
+it('names the missing release of a service as the cause', async () => {
+  const spec = { ...renewingClient('never-releases atomic', true), tolerate: [] };
+  const { findings } = await expectExit(1, spec, '--fault', 'pause', ...noPairs);
+  expect(findings.map(({ cause }) => cause?.code)).toEqual(['never-released']);
+});
