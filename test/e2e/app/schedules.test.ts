@@ -12,7 +12,7 @@ it('passes overlap by default, and reports an accepted risk of a pause with its 
     { invariant: 'one-mail', fault: 'pause', reason: 'a <second> mail is harmless' },
   ];
   const report = await expectExit(0, racer('', { tolerate }), '--max-pairs', '1');
-  expect(report.faults).toEqual(['overlap', 'pause']);
+  expect(report.faults).toEqual(['overlap', 'pause', 'lock-request', 'slow-holder']);
   expect(report.findings).toMatchObject([
     { need: 'lost-lease', cause: { code: 'write-after-lease' }, tolerated: tolerate[0]?.reason },
   ]);

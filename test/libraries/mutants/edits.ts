@@ -34,10 +34,13 @@ const declaration = /^(?:func (?:\(.*?\) )?|var |type |class | {4}def |\t(?=lua\
 /** @param parts the functions and scripts that the job uses */
 export function editsOf(file: string, source: string, parts: readonly string[]): readonly Edit[] {
   const lines = source.split('\n');
-  let part = '';
+  const unvisited = new Set(parts);
+  let isUsed = false;
   return lines.flatMap((line, index) => {
-    part = declaration.exec(line)?.[1] ?? part;
-    if (!parts.includes(part) || /^\s*(?:\/\/|#)/.test(line)) return [];
+    const [, part] = declaration.exec(line) ?? [];
+    // A later class may have methods of the same names.
+    if (part !== undefined) isUsed = unvisited.delete(part);
+    if (!isUsed || /^\s*(?:\/\/|#)/.test(line)) return [];
     return operators[file.endsWith('.go') ? 'go' : 'py']
       .filter(([, pattern]) => pattern.test(line))
       .map(([name, pattern, replacement]) => ({
