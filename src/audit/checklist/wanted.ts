@@ -84,8 +84,8 @@ export function missingFaults(
         result.omissions.some((one) => one.name === fault && one.lacksPermission !== true),
       );
   const missing = wanted.filter((fault) => !isDecided(fault, current) && !isSkipped(fault));
-  if (!missing.some((fault) => testTraitsOf(fault).need === 'wait')) return missing;
-  // Only the default faults of the same test show whether the program waits for its lock.
+  if (!missing.some((fault) => testTraitsOf(fault).testsClient)) return missing;
+  // Only the default faults of the same test show whether the program waits for its lock, and needs it.
   const isViolated = (fault: string): boolean =>
     current.some((one) => one.fault === fault && hasDoubtfulViolation(one));
   return wanted.filter(

@@ -12,7 +12,7 @@ it('passes overlap by default, and reports an accepted risk of a pause with its 
     { invariant: 'one-mail', fault: 'pause', reason: 'a <second> mail is harmless' },
   ];
   const report = await expectExit(0, racer('', { tolerate }), '--max-pairs', '1');
-  expect(report.faults).toEqual(['overlap', 'pause', 'lock-request', 'slow-holder']);
+  expect(report.faults).toEqual(['overlap', 'pause', 'lock-request']);
   expect(report.findings).toMatchObject([
     { need: 'lost-lease', cause: { code: 'write-after-lease' }, tolerated: tolerate[0]?.reason },
   ]);
@@ -28,7 +28,7 @@ it('passes overlap by default, and reports an accepted risk of a pause with its 
     'lock-released': 'not-exercised',
     'no-effect-without-grant': 'held',
     'no-work-after-known-loss': 'not-exercised',
-    progress: 'not-exercised',
+    progress: 'held',
   });
   const stored = (name = '') => readFileSync(join(report.out, 'latest', name), 'utf8');
   expect(stored('junit.xml')).toContain('failures="0" errors="0"');
