@@ -11,6 +11,6 @@ export const publishedBugs = readFileSync(new URL('expected.tsv', bugsFolder), '
       .split('\t')
       .map((field) => (field === '-' ? undefined : field));
     const args = options?.split(' ') ?? [];
-    const name = `libraries/${folder}/${file.replace('.yaml', '')}/${args[1] ?? 'default'}`;
+    const name = `libraries/${folder}/${file.replace('.yaml', '')}/${args[1]?.replace(/:.*/, '') ?? 'default'}`;
     return { name, folder, file, args, exitCode: Number(exit), invariant, cause };
   });

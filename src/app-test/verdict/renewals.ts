@@ -72,7 +72,6 @@ export function ignoredRenewal(
   const { arrivedMs: beganMs = Infinity, atMs: endedMs = 0 } =
     work.findLast(({ arrivedMs }) => arrivedMs < renewal.arrivedMs) ?? {};
   const isUnderWay =
-    !renewals.includes(renewal.signature) ||
     mayBeOvertaken(renewal, facts) ||
     endedMs > renewal.arrivedMs ||
     (beganMs < resumedMs && resumedMs < renewal.arrivedMs);
