@@ -1,5 +1,5 @@
 /** The release gate of a program, with kills and partitions of a cluster in network namespaces. */
-import { readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ChecklistReport } from '../../../src/domain/audit/checklist.ts';
@@ -10,6 +10,7 @@ import type { NsKind } from '../../helpers/nscluster.ts';
 import { initArguments, killsAndPartitions, payoutService } from '../../helpers/payout-service.ts';
 
 const kinds = ['sentinel', 'etcd', 'zk'] as const;
+const isFull = process.env['SOAK_FULL'] === '1';
 const timeout = 3_600_000;
 
 async function gateOn(kind: NsKind) {
@@ -18,6 +19,8 @@ async function gateOn(kind: NsKind) {
   // Programs often have the name of their Sentinel primary in their code.
   const client = readFileSync(join(service.folder, 'lock.js'), 'utf8');
   service.write('lock.js', client.replace(/\bname: .*/, "name: 'main',"));
+  // The gate adds the server faults.
+  if (!isFull) appendFileSync(join(service.folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
   const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
   const waiver = {
     id: 'Z13',
@@ -75,7 +78,7 @@ test.each(kinds)('on %s, the faulty job does not ship', { timeout }, async (kind
 
 test.each(kinds)('on %s, the fixed job ships', { timeout }, async (kind) => {
   const { collect, allowed, folder } = await gateOn(kind);
-  const rounds = kind === 'sentinel' && process.env['SOAK_FULL'] === '1' ? 5 : 1;
+  const rounds = kind === 'sentinel' && isFull ? 5 : 1;
   for (let round = 0; round < rounds; round += 1) {
     rmSync(join(folder, 'fencepost-runs'), { recursive: true, force: true });
     const { tested } = await collect(0);
