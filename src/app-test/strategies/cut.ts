@@ -11,7 +11,9 @@ import { cutOffSilenceMs, maxNaturalLeaseMs } from '../testbed/timing.ts';
 
 export const cut: Strategy = {
   plan: ({ points }) => points.map((point) => ({ point })),
-  followUps: pairsOf,
+  // From its first point, A goes through all the later data requests.
+  followUps: (finished) =>
+    pairsOf(finished).filter(({ point }, at) => at === 0 || point.channel === lockChannel),
   run,
   fix: 'Stop when the lock is lost, and make the write conditional on a fencing token or on the state that was read',
 };
@@ -35,9 +37,6 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   }
   const end = yield* finish(yield { type: 'heal', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
-  // Each pair waits for a whole lease, and only shows what A does to a lock that B holds.
-  // From its first point, A goes through all the later data requests.
-  const hasPair = point.channel === lockChannel || point.id === program.points[0]?.id;
-  const pairs = hasPair ? pointsAfterTakeover(taken).slice(0, 1) : [];
-  return { ...afterTakeover(plan, end, ['B']), pairs };
+  // Each pair waits for a whole lease. One shows what A does to a lock that B holds.
+  return { ...afterTakeover(plan, end, ['B']), pairs: pointsAfterTakeover(taken).slice(0, 1) };
 }
