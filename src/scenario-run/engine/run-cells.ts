@@ -105,9 +105,6 @@ async function finishGroup(
     first && needsWorkers
       ? await run.runner.run(confirmationCell(group, first, prepared, run.request.catalog))
       : undefined;
-  const repeated = confirmation?.main;
-  const isComparable =
-    repeated !== undefined && isComplete(repeated) && tokenPattern(repeated) === tokenPattern(main);
   const faults = needsWorkers ? main.faults : replayedFaults(group, [...replay.played.values()]);
   return groupReports(group, {
     ...replay,
@@ -115,9 +112,19 @@ async function finishGroup(
     prepared,
     planned,
     first,
-    repeated: isComparable ? repeated : undefined,
+    repeated: ifComparable(confirmation?.main, main),
     ended: run.end.result,
   });
+}
+
+/** A confirmation counts only if its fault had the same outcome. */
+function ifComparable(
+  repeated: ExecutionReport | undefined,
+  first: ExecutionReport,
+): ExecutionReport | undefined {
+  return repeated && isComplete(repeated) && tokenPattern(repeated) === tokenPattern(first)
+    ? repeated
+    : undefined;
 }
 
 function firstViolation(played: GroupReplay['played']): PlayedOrder | undefined {

@@ -17,7 +17,7 @@ export interface WorkResult {
   readonly detail?: string;
 }
 
-export type HolderState = 'ready' | 'blocked' | 'over';
+type HolderState = 'ready' | 'blocked' | 'over';
 
 interface Request {
   readonly job: Job;

@@ -78,7 +78,8 @@ export const workSystem: WorkSystem = {
           for (const setting of ['SET SESSION TRANSACTION READ ONLY', ...clockAhead(clockAheadMs)])
             await send(setting);
           const rows = await send(statement);
-          if (!Array.isArray(rows)) throw new Error('the statement is not a query');
+          const reply: unknown = rows;
+          if (!Array.isArray(reply)) throw new Error('the statement is not a query');
           return rows;
         }),
       isWaiting: (sessionId) => withReader(readers, (send) => isWaiting(send, sessionId)),
