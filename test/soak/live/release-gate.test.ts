@@ -57,9 +57,10 @@ test('what the user named cannot be left out of a pass', async () => {
   ]);
 });
 
-test('a program with its own account is tested on the cluster, and only once', async () => {
-  const account = { LOCK_USER: 'fencepost', LOCK_PASSWORD: staging().env.FENCEPOST_PASSWORD };
-  const { checklist } = await mailerGate(staging(), ['pause', 'lose-primary'], account);
+test('a program that does not start in the lab is tested on the cluster, and only once', async () => {
+  await staging().admin(['SET', 'mail:settings', '{}']);
+  const env = { REQUIRED_KEY: 'mail:settings' };
+  const { checklist } = await mailerGate(staging(), ['pause', 'lose-primary'], env);
   const command = `${withoutFaults} --allow lose-replica`;
   const { tested } = await checklist(0, command);
   expect(tested).toMatchObject([{ isSample: false, faults: ['pause', 'lose-replica'] }]);

@@ -25,7 +25,7 @@ const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
 const maxAttempts = { lab: 3, chosen: 2 } as const;
 const unfitText =
-  'it did not run in the lab, so all of its trials run on your servers. To avoid that, pass the account with the address, as ${lock.url} does.';
+  'it did not run in the lab, so all of its trials run on your servers. To avoid that, correct the problem above.';
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -69,7 +69,7 @@ export async function collect(
   return failure;
 }
 
-/** The code may contain the team's account, or this machine may lack a server. Overload is no such reason. */
+/** The code may require the team's account or data, or this machine may lack a server. Overload is no such reason. */
 async function endOf(
   step: Promise<ExitCode>,
   io: Io,
