@@ -93,7 +93,8 @@ function isCutShort({ isPartial, outcome, result }: CaseTrack): boolean {
 
 /** Whether a current result makes another one of the same subject irrelevant. */
 function retires(current: CaseTrack, old: CaseTrack): boolean {
-  const isWhole = !current.isPartial && current.isSample !== true && current.outdated === undefined;
+  const isFinal = !current.isPartial || current.outcome === 'failed';
+  const isWhole = isFinal && current.isSample !== true && current.outdated === undefined;
   if (!isWhole || current.standing === 'other-system') return false;
   if (current.subject !== old.subject || current.code !== old.code) return false;
   if (old.isSample === true) return retiresSample(current, old);

@@ -179,3 +179,11 @@ test.each<[string, Run[], string]>([
 ])('weighs the lab and the cluster if %s', (_name, runs, state) => {
   expect(judgeChecklist(checklist, saved(runs)).points.at(-1)?.state).toBe(state);
 });
+
+test('after a violation, the passes of earlier code are not asked for again', () => {
+  const earlier = { 'lose-primary': changed, partition: { ...sample, ...changed } };
+  const stopped = { pause: { ...violated, isPartial: true }, 'lose-primary': { isPartial: true } };
+  const { points, tested } = judgeChecklist(checklist, saved([earlier, stopped]));
+  expect(points.at(-1)?.sources.filter(({ state }) => state === 'stale')).toEqual([]);
+  expect(tested).toMatchObject([{ faults: ['pause'] }]);
+});
