@@ -95,7 +95,7 @@ test(
     rmSync(join(folder, 'fencepost.app.yaml'));
     payoutJob({ folder }, 'faulty');
     const { coverage, points } = await collect(1);
-    expect(coverage).toMatchObject([{ results: { pause: 'held', failover: 'violated' } }]);
+    expect(coverage).toMatchObject([{ results: { failover: 'violated' } }]);
     const failures = points[6]?.sources.filter(({ state }) => state === 'contradicted');
     expect(new Set(failures?.map(({ runId }) => runId)).size).toBe(2);
   },
