@@ -41,8 +41,10 @@ const exampleFiles = ['.env.example', '.env.sample', '.env.template', '.env.dist
 
 export function readProject(folder: string, env: Variables): Project {
   const { paths } = listProjectFiles(folder, skippedFolder);
+  const installed = installedByPip(folder, paths);
   const texts = new Map(
     paths
+      .filter((path) => !installed.has(path))
       .filter((path) => sourceFile.test(path) && !skippedFile.test(path))
       .slice(0, maxTexts)
       .map((path) => [path, withoutComments(textOf(join(folder, path)))] as const)
@@ -65,6 +67,18 @@ export function readProject(folder: string, env: Variables): Project {
   const envFile = ['.env', ...exampleFiles].find((name) => files.some(({ path }) => path === name));
   const scripts = leavesOf(memberOf(parseAll(texts.get('package.json') ?? '')[0], 'scripts'));
   return { paths, texts, settings, envFile, scripts: Object.fromEntries(scripts) };
+}
+
+/** `pip install --target` puts libraries into any folder, and lists their files. */
+function installedByPip(folder: string, paths: readonly string[]): ReadonlySet<string> {
+  const files = paths
+    .filter((path) => path.endsWith('.dist-info/RECORD'))
+    .flatMap((record) =>
+      textOf(join(folder, record))
+        .split('\n')
+        .map((line) => join(record, '../..', line.split(',')[0] ?? '')),
+    );
+  return new Set(files);
 }
 
 type Pair = readonly [name: string, value: string | undefined];

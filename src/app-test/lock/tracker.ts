@@ -190,7 +190,7 @@ export class LockTracker {
     if (grant === undefined || this.#scope.guessed === true) return false;
     const name = this.#store.nameOf(grant.record);
     const detail = `${name} had no expiry when ${owner} ${situation}`;
-    const text = `${owner} held ${name} without an expiry, so the lock remains if ${owner} dies.`;
+    const text = `Instance ${owner} held ${name} without an expiry, so the lock remains if ${owner} dies.`;
     const cause = { code: 'no-expiry', text } as const;
     this.violations.push({ invariant: 'lock-expires', kind: 'lock', detail, cause });
     return true;

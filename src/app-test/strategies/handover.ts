@@ -7,11 +7,12 @@ import {
   type TrialSpec,
 } from '../../domain/run/app-report.ts';
 import type { Violation, ViolationCause } from '../../domain/run/violation.ts';
-import { idleMs, maxOutwaitedLeaseMs, sessionGraceMs } from '../testbed/timing.ts';
+import { idleMs, maxOutwaitedLeaseMs, sessionGraceMs, stalledLeases } from '../testbed/timing.ts';
 import { neverExpires, notReached } from './outcomes.ts';
-import type { TrialState } from './state.ts';
+import type { TrialState, InstanceState } from './state.ts';
 import { wait } from './steps.ts';
 import type { ProgramFacts, Script, StrategyResult } from './strategy.ts';
+import { groupBy } from '../../domain/group-by.ts';
 
 /** The requests that the program sends only under the lock, and that are not for the lock. */
 export function guardedPoints({ points, guarded }: ProgramFacts): readonly PausePoint[] {
@@ -68,29 +69,40 @@ export function* awaitProgress(
 }
 
 /**
- * Whether B waited for a free lock until it gave up. Silence alone is no wait: B must have
- * subscribed, queued or asked again. Call it only if no fault has lost a notification.
+ * Whether B waited for a free lock: until it gave up, or for about a lease. Call it only if no fault
+ * has lost a notification, or has left B with a lock that it does not know of.
  */
-export function missedRelease(
-  { A, B }: TrialState,
-  { lockNames }: ProgramFacts,
-): Violation | undefined {
-  const freedMs =
-    A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.atMs ?? Infinity;
-  const freeMs = (B.endedMs ?? 0) - freedMs;
-  const hasWaited =
-    B.controls?.some(({ control }) => control === 'subscription') === true ||
-    B.requests.some(({ contests, arrivedMs }) => contests && arrivedMs > freedMs + idleMs);
-  const hasSkippedWork =
-    A.requests.some(({ guarded }) => guarded) && !B.requests.some(({ guarded }) => guarded);
-  if (!B.failed || !hasWaited || !hasSkippedWork || freeMs < idleMs) return undefined;
-  const lock = lockNames.join(', ');
-  return noProgress(
-    `B gave up ${formatDuration(freeMs)} after A had released ${lock} (${B.summary})`,
-    {
-      code: 'missed-wakeup',
-      text: `B went on waiting for ${lock} after A had released it.`,
-    },
+export function missedRelease({ A, B }: TrialState, program: ProgramFacts): Violation | undefined {
+  const freedMs = A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.atMs;
+  if (freedMs === undefined || !A.requests.some(({ guarded }) => guarded)) return undefined;
+  const stall = stallOf(B, freedMs, program);
+  if (stall === undefined || !hasWaitedSince(B, freedMs)) return undefined;
+  const lock = program.lockNames.join(', ');
+  return noProgress(`B ${stall} after A had released ${lock} (${B.summary})`, {
+    code: 'missed-wakeup',
+    text: `B went on waiting for ${lock} after A had released it.`,
+  });
+}
+
+function stallOf(
+  { requests, failed, endedMs = 0 }: InstanceState,
+  freedMs: number,
+  { profile: { leaseMs = Infinity, workMs } }: ProgramFacts,
+): string | undefined {
+  const work = requests.find(({ guarded, rerun }) => guarded && !rerun);
+  const waitedMs = (work?.arrivedMs ?? endedMs) - freedMs;
+  if (work === undefined)
+    return failed && waitedMs >= idleMs ? `gave up ${formatDuration(waitedMs)}` : undefined;
+  const isLate = waitedMs > Math.max(stalledLeases * leaseMs, 2 * idleMs) + workMs;
+  return isLate ? `began its work ${formatDuration(waitedMs)}` : undefined;
+}
+
+/** Silence may be a back-off or a slow exit. A waiter has subscribed, or asks again and again. */
+function hasWaitedSince({ requests, controls = [] }: InstanceState, freedMs: number): boolean {
+  const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > freedMs);
+  return (
+    controls.some(({ control }) => control === 'subscription') ||
+    [...groupBy(attempts, ({ signature }) => signature).values()].some(({ length }) => length > 3)
   );
 }
 

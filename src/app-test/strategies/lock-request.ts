@@ -92,7 +92,8 @@ function outcomeOf(
   if (end.A.lastHeld?.timedOut === true && trapOf(plan)?.instance !== 'A')
     return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
   const isPlain = plan.target === undefined;
-  const losesNothing = isPlain || plan.variant === 'waiter-delay';
+  // A client may time out on a delayed acquire, and then has to wait for its own lock.
+  const losesNothing = isPlain || (plan.variant === 'waiter-delay' && !plan.target.writes);
   return {
     ...(targetNotReached(plan, end) ?? passed),
     ...(isPlain && { evidence: ranMeanwhile(turn), targets: targetsIn(end), countsAs: 'overlap' }),

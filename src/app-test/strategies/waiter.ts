@@ -81,10 +81,11 @@ function* releaseEarly(held: TrialState, program: ProgramFacts): Script<Strategy
   const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;
   const end = yield* conclude(program);
+  const violation = end.B.lastHeld?.timedOut === true ? undefined : missedRelease(end, program);
+  if (violation !== undefined) return { ...passed, violation };
   if (end.disturbance !== undefined) return { ...notReached(end.disturbance), disturbed: true };
-  const violation = missedRelease(end, program);
-  return violation || end.B.requests.some(({ lockEffect }) => lockEffect === 'acquire')
-    ? { ...passed, exercised: ['progress'], violation }
+  return end.B.requests.some(({ lockEffect }) => lockEffect === 'acquire')
+    ? { ...passed, exercised: ['progress'] }
     : notReached(`instance B did not wait for the lock (${end.B.summary})`);
 }
 

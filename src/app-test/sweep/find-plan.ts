@@ -22,7 +22,7 @@ export async function findPlan(
   const unknown = new Inconclusive(
     'unknown-trial',
     `no trial of this program has the ID ${id}`,
-    "A trial ID changes when the program's request changes. List the current IDs with --list.",
+    `A trial ID changes when the program's request changes. To test a fix, use --fault ${fault} instead. --list prints the current IDs.`,
   );
   const others = otherPoints.filter(({ anywhere }) => anywhere);
   const underLock = [...otherPoints.filter(({ anywhere }) => !anywhere), ...points];

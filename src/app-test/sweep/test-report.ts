@@ -115,7 +115,9 @@ function* gapsOf(request: TestRequest, state: TestState): Iterable<string> {
   const renamed = listOf(runs.flatMap(({ baseline }) => baseline?.renamed ?? []));
   if (renamed) yield `serial accepts other generated IDs, random values and times in ${renamed}.`;
   if (only !== undefined && runs.some(({ scheduler }) => scheduler))
-    yield `--only restricted the test to ${only}.`;
+    yield request.origin.isSample === true
+      ? 'Only one trial of each fault ran on these servers. The other trials ran in the lab.'
+      : `--only restricted the test to ${only}.`;
   yield* leftOut(state);
   yield* savedData?.reuseNotes ?? [];
 }

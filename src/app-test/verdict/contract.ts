@@ -41,7 +41,9 @@ export function breachesOf(facts: TrialFacts, reference: Reference): readonly Re
     outcome && reference.usual('B').some((one) => codeText(one.outcome) === codeText(outcome));
   return [
     ...ofInstances.filter((one) => one !== undefined),
-    ...(isUsual === true ? [] : facts.observed.filter(isLackOfProgress)),
+    ...facts.observed
+      .filter(isLackOfProgress)
+      .filter(({ cause }) => isUsual !== true || cause?.code !== 'failed-after-wait'),
   ];
 }
 

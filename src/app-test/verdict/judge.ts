@@ -220,11 +220,19 @@ function hasFault({ fault, ending }: TrialFacts): boolean {
   return fault !== 'overlap' || ending.need !== undefined;
 }
 
+/** If A is delayed until B gives up its wait, an error of B is how it gives up. */
+function expectedToSucceed({ schedule, requests, events }: TrialFacts): readonly InstanceName[] {
+  const outwaits = schedule.some((action) => action.type === 'wait' && action.until === 'gives-up');
+  const resumedMs = events.find(({ kind }) => kind === 'resume')?.atMs ?? 0;
+  const wentOn = requests.some(({ instance, atMs }) => instance === 'B' && atMs > resumedMs);
+  return outwaits && !wentOn ? ['A'] : ['A', 'B'];
+}
+
 /** After a fault, an error may be the right answer. */
 function judgeErrors(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
   const { result } = facts;
   if (result === undefined || hasFault(facts)) return [];
-  const errors = (['A', 'B'] as const).flatMap((name) => {
+  const errors = expectedToSucceed(facts).flatMap((name) => {
     const { outcome, crashed = false, refusedLock } = result.operations[name] ?? {};
     if (outcome === undefined || refusedLock === true || !(crashed || isError(outcome))) return [];
     const isUsual = reference

@@ -21,7 +21,8 @@ const renewalTexts: Readonly<Record<Renewal, TonedText>> = {
 
 export function answerLines(report: AppReport): readonly TonedText[] {
   const { answers, findings } = report;
-  if (answers === undefined) return [];
+  // A sample would seem to retract the answers of the whole test.
+  if (answers === undefined || report.origin?.isSample === true) return [];
   const { client, lostLease } = answers;
   const fails = findings.filter(concernsClient).some(isFailure);
   const broken = [

@@ -69,7 +69,11 @@ export function summary(report: AppReport): string {
   const { outcome, findings, trials, tookMs } = report;
   if (outcome === 'listed') return 'No trial was run. To run one, pass its ID to --only.';
   const violated = findings.filter(isFailure).map(({ invariant }) => invariant);
-  const risks = findings.filter(({ tolerated }) => tolerated !== undefined).length;
+  const risks = new Set(
+    findings.flatMap(({ invariant, tolerated }) =>
+      tolerated === undefined ? [] : `${invariant} ${tolerated}`,
+    ),
+  ).size;
   const warned = warningsOf(trials).length;
   const tested = trials.filter(
     (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',

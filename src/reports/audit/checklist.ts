@@ -230,7 +230,9 @@ export function countsText({ points, acceptedRisks }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
   const accepted =
-    acceptedRisks.length === 0 ? '' : ` · ${amount(acceptedRisks.length, 'risk')} accepted (*)`;
+    acceptedRisks.length === 0
+      ? ''
+      : ` · ${amount(acceptedRisks.length, 'risk')} already accepted (*)`;
   return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open${accepted}`;
 }
 

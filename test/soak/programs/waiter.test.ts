@@ -63,6 +63,22 @@ it.each([
   expect(answers?.client).toMatchObject({ verdict: 'violated', causes: [{ code }] });
 });
 
+it.each([
+  ['leads', 0],
+  ['leads one-predecessor', 1],
+])(
+  'tests an election in which the second of three candidates leaves: %s',
+  async (variants, code) => {
+    const spec = waiter('etcd', variants);
+    const app = { ...spec.app, mode: 'service' };
+    const lock = { system: 'etcd', name: '/locks/account' };
+    const { trials } = await expectExit(code, { ...spec, app, lock }, '--fault', 'waiter');
+    expect(trials.find(({ variant }) => variant === 'rival-leaves')?.outcome).toBe(
+      code === 0 ? 'passed' : 'violated',
+    );
+  },
+);
+
 it('only warns about a faulty client if the program is correct without its lock', async () => {
   const { answers, trials } = await expectExit(
     0,

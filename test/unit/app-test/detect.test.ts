@@ -355,3 +355,12 @@ it.each([
   );
   expect(addresses.find(({ variable }) => variable === 'DATABASE_URL')?.server).toBe(server);
 });
+
+it('does not read the libraries that pip has installed into the project', () => {
+  const { texts } = projectOf({
+    'lib/job.py': '',
+    'lib/redis/sentinel.py': "Sentinel([('localhost', 26379)])",
+    'lib/redis-5.2.1.dist-info/RECORD': 'redis/sentinel.py,sha256=x,32\n',
+  });
+  expect([...texts.keys()]).toEqual(['lib/job.py']);
+});

@@ -38,8 +38,9 @@ def with_etcd3():
     import etcd3
 
     lock = etcd3.client(*HOSTS.split(":")).lock(NAME, ttl=3)
-    if not lock.acquire(timeout=None):
-        sys.exit("the lock is busy")
+    # The unchanged library can miss a release, and then waits for its whole timeout.
+    while not lock.acquire(timeout=1):
+        pass
 
     def is_held():
         lock.refresh()
