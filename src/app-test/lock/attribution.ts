@@ -79,6 +79,10 @@ function carriesToken(cause: Exchange, { id, values }: LockEntry): boolean {
   return tokens?.some((token) => token === id || (token.length >= 8 && id.includes(token))) ?? true;
 }
 
+function canRemove({ request }: Exchange, record: string): boolean {
+  return request.onlyAdds !== true && request.records?.includes(record) === true;
+}
+
 /** What the request did to the lock that `owner` held. */
 export function effectOn(
   owner: InstanceName,
@@ -90,8 +94,8 @@ export function effectOn(
   const kept = after.find(
     (entry) => entry.minority !== true && held.some((old) => isSame(old, entry)),
   );
-  const named = cause.request.records?.includes(record) === true;
-  const couldBeExpiry = first.ttlMs === undefined ? !named : mayHaveExpired(first, elapsedMs);
+  const couldBeExpiry =
+    first.ttlMs === undefined ? !canRemove(cause, record) : mayHaveExpired(first, elapsedMs);
   if (owner !== cause.instance && couldBeExpiry) return undefined;
   if (kept === undefined) return 'release';
   return isExtended(first, kept) ? 'renew' : undefined;

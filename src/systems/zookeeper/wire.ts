@@ -175,6 +175,7 @@ function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
     text: `${name} ${maskName(stringToText(record))}${inQueue ? '*' : ''}`,
     effect: /^(?:create|delete|set)/.test(name) ? 'write' : 'read',
     records: [record],
+    ...(name === 'create' && { onlyAdds: true }),
     setup: name.startsWith('get') && path === '/zookeeper/config',
   };
 }
