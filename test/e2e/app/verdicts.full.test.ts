@@ -32,7 +32,8 @@ it('finds an unchecked release only in a pair, confirms it, and stores the repor
   expect(report.findings).toMatchObject([
     { invariant: 'no-foreign-release', confirmed: true, expiry: 'natural' },
   ]);
-  const render = (format: string) => fencepost(['report', '--out', report.out, '-o', format]);
+  const render = (format: string) =>
+    fencepost(['report', '--verbose', '--out', report.out, '-o', format]);
   const stored = (name: string) => readFileSync(join(report.out, 'latest', name), 'utf8');
   expect((await render('table')).stdout).toBe(report.stdout);
   expect((await render('html')).stdout).toBe(stored('report.html'));
