@@ -115,11 +115,15 @@ function* gapsOf(request: TestRequest, state: TestState): Iterable<string> {
   const renamed = listOf(runs.flatMap(({ baseline }) => baseline?.renamed ?? []));
   if (renamed) yield `serial accepts other generated IDs, random values and times in ${renamed}.`;
   if (only !== undefined && runs.some(({ scheduler }) => scheduler))
-    yield request.origin.isSample === true
-      ? 'Only one trial of each fault ran on these servers. The other trials ran in the lab.'
-      : `--only restricted the test to ${only}.`;
+    yield restrictionText(only, request);
   yield* leftOut(state);
   yield* savedData?.reuseNotes ?? [];
+}
+
+function restrictionText(only: string, { origin }: TestRequest): string {
+  return origin.isSample === true
+    ? 'Only one trial of each fault ran on these servers. The other trials ran in the lab.'
+    : `--only restricted the test to ${only}.`;
 }
 
 function* leftOut({ plan, runs }: TestState): Iterable<string> {
