@@ -54,8 +54,8 @@ function withFrontrun(): Promise<Sample> {
     withLab('redis', (redis) =>
       measureAll(
         jobs.map(({ name, peerExitCode }) => ({
-          file: join(environment, 'bin/frontrun'),
-          args: [python, '-B', 'peer.py', name, 'thread'],
+          file: python,
+          args: ['-B', 'peer.py', name, 'thread'],
           cwd,
           env: { DATABASE_URL: database.target, REDIS_URL: redis.target },
           exitCode: peerExitCode,

@@ -186,7 +186,12 @@ describe('output formats', () => {
     const piped = await ls('lock:sku:12');
     expect(piped.stdout).toContain(token);
     const args = ['ls', 'lock:sku:12', '--target', redis.target];
-    const { stdout } = await onTerminal(args, { columns: 60, env: { NO_COLOR: '1' } });
+    const screen = await onTerminal(args, { columns: 60, env: { NO_COLOR: '1' } });
+    // A slow listing shows its progress, and erases that line again.
+    const stdout = screen.stdout
+      .split('\n')
+      .map((line) => line.split('\r\u001b[K').at(-1))
+      .join('\n');
     expect(stdout).not.toContain(token);
     expect(stdout).toContain('9f31c0a7…');
     const wide = stdout.split('\r\n').filter((line) => line.length > 60);

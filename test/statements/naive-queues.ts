@@ -95,23 +95,30 @@ function workerOf(client: Client, program: SmallProgram, attempt: number) {
   };
 }
 
-/** One worker pauses after each step. One or two others run, and it resumes after each commit of the last. */
+/** After its first read, and after each commit. */
+function resumptionsIn(program: SmallProgram) {
+  return [1, ...program.map((_, at) => program.slice(0, at + 1).flat().length + at + 1)];
+}
+
+/** One worker pauses after each step. One or two others run, and it resumes in the middle of the last. */
 function* schedules(programs: readonly SmallProgram[]) {
   const middles = [[], ...programs];
   for (const first of programs)
     for (let stop = 1; stop < first.flat().length + first.length; stop += 1)
       yield* middles.flatMap((middle) =>
         programs.flatMap((last) =>
-          last.flatMap((_, at) =>
-            [true, false].map((sleeps) => ({
-              first,
-              stop,
-              middle,
-              last,
-              sleeps,
-              resume: last.slice(0, at + 1).flat().length + at + 1,
-            })),
-          ),
+          resumptionsIn(last)
+            .slice(middle.length > 0 ? 1 : 0)
+            .flatMap((resume) =>
+              [true, false].map((sleeps) => ({
+                first,
+                stop,
+                middle,
+                last,
+                sleeps,
+                resume,
+              })),
+            ),
         ),
       );
 }
