@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
-import { compare, type Bench, type Build, type Sample } from './bench.ts';
+import { compare, type Bench, type BenchOptions, type Build, type Sample } from './bench.ts';
 import { fencepost, measure, type ProgramRun } from './child.ts';
 import { withLab } from './lab.ts';
 
@@ -13,14 +13,13 @@ const cwd = fileURLToPath(new URL('../../../test/fixtures/apps/wallet-jobs', imp
 const environment = fileURLToPath(new URL('../../frontrun', import.meta.url));
 const python = join(environment, 'bin/python');
 
-/** frontrun ends no lease, so it passes `unfenced`. */
 const jobs = [
-  { name: 'no_lock', hasLock: false, exitCode: 1, peerExitCode: 1 },
-  { name: 'get_then_set', hasLock: true, exitCode: 1, peerExitCode: 1 },
-  { name: 'commit_after_unlock', hasLock: true, exitCode: 1, peerExitCode: 1 },
-  { name: 'unfenced', hasLock: true, exitCode: 1, peerExitCode: 0 },
-  { name: 'row_lock', hasLock: false, exitCode: 0, peerExitCode: 0 },
-  { name: 'lock_and_row_lock', hasLock: true, exitCode: 0, peerExitCode: 0 },
+  { name: 'no_lock', hasLock: false, exitCode: 1 },
+  { name: 'get_then_set', hasLock: true, exitCode: 1 },
+  { name: 'commit_after_unlock', hasLock: true, exitCode: 1 },
+  { name: 'unfenced', hasLock: true, exitCode: 1 },
+  { name: 'row_lock', hasLock: false, exitCode: 0 },
+  { name: 'lock_and_row_lock', hasLock: true, exitCode: 0 },
 ];
 
 function applicationFile({ name, hasLock }: (typeof jobs)[number]): string {
@@ -49,17 +48,19 @@ async function measureAll(runs: readonly ProgramRun[]): Promise<Sample> {
   return total;
 }
 
-function withFrontrun(): Promise<Sample> {
+function withFrontrun({ tell }: BenchOptions): Promise<Sample> {
   return withLab('postgres', (database) =>
     withLab('redis', (redis) =>
       measureAll(
-        jobs.map(({ name, peerExitCode }) => ({
-          file: python,
-          args: ['-B', 'peer.py', name, 'thread'],
+        jobs.map(({ name }) => ({
+          file: join(environment, 'bin/frontrun'),
+          args: [python, '-B', 'peer.py', name, 'thread'],
           cwd,
           env: { DATABASE_URL: database.target, REDIS_URL: redis.target },
-          exitCode: peerExitCode,
-          minLines: 1,
+          onStderr(text) {
+            const [, verdict] = /^verdict: (\w+)/m.exec(text) ?? [];
+            if (verdict !== undefined) tell(`frontrun: ${name} ${verdict}`);
+          },
         })),
       ),
     ),
@@ -71,7 +72,12 @@ export const appPeers: Bench = {
   about: 'six small Python jobs with --fail-fast, beside frontrun 0.7.0 on running servers',
   async run(options) {
     execFileSync('python3', ['-m', 'venv', environment]);
-    const packages = ['frontrun==0.7.0', 'psycopg2-binary==2.9.10', 'redis==5.2.1'];
+    const packages = [
+      'frontrun==0.7.0',
+      'psycopg2-binary==2.9.10',
+      'redis==5.2.1',
+      'sqlglot==30.41.0',
+    ];
     execFileSync(python, ['-m', 'pip', 'install', '--quiet', ...packages]);
     const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));
     const withFencepost = (build: Build): Promise<Sample> =>
@@ -87,7 +93,7 @@ export const appPeers: Bench = {
     try {
       return await compare(
         'app-peers',
-        { name: 'frontrun', measure: withFrontrun },
+        { name: 'frontrun', measure: () => withFrontrun(options) },
         [subject],
         options,
       );
