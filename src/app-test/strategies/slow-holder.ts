@@ -7,7 +7,7 @@ import type { Renewal } from '../../domain/run/violation.ts';
 import { reactionMs, slowHolderLeases, waiterReactionMs } from '../testbed/timing.ts';
 import { guardedPoints, lastWrite, showsItsEnd, vacate, whyNotOutwait } from './handover.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
-import type { LockRequest, TrialState } from './state.ts';
+import type { InstanceState, LockRequest, TrialState } from './state.ts';
 import { beginB, conclude, start, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
@@ -64,11 +64,10 @@ function* workSlowly({ target }: TrialSpec, { profile: { leaseMs = 0 } }: Progra
 
 /** The renewals until then still show what the client does. */
 function afterTimeout(slow: TrialState): StrategyResult {
-  const { fromMs = 0 } = slow.A.lastHeld ?? {};
-  const next = slow.A.requests.find(({ role, arrivedMs }) => role === 'data' && arrivedMs > fromMs);
+  const untilMs = movedOnMs(slow.A) ?? Infinity;
   const renewals = sentMeanwhile(slow)
     .filter(({ control, point }) => control === 'keepalive' || point.lockEffect === 'renew')
-    .filter(({ arrivedMs }) => arrivedMs < (next?.arrivedMs ?? Infinity));
+    .filter(({ arrivedMs }) => arrivedMs < untilMs);
   return {
     ...notReached('A stopped waiting for the slow step (raise the timeout of that client)'),
     disturbed: true,
@@ -79,11 +78,15 @@ function afterTimeout(slow: TrialState): StrategyResult {
 
 /** A program that stops after a failed renewal has not run into a timeout of its own. */
 function hasGivenUp({ A, trapped = false }: TrialState): boolean {
-  const { fromMs = 0, timedOut = false } = A.lastHeld ?? {};
-  const hasMovedOn = A.requests.some(
-    ({ role, arrivedMs }) => role === 'data' && arrivedMs > fromMs,
-  );
+  const timedOut = A.lastHeld?.timedOut === true;
+  const hasMovedOn = movedOnMs(A) !== undefined;
   return timedOut && (hasMovedOn || (!trapped && (A.exited || A.answered)));
+}
+
+/** When its first data request after the start of the slow step arrived. */
+function movedOnMs({ requests, lastHeld }: InstanceState): number | undefined {
+  const fromMs = lastHeld?.fromMs ?? 0;
+  return requests.find(({ role, arrivedMs }) => role === 'data' && arrivedMs > fromMs)?.arrivedMs;
 }
 
 function sentMeanwhile({ A }: TrialState): readonly LockRequest[] {

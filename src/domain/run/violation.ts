@@ -127,7 +127,7 @@ export interface Anomaly {
  * What a client did while one step of its work took longer than the lease.
  * - `renews`: it kept the lock, or renewed it until the step timed out
  * - `none`: it sent nothing to the lock service, and the lease ended
- * - `ineffective`: it sent requests there, and lost the lock all the same
+ * - `ineffective`: it sent requests to the lock service, but still lost the lock
  * - `blocked`: its requests waited behind the slow step, on the same connection
  */
 export type Renewal = 'renews' | 'none' | 'ineffective' | 'blocked';
