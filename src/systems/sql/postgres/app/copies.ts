@@ -1,4 +1,4 @@
-/** Copies, compares and restores one table inside a temporary PostgreSQL server, page by page. */
+/** Copies, compares and restores tables inside a temporary PostgreSQL server, page by page. */
 import { randomUUID } from 'node:crypto';
 import type { DataRow } from '../../../../services/server-data.ts';
 import { changesFrom, noChanges, type CompareRows, type TableCopy } from '../../app/read-tables.ts';
@@ -23,6 +23,8 @@ export const createSavedPages = `CREATE TABLE IF NOT EXISTS ${savedPages}
 const maxOrderedRows = 5000;
 /** Beyond this, a scan is faster than a lookup of each row. */
 const maxListedPages = 2000;
+/** A request locks all its tables and their indexes, and the server has room for a few thousand locks. */
+const tablesPerRequest = 100;
 const pagesPerCopy = 2048;
 const pageBytes = "current_setting('block_size')::int";
 /** The header of a row, and its pointer. */
@@ -119,39 +121,62 @@ function parseRow(text: string, columns: readonly string[]): DataRow {
   return Object.fromEntries(columns.map((column) => [column, nextField()]));
 }
 
-export async function isUnchanged(
+export type CopiedTable = readonly [table: PostgresTable, copy: PostgresCopy];
+
+/** Those that differ from their copies. */
+export async function changedTables(
   { client, log }: Session,
-  table: PostgresTable,
-  copy: PostgresCopy,
-): Promise<boolean> {
-  const pages = writtenPages(log, table, copy);
-  if (pages?.size === 0) return true;
-  const query =
-    copy.rowCount > maxOrderedRows
-      ? `SELECT FROM (${differences(table, copy, pages)}) found LIMIT 1`
-      : `SELECT WHERE ARRAY(SELECT row FROM (${liveRows(table)}) live ORDER BY tid) <> ARRAY(${savedRows(copy)})`;
-  return (await rowsOf(client, query)).length === 0;
+  tables: readonly CopiedTable[],
+): Promise<readonly CopiedTable[]> {
+  const written = tables.filter(([table, copy]) => writtenPages(log, table, copy)?.size !== 0);
+  if (written.length === 0) return [];
+  const tests = written.map(([table, copy]) =>
+    keepsOrder(copy)
+      ? `ARRAY(SELECT row FROM (${liveRows(table)}) live ORDER BY tid) <> ARRAY(${savedRows(copy)})`
+      : `EXISTS (${differences(table, copy, writtenPages(log, table, copy))})`,
+  );
+  const rows = await rowsOf(client, `SELECT unnest(ARRAY[${tests.join(', ')}]) AS differs`);
+  return written.filter((_, index) => rows[index]?.['differs'] === 't');
 }
 
-export async function restoreTable(
+export async function restoreTables(
   session: Session,
-  table: PostgresTable,
-  copy: PostgresCopy,
+  tables: readonly CopiedTable[],
 ): Promise<void> {
-  if (await isUnchanged(session, table, copy)) return;
-  const { client, log } = session;
-  const { source, stored } = table;
-  const target = stored === '' ? source : `${source} (${stored}) OVERRIDING SYSTEM VALUE`;
-  const insert = (rows: string): Promise<unknown> =>
-    client.query(`INSERT INTO ${target} SELECT ${stored} FROM unnest(ARRAY(${rows})::${source}[])`);
-  if (copy.rowCount <= maxOrderedRows) {
-    await client.query(`DELETE FROM ONLY ${source}`);
-    await client.query(`VACUUM ${source}`);
-    await insert(savedRows(copy));
-    return;
+  for (let first = 0; first < tables.length; first += tablesPerRequest) {
+    const changed = await changedTables(session, tables.slice(first, first + tablesPerRequest));
+    await refill(
+      session,
+      changed.filter(([, copy]) => keepsOrder(copy)),
+    );
+    for (const large of changed.filter(([, copy]) => !keepsOrder(copy)))
+      await patch(session, large);
   }
+}
+
+function keepsOrder({ rowCount }: PostgresCopy): boolean {
+  return rowCount <= maxOrderedRows;
+}
+
+async function refill({ client }: Session, tables: readonly CopiedTable[]): Promise<void> {
+  if (tables.length === 0) return;
+  const sources = tables.map(([{ source }]) => source);
+  await client.query(sources.map((source) => `DELETE FROM ONLY ${source}`).join(';'));
+  await client.query(`VACUUM ${sources.join(', ')}`);
+  const inserts = tables
+    .filter(([, copy]) => copy.rowCount > 0)
+    .map(([table, copy]) => insertion(table, savedRows(copy)));
+  await client.query(inserts.join(';'));
+}
+
+async function patch({ client, log }: Session, [table, copy]: CopiedTable): Promise<void> {
   const found = `(${differences(table, copy, writtenPages(log, table, copy))}) found`;
-  await client.query(`DELETE FROM ONLY ${source}
+  await client.query(`DELETE FROM ONLY ${table.source}
     WHERE ctid = ANY (ARRAY(SELECT unnest(tids[1:surplus::int]) FROM ${found}))`);
-  await insert(`SELECT row FROM ${found}, generate_series(1, -surplus)`);
+  await client.query(insertion(table, `SELECT row FROM ${found}, generate_series(1, -surplus)`));
+}
+
+function insertion({ source, stored }: PostgresTable, rows: string): string {
+  const target = stored === '' ? source : `${source} (${stored}) OVERRIDING SYSTEM VALUE`;
+  return `INSERT INTO ${target} SELECT ${stored} FROM unnest(ARRAY(${rows})::${source}[])`;
 }

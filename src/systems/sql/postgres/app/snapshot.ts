@@ -12,8 +12,9 @@ import type { PostgresConnection } from '../client/connection.ts';
 import {
   copyTable,
   createSavedPages,
-  isUnchanged,
-  restoreTable,
+  changedTables,
+  restoreTables,
+  type CopiedTable,
   rowComparer,
   type PostgresCopy,
   type Session,
@@ -153,7 +154,7 @@ export class PostgresSnapshots {
       const isShared =
         old !== undefined &&
         old.table.file === table.file &&
-        (await isUnchanged(session, table, old));
+        (await changedTables(session, [[table, old]])).length === 0;
       copies.set(table.id, isShared ? old : await copyTable(session, table));
     }
     const sequences = await readSequences(client);
@@ -166,17 +167,19 @@ export class PostgresSnapshots {
   async #restore(client: PostgresConnection, saved: SavedDatabase): Promise<boolean> {
     const { tables, version } = await this.#catalog(client, saved.name);
     if (version !== saved.version) return false;
+    const copied: CopiedTable[] = [];
     for (const table of tables) {
       const copy = saved.copies.get(table.id);
       if (copy === undefined) return false;
-      await restoreTable({ client, log: this.#log }, table, copy);
+      copied.push([table, copy]);
     }
+    await restoreTables({ client, log: this.#log }, copied);
     const moved = saved.sequences.filter(({ file }) => this.#log.mayHaveChanged(file));
     // Only ALTER SEQUENCE discards the values that other sessions have cached.
     const restarts = moved.flatMap(({ source, isCached }) =>
       isCached ? `ALTER SEQUENCE ${source} RESTART` : [],
     );
-    await client.query([...restarts, ...moved.map(setSequence)].join(';'));
+    if (moved.length > 0) await client.query([...restarts, ...moved.map(setSequence)].join(';'));
     if (restarts.length > 0) saved.version = (await this.#catalog(client, saved.name)).version;
     return true;
   }
