@@ -29,7 +29,7 @@ import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 import { liveFailover } from './live-failover.ts';
 import { silentMember } from './silent-member.ts';
 import { partition } from './partition.ts';
-import { leasedQueue, ownStatements } from './own-statements.ts';
+import { leasedQueue, longStatements, ownStatements } from './own-statements.ts';
 import { composeStart } from './compose-start.ts';
 import { appDirectus, appWagtail } from './app-recordings.ts';
 import { gate } from './gate.ts';
@@ -62,6 +62,7 @@ const benches: readonly Bench[] = [
   appWaiter,
   appPeers,
   ownStatements,
+  longStatements,
   leasedQueue,
   appLoops,
   appLoad,

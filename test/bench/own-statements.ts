@@ -19,14 +19,14 @@ function lostPrimaries(run: string): number {
   ).length;
 }
 
-export const ownStatements: Bench = {
-  name: 'own-statements',
-  about: 'run of a checkout with 10 and with 30 statements, beside its lease',
+const checkoutBench = (name: string, statements: number): Bench => ({
+  name,
+  about: `run of a checkout with ${statements} statements, beside its lease`,
   async run(options) {
     const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));
     const file = join(out, 'checkout.yaml');
     const checkout = readFileSync(join(source, 'checkout.yaml'), 'utf8');
-    const subject = (statements: number): Contestant => ({
+    const subject: Contestant = {
       name: `${statements} statements`,
       ...(statements === 10 && { goal: { ratio: 2, peakMib: 300 } }),
       async measure(build) {
@@ -39,16 +39,19 @@ export const ownStatements: Bench = {
         if (lost !== 1) throw new Error(`${lost} primaries were lost, and not one`);
         return sample;
       },
-    });
+    };
     try {
       copyFileSync(join(source, 'checkout.sql'), join(out, 'checkout.sql'));
       const lease = { name: 'one lease', measure: () => Promise.resolve({ ms: leaseMs }) };
-      return await compare('own-statements', lease, [subject(10), subject(30)], options);
+      return await compare(name, lease, [subject], options);
     } finally {
       rmSync(out, { recursive: true, force: true });
     }
   },
-};
+});
+
+export const ownStatements = checkoutBench('own-statements', 10);
+export const longStatements = checkoutBench('long-statements', 30);
 
 export const leasedQueue: Bench = {
   name: 'leased-queue',

@@ -37,6 +37,13 @@ test('a crash between two transactions is in every report, and in the checklist'
       { worker: 'B', fence: '2', statement: '1', outcome: 'rejected' },
     ],
   });
+  const history = beside(`runs/latest/${report.cells[2]?.main?.folder ?? ''}/history.jsonl`);
+  const lines = readFileSync(history, 'utf8').trim().split('\n');
+  expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject([
+    { kind: 'header' },
+    { fault: 'crash', phase: 'begin' },
+    { fault: 'crash', phase: 'end', evidence: [{ holds: true }] },
+  ]);
   const saved = ['r.xml', 'r.md', 'runs/latest/report.html'].map((name) =>
     readFileSync(beside(name), 'utf8'),
   );

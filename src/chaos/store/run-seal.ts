@@ -17,10 +17,7 @@ function filesOf({ cells }: RunReport): readonly string[] {
     main,
     ...controls.map(({ arm: execution }) => execution),
   ]);
-  // Without steps, no workers ran, and there is no history.
-  const folders = executions.flatMap((execution) =>
-    execution === undefined || execution.steps.length === 0 ? [] : [execution.folder],
-  );
+  const folders = executions.flatMap((execution) => execution?.folder ?? []);
   return [
     'plan.json',
     ...[...new Set(folders)].flatMap((folder) => [

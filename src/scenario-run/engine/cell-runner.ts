@@ -10,14 +10,12 @@ import type {
   StepReport,
 } from '../../domain/run/run-report.ts';
 import type { ControlSpec } from '../../domain/run/scenario.ts';
-import { redactUrl } from '../../domain/redact.ts';
-import { displayTarget } from '../../domain/target.ts';
 import type { Cell } from '../plan/cells.ts';
 import { runExecution } from './execution.ts';
 import type { Deployment } from '../../chaos/drivers/driver.ts';
 import { runDatabaseDeployment } from '../resource/deployment.ts';
 import { serverFaultsOf, needsMovableClocks, serversNeeded } from '../plan/require-faults.ts';
-import { planControl, seedOfRound } from '../plan/plan.ts';
+import { planControl } from '../plan/plan.ts';
 import { type EarlyEnd, interrupted } from '../../chaos/early-end.ts';
 import { archiveExecution, saveExecution, prepareExecutionFolder } from './save-execution.ts';
 import { keepLogs } from '../../chaos/store/run-folder.ts';
@@ -41,6 +39,7 @@ import { withoutLockService } from '../work/control.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
 import { needsNoWorkers } from '../plan/situation-groups.ts';
 import { emptyExecution } from './without-workers.ts';
+import { cellHead } from './cell-head.ts';
 
 export const executionsAtOnce = 3;
 /** The time for clients of a live service to recover between faults. */
@@ -114,6 +113,14 @@ export class CellRunner {
     }
   }
 
+  /** Adds the control that only replays orders, for which the injection of a fault does not wait. */
+  async withReplayedControl(cell: Cell, report: CellReport): Promise<CellReport> {
+    const control = cell.scenario.controls.find(({ mutate }) => mutate === noLockControl);
+    if (control === undefined || report.main === undefined) return report;
+    const replayed = await this.#control(cell, runDatabaseDeployment, control);
+    return { ...report, controls: [...report.controls, replayed] };
+  }
+
   async #open({ column, protocol, scenario }: Cell): Promise<Deployment> {
     const { driver } = this.#context;
     const { signal } = this.#end;
@@ -145,7 +152,7 @@ export class CellRunner {
     const judged = judgeCell(main, controls, earlyEnd);
     const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, earlyEnd) : [];
     this.#failed ||= judged.outcome === 'failed';
-    return { ...this.#head(cell, deployment), ...judged, reasons, main, controls };
+    return { ...cellHead(this.#request, cell, deployment), ...judged, reasons, main, controls };
   }
 
   async #firstAttempts(
@@ -341,30 +348,6 @@ export class CellRunner {
     };
   }
 
-  #head(
-    cell: Cell,
-    deployment: Deployment | undefined,
-  ): Omit<CellReport, 'outcome' | 'problems' | 'controls'> {
-    const { scenario, column, protocol, round } = cell;
-    return {
-      scenario: scenario.name,
-      title: scenario.title,
-      situation: scenario.generated?.situation,
-      column: column.name,
-      protocol: protocol.id,
-      kind: column.kind,
-      target: deployment === undefined ? '' : this.#shown(deployment),
-      round,
-      ...(this.#request.varySeed === true ? { seed: seedOfRound(this.#request, round) } : {}),
-    };
-  }
-
-  #shown({ target }: Deployment): string {
-    if (!isRunDatabase(target.kind)) return displayTarget(target);
-    const { resourceUrl } = this.#request;
-    return resourceUrl === undefined ? 'the embedded database' : redactUrl(resourceUrl);
-  }
-
   /** Reports a cell that could not run. Rethrows unexpected errors. */
   #notRun(cell: Cell, deployment: Deployment | undefined, error: unknown): CellReport {
     const earlyEnd = this.#end.result ?? (error instanceof Interrupted ? interrupted : undefined);
@@ -386,7 +369,7 @@ export class CellRunner {
     outcome: RunOutcome,
     problem: string,
   ): CellReport {
-    const head = this.#head(cell, deployment);
+    const head = cellHead(this.#request, cell, deployment);
     const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.result) : [];
     return { ...head, outcome, problems: [problem], reasons, main: undefined, controls: [] };
   }

@@ -1,6 +1,6 @@
 /** What each of the three steps in run-cells.ts runs for a fault. Pure. */
 import type { ExecutionReport } from '../../domain/run/run-report.ts';
-import type { HolderRelation } from '../../domain/run/sql-work.ts';
+import { type HolderRelation, noLockControl } from '../../domain/run/sql-work.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import type { Cell } from '../plan/cells.ts';
 import { needsNoWorkers, type SituationGroup } from '../plan/situation-groups.ts';
@@ -35,7 +35,10 @@ export interface PlayedOrder {
 
 /** Without statements it needs no database, so several can wait for their leases at once. */
 export function injectionCell({ lead }: SituationGroup): Cell {
-  const scenario = withInvariants(lead.scenario, (spec) => !isDataCheck(spec));
+  const scenario = {
+    ...withInvariants(lead.scenario, (spec) => !isDataCheck(spec)),
+    controls: lead.scenario.controls.filter(({ mutate }) => mutate !== noLockControl),
+  };
   if (endToEndInvariants(scenario).length > 0) return { ...lead, scenario };
   return {
     ...lead,

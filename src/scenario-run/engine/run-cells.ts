@@ -28,7 +28,7 @@ import {
 } from './group-plan.ts';
 import { groupReports, sharedReports, type GroupReplay } from './group-reports.ts';
 import { whyNot } from './problems.ts';
-import { replayedFaults } from './without-workers.ts';
+import { saveReplay } from './without-workers.ts';
 import { workOf, type RunContext, type RunRequest } from './run-request.ts';
 
 const longLeaseMs = 10_000;
@@ -50,26 +50,37 @@ export async function runCells(
   const limit = pLimit(executionsAtOnce);
   const groups = situationGroups(cells, request.catalog);
   const single = cells.filter(({ scenario }) => scenario.generated?.group === undefined);
+  const controlsOf = (some: readonly Cell[]): Promise<unknown> =>
+    Promise.allSettled(
+      some.flatMap(({ scenario }) =>
+        request.controls ? (workOf(run.context, scenario)?.control() ?? []) : [],
+      ),
+    );
   // Beside a short lease, the control would delay the workers too much. Each cell reports its errors.
-  const hurried = cells.filter(
-    ({ scenario }) => request.controls && scenario.lock.leaseMs < longLeaseMs,
+  await controlsOf(cells.filter(({ scenario }) => scenario.lock.leaseMs < longLeaseMs));
+  const controls = controlsOf(groups.map(({ lead }) => lead));
+  const onServers = groups.filter(
+    ({ lead }) => serverFaultsOf(lead.scenario, request.catalog).length > 0,
   );
-  await Promise.allSettled(
-    hurried.flatMap(({ scenario }) => workOf(run.context, scenario)?.control() ?? []),
-  );
+  const early = new Map<SituationGroup, CellReport>();
+  const injectEarly = (some: readonly SituationGroup[]): Promise<unknown> =>
+    allEnded(
+      some.map((group) =>
+        limit(async () => early.set(group, await runner.run(injectionCell(group)))),
+      ),
+    );
   // Faults on workers run first and concurrently, so that their leases expire before any server goes down.
-  const early = new Map(
-    groups
-      .filter(({ lead }) => serverFaultsOf(lead.scenario, request.catalog).length === 0)
-      .map((group) => [group, limit(() => runner.run(injectionCell(group)))]),
-  );
-  await allEnded([...early.values()]);
+  await injectEarly(groups.filter((group) => !onServers.includes(group)));
+  // The others run beside the control, unless a violation may end the run before them.
+  if (request.failFast !== true && request.live === undefined) await injectEarly(onServers);
   const tokensSeen = new Map<string, Tokens>();
   const reports = new Map<Cell, CellReport>();
   await allEnded([
+    controls,
     ...groups.map((group) =>
       limit(async () => {
-        const injected = await (early.get(group) ?? runner.run(injectionCell(group)));
+        const injection = early.get(group) ?? (await runner.run(injectionCell(group)));
+        const injected = await runner.withReplayedControl(group.lead, injection);
         for (const [cell, report] of await finishGroup(group, injected, tokensSeen, run))
           reports.set(cell, report);
       }),
@@ -105,10 +116,10 @@ async function finishGroup(
     first && needsWorkers
       ? await run.runner.run(confirmationCell(group, first, prepared, run.request.catalog))
       : undefined;
-  const faults = needsWorkers ? main.faults : replayedFaults(group, [...replay.played.values()]);
+  const execution = needsWorkers ? main : saveReplay(group, main, [...replay.played.values()], run);
   return groupReports(group, {
     ...replay,
-    injected: { ...injected, main: { ...main, faults } },
+    injected: { ...injected, main: execution },
     prepared,
     planned,
     first,

@@ -1,4 +1,4 @@
-/** The execution of a fault that has no lock service to act on. Its orders are all that runs. Pure. */
+/** The execution of a fault that has no lock service to act on. Its orders are all that runs. */
 import { amount } from '../../domain/amount.ts';
 import type { ExecutionReport, FaultReport } from '../../domain/run/run-report.ts';
 import { sessionEnded } from '../../domain/run/sql-work.ts';
@@ -6,6 +6,10 @@ import type { Cell } from '../plan/cells.ts';
 import type { SituationGroup } from '../plan/situation-groups.ts';
 import { growingTokens } from '../work/orders.ts';
 import type { PlayedOrder } from './group-plan.ts';
+import { HistoryRecorder } from '../../history/recorder.ts';
+import { seedOfRound } from '../plan/plan.ts';
+import { saveExecution } from './save-execution.ts';
+import type { RunContext, RunRequest } from './run-request.ts';
 
 /** The orders add the invariants, the statements and the fault. */
 export function emptyExecution({ folderName, scenario }: Cell): ExecutionReport {
@@ -23,7 +27,39 @@ export function emptyExecution({ folderName, scenario }: Cell): ExecutionReport 
   };
 }
 
-export function replayedFaults(
+/** Adds the fault to the report. The history has only that fault, because there is no operation on a lock. */
+export function saveReplay(
+  group: SituationGroup,
+  report: ExecutionReport,
+  played: readonly PlayedOrder[],
+  { request, context }: { readonly request: RunRequest; readonly context: RunContext },
+): ExecutionReport {
+  const { scenario, round } = group.lead;
+  const header = {
+    runId: context.runId,
+    scenario: scenario.name,
+    tool: request.tool,
+    seed: seedOfRound(request, round),
+    clock: 'host-monotonic',
+  };
+  const recorder = new HistoryRecorder(header, process.hrtime.bigint());
+  const faults = replayedFaults(group, played);
+  for (const { id: faultId, fault, target, evidence } of faults) {
+    const event = {
+      process: 'runner',
+      source: 'driver',
+      kind: 'fault',
+      fault,
+      faultId,
+      target,
+    } as const;
+    recorder.record({ ...event, phase: 'begin', evidence: [] });
+    recorder.record({ ...event, phase: 'end', evidence });
+  }
+  return saveExecution(context.folder, { ...report, faults }, recorder.history());
+}
+
+function replayedFaults(
   { situation: { fault } }: SituationGroup,
   played: readonly PlayedOrder[],
 ): readonly FaultReport[] {
