@@ -41,8 +41,8 @@ export interface WireRequest {
   readonly unconditional?: boolean;
   /** It writes only a record that exists, so it is no acquire. */
   readonly onlyReplaces?: boolean;
-  /** It cannot remove or change an entry of its record. */
-  readonly onlyAdds?: boolean;
+  /** The `path` of each entry that it can remove. By default, it can remove any entry of its records. */
+  readonly removes?: readonly string[];
   /**
    * Whether the write depends on the state of its record. By default, it does.
    * - `none`: it does not, or only as a counter does

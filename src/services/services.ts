@@ -78,6 +78,8 @@ export interface SqlAccess {
 
 /** One holder or waiter in a lock record. */
 export interface LockEntry {
+  /** Set if a request must name the entry itself to remove it. */
+  readonly path?: string;
   /** Distinguishes the entries of a record. It may be an owner token, and is never stored. */
   readonly id: string;
   readonly waiting: boolean;

@@ -79,8 +79,8 @@ function carriesToken(cause: Exchange, { id, values }: LockEntry): boolean {
   return tokens?.some((token) => token === id || (token.length >= 8 && id.includes(token))) ?? true;
 }
 
-function canRemove({ request }: Exchange, record: string): boolean {
-  return request.onlyAdds !== true && request.records?.includes(record) === true;
+function canRemove({ request }: Exchange, record: string, { path = '' }: LockEntry): boolean {
+  return request.removes?.includes(path) ?? request.records?.includes(record) === true;
 }
 
 /** What the request did to the lock that `owner` held. */
@@ -95,7 +95,7 @@ export function effectOn(
     (entry) => entry.minority !== true && held.some((old) => isSame(old, entry)),
   );
   const couldBeExpiry =
-    first.ttlMs === undefined ? !canRemove(cause, record) : mayHaveExpired(first, elapsedMs);
+    first.ttlMs === undefined ? !canRemove(cause, record, first) : mayHaveExpired(first, elapsedMs);
   if (owner !== cause.instance && couldBeExpiry) return undefined;
   if (kept === undefined) return 'release';
   return isExtended(first, kept) ? 'renew' : undefined;

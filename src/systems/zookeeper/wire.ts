@@ -157,6 +157,7 @@ function decodeRequest(reader: JuteReader): WireRequest {
     text: `multi (${operations.map(({ text }) => text).join(', ')})`,
     effect: 'write',
     records: operations.flatMap(({ records }) => records ?? []),
+    removes: operations.flatMap(({ removes }) => removes ?? []),
   };
 }
 
@@ -175,7 +176,7 @@ function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
     text: `${name} ${maskName(stringToText(record))}${inQueue ? '*' : ''}`,
     effect: /^(?:create|delete|set)/.test(name) ? 'write' : 'read',
     records: [record],
-    ...(name === 'create' && { onlyAdds: true }),
+    removes: name.startsWith('delete') ? [path] : [],
     setup: name.startsWith('get') && path === '/zookeeper/config',
   };
 }

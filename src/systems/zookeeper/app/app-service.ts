@@ -103,7 +103,7 @@ class ZooKeeperLockStore implements LockStore {
       this.#connection,
       paths.slice(0, maxChildren),
     )) {
-      const entry = { id: `${stat.czxid}:${path}`, waiting: entries.length > 0 };
+      const entry = { id: `${stat.czxid}:${path}`, path, waiting: entries.length > 0 };
       const sessionId = stat.ephemeralOwner;
       if (sessionId !== 0n) entries.push({ ...entry, expiry: 'server', sessionId });
       // A node that has had children is a directory, not a lock.
