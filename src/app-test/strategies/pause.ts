@@ -5,15 +5,21 @@ import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { expireBeforeB, finish, runTo, takeOver, wait } from './steps.ts';
 import type { StrategyResult, Place, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { leaderIdleMs, reactionMs } from '../testbed/timing.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { TrialSpec, PausePoint } from '../../domain/run/app-report.ts';
 
 export const pause: Strategy = {
   plan: (program) => [...idlePlaces(program), ...program.points.map((point) => ({ point }))],
   followUps: pairsOf,
+  isRedundant: ({ point, pair }) => [point, pair].some(onlyBegins),
   pairsAtEveryPoint: true,
   run,
   fix: 'Make the write conditional on a fencing token, or on the state that was read',
 };
+
+/** It takes no lock and no snapshot, so the pair at the next request stands for it. Other forms of BEGIN may take either. */
+function onlyBegins(point: PausePoint | undefined): boolean {
+  return point?.begins === true && /^(?:BEGIN|START TRANSACTION);?$/i.test(point.request);
+}
 
 /** A held request can time out and warn a leader. One that is paused between requests has no warning.
  * The last write comes first, because a leader is most settled after it. */

@@ -95,6 +95,10 @@ export class DistinctTrials {
       tests.set(id, covers);
       return covers(pair.id);
     };
+    this.skip(isEquivalent);
+  }
+
+  skip(isEquivalent: (plan: TrialSpec) => boolean): void {
     const pending: TrialSpec[] = [];
     for (const plan of this.pending)
       (!this.#started.has(plan) && isEquivalent(plan) ? this.skipped : pending).push(plan);
