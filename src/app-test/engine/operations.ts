@@ -15,6 +15,7 @@ import type { CallerOutcome, OperationRecord, RecordedWrite } from '../record/re
 import { encodeBody } from '../record/rows.ts';
 import { isData, type LockModel } from './lock-model.ts';
 import { promptReplyMs } from '../testbed/timing.ts';
+import { runtimeErrorIn } from '../instance/runtime-errors.ts';
 
 /** Call it before the instance is stopped. */
 export function recordOperation(
@@ -35,6 +36,7 @@ export function recordOperation(
     refusedLock: wasRefusedLock(own) || wasKeptFromWork(own, model),
     path: encoder.digest(steps.sort().join()),
     crashed: program.hasCrashed && !(isJob && program.exitCode !== undefined),
+    runtimeError: program.hasCrashed ? runtimeErrorIn(program.output) : undefined,
   };
 }
 

@@ -69,6 +69,8 @@ export interface OperationRecord {
   readonly refusedLock: boolean;
   /** Its process died, whatever the caller was told. */
   readonly crashed: boolean;
+  /** The programming error with which its runtime ended it, such as `TypeError`. */
+  readonly runtimeError?: string | undefined;
   /** Equal for operations that sent the same requests. Absent in older records. */
   readonly path?: string | undefined;
   /** A digest of the rows that each plain query returned, by its point. Only explanations use it. */

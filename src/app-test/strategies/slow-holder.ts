@@ -11,6 +11,7 @@ import type { InstanceState, LockRequest, TrialState } from './state.ts';
 import { beginB, conclude, start, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
+import { isCommittedData } from '../record/trial.ts';
 
 export const slowHolder: Strategy = {
   plan(program) {
@@ -51,7 +52,27 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
 
   const end = yield* conclude(program);
   if (plan.target !== undefined) return targetNotReached(plan, end) ?? passed;
-  return { ...passed, renewal: renewalOf(slow), targets: targetsOf('A', sentMeanwhile(slow)) };
+  const targets = [
+    ...targetsOf('A', sentMeanwhile(slow)),
+    ...targetsOf('A', warningRenewal(slow, end, program)).filter(
+      ({ variant }) => variant === 'holder-error',
+    ),
+  ];
+  return { ...passed, renewal: renewalOf(slow), targets };
+}
+
+/** The refused renewal that kept A from its write. An error in its place must do that too. */
+function warningRenewal(
+  slow: TrialState,
+  end: TrialState,
+  { profile }: ProgramFacts,
+): readonly LockRequest[] {
+  if (renewalOf(slow) !== 'none') return [];
+  const fromMs = slow.A.lastHeld?.fromMs ?? 0;
+  const later = end.A.requests.filter(({ arrivedMs, rerun }) => arrivedMs > fromMs && !rerun);
+  if (later.some((one) => one.guarded && isCommittedData(one))) return [];
+  const renewal = later.find(({ signature }) => profile.renewals.includes(signature));
+  return renewal?.anyPoint ? [{ point: renewal.anyPoint, arrivedMs: renewal.arrivedMs }] : [];
 }
 
 /** After a failed renewal, only the reaction of the client is new. */

@@ -179,9 +179,10 @@ async function play(
     const script = strategyOf(plan.fault).run(plan, trial.baseline);
     let step = script.next();
     while (step.done !== true) step = script.next(await apply(trial, step.value));
-    const { outcome, evidence = [] } = step.value;
+    const { outcome, evidence = [], pairs = [] } = step.value;
     const interference = interferenceIn(trial, step.value);
-    if (interference !== undefined) return interference;
+    // B has still sent those requests, and a pair may end before the interference.
+    if (interference !== undefined) return { ...interference, pairs };
     if (outcome === 'passed') requireProof({ evidence: [...trial.evidence, ...evidence] }, plan);
     return step.value;
   } catch (error) {

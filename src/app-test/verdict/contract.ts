@@ -32,7 +32,7 @@ export function breachesOf(facts: TrialFacts, reference: Reference): readonly Re
       .filter(({ instance }) => instance === name)
       .slice(0, maxGrantsPerInstance);
     return [
-      workWithoutGrant(name, facts),
+      workWithoutGrant(name, facts, renewals),
       ...grants.flatMap((grant) => grantRules.map((rule) => rule(grant, facts, renewals))),
     ];
   });
@@ -72,7 +72,11 @@ function sentBy(name: InstanceName, { requests }: TrialFacts): readonly Recorded
   return requests.filter(({ instance, rerun }) => instance === name && rerun !== true);
 }
 
-function workWithoutGrant(name: InstanceName, facts: TrialFacts): RecordedViolation | undefined {
+function workWithoutGrant(
+  name: InstanceName,
+  facts: TrialFacts,
+  renewals: readonly string[],
+): RecordedViolation | undefined {
   const own = sentBy(name, facts);
   const isWaiter = facts.fault === 'waiter' && name === 'B';
   const grantedMs = facts.grants.find(({ instance }) => instance === name)?.fromMs ?? Infinity;
@@ -85,7 +89,16 @@ function workWithoutGrant(name: InstanceName, facts: TrialFacts): RecordedViolat
   const [first] = work;
   if (first === undefined || !isUngranted(first)) return undefined;
   const attempt = failedAttemptBefore(first, facts);
-  if (attempt === undefined || !isWorkOfHolder(work.filter(isUngranted), facts)) return undefined;
+  if (attempt === undefined) return undefined;
+  // A candidate for leader may try a renewal at any time, but no leader gets this fault.
+  const renewsAsHolder = (one: RecordedRequest): boolean =>
+    facts.fault === 'lock-request' &&
+    renewals.includes(one.signature) &&
+    one.signature !== attempt.signature &&
+    one.arrivedMs > first.arrivedMs &&
+    isUngranted(one);
+  if (!isWorkOfHolder(work.filter(isUngranted), facts) && !own.some(renewsAsHolder))
+    return undefined;
   const lock = attempt.busyLock ?? facts.grants[0]?.name ?? 'the lock';
   const detail = `${name} sent ${shortRequest(first.text)} without holding ${lock}`;
   return breach('no-effect-without-grant', detail, whyUngranted(attempt, lock, facts), [
@@ -154,7 +167,7 @@ function whyUngranted(
   return reply === undefined || reply.injected === true
     ? {
         code: 'continued-after-error',
-        text: `${instance} wrote without the lock: it continued after its acquire ended in an error.`,
+        text: `${instance} worked without the lock: it continued after its acquire ended in an error.`,
       }
     : {
         code: 'ignored-failed-acquire',

@@ -8,9 +8,9 @@ import {
   clientInvariants,
 } from '../../domain/run/app-report.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
-import type { SerialRule } from '../record/result.ts';
+import type { SerialRule, OperationRecord } from '../record/result.ts';
 import { endedWritingSession, isLedAgain, isShutOut } from './interruptions.ts';
-import { exercisedInvariants, leaseViolations } from './lock-invariants.ts';
+import { exercisedInvariants, leaseViolations, takesLiveLock } from './lock-invariants.ts';
 import { codeText, isError } from './outcomes.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
@@ -132,7 +132,11 @@ function judgementsOf(
     ...observed.filter(({ violation }) => violation.kind !== 'lock'),
     ...rules.map((rule) => judgeRule(rule, facts, reference, reveal)),
   ];
-  if (facts.ending.disturbed === true) return ofData.flatMap((one) => unplannedDamage(one, facts));
+  if (facts.ending.disturbed === true)
+    return [
+      ...ofData.flatMap((one) => unplannedDamage(one, facts)),
+      ...observed.filter(({ violation }) => takesLiveLock(violation, facts)),
+    ];
   const fails = facts.isStrict === true || ofData.some(({ violation }) => violation);
   return [
     ...ofData,
@@ -228,17 +232,32 @@ function expectedToSucceed({ schedule, requests, events }: TrialFacts): readonly
   return outwaits && !wentOn ? ['A'] : ['A', 'B'];
 }
 
+/** An error is an ordinary way to report a busy lock, but a programming error is not. */
+function errorOf({
+  outcome,
+  crashed,
+  refusedLock,
+  runtimeError,
+}: OperationRecord): string | undefined {
+  if (runtimeError !== undefined) return `an uncaught ${runtimeError}`;
+  if (refusedLock) return undefined;
+  if (crashed) return 'a crash';
+  return isError(outcome) ? codeText(outcome) : undefined;
+}
+
 /** After a fault, an error may be the right answer. */
 function judgeErrors(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
   const { result } = facts;
   if (result === undefined || hasFault(facts)) return [];
   const errors = expectedToSucceed(facts).flatMap((name) => {
-    const { outcome, crashed = false, refusedLock } = result.operations[name] ?? {};
-    if (outcome === undefined || refusedLock === true || !(crashed || isError(outcome))) return [];
+    const operation = result.operations[name];
+    const text = operation && errorOf(operation);
+    if (operation === undefined || text === undefined) return [];
+    const { crashed, outcome } = operation;
     const isUsual = reference
       .usual(name)
       .some((usual) => usual.crashed === crashed && codeText(usual.outcome) === codeText(outcome));
-    return isUsual ? [] : { name, text: crashed ? 'a crash' : codeText(outcome) };
+    return isUsual ? [] : { name, text };
   });
   const { noErrors } = reference.baseline;
   const [first] = errors;

@@ -31,6 +31,23 @@ export function leaseViolations({
   ];
 }
 
+/**
+ * No timeout or late timer excuses this: the server was still keeping every lease when one was removed.
+ * Other faults than `overlap` may prolong a lease without the knowledge of its clients.
+ */
+export function takesLiveLock(
+  { invariant, atMs = Infinity }: RecordedViolation,
+  { fault, grants }: TrialFacts,
+): boolean {
+  return (
+    invariant === 'no-foreign-release' &&
+    fault === 'overlap' &&
+    grants.every(
+      ({ expires, end, toMs = 0 }) => expires === true && (end !== 'expired' || toMs > atMs),
+    )
+  );
+}
+
 /** The invariants that a trial which ran to its end could have violated. */
 export function exercisedInvariants(
   { requests, grants, events, checked, maxLeaseMs }: TrialFacts,

@@ -57,36 +57,51 @@ export function ignoredRenewal(
   facts: TrialFacts,
   renewals: readonly string[],
 ): readonly RecordedRequest[] {
-  const { requests, events } = facts;
+  const { requests } = facts;
   const own = requests.filter((one) => one.instance === instance && one.rerun !== true);
-  const renewal = [...refusedRenewals(requests, renewals), ...abandonedRenewals(requests)].find(
-    (one) => own.includes(one) && (one.sentMs ?? 0) > (toMs ?? 0),
-  );
+  const renewal =
+    [...refusedRenewals(requests, renewals), ...abandonedRenewals(requests)].find(
+      (one) => own.includes(one) && (one.sentMs ?? 0) > (toMs ?? 0),
+    ) ?? own.find((one) => isFailedRenewal(one, renewals) && one.arrivedMs > (toMs ?? 0));
   if (renewal === undefined) return [];
   const work = own.filter(
     ({ role, signature }) => role === 'data' && signature !== renewal.signature,
   );
-  const resumedMs =
-    events.find((one) => one.instance === instance && one.kind === 'resume')?.atMs ?? 0;
-  // A timer renews beside the work, so the step that is under way cannot know the answer yet.
-  const { arrivedMs: beganMs = Infinity, atMs: endedMs = 0 } =
-    work.findLast(({ arrivedMs }) => arrivedMs < renewal.arrivedMs) ?? {};
-  const isUnderWay =
-    mayBeOvertaken(renewal, facts) ||
-    endedMs > renewal.arrivedMs ||
-    (beganMs < resumedMs && resumedMs < renewal.arrivedMs);
   // A write that the new holder does not make may only record that the work was abandoned.
   const usual = new Set(
     requests.flatMap((one) => (one.instance === instance ? [] : one.signature)),
   );
   const write = work
     .filter(({ arrivedMs }) => arrivedMs > renewal.arrivedMs)
-    .slice(Number(isUnderWay))
+    .slice(Number(isStepUnderWay(renewal, work, facts)))
     .filter(({ arrivedMs, signature }) => arrivedMs > renewal.atMs && usual.has(signature))
     .find(
       ({ committedMs, atMs }) => committedMs !== undefined && !isGrantedAt(facts, renewal, atMs),
     );
   return write === undefined ? [] : [renewal, write];
+}
+
+/** A timer renews beside the work, so the step that is under way cannot know the answer yet. */
+function isStepUnderWay(
+  renewal: RecordedRequest,
+  work: readonly RecordedRequest[],
+  facts: TrialFacts,
+): boolean {
+  const { instance, arrivedMs, reply } = renewal;
+  const { arrivedMs: beganMs = Infinity, atMs: endedMs = 0 } =
+    work.findLast((one) => one.arrivedMs < arrivedMs) ?? {};
+  if (mayBeOvertaken(renewal, facts) || endedMs > arrivedMs) return true;
+  // After a resumption, a renewal gets an error only if an earlier trial saw the work wait for its answer.
+  if (reply?.injected === true) return false;
+  const resumption = facts.events.find((one) => one.instance === instance && one.kind === 'resume');
+  return resumption !== undefined && beganMs < resumption.atMs && resumption.atMs < arrivedMs;
+}
+
+function isFailedRenewal(
+  { signature, reply }: RecordedRequest,
+  renewals: readonly string[],
+): boolean {
+  return reply?.injected === true && renewals.includes(signature);
 }
 
 /** A write can be stuck behind a delayed renewal on its connection. Only `pause` finds out whether it was. */
@@ -99,9 +114,10 @@ function mayBeOvertaken(
 
 export function ignoredRenewalText(
   { instance, name }: RecordedGrant,
-  { role }: RecordedRequest,
+  { role, reply }: RecordedRequest,
 ): string {
-  return `${instance} continued after its renewal of ${name} ${role === 'lock' ? 'was refused' : 'had failed'}, and wrote without the lock.`;
+  const wasRefused = role === 'lock' && reply?.injected !== true;
+  return `${instance} continued after its renewal of ${name} ${wasRefused ? 'was refused' : 'had failed'}, and wrote without the lock.`;
 }
 
 /** The statements of transactions that began as a renewal does, and were never committed. */

@@ -27,6 +27,7 @@ it.each([false, true])('passes a sound client (service: %s)', async (isService) 
 
 it.each([
   ['open-after-error', false, 'continued-after-error'],
+  ['open-after-error checks', false, 'continued-after-error'],
   ['releases-after-error', false, 'renewal-deletes-lock'],
   ['renews-after-release', true, 'unused-lock'],
 ])('finds %s', async (variant, isService, code) => {
@@ -67,4 +68,30 @@ it('names the missing release of a service as the cause', async () => {
   const spec = { ...renewingClient('never-releases atomic', true), tolerate: [] };
   const { findings } = await expectExit(1, spec, '--fault', 'pause', ...noPairs);
   expect(findings.map(({ cause }) => cause?.code)).toEqual(['never-released']);
+});
+
+it.each([
+  ['checks', 0, []],
+  ['checks trusts-failed-check', 1, [{ code: 'ignored-failed-renewal' }]],
+])('fails the renewal that would tell of a lost lease: %s', async (variant, exitCode, causes) => {
+  const spec = renewingClient(`no-renewal ${variant}`);
+  const { trials, answers } = await expectExit(exitCode, spec, '--fault', 'slow-holder');
+  expect(trials.at(-1)).toMatchObject({
+    variant: 'holder-error',
+    outcome: exitCode === 0 ? 'passed' : 'violated',
+  });
+  expect(answers?.client.causes).toMatchObject(causes);
+});
+
+it.each([
+  ['throws-when-busy', 0, []],
+  ['crashes-when-busy', 1, ['calm']],
+])('tells a busy lock from a programming error: %s', async (variant, exitCode, violated) => {
+  const spec = {
+    ...renewingClient(variant),
+    tolerate: [],
+    invariants: [{ 'no-errors': { name: 'calm' } }],
+  };
+  const { findings } = await expectExit(exitCode, spec, '--fault', 'overlap', ...noPairs);
+  expect(findings.map(({ invariant }) => invariant)).toEqual(violated);
 });

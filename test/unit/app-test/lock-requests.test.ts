@@ -80,3 +80,16 @@ it('quotes the exception of a Python traceback, and not the marker below it', ()
   const lines = ['Traceback (most recent call last):', '  File "job.py"', message, 'LINE 1:', ' ^'];
   expect(causeLine(lines.join('\n'))).toBe(message);
 });
+
+it.each([
+  ['a lease that the server was keeping', { expires: true, end: 'taken' }, 'violated'],
+  ['a lock that depends on heartbeats', { expires: false, end: 'taken' }, 'not-reached'],
+  ['a lock after an accidental expiry', { expires: true, end: 'expired' }, 'not-reached'],
+] as const)('judges the removal of %s in a trial that left its plan', (_, grant, outcome) => {
+  const verdict = tester(deposit, usual).judge(deposit(2, 1, 0).tables, usual, usual, {
+    ending: { outcome: 'not-reached', disturbed: true },
+    grants: [{ instance: 'B', name: 'lock', fromMs: 0, toMs: 5, ...grant }],
+    observed: [{ invariant: 'no-foreign-release', kind: 'lock', detail: '', atMs: 5 }],
+  });
+  expect(verdict.outcome).toBe(outcome);
+});
