@@ -9,6 +9,7 @@ import type { WriteLog } from './write-log.ts';
 
 export interface PostgresCopy extends TableCopy<PostgresTable> {
   readonly id: string;
+  readonly pageCount: number;
 }
 
 export interface Session {
@@ -54,7 +55,7 @@ export async function copyTable(
     // The server keeps only the end of its log.
     if (pages > 0) await log.catchUp(client);
   }
-  return { table, id, rowCount };
+  return { table, id, rowCount, pageCount: pages };
 }
 
 function liveRows({ source }: PostgresTable, pages?: Pages): string {
@@ -158,15 +159,22 @@ function keepsOrder({ rowCount }: PostgresCopy): boolean {
   return rowCount <= maxOrderedRows;
 }
 
-async function refill({ client }: Session, tables: readonly CopiedTable[]): Promise<void> {
+async function refill({ client, log }: Session, tables: readonly CopiedTable[]): Promise<void> {
   if (tables.length === 0) return;
   const sources = tables.map(([{ source }]) => source);
   await client.query(sources.map((source) => `DELETE FROM ONLY ${source}`).join(';'));
-  await client.query(`VACUUM ${sources.join(', ')}`);
+  // Truncation makes every session reopen the table. Without it, rows keep their order only within a page.
+  const options = tables.every((one) => hasOnePage(log, one)) ? '(TRUNCATE false)' : '';
+  await client.query(`VACUUM ${options} ${sources.join(', ')}`);
   const inserts = tables
     .filter(([, copy]) => copy.rowCount > 0)
     .map(([table, copy]) => insertion(table, savedRows(copy)));
   await client.query(inserts.join(';'));
+}
+
+function hasOnePage(log: WriteLog, [table, copy]: CopiedTable): boolean {
+  const written = writtenPages(log, table, copy);
+  return copy.pageCount <= 1 && written?.size === 1 && written.has(0);
 }
 
 async function patch({ client, log }: Session, [table, copy]: CopiedTable): Promise<void> {
