@@ -19,7 +19,7 @@ export async function instanceTestbed(shared: Testbed, name: InstanceName): Prom
     trigger: triggerOf(file.app, name),
   };
   const testbed = { ...shared, file: { ...file, app } };
-  if (!/caFile|sslmode/i.test(JSON.stringify(app)) && env['PGSSLMODE'] === undefined)
+  if (!/caFile|sslmode(?!\W+disable)/i.test(JSON.stringify(app)) && env['PGSSLMODE'] === undefined)
     return testbed;
   writeRunFile(folder, caFileName, (await proxyCertificate()).ca);
   const caFile = resolve(folder, caFileName);

@@ -137,7 +137,7 @@ type RunRequest = TestbedRequest & {
 };
 
 export async function openServers(request: RunRequest, undoing: Undoing): Promise<Servers> {
-  const labs = await startLabs(request, undoing);
+  const labs = await startLabs(request, undoing, () => loadProxies(request));
   const processes = await reservePlaces(request.file.dependencies, request.runId, undoing);
   const deployment = request.copied?.get(lockChannel);
   const copiedLock = deployment && (await composeServers(request.chaos, deployment));
@@ -148,6 +148,14 @@ export async function openServers(request: RunRequest, undoing: Undoing): Promis
     request.savedData?.prepare({ ...steps, request, labs: [...labs.values()], services }) ??
     steps.run();
   return servers;
+}
+
+/** An SQL parser takes a while to load. `openService` reports a proxy that fails to. */
+function loadProxies(request: RunRequest): Promise<unknown> {
+  const systems = [...temporaryServersFor(request).values()].flatMap(
+    (id) => request.systems.get(id) ?? [],
+  );
+  return Promise.allSettled(systems.map(({ wire }) => loadFeature(wire, 'start a proxy')));
 }
 
 async function connect(

@@ -91,10 +91,11 @@ export function temporaryServersFor({
   return systems;
 }
 
-/** @returns the labs, by channel */
+/** @param meanwhile runs while the servers start @returns the labs, by channel */
 export async function startLabs(
   request: StartRequest,
   undoing: Undoing,
+  meanwhile?: () => Promise<unknown>,
 ): Promise<ReadonlyMap<string, Lab>> {
   const { env, onProgress, labRecipe, signal } = request;
   const servers = labServersFor(request);
@@ -111,5 +112,6 @@ export async function startLabs(
     async (entry) => [entry[0], await startLabFor(request, entry, undoing)] as const,
   );
   // If one fails, the others must still be registered for cleanup.
-  return new Map(await allEnded(starts));
+  const [labs] = await allEnded([allEnded(starts), Promise.resolve(meanwhile?.())]);
+  return new Map(labs);
 }
