@@ -58,7 +58,10 @@ export const leasedQueue: Bench = {
   about: 'run of a faulty job queue with a lease in its table, beside the start of its database',
   async run(options) {
     const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));
-    const args = ['run', join(source, 'queues/two-jobs-bad.yaml'), '--lab', '--out', out];
+    // In a repository, the run would also record a digest of each of its files.
+    for (const name of ['two-jobs-bad.yaml', 'task-two.sql'])
+      copyFileSync(join(source, 'queues', name), join(out, name));
+    const args = ['run', join(out, 'two-jobs-bad.yaml'), '--lab', '--out', out];
     const start: Contestant = {
       name: 'start of PostgreSQL',
       measure() {
