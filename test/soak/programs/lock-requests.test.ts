@@ -95,3 +95,12 @@ it.each([
   const { findings } = await expectExit(exitCode, spec, '--fault', 'overlap', ...noPairs);
   expect(findings.map(({ invariant }) => invariant)).toEqual(violated);
 });
+
+it('takes SET XX for a renewal, and not for an acquire', async () => {
+  const spec = renewingClient('no-renewal checks renews-with-xx');
+  const trial = `pause:${pointId('GET balance', 'data')}+${pointId('SET balance', 'data')}`;
+  const { answers } = await expectExit(1, spec, '--only', trial);
+  expect(answers?.client.causes).toContainEqual(
+    expect.objectContaining({ code: 'unchecked-renewal' }),
+  );
+});
