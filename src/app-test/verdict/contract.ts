@@ -186,12 +186,7 @@ function retakenByRenewal(
   const own = sentBy(instance, facts);
   const [first, ...later] = own.filter(({ lockEffect }) => lockEffect === 'acquire');
   const again = later.find(({ atMs }) => atMs > toMs);
-  if (
-    again === undefined ||
-    again.signature === first?.signature ||
-    !renewals.includes(again.signature)
-  )
-    return undefined;
+  if (again === undefined || !renewals.includes(again.signature)) return undefined;
   const rival = facts.grants.find(
     (one) =>
       one.instance !== instance &&
@@ -201,12 +196,35 @@ function retakenByRenewal(
   );
   const write = own.find((one) => one.arrivedMs > again.atMs && isCommittedData(one));
   if (rival === undefined || write === undefined) return undefined;
+  if (again.signature === first?.signature && !standsForRenewal(again, write, own))
+    return undefined;
   const detail = `${instance} re-created ${name} with its renewal, ${shortRequest(again.text)}`;
   const text = `A renewal took ${name} again after ${rival.instance} had held it, so ${instance} did not notice that it had lost the lock.`;
   return breach('no-foreign-renewal', detail, { code: 'renewal-retakes-lock', text }, [
     again,
     write,
   ]);
+}
+
+/**
+ * One command may both acquire and renew. It was meant as a renewal if the write after it rests on a
+ * read before it. A nested acquire looks the same, but has a release of its own.
+ */
+function standsForRenewal(
+  again: RecordedRequest,
+  write: RecordedRequest,
+  own: readonly RecordedRequest[],
+): boolean {
+  const read = own.findLast(
+    ({ role, arrivedMs }) => role === 'data' && arrivedMs < write.arrivedMs,
+  );
+  const release = own.find(({ lockEffect }) => lockEffect === 'release');
+  return (
+    read?.guarded === true &&
+    !read.writes &&
+    read.arrivedMs < again.arrivedMs &&
+    own.filter(({ signature }) => signature === release?.signature).length === 1
+  );
 }
 
 /** The client did not mean to release the lock, if it works on and then sends another request to release it. */

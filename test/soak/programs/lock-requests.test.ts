@@ -104,3 +104,9 @@ it('takes SET XX for a renewal, and not for an acquire', async () => {
     expect.objectContaining({ code: 'unchecked-renewal' }),
   );
 });
+
+it('finds a renewal that takes a lost lock again with the command of the acquire', async () => {
+  const spec = renewingClient('no-renewal checks renews-by-acquire');
+  const { answers } = await expectExit(1, spec, '--fault', 'slow-holder');
+  expect(answers?.client.causes).toMatchObject([{ code: 'renewal-retakes-lock' }]);
+});
