@@ -8,7 +8,10 @@ import type { LockAnswer, Renewal } from '../../domain/run/violation.ts';
 
 const renewalTexts: Readonly<Record<Renewal, TonedText>> = {
   renews: { text: 'the client renews its lease during slow work.', tone: 'good' },
-  none: { text: 'NONE. One step that takes longer than the lease loses the lock.', tone: 'warn' },
+  none: {
+    text: 'NONE in the background. One step that takes longer than the lease loses the lock.',
+    tone: 'warn',
+  },
   ineffective: {
     text: 'FAILED. During slow work, the client sent lock requests but lost its lock.',
     tone: 'warn',

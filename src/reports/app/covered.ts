@@ -52,5 +52,7 @@ function schedulesText({ trials, faults, equivalent }: AppReport): string {
   ];
   const text = counts.flatMap(([count, what]) => (count > 0 ? `${count} ${what}` : [])).join(', ');
   const skipped = equivalent?.count ?? 0;
-  return skipped === 0 ? text : `${text}. They stand for ${skipped} more that are equivalent`;
+  return skipped === 0
+    ? text
+    : `${text}. They also stand for ${amount(skipped, 'equivalent schedule')}`;
 }

@@ -50,7 +50,12 @@ export class BoundValues {
       // A join with `RETURNING *` repeats its key.
       if (first < at && rows.every((row) => isDeepStrictEqual(row[at], row[first]))) continue;
       this.#lists.delete(name);
-      if (first < at || builtInValues.includes(name))
+      if (builtInValues.includes(name))
+        this.#values.set(
+          name,
+          `${because} a column with the name of this built-in value; rename the column with AS`,
+        );
+      else if (first < at)
         this.#values.set(name, `${because} another value of that name; rename the column with AS`);
       else if (rowCount > 1) {
         this.#values.set(
