@@ -8,7 +8,7 @@ import { stringify } from 'yaml';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { start } from '../../helpers/fencepost.ts';
 import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
-import { shuffled } from './edits.ts';
+import { shuffled, type Edit } from './edits.ts';
 import { build, folderOf, install, type Subject } from './subjects.ts';
 
 export interface Mutant {
@@ -20,6 +20,11 @@ export interface Mutant {
 const seed = 'fencepost';
 const maxPerLibrary = 11;
 
+/** The fields of each row of `scores.tsv`. */
+export const scores = readFileSync(new URL('scores.tsv', import.meta.url), 'utf8')
+  .split('\n')
+  .map((line) => line.split('\t'));
+
 /** Begins with the unchanged library. The selection is kept under `build/`. */
 export async function mutantsOf(subject: Subject): Promise<readonly Mutant[]> {
   const file = join(folderOf(subject), 'mutants.json');
@@ -29,6 +34,17 @@ export async function mutantsOf(subject: Subject): Promise<readonly Mutant[]> {
 
 async function select(subject: Subject) {
   const edits = shuffled(await install(subject), seed);
+  // Whether a mutant works alone can depend on the load, so a library keeps those that have a score.
+  const scored = edits.filter(({ id }) =>
+    scores.some(([, name, edit]) => name === subject.name && edit === id),
+  );
+  if (scored.length === 0) return workingAlone(subject, edits);
+  const mutants: Mutant[] = [{ id: 'unchanged', command: await build(subject) }];
+  for (const edit of scored) mutants.push({ id: edit.id, command: await build(subject, edit) });
+  return mutants;
+}
+
+async function workingAlone(subject: Subject, edits: readonly Edit[]) {
   const lock = await startTestLab(parseTestSpec(subject.system, '1', []));
   const data = await startTestLab(parseTestSpec('redis', '1', []));
   const [LOCK_HOSTS, DATA_HOSTS] = [new URL(lock.target).host, new URL(data.target).host];

@@ -9,7 +9,7 @@ import { editsOf, type Edit } from './edits.ts';
 export interface Subject {
   readonly name: string;
   readonly system: 'redis' | 'etcd' | 'zookeeper';
-  /** The rules of `test` were written with the results of the `seen` half only. */
+  /** Until the blind run in docs/figures.md, the rules of `test` were written with the `seen` half only. */
   readonly half: 'seen' | 'unseen';
   /** Its Go module and version. Without one, it is Debian's Python package. */
   readonly module?: string;

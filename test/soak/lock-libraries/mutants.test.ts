@@ -3,17 +3,16 @@
  * `build/mutants/results.tsv`. MUTANTS is a pattern for `HALF LIBRARY EDIT`, and PROGRAM selects the
  * `bin/fencepost.js` of another build.
  */
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { expect, it } from 'vitest';
 import { isFailure } from '../../../src/domain/run/app-verdicts.ts';
 import { program } from '../../helpers/fencepost.ts';
-import { mutantsOf, testMutant, type Mutant } from '../../libraries/mutants/mutants.ts';
+import { mutantsOf, scores, testMutant, type Mutant } from '../../libraries/mutants/mutants.ts';
 import { folderOf, subjects, type Subject } from '../../libraries/mutants/subjects.ts';
 
 const selection = new RegExp(process.env.MUTANTS ?? '');
-const scores = readFileSync(new URL('../../libraries/mutants/scores.tsv', import.meta.url), 'utf8');
 /** Most of a test is the wait for a lease. */
 const sideBySide = pLimit(4);
 
@@ -39,10 +38,9 @@ it('passes each unchanged library, and finds the mutants that it found before', 
     }
   }
   expect(results.length).toBeGreaterThan(0);
-  const found = scores
-    .split('\n')
-    .map((line) => line.split('\t'))
-    .flatMap((fields) => (fields[5] === 'found' ? fields.slice(0, 3).join(' ') : []));
+  const found = scores.flatMap((fields) =>
+    fields[5] === 'found' ? fields.slice(0, 3).join(' ') : [],
+  );
   const wrong = (await Promise.all(results)).filter(({ name, code }) =>
     name.endsWith('unchanged') ? code !== 0 : found.includes(name) && code !== 1,
   );
