@@ -32,7 +32,7 @@ export function adviceFor(
 }
 
 export function transientAdvice(invariant: string): string {
-  return `The resumed worker left ${invariant} violated until another worker went on. That never happens if they take turns. Make each write check that its worker still owns the row. If only the final state matters, add \`when: [before, after]\` to the invariant.`;
+  return `${invariant} was violated in committed data while the work was in progress, and was satisfied again at the end. That never happens if the workers take turns. Lock the rows that a decision rests on before you read them, and make each write check that its worker still owns the row. If only the final state matters, add \`when: [before, after]\` to the invariant.`;
 }
 
 function tookEffect({ outcome, rowCount, writes, isExternal }: Ran): boolean {

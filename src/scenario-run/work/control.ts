@@ -1,21 +1,8 @@
 /** The automatic control: does an invariant fail without the lock, and can each one fail at all? */
-import { isDeepStrictEqual } from 'node:util';
 import { traitsOf } from '../../domain/faults/table.ts';
 import type { ControlReport } from '../../domain/run/run-report.ts';
-import {
-  noLockControl,
-  allStatements,
-  allWork,
-  statementLetter,
-} from '../../domain/run/sql-work.ts';
-import {
-  withStops,
-  type CompiledOperation,
-  type CompiledStatement,
-  type CompiledWork,
-  operationOf,
-  stepsTo,
-} from './compile.ts';
+import { noLockControl, allWork, statementLetter } from '../../domain/run/sql-work.ts';
+import { type CompiledWork, operationOf, stepsTo } from './compile.ts';
 import {
   growingTokens,
   hasTooManyOrders,
@@ -28,6 +15,7 @@ import { playAll, type PlayOrder } from './replayer.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { ordersOf, type OrderSpace } from './third-holder.ts';
 import type { OpenWork } from './reset.ts';
+import { findNeverFailed } from './mutations.ts';
 
 const constantTokens: Tokens = ['1', '1'];
 const writtenOnlyNote =
@@ -126,52 +114,4 @@ async function rejections(work: CompiledWork, tokens: Tokens, play: PlayOrder): 
   return results
     .flatMap(({ statements }) => statements)
     .filter(({ outcome, rowCount }) => outcome === 'rejected' || rowCount === 0).length;
-}
-
-async function findNeverFailed(
-  { work, temporary }: OpenWork,
-  invariants: readonly string[],
-  play: PlayOrder,
-): Promise<readonly string[]> {
-  const left = new Set(invariants);
-  for (const change of mutationsOf(work, temporary)) {
-    for (const holders of holderPairs(
-      { ...work, operations: work.operations.map(change) },
-      growingTokens,
-    )) {
-      for (const name of (await play(inTurnOrder(holders))).violated) left.delete(name);
-      if (left.size === 0) return [];
-    }
-  }
-  return [...left];
-}
-
-type Mutation = (operation: CompiledOperation) => CompiledOperation;
-
-/** Each statement is dropped, and each is repeated. Then the checks are removed. */
-function mutationsOf(work: CompiledWork, isTemporary: boolean): readonly Mutation[] {
-  const mutation =
-    (id: string, replace: (one: CompiledStatement) => readonly CompiledStatement[]): Mutation =>
-    (operation) => {
-      const items = operation.items.map((item) => item.flatMap(replace));
-      // An operation that keeps its name shares the known orders.
-      if (isDeepStrictEqual(items, operation.items)) return operation;
-      return withStops({ name: `${operation.name ?? ''} ${id}`, items });
-    };
-  return [
-    ...allStatements(work).flatMap((chosen) => [
-      mutation(`without ${chosen.label}`, (one) => (one === chosen ? [] : [one])),
-      mutation(`repeating ${chosen.label}`, (one) => (one === chosen ? [one, one] : [one])),
-    ]),
-    mutation('unguarded', (one) => [{ ...one, needsRow: false, needsTrue: false }]),
-    // This can change any row, so the user's database is spared.
-    ...(isTemporary ? [mutation('unconditional', (one) => [withoutConditions(one)])] : []),
-  ];
-}
-
-function withoutConditions(statement: CompiledStatement): CompiledStatement {
-  const parts = statement.parts.map((part) =>
-    typeof part === 'string' ? part.replaceAll(/\bwhere\b/gi, 'WHERE true OR') : part,
-  );
-  return { ...statement, parts };
 }

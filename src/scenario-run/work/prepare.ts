@@ -17,6 +17,7 @@ import { resetData, type OpenWork } from './reset.ts';
 import { findLineups, type OrderSpace } from './third-holder.ts';
 import { sampleOf, signatureOf } from './samples.ts';
 import { defaultMaxPauseMs, findTakeoverTime } from './takeover-time.ts';
+import { findNeverFailed } from './mutations.ts';
 
 export interface PreparedWork extends OpenWork, OrderSpace {
   /** It runs once for all cells, while their faults wait for a long lease. */
@@ -70,6 +71,11 @@ export async function prepareWork(
   }
   const steady = await findSteady(scenario, open, preparation);
   const replayer = new Replayer(scenario, open, inTurn, steady);
+  // Outside the control, changed statements run only on a temporary database.
+  if (open.temporary && steady.length > 0)
+    replayer.setOngoing(
+      await replayer.series(signal, (play) => findNeverFailed(open, steady, play)),
+    );
   return replayer.series(signal, async (play) => {
     const time = runsOnlyItsSteps(scenario, work)
       ? timeless

@@ -23,7 +23,7 @@ export interface OrderResult {
   readonly checks: readonly CheckResult[];
   /** The invariants that count, and are violated. */
   readonly violated: readonly string[];
-  /** Those of them that a resumed worker violated, and that were satisfied again at the end. */
+  /** Those of them that were satisfied again at the end. */
   readonly transient: readonly string[];
   /** Why the order is no pass, apart from a violation. */
   readonly doubt: string | undefined;
@@ -41,6 +41,7 @@ export class Replayer {
   readonly #known = new Map<string, KnownOrders<OrderResult>>();
   readonly #measured = { orders: 0, tookMs: 0 };
   readonly #steady: readonly string[];
+  #ongoing: readonly string[] = [];
 
   constructor(
     scenario: Scenario,
@@ -53,6 +54,11 @@ export class Replayer {
     this.#open = open;
     this.#inTurn = inTurn;
     this.#bound = (['fence', 'attempt'] as const).filter((name) => usesValue(open.work, name));
+  }
+
+  /** Call it before any order in which operations overlap, because results are remembered. */
+  setOngoing(invariants: TurnContext['ongoing']): void {
+    this.#ongoing = invariants;
   }
 
   /**
@@ -160,7 +166,13 @@ export class Replayer {
       elapsedMs: order.elapsedMs - sleepMs,
     });
     const checks = this.checks(signal, interleaver);
-    const turns = takeTurns(order, { ...settings, interleaver, checks, steady: this.#steady });
+    const turns = takeTurns(order, {
+      ...settings,
+      interleaver,
+      checks,
+      steady: this.#steady,
+      ongoing: this.#ongoing,
+    });
     const { taken, transient } = await untilAborted(turns, signal, { definite: false }).finally(
       () => interleaver.close(),
     );

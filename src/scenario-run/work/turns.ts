@@ -11,6 +11,8 @@ export interface TurnContext {
   readonly checks: CustomChecks;
   /** The invariants without `when` that no commit violates if the workers take turns. */
   readonly steady: readonly string[];
+  /** Those of them that no change to the work violates at the end, such as a limit on running jobs. */
+  readonly ongoing: readonly string[];
   readonly onReady: (taken: string, workers: string) => void;
   /** The real wait before the second holder begins. */
   readonly sleepMs: number;
@@ -19,7 +21,7 @@ export interface TurnContext {
 
 interface TakenTurns {
   readonly taken: string;
-  /** The invariants that a resumed worker violated, and that are satisfied at the end. */
+  /** The invariants that were violated on the way, and that are satisfied at the end. */
   readonly transient: readonly string[];
 }
 
@@ -28,6 +30,7 @@ export async function takeTurns(order: AnyOrder, context: TurnContext): Promise<
   let [taken, left] = ['', order.turns];
   let dueAtEnd = checks.dueAt('after');
   let intact: readonly string[] = [];
+  let watched: readonly string[] = [];
   const damaged: string[] = [];
   for (;;) {
     signal.throwIfAborted();
@@ -41,12 +44,22 @@ export async function takeTurns(order: AnyOrder, context: TurnContext): Promise<
       if (order.isBeforeExpiry) dueAtEnd = await checks.satisfied(dueAtEnd);
       await sleep(context.sleepMs, signal);
     }
-    if (!taken.endsWith(owner)) intact = await intactAtResumption(owner, taken, context);
+    if (!taken.endsWith(owner)) {
+      intact = await intactAtResumption(owner, taken, context);
+      watched = await watchedInTurn(order, owner, taken, context);
+    }
     left = left.replace(owner, '');
-    await takeTurn(holder, taken.split(owner).length - 1, !left.includes(owner), context);
+    const where = await takeTurn(
+      holder,
+      taken.split(owner).length - 1,
+      !left.includes(owner),
+      context,
+    );
     taken += owner;
     if (interleaver.stateOf(owner) === 'over')
       damaged.push(...(await checks.runNamed(intact, `after ${worker} resumed and finished`)));
+    else if (!interleaver.hasOpenTransaction)
+      damaged.push(...(await checks.runNamed(watched, where)));
   }
   const lasting = await checks.runNamed(dueAtEnd, 'at the end');
   return { taken, transient: damaged.filter((name) => !lasting.includes(name)) };
@@ -81,17 +94,38 @@ async function intactAtResumption(
   return checks.satisfied(steady);
 }
 
+/**
+ * Once two operations overlap, the ongoing invariants are checked after each commit. After a jump in
+ * time, that applies only to the stale worker: the others may need several commits to clean up after it.
+ */
+async function watchedInTurn(
+  { elapsedMs }: AnyOrder,
+  owner: string,
+  taken: string,
+  { interleaver, checks, ongoing }: TurnContext,
+): Promise<readonly string[]> {
+  const overlaps = [...new Set(taken)].some((one) => interleaver.stateOf(one) !== 'over');
+  if (!overlaps) return [];
+  if (elapsedMs === 0) return ongoing;
+  return taken.startsWith(owner) && !interleaver.hasOpenTransaction
+    ? checks.satisfied(ongoing)
+    : [];
+}
+
+/** @returns the place that it has reached, for a message */
 async function takeTurn(
   holder: OrderHolder,
   index: number,
   isLast: boolean,
   { interleaver, checks }: TurnContext,
-): Promise<void> {
+): Promise<string> {
   const { owner, operation } = holder;
   const stop = operation.stops[index];
   await interleaver.runTo(holder, stop?.name ?? allWork);
   if (isLast && index + 1 < operation.stops.length) await interleaver.disconnect(owner);
-  await checks.run('during', `after ${stopText(stop)} of ${holder.worker}`);
+  const where = `after ${stopText(stop)} of ${holder.worker}`;
+  await checks.run('during', where);
+  return where;
 }
 
 /** @param stop undefined after the last */

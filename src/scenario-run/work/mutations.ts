@@ -1,0 +1,60 @@
+/** Breaks the user's statements on purpose, to see which invariants notice that at the end. */
+import { isDeepStrictEqual } from 'node:util';
+import { allStatements } from '../../domain/run/sql-work.ts';
+import {
+  withStops,
+  type CompiledOperation,
+  type CompiledStatement,
+  type CompiledWork,
+} from './compile.ts';
+import { growingTokens, holderPairs, inTurnOrder } from './orders.ts';
+import type { PlayOrder } from './replayer.ts';
+import type { OpenWork } from './reset.ts';
+
+export async function findNeverFailed(
+  { work, temporary }: OpenWork,
+  invariants: readonly string[],
+  play: PlayOrder,
+): Promise<readonly string[]> {
+  const left = new Set(invariants);
+  for (const change of mutationsOf(work, temporary)) {
+    for (const holders of holderPairs(
+      { ...work, operations: work.operations.map(change) },
+      growingTokens,
+    )) {
+      for (const name of (await play(inTurnOrder(holders))).violated) left.delete(name);
+      if (left.size === 0) return [];
+    }
+  }
+  return [...left];
+}
+
+type Mutation = (operation: CompiledOperation) => CompiledOperation;
+
+/** Each statement is dropped, and each is repeated. Then the checks are removed. */
+function mutationsOf(work: CompiledWork, isTemporary: boolean): readonly Mutation[] {
+  const mutation =
+    (id: string, replace: (one: CompiledStatement) => readonly CompiledStatement[]): Mutation =>
+    (operation) => {
+      const items = operation.items.map((item) => item.flatMap(replace));
+      // An operation that keeps its name shares the known orders.
+      if (isDeepStrictEqual(items, operation.items)) return operation;
+      return withStops({ name: `${operation.name ?? ''} ${id}`, items });
+    };
+  return [
+    ...allStatements(work).flatMap((chosen) => [
+      mutation(`without ${chosen.label}`, (one) => (one === chosen ? [] : [one])),
+      mutation(`repeating ${chosen.label}`, (one) => (one === chosen ? [one, one] : [one])),
+    ]),
+    mutation('unguarded', (one) => [{ ...one, needsRow: false, needsTrue: false }]),
+    // This can change any row, so the user's database is spared.
+    ...(isTemporary ? [mutation('unconditional', (one) => [withoutConditions(one)])] : []),
+  ];
+}
+
+function withoutConditions(statement: CompiledStatement): CompiledStatement {
+  const parts = statement.parts.map((part) =>
+    typeof part === 'string' ? part.replaceAll(/\bwhere\b/gi, 'WHERE true OR') : part,
+  );
+  return { ...statement, parts };
+}
