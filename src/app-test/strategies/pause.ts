@@ -10,15 +10,24 @@ import type { TrialSpec, PausePoint } from '../../domain/run/app-report.ts';
 export const pause: Strategy = {
   plan: (program) => [...idlePlaces(program), ...program.points.map((point) => ({ point }))],
   followUps: pairsOf,
-  isRedundant: ({ point, pair }) => [point, pair].some(onlyBegins),
+  standInFor,
   pairsAtEveryPoint: true,
   run,
   fix: 'Make the write conditional on a fencing token, or on the state that was read',
 };
 
-/** It takes no lock and no snapshot, so the pair at the next request stands for it. Other forms of BEGIN may take either. */
-function onlyBegins(point: PausePoint | undefined): boolean {
-  return point?.begins === true && /^(?:BEGIN|START TRANSACTION);?$/i.test(point.request);
+function standInFor(plan: TrialSpec, { points }: ProgramFacts): TrialSpec | undefined {
+  const [point, pair] = [plan.point, plan.pair].map((one) => one && pastBegin(one, points));
+  if (point === undefined || pair === undefined) return undefined;
+  return point === plan.point && pair === plan.pair ? undefined : { ...plan, point, pair };
+}
+
+/** A plain BEGIN takes no lock and no snapshot, so the next request stands for it. Other forms may take either. */
+function pastBegin(point: PausePoint, points: readonly PausePoint[]): PausePoint | undefined {
+  if (point.begins !== true || !/^(?:BEGIN|START TRANSACTION);?$/i.test(point.request))
+    return point;
+  const index = points.findIndex(({ id }) => id === point.id);
+  return index === -1 ? undefined : points[index + 1];
 }
 
 /** A held request can time out and warn a leader. One that is paused between requests has no warning.

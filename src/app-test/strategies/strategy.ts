@@ -90,8 +90,8 @@ export interface Strategy {
   plan(program: ProgramFacts): readonly Place[];
   /** The trials that the results so far call for. It is asked until it returns no new ones. */
   followUps?(finished: readonly FinishedTrial[]): readonly TrialSpec[];
-  /** Whether another follow-up sends the work in the same order. It then runs only with `--only`. */
-  readonly isRedundant?: (plan: TrialSpec) => boolean;
+  /** Another follow-up that sends the work in the same order. If that one is judged, this one need not run. */
+  readonly standInFor?: (plan: TrialSpec, program: ProgramFacts) => TrialSpec | undefined;
   /** After a takeover, B is expected at every point under the lock. The report counts those that it missed. */
   readonly pairsAtEveryPoint?: true;
   /** @throws {Inconclusive} */

@@ -3,7 +3,7 @@ import { limitByRank, priority } from '../strategies/points.ts';
 import { TrialForecast } from './trial-forecast.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import { type TrialSpec, trialId } from '../../domain/run/app-report.ts';
 
 /**
  * After these, pairs run in the order of their points. A witness can move a read only into a
@@ -22,6 +22,9 @@ export class DistinctTrials {
   readonly #skips: boolean;
   readonly #started = new Set<TrialSpec>();
   readonly #results = new Map<TrialSpec, FinishedTrial>();
+  /** Each plan that waits for the result of another, and that other plan. */
+  readonly #standIns = new Map<TrialSpec, TrialSpec>();
+  #maxPlans = Infinity;
   readonly #forecast = new TrialForecast();
   /** The single trials, by their point. */
   readonly #witnesses = new Map<string, Interleaving>();
@@ -50,14 +53,27 @@ export class DistinctTrials {
     return this.#forecast.countPairs(this.#plans);
   }
 
+  /** Sets aside each plan whose stand-in is pending. It runs only if the stand-in yields no verdict. */
+  defer(standInFor: (plan: TrialSpec) => TrialSpec | undefined): void {
+    const byId = new Map(this.pending.map((plan) => [trialId(plan), plan]));
+    for (const plan of this.pending) {
+      const wanted = standInFor(plan);
+      const standIn = wanted && byId.get(trialId(wanted));
+      if (standIn !== undefined) this.#standIns.set(plan, standIn);
+    }
+    this.pending = this.pending.filter((plan) => !this.#standIns.has(plan));
+  }
+
   limit(maxPlans: number): void {
-    const { length } = this.pending;
+    const all = this.pending;
+    this.#maxPlans = maxPlans;
     this.pending = limitByRank(
-      this.pending,
+      all,
       maxPlans,
       ({ point, pair = point }) => priority(point) + priority(pair),
     );
-    this.excluded = length - this.pending.length;
+    const orphans = [...this.#standIns.values()].filter((one) => !this.pending.includes(one));
+    this.excluded = all.length - this.pending.length + orphans.length;
   }
 
   next(rankOf: (plan: TrialSpec) => number): TrialSpec | undefined {
@@ -77,7 +93,17 @@ export class DistinctTrials {
     // No later batch needs the schedule of a pair.
     this.#results.set(plan, plan.pair ? { ...trial, interleaving: undefined } : trial);
     this.pending = this.pending.filter((one) => one !== plan);
+    this.#settleDeferred(plan, trial);
     this.#skipEquivalents(trial);
+  }
+
+  #settleDeferred(finished: TrialSpec, { report: { outcome } }: FinishedTrial): void {
+    for (const [plan, standIn] of this.#standIns) {
+      if (standIn !== finished) continue;
+      if (outcome === 'passed' || outcome === 'violated') this.skipped.push(plan);
+      else if (this.#results.size + this.pending.length >= this.#maxPlans) this.excluded += 1;
+      else this.pending = [...this.pending, plan];
+    }
   }
 
   #skipEquivalents(trial: FinishedTrial): void {
@@ -95,10 +121,6 @@ export class DistinctTrials {
       tests.set(id, covers);
       return covers(pair.id);
     };
-    this.skip(isEquivalent);
-  }
-
-  skip(isEquivalent: (plan: TrialSpec) => boolean): void {
     const pending: TrialSpec[] = [];
     for (const plan of this.pending)
       (!this.#started.has(plan) && isEquivalent(plan) ? this.skipped : pending).push(plan);

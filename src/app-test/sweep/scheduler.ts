@@ -230,7 +230,7 @@ export class Scheduler {
       const arePairs = plans.some(({ pair }) => pair !== undefined);
       const noun = arePairs ? 'pair' : 'follow-up';
       const batch = new DistinctTrials(plans, finished);
-      batch.skip((plan) => strategyOf(fault).isRedundant?.(plan) === true);
+      batch.defer((plan) => strategyOf(fault).standInFor?.(plan, this.#baseline));
       if (arePairs) batch.limit(maxPairs);
       finished.push(...(await this.#runEach(fault, noun, batch)));
       if (arePairs) this.gaps.noteUntestedPairs(fault, batch.excluded + batch.pending.length);
