@@ -118,7 +118,7 @@ export class CellRunner {
     const control = cell.scenario.controls.find(({ mutate }) => mutate === noLockControl);
     if (control === undefined || report.main === undefined) return report;
     const replayed = await this.#control(cell, runDatabaseDeployment, control);
-    return { ...report, controls: [...report.controls, replayed] };
+    return { ...report, ...this.#judge(report.main, [...report.controls, replayed]) };
   }
 
   async #open({ column, protocol, scenario }: Cell): Promise<Deployment> {
@@ -148,11 +148,18 @@ export class CellRunner {
           : report,
       );
     }
+    return { ...cellHead(this.#request, cell, deployment), ...this.#judge(main, controls) };
+  }
+
+  #judge(
+    main: ExecutionReport | undefined,
+    controls: readonly ControlReport[],
+  ): Pick<CellReport, 'outcome' | 'problems' | 'reasons' | 'main' | 'controls'> {
     const { result: earlyEnd } = this.#end;
     const judged = judgeCell(main, controls, earlyEnd);
     const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, earlyEnd) : [];
     this.#failed ||= judged.outcome === 'failed';
-    return { ...cellHead(this.#request, cell, deployment), ...judged, reasons, main, controls };
+    return { ...judged, reasons, main, controls };
   }
 
   async #firstAttempts(
