@@ -29,6 +29,7 @@ import { lateTimerMs, lockPollMs, tickMs } from '../testbed/timing.ts';
 import type { RunData } from './serial-runs.ts';
 import type { SideOf } from '../../chaos/server-faults/fault.ts';
 import { RequestTrap } from '../instance/request-trap.ts';
+import { shortRequest } from '../../domain/run/short-request.ts';
 
 /** What earlier runs found out about the program. */
 export interface ProgramModel extends ProgramKnowledge {
@@ -324,11 +325,13 @@ export class Executor {
     if (running !== undefined) throw this.timeoutOf(running);
   }
 
-  timeoutOf({ name, summary }: Instance): Inconclusive {
+  timeoutOf({ name, summary, gate }: Instance): Inconclusive {
     const { timeout, mode } = this.testbed.file.app;
+    const last = gate.trace.exchanges.at(-1)?.request.text;
+    const place = last === undefined ? '' : `; last request: ${shortRequest(last)}`;
     return new Inconclusive(
       'timeout',
-      `program instance ${name} did not finish within ${formatDuration(timeout)} (${summary})`,
+      `program instance ${name} did not finish within ${formatDuration(timeout)} (${summary}${place})`,
       `Raise app.timeout, such as "timeout: ${exactDuration(4 * timeout)}"${mode === 'job' ? ', or set "mode: service" if the program does not exit' : ''}.`,
     );
   }

@@ -128,7 +128,7 @@ function afterRefusal({ instance, sentMs }: Write, { record }: Case): Diagnosis 
     fromMs < sentMs && (busyLock === undefined || (name === busyLock && fromMs > atMs));
   if (sectionsOf(record, instance).some(isObtained)) return undefined;
   if (reply === undefined || reply.injected === true) {
-    const text = `${instance} wrote without the lock: it continued after its acquire ended in an error.`;
+    const text = `${instance} worked without the lock: it continued after its acquire ended in an error.`;
     return found('continued-after-error', text, atMs);
   }
   if (record.oneProcess && busyLock !== undefined) {

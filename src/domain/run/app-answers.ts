@@ -39,10 +39,13 @@ export function lockAnswers({
   const lostLease = answerOf(trials.filter(testsWrites), staleWrites, []);
   // The trial that is missing may be the only one with a stale write.
   const isOpen = lostLease.verdict === 'held' && problems.length > 0;
-  const client = answerOf(trials.filter(testsClient), findings.filter(concernsClient), breaches);
+  const dropped = droppedClientTrials(trials);
+  const client = {
+    ...answerOf(trials.filter(testsClient), findings.filter(concernsClient), breaches),
+    ...(dropped.length > 0 && { droppedTrials: dropped.length }),
+  };
   const isClientOpen =
-    client.verdict === 'held' &&
-    droppedClientTrials(trials).some(({ fault }) => !client.faults?.includes(fault));
+    client.verdict === 'held' && dropped.some(({ fault }) => !client.faults?.includes(fault));
   return {
     client: isClientOpen ? { ...client, verdict: 'not-exercised' } : client,
     renewal: trials.find(({ renewal }) => renewal)?.renewal,

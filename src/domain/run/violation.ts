@@ -145,7 +145,9 @@ export interface LockAnswer {
   readonly verdict: 'held' | 'violated' | 'not-exercised';
   /** The number of trials that tested it. */
   readonly trials: number;
-  /** The faults of those trials. Absent in older reports. */
+  /** The number of further trials that could not be judged. The verdict says nothing about them. */
+  readonly droppedTrials?: number;
+  /** The faults of the trials that tested it. Absent in older reports. */
   readonly faults?: readonly string[];
   readonly causes: readonly ViolationCause[];
 }

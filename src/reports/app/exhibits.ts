@@ -138,14 +138,24 @@ function wrongColumns({ values = [] }: Finding): readonly string[] {
   );
 }
 
-export function adviceLines(finding: Finding): readonly string[] {
-  const { cause, fix, tolerated, ignore, invariant, heldMs } = finding;
+export function isAccepted({ findings }: Exhibit): boolean {
+  return findings.every(({ tolerated }) => tolerated !== undefined);
+}
+
+export function diagnosisLines({ cause, fix }: Finding): readonly string[] {
   return [
     ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
+    `Fix: ${withInstalledPages(fix)}`,
+  ];
+}
+
+export function adviceLines(finding: Finding): readonly string[] {
+  const { tolerated, ignore, invariant, heldMs } = finding;
+  return [
+    ...diagnosisLines(finding),
     ...(heldMs === undefined
       ? []
       : [`Long delay: fencepost delayed A for ${formatDuration(heldMs)}.`]),
-    `Fix: ${withInstalledPages(fix)}`,
     ...(ignore === undefined || wouldHideBug(finding) ? [] : [ignoreAdvice(invariant, ignore)]),
     ...(tolerated === undefined
       ? [...expiryNote(finding), ...tolerateAdvice(finding)]

@@ -15,6 +15,8 @@ import {
   scheduleText,
   valueTable,
   type Exhibit,
+  diagnosisLines,
+  isAccepted,
 } from './exhibits.ts';
 import { pairSentence } from './operations.ts';
 import { rowLines, violationTitle } from './text.ts';
@@ -54,19 +56,38 @@ export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly
   ];
 }
 
-/** Without its values and its schedule. An accepted risk needs no advice either. */
-export function briefExhibitLines(exhibit: Exhibit, { wrap }: TerminalLayout): readonly string[] {
-  const { main, findings } = exhibit;
+/**
+ * Without its values and its schedule. An accepted risk needs no advice either.
+ * @param earlier those above it, whose cause and fix it does not repeat
+ */
+export function briefExhibitLines(
+  exhibit: Exhibit,
+  earlier: readonly Exhibit[],
+  { wrap }: TerminalLayout,
+): readonly string[] {
+  const { main } = exhibit;
   const { summary = violationTitle(main), operations, tolerated, replay } = main;
   const title = [exhibitTitle(exhibit) ?? [], summary].flat().join('. ');
-  if (findings.every((one) => one.tolerated !== undefined))
+  if (isAccepted(exhibit))
     return [title, `Accepted risk: ${tolerated ?? ''}`].map((line) => wrap(`  ${line}`, 4));
   const lines = [
     title,
     ...(operations ? [pairSentence(operations)] : []),
-    ...exhibitAdvice(exhibit),
+    ...newAdvice(
+      exhibit,
+      earlier.findLast((one) => !isAccepted(one)),
+    ),
   ];
   return [...lines.map((line) => wrap(`  ${line}`, 4)), `  Replay: ${printable(replay)}`];
+}
+
+function newAdvice(exhibit: Exhibit, previous: Exhibit | undefined): readonly string[] {
+  const advice = exhibitAdvice(exhibit);
+  const diagnosis = exhibit.findings.flatMap(diagnosisLines);
+  const said = previous?.findings.flatMap(diagnosisLines);
+  return isDeepStrictEqual(new Set(diagnosis), new Set(said))
+    ? ['Cause and fix: as above.', ...advice.filter((line) => !diagnosis.includes(line))]
+    : advice;
 }
 
 function evidenceLines(

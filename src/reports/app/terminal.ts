@@ -21,7 +21,7 @@ import {
   type FaultTable,
 } from './text.ts';
 import { answerLines } from './answers.ts';
-import type { Exhibit } from './exhibits.ts';
+import { type Exhibit, isAccepted } from './exhibits.ts';
 
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 100;
@@ -76,11 +76,12 @@ function groupBlocks(
   verbose: boolean,
 ): readonly (readonly string[])[] {
   const groups = needGroups(report);
-  const shown = groups
-    .flatMap(({ exhibits }) => exhibits)
-    .find(({ findings }) => findings.some(({ tolerated }) => tolerated === undefined));
+  const all = groups.flatMap(({ exhibits }) => exhibits);
+  const shown = all.find((exhibit) => !isAccepted(exhibit));
   const linesOf = (exhibit: Exhibit): readonly string[] =>
-    (verbose || exhibit === shown ? exhibitLines : briefExhibitLines)(exhibit, layout);
+    verbose || exhibit === shown
+      ? exhibitLines(exhibit, layout)
+      : briefExhibitLines(exhibit, all.slice(0, all.indexOf(exhibit)), layout);
   const headingOf = ({ title, text, tone }: (typeof groups)[number]): string =>
     layout.paint[tone](layout.wrap(`${title}: ${text}`));
   return [

@@ -17,6 +17,9 @@ import { verdictSpan } from './tables.ts';
 import { cellName, isControlPassed, unexpected } from './words.ts';
 import { errorNotes, faultColumns, orderNotes } from './fault-rows.ts';
 
+/** The page and JSON also have the whole statement. */
+const maxSummaryChars = 300;
+
 /** The generated cells, by a heading such as `wallet on redis`. */
 export function situationGroups(report: RunReport): ReadonlyMap<string, readonly CellReport[]> {
   return groupBy(
@@ -135,7 +138,7 @@ function causeOf(cell: CellReport): Cause {
   return {
     title: first?.title ?? cell.title,
     violations: unexpected(cell).map(({ invariant, note }) => `${invariant}: ${note}`),
-    statements: statementLines(cell.main),
+    statements: statementLines(cell.main, maxSummaryChars),
     evidence:
       first === undefined
         ? []
@@ -152,24 +155,29 @@ function causeOf(cell: CellReport): Cause {
   };
 }
 
-export function statementLines(execution: ExecutionReport | undefined): readonly string[] {
+/** @param maxChars of the SQL of each statement */
+export function statementLines(
+  execution: ExecutionReport | undefined,
+  maxChars = Infinity,
+): readonly string[] {
   const statements = execution?.statements ?? [];
   const bindsToken = statements.some(({ text }) => /\$\{\s*fence\s*\}/i.test(text));
-  return statements.map((one) => statementLine(bindsToken ? one : { ...one, fence: null }));
+  return statements.map((one) =>
+    statementLine(bindsToken ? one : { ...one, fence: null }, maxChars),
+  );
 }
 
-function statementLine({
-  worker,
-  fence,
-  statement,
-  text,
-  outcome,
-  result,
-}: StatementReport): string {
+function statementLine(
+  { worker, fence, statement, text, outcome, result }: StatementReport,
+  maxChars: number,
+): string {
   const holder = fence === null ? worker : `${worker} (token ${fence})`;
   const sql = text.replaceAll(/^\s*--.*\n/gm, '').replaceAll(/\s*\n\s*/g, ' ');
   const ending = outcome === 'committed' ? '' : `, ${outcome.replace('-', ' ')}`;
-  return `${holder} ${statement}: ${sql} → ${result}${ending}`;
+  // The condition is usually near the end.
+  const shown =
+    sql.length > maxChars ? `${sql.slice(0, maxChars / 2)} … ${sql.slice(-maxChars / 2)}` : sql;
+  return `${holder} ${statement}: ${shown} → ${result}${ending}`;
 }
 
 export function statementList(lines: readonly string[]): Content[number] {

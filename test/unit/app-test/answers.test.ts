@@ -41,3 +41,12 @@ it.each([
   const answers = lockAnswers({ ...report, ...change } as unknown as AppReport);
   expect([answers?.client.verdict, answers?.lostLease.verdict]).toEqual([client, lostLease]);
 });
+
+it('counts the trials of the client that were not judged', () => {
+  const trials = [
+    { fault: 'waiter', exercised: ['progress'] },
+    { fault: 'waiter', dropped: true },
+  ];
+  const answers = lockAnswers({ ...report, trials } as unknown as AppReport);
+  expect(answers?.client).toMatchObject({ trials: 1, droppedTrials: 1 });
+});
