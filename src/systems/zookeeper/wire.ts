@@ -16,6 +16,7 @@ import type {
   WireRequest,
 } from '../../proxy/wire.ts';
 import { tcpWireProxy } from '../../proxy/tcp-proxy.ts';
+import { isPlainText } from './framing.ts';
 
 /** Operations whose first field is a path, by opcode. */
 const pathOperations: Readonly<Record<number, string>> = {
@@ -58,6 +59,7 @@ export class ZooKeeperCodec implements WireCodec {
   readonly #pending: WireRequest[] = [];
   readonly #failed = new WeakSet<WireRequest>();
   #connect: WireRequest | undefined;
+  #isText: boolean | undefined;
   readonly #routes: ProxyRoutes | undefined;
 
   constructor(routes: ProxyRoutes | undefined) {
@@ -65,6 +67,8 @@ export class ZooKeeperCodec implements WireCodec {
   }
 
   fromClient(chunk: Buffer): readonly ClientFrame[] {
+    if (chunk.length > 0) this.#isText ??= isPlainText(chunk);
+    if (this.#isText === true) return [{ bytes: chunk }];
     return this.#requests.push(chunk).map((bytes) => {
       const request: WireRequest =
         this.#connect === undefined
@@ -82,6 +86,7 @@ export class ZooKeeperCodec implements WireCodec {
 
   /** Requests are forwarded one at a time, so every frame but a watch event answers the oldest. */
   fromServer(chunk: Buffer): readonly ServerFrame[] {
+    if (this.#isText === true) return [{ bytes: chunk, completed: [] }];
     return this.#replies.push(chunk).map((frame) => {
       const isWatchEvent = new JuteReader(frame).int() === -1;
       const request = isWatchEvent ? undefined : this.#pending.shift();
