@@ -17,7 +17,7 @@ const renewalTexts: Readonly<Record<Renewal, TonedText>> = {
     tone: 'warn',
   },
   blocked: {
-    text: 'BLOCKED. Other requests waited behind a slow step on the same connection, and the lease ended.',
+    text: 'BLOCKED. Other requests waited behind a slow step on the same connection, and the lease ended. Give the lock client its own connection.',
     tone: 'warn',
   },
 };
@@ -72,6 +72,12 @@ function withoutBreach(client: LockAnswer, report: AppReport): TonedText {
     const text = `no breach${shown} in ${amount(trials, 'trial')}, but ${dropped.length} more could not be judged: ${dropped[0]?.note ?? ''}.`;
     return { text, tone: 'warn' };
   }
+  // Those requests may only have checked the lock, so they prove no breach either.
+  if (report.answers?.renewal === 'ineffective')
+    return {
+      text: 'undecided. If this client is meant to renew its lease, it is broken.',
+      tone: 'warn',
+    };
   const isCutShort =
     report.origin?.only !== undefined ||
     report.progress?.parts.some((part) => part.unfinishedFaults?.length) === true;

@@ -25,10 +25,10 @@ export function adviceFor(
   const advice = repeatedCall(log) ?? halfDone(work, log, crashed, 'crashed') ?? repeatedToken(log);
   if (advice !== undefined) return advice;
   if (crashed !== undefined) return undefined;
-  return (
-    halfDone(work, log, rejected, 'was rejected') ??
-    (overlapped ? staleHolder(work, log, isTimed) : undefined)
-  );
+  const stale = overlapped ? staleHolder(work, log, isTimed) : undefined;
+  const unfinished = halfDone(work, log, rejected, 'was rejected');
+  // If the new holder of a lease is the one that is rejected, the old holder has got in its way.
+  return isTimed && rejected !== log[0]?.worker ? (stale ?? unfinished) : (unfinished ?? stale);
 }
 
 export function transientAdvice(invariant: string): string {

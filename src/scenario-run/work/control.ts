@@ -55,7 +55,7 @@ export async function runControl(
   const notes = tested.length > 0 ? [limitNote ?? (await lockNote(work, tested, play))] : [];
   if (neverFailed.length > 0)
     notes.push(
-      `The invariant ${neverFailed.join(', ')} never failed, not even with a statement dropped or repeated. Unless a constraint enforces it, check that it can fail: a comparison with NULL finds no row. If it is about work in progress, such as a limit on running jobs, add \`when: [during, after]\`.`,
+      `The ${neverFailed.length > 1 ? 'invariants' : 'invariant'} ${neverFailed.join(', ')} never failed, not even with a statement dropped or repeated. Unless a constraint enforces it, check that it can fail: a comparison with NULL finds no row. If it is about work in progress, such as a limit on running jobs, add \`when: [during, after]\`.`,
     );
   return { mutate, result: 'not-needed', note: notes.join(' '), neverFailed };
 }

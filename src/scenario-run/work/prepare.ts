@@ -187,7 +187,10 @@ function refusal({ statement, outcome, result, text }: StatementReport, work: Co
     column: 1,
   };
   if (outcome === 'failed') {
-    const hint = `it was read as: ${printable(text)}\ncorrect it, or create what it needs in the setup file; a SET there does not apply to the workers\nfor loops, branches or data in Redis, run your program with \`fencepost test\``;
+    const comments = text.includes('--')
+      ? '\na comment ends only at a line break, which YAML keeps after |- but not after >-'
+      : '';
+    const hint = `it was read as: ${printable(text)}${comments}\ncorrect it, or create what it needs in the setup file; a SET there does not apply to the workers\nfor loops, branches or data in Redis, run your program with \`fencepost test\``;
     return badWork(`statement ${statement} failed: ${result}`, position, hint);
   }
   const remedy =

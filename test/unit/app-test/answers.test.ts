@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { lockAnswers } from '../../../src/domain/run/app-answers.ts';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { answerLines } from '../../../src/reports/app/answers.ts';
 
 const trial = { fault: 'pause', takeover: true, exercised: ['balance', 'lock-expires'] };
 const report = {
@@ -49,4 +50,13 @@ it('counts the trials of the client that were not judged', () => {
   ];
   const answers = lockAnswers({ ...report, trials } as unknown as AppReport);
   expect(answers?.client).toMatchObject({ trials: 1, droppedTrials: 1 });
+});
+
+it.each([
+  ['renews', 'good'],
+  ['none', 'good'],
+  ['ineffective', 'warn'],
+])('with the renewal %s, the answer about the client is %s', (renewal, tone) => {
+  const slow = { ...report, trials: [{ ...trial, renewal }] } as unknown as AppReport;
+  expect(answerLines({ ...slow, answers: lockAnswers(slow) })[0]?.tone).toBe(tone);
 });

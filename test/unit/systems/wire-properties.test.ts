@@ -206,10 +206,17 @@ describe.each(Object.entries<Conversation>(conversations))('%s', (_, conversatio
   });
 });
 
+/** A connection that begins with text has no frames. */
+function zooKeeperSession() {
+  const splitter = zooKeeperFraming.splitter();
+  splitter.push(conversations.zookeeper.client);
+  return splitter;
+}
+
 test.each([
   ['RESP', () => respFraming.splitter(), conversations.redis.client],
   ['lines', () => linesFraming.splitter(), conversations.redis.server],
-  ['ZooKeeper', () => zooKeeperFraming.splitter(), conversations.zookeeper.client],
+  ['ZooKeeper', zooKeeperSession, conversations.zookeeper.client],
   ['gRPC', grpcSplitter, conversations.etcdLogin.client],
 ])('%s framing never throws, and does not depend on chunk boundaries', (_, open, sample) => {
   fc.assert(

@@ -53,7 +53,7 @@ resource:
 invariants:
   - sql:
       name: balance-matches-credits
-      query: >-
+      query: |-
         SELECT balance, credits
         FROM wallet, (SELECT coalesce(sum(amount), 0) AS credits FROM credit) AS total
         WHERE balance <> credits
