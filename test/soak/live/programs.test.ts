@@ -1,4 +1,6 @@
 /** Every server fault of `test` on Redis 8, etcd 3.6 and ZooKeeper. */
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
@@ -35,7 +37,8 @@ for (const kind of ['sentinel', 'cluster', 'moving'] as const) {
     });
 
     test('lose-primary passes its fix, with the announced kills, and the checklist takes that', async () => {
-      const file = payoutJob(staging(), 'fixed');
+      // In the folder of the servers, their own writes would make the test stale.
+      const file = payoutJob({ folder: mkdtempSync(join(staging().folder, 'app-')) }, 'fixed');
       const { stderr, kills, cluster, out } = await expectOn(
         staging(),
         0,
