@@ -60,7 +60,10 @@ it.each([
   const { findings, answers } = await expectExit(1, waiter(system, variant), ...args);
   const finding = findings.find((one) => one.invariant === invariant);
   expect(finding).toMatchObject({ fault: 'waiter', need: 'wait', cause: { code } });
-  expect(answers?.client).toMatchObject({ verdict: 'violated', causes: [{ code }] });
+  // Without its check, that client also misses that its entry was never written.
+  const codes = variant === 'no-owner-check' ? [code, 'continued-after-error'] : [code];
+  expect(answers?.client.verdict).toBe('violated');
+  expect(answers?.client.causes.map((cause) => cause.code)).toEqual(codes);
 });
 
 it.each([
@@ -89,7 +92,10 @@ it('only warns about a faulty client if the program is correct without its lock'
     client: { verdict: 'violated' },
     lostLease: { verdict: 'held' },
   });
-  expect(trials.filter(({ warnings }) => warnings)).toMatchObject([{ variant: 'session-ends' }]);
+  expect(trials.filter(({ warnings }) => warnings)).toMatchObject([
+    { variant: 'session-ends' },
+    { variant: 'holder-error' },
+  ]);
 });
 
 it('leaves the fault out for a program that never waits, and does not pass it by name', async () => {
