@@ -1,5 +1,6 @@
-/** Mechanical edits of one line of Go, Python or embedded Lua, in a seeded order. */
+/** Mechanical edits of one line of Go, Python or Lua, in a seeded order. */
 import { createHash } from 'node:crypto';
+import { extname } from 'node:path';
 
 export interface Edit {
   /** Such as `mutex.go:74:negate`. */
@@ -11,10 +12,11 @@ export interface Edit {
 
 type Operator = readonly [name: string, pattern: RegExp, replacement: string];
 
-const operators: Readonly<Record<'go' | 'py', readonly Operator[]>> = {
+const negateLua: Operator = ['negate', /\b((?:else)?if) (.+?) then\b/, '$1 not ($2) then'];
+const operators: Readonly<Record<string, readonly Operator[]>> = {
   go: [
     ['negate', /\bif (.+; )?([^;]+) \{$/, 'if $1!($2) {'],
-    ['negate', /\b((?:else)?if) (.+?) then\b/, '$1 not ($2) then'],
+    negateLua,
     [
       'swallow',
       /\b(return (?:.+, )?)(?:\w*[eE]rr\w*|[\w.]*(?:Err\w*|errors\.New)\(.*\))$/,
@@ -22,26 +24,32 @@ const operators: Readonly<Record<'go' | 'py', readonly Operator[]>> = {
     ],
     ['drop', /^\s+(?!\/\/|case |var )[\w<][^{}]*[^{}(,:`]$/, ''],
   ],
+  lua: [negateLua, ['drop', /^\s*(?:local |return |redis\.call).*/, '']],
   py: [
     ['negate', /^(\s+(?:el)?if) (.+):$/, '$1 not ($2):'],
     ['swallow', /^(\s+)raise\b(?:.*[^(,])?$/, '$1pass'],
-    ['drop', /^(\s+)(?:[\w.]+(?: [+-]?= .*[^(,[]|\(.*\))|return\b.*|break|continue)$/, '$1pass'],
+    [
+      'drop',
+      /^(\s+)(?:(?:await )?[\w.]+(?: [+-]?= .*[^(,[]|\(.*\))|return\b.*|break|continue)$/,
+      '$1pass',
+    ],
   ],
 };
 
-const declaration = /^(?:func (?:\(.*?\) )?|var |type |class | {4}def |\t(?=lua\w+ +=))(\w+)/;
+const declaration =
+  /^(?:func (?:\(.*?\) )?|var |type |class | {4}(?:async )?def |\t(?=lua\w+ +=))(\w+)/;
 
 /** @param parts the functions and scripts that the job uses */
 export function editsOf(file: string, source: string, parts: readonly string[]): readonly Edit[] {
   const lines = source.split('\n');
   const unvisited = new Set(parts);
-  let isUsed = false;
+  let isUsed = file.endsWith('.lua');
   return lines.flatMap((line, index) => {
     const [, part] = declaration.exec(line) ?? [];
     // A later class may have methods of the same names.
     if (part !== undefined) isUsed = unvisited.delete(part);
     if (!isUsed || /^\s*(?:\/\/|#)/.test(line)) return [];
-    return operators[file.endsWith('.go') ? 'go' : 'py']
+    return (operators[extname(file).slice(1)] ?? [])
       .filter(([, pattern]) => pattern.test(line))
       .map(([name, pattern, replacement]) => ({
         id: `${file.replace(/.*\//, '')}:${index + 1}:${name}`,

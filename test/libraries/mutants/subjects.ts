@@ -9,10 +9,12 @@ import { editsOf, type Edit } from './edits.ts';
 export interface Subject {
   readonly name: string;
   readonly system: 'redis' | 'etcd' | 'zookeeper';
-  /** Until the blind run in docs/figures.md, the rules of `test` were written with the `seen` half only. */
-  readonly half: 'seen' | 'unseen';
-  /** Its Go module and version. Without one, it is Debian's Python package. */
+  /** The rules of `test` were written with `seen`. Each other set had a blind run: see docs/figures.md. */
+  readonly half: 'seen' | 'unseen' | 'second';
+  /** Its Go module and version. */
   readonly module?: string;
+  /** Its version on PyPI. Without this or `module`, it is Debian's Python package. */
+  readonly version?: string;
   /** The functions and scripts that the job uses, by file. */
   readonly parts: Readonly<Record<string, string>>;
 }
@@ -58,6 +60,30 @@ export const subjects: readonly Subject[] = [
     module: 'github.com/go-zookeeper/zk v1.0.4',
     parts: { 'github.com/go-zookeeper/zk/lock.go': 'parseSeq LockWithData Unlock' },
   },
+  {
+    ...{ name: 'walrus', system: 'redis', half: 'second' },
+    version: '0.9.8',
+    parts: {
+      'walrus/lock.py': '__init__ key event acquire release __enter__ __exit__',
+      'walrus/scripts/lock_acquire.lua': '',
+      'walrus/scripts/lock_release.lua': '',
+    },
+  },
+  {
+    ...{ name: 'aetcd', system: 'etcd', half: 'second' },
+    version: '1.0.0',
+    parts: { 'aetcd/locks.py': '__init__ _try_acquire _wait_for_delete_event acquire release' },
+  },
+  {
+    ...{ name: 'aiozk', system: 'zookeeper', half: 'second' },
+    version: '0.32.0',
+    parts: {
+      'aiozk/recipes/lock.py': '__aenter__ __aexit__ acquire release',
+      'aiozk/recipes/base_lock.py': 'wait_in_line get_out_of_line',
+      'aiozk/recipes/sequential.py':
+        'sequence_number create_unique_znode delete_unique_znode analyze_siblings get_siblings wait_on_sibling',
+    },
+  },
 ];
 
 const run = promisify(execFile);
@@ -79,11 +105,16 @@ export async function install(subject: Subject): Promise<readonly Edit[]> {
 async function download(subject: Subject, library: string) {
   const { name, module } = subject;
   const cwd = folderOf(subject);
+  const pip = (requirement: string) =>
+    run('python3', ['-m', 'pip', 'install', '--target', library, requirement]);
+  if (subject.version !== undefined) {
+    await pip(`${name}==${subject.version}`);
+    return;
+  }
   if (module === undefined) {
     cpSync(join(debianPackages, name), join(library, name), { recursive: true });
     // With a later tenacity, python-etcd3 cannot wait for a lock.
-    if (name === 'etcd3')
-      await run('python3', ['-m', 'pip', 'install', '--target', library, 'tenacity==6.3.1']);
+    if (name === 'etcd3') await pip('tenacity==6.3.1');
     return;
   }
   for (const file of [`${name}.go`, 'deposit.go']) cpSync(join(jobs, file), join(cwd, file));

@@ -1,4 +1,5 @@
-"""Adds 10 to a balance under the lock of kazoo or python-etcd3."""
+"""Adds 10 to a balance under the lock of the library that its argument names."""
+import asyncio
 import os
 import socket
 import sys
@@ -6,7 +7,7 @@ import sys
 HOSTS, NAME = os.environ["LOCK_HOSTS"], os.environ["LOCK_NAME"]
 
 
-def deposit(is_held):
+def deposit(is_held=lambda: True):
     store = socket.create_connection(os.environ["DATA_HOSTS"].split(":"))
     replies = store.makefile()
     store.sendall(b"GET balance\r\n")
@@ -50,4 +51,38 @@ def with_etcd3():
     lock.release()
 
 
-{"kazoo": with_kazoo, "etcd3": with_etcd3}[sys.argv[1]]()
+def with_walrus():
+    from walrus import Database
+
+    host, port = HOSTS.split(":")
+    with Database(host, int(port)).lock(NAME, ttl=3000):
+        deposit()
+
+
+async def with_aetcd():
+    import aetcd
+
+    async with aetcd.Client(*HOSTS.split(":")) as client:
+        lock = client.lock(NAME.encode(), ttl=3)
+        if not await lock.acquire():
+            sys.exit("the lock is busy")
+        await asyncio.to_thread(deposit)
+        await lock.release()
+
+
+async def with_aiozk():
+    from aiozk import ZKClient
+
+    client = ZKClient(HOSTS, session_timeout=4)
+    await client.start()
+    try:
+        # The unchanged library does not restore its watch after a reconnect, and then waits forever.
+        async with asyncio.timeout(10), client.recipes.Lock("/" + NAME):
+            await asyncio.to_thread(deposit)
+    finally:
+        await client.close()
+
+
+coroutine = globals()["with_" + sys.argv[1]]()
+if coroutine:
+    asyncio.run(coroutine)
