@@ -176,7 +176,10 @@ function testSeveralHolders(stage: Stage): void {
     expect(await commands.ls('both')).toMatchObject([{ notes: [] }]);
     expect(await commands.forceRelease('both')).toMatchObject({ code: 0 });
     await watch.sees('both', { kind: 'freed' });
-    const others = watch.changes('both').filter(({ kind }) => kind !== 'renewed');
+    // The read lock and the write lock each renew the key. Two writes between polls are `rewritten`.
+    const others = watch
+      .changes('both')
+      .filter(({ kind }) => kind !== 'renewed' && kind !== 'rewritten');
     expect(others.map(({ kind }) => kind)).toEqual(['seen', 'freed']);
   });
 

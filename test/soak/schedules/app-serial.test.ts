@@ -76,14 +76,14 @@ it('is inconclusive if a later serial run shows that all the compared data varie
   expect(codes).toEqual(['invariant-unchecked']);
 });
 
-it('is inconclusive if a write is lost and its instance reports a failure', async () => {
+it('finds a lost write, also if its instance then throws at its late release', async () => {
   const invariants = [{ serial: { name: 'same-as-serial', under: ['pause'] } }];
   const spec = (variants: string) =>
     mailer(`sells no-mail ${variants}`, { invariants, dependencies: {}, env: { MAIL_URL: '' } });
   const trial = `pause:${pointId('SET sold')}`;
   await expectExit(1, spec(''), '--only', trial);
-  const { codes } = await expectExit(3, spec('throws-if-lost'), '--only', trial);
-  expect(codes).toEqual(['invariant-unchecked']);
+  const { findings } = await expectExit(1, spec('throws-if-lost'), '--only', trial);
+  expect(findings).toMatchObject([{ cause: { code: 'write-after-lease' } }]);
 });
 
 it('does not pass a service that fails without any fault', async () => {
