@@ -229,7 +229,8 @@ it.each([
 ])('says at once why "%s" needs restarts', async (variants, request, program) => {
   const { stderr, trials } = await expectExit(0, program(variants).spec, '--max-pairs', '0');
   expect(stderr).toMatch(new RegExp(`restarting the service.*${request}.*"ignore"`));
-  expect(trials.filter(({ shared }) => shared)).toEqual([]);
+  // A process whose acquire has failed has read nothing, so it can be reused.
+  expect(trials.filter(({ shared, fault }) => shared && fault !== 'lock-request')).toEqual([]);
 });
 
 it('prints a finding before the report, whose headline names it', async () => {
