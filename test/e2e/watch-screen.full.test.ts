@@ -50,7 +50,7 @@ describe('the live screen', () => {
     session.type('q');
     expect(await session.ended()).toBe(0);
     expect(session.shown().split(entered)).toHaveLength(2);
-    expect(session.shown().trimEnd().endsWith(left)).toBe(true);
+    expect(session.shown().trimEnd().split(left).slice(1)).toEqual(['']);
   });
 
   test('shows lock details and releases after a plan and confirmation', async () => {

@@ -10,6 +10,7 @@ import {
   PermissionError,
   TargetError,
   expectedError,
+  Interrupted,
 } from '../../domain/errors.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
 import { sleep, Wakeable } from '../../domain/waiting.ts';
@@ -165,13 +166,13 @@ class Pursuit {
   }
 
   async next(): Promise<Observation> {
-    const poll = await this.#poll();
+    const poll = await this.#pollUnlessStopped();
     const pausedSinceMs = this.#pauses.take();
     // Tracking reports its own gaps.
     if (pausedSinceMs === undefined || this.#writes.isActive) return this.#writes.annotate(poll);
     this.startAgain();
     return afterOutage(
-      this.#writes.annotate(await this.#poll()),
+      this.#writes.annotate(await this.#pollUnlessStopped()),
       pausedSinceMs,
       'watch was paused',
     );
@@ -188,6 +189,13 @@ class Pursuit {
   #discovered(listed: Listed): void {
     const names = listed.locks.map(({ ref }) => ref.name).filter((name) => !this.#locks.has(name));
     this.#appearances.listed(names, listed);
+  }
+
+  /** Stopping ends the subscriptions, which a poll in progress would report as an outage. */
+  async #pollUnlessStopped(): Promise<Observation> {
+    const poll = await this.#poll();
+    if (this.#signal.aborted) throw new Interrupted({ definite: true });
+    return poll;
   }
 
   async #poll(): Promise<Observation> {
