@@ -41,6 +41,8 @@ export interface SqlWork {
   /** Undefined selects the default faults that apply. */
   readonly faults: readonly string[] | undefined;
   readonly invariantPositions: ReadonlyMap<string, SourcePosition>;
+  /** The statements and queries in which YAML has joined a line to a `--` comment. */
+  readonly foldedComments: readonly SourcePosition[];
 }
 
 /** Identifies a generated scenario in plans and reports. */

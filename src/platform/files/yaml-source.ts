@@ -41,6 +41,8 @@ export interface YamlSource {
   positionOf(path: Path, atKey?: boolean): SourcePosition;
   /** A number or boolean as it is written in the file. Undefined for other values. */
   typedText(path: Path): string | undefined;
+  /** The lines of a scalar as they are written, before YAML joins any of them. */
+  writtenLines(path: Path): readonly string[];
 }
 
 const maxBytes = 256 * 1024;
@@ -76,6 +78,12 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
       const node = nodeAt(document, document.contents, path);
       const isTyped = isScalar(node) && ['number', 'boolean'].includes(typeof node.value);
       return isTyped ? node.source : undefined;
+    },
+    writtenLines(path: Path) {
+      const node = nodeAt(document, document.contents, path);
+      return isScalar(node) && node.range
+        ? text.slice(node.range[0], node.range[1]).split('\n')
+        : [];
     },
   };
   const errors = yamlErrors(document, text, kind);

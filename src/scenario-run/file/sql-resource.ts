@@ -13,6 +13,7 @@ import {
 } from '../../domain/run/sql-work.ts';
 import type { FileProblem, Path, YamlSource } from '../../platform/files/yaml-source.ts';
 import { singleOrList } from '../../platform/files/json-schema.ts';
+import { findFoldedComments } from './folded-comments.ts';
 
 const usualRetries = 3;
 const longestPauseMs = 400 * 86_400_000;
@@ -102,6 +103,7 @@ export function toSqlWork(
     maxPauseMs: maxPause,
     faults,
     invariantPositions: new Map(positions),
+    foldedComments: findFoldedComments(work, lists, source),
   };
 }
 

@@ -44,6 +44,10 @@ export async function compileWorks(
   for (const { resource } of scenarios) {
     const { work } = resource;
     if (work === undefined) continue;
+    for (const { file, line } of work.foldedComments)
+      host.onNote(
+        `warning: ${file}:${line}: YAML joins these lines, so the SQL after "--" is a comment and does not run; write it as a |- block`,
+      );
     const database = databaseOfUrl(resourceUrl ?? '') ?? work.database;
     const compiled = compileWork({ ...work, database }, await host.workSystem(database));
     works.set(work.scenario, compiled);

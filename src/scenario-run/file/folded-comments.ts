@@ -1,0 +1,39 @@
+/** Finds SQL that has become part of a `--` comment, because YAML joined its lines. */
+import type { SourcePosition } from '../../domain/errors.ts';
+import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { WorkOperation } from '../../domain/run/sql-work.ts';
+import type { Path, YamlSource } from '../../platform/files/yaml-source.ts';
+
+export function findFoldedComments(
+  work: readonly WorkOperation<string>[],
+  invariantLists: Readonly<Record<string, readonly InvariantSpec[]>>,
+  source: YamlSource,
+): readonly SourcePosition[] {
+  const check = (sql: string, path: Path): readonly SourcePosition[] =>
+    hasFoldedComment(sql, source.writtenLines(path)) ? [source.positionOf(path)] : [];
+  const inStatements = work.flatMap(({ name, items }) =>
+    items.flatMap((item, index) => {
+      const path = [...['resource', 'work'].concat(name ?? []), index];
+      // An item is one statement, or a list of them.
+      return item.flatMap((sql, at) => [...check(sql, path), ...check(sql, [...path, at])]);
+    }),
+  );
+  const inQueries = Object.entries(invariantLists).flatMap(([list, specs]) =>
+    specs.flatMap(({ probe }, at) =>
+      probe?.kind === 'sql' ? check(probe.query, [list, at, 'sql', 'query']) : [],
+    ),
+  );
+  return [...inStatements, ...inQueries];
+}
+
+function hasFoldedComment(sql: string, writtenLines: readonly string[]): boolean {
+  // In a quoted scalar, the two texts differ in their quotes and escapes.
+  const bare = (text: string): string => text.replaceAll(/['"\\]/g, '').trim();
+  const joined = bare(sql);
+  const lines = writtenLines.map(bare);
+  return lines.some((line, at) => {
+    const next = lines[at + 1] ?? '';
+    const isCode = next !== '' && !next.startsWith('--');
+    return /(?:^|\s)--/.test(line) && isCode && joined.includes(`${line} ${next}`);
+  });
+}
