@@ -71,11 +71,11 @@ export async function prepareWork(
   }
   const steady = await findSteady(scenario, open, preparation);
   const replayer = new Replayer(scenario, open, inTurn, steady);
+  // In a shared series, one order that times out would keep the others from running.
+  const playAlone: PlayOrder = (order) => replayer.series(signal, (play) => play(order));
   // Outside the control, changed statements run only on a temporary database.
   if (open.temporary && steady.length > 0)
-    replayer.setOngoing(
-      await replayer.series(signal, (play) => findNeverFailed(open, steady, play)),
-    );
+    replayer.setOngoing(await findNeverFailed(open, steady, playAlone));
   return replayer.series(signal, async (play) => {
     const time = runsOnlyItsSteps(scenario, work)
       ? timeless
@@ -187,10 +187,7 @@ function refusal({ statement, outcome, result, text }: StatementReport, work: Co
     column: 1,
   };
   if (outcome === 'failed') {
-    const comments = text.includes('--')
-      ? '\na comment ends only at a line break, which YAML keeps after |- but not after >-'
-      : '';
-    const hint = `it was read as: ${printable(text)}${comments}\ncorrect it, or create what it needs in the setup file; a SET there does not apply to the workers\nfor loops, branches or data in Redis, run your program with \`fencepost test\``;
+    const hint = `it was read as: ${printable(text)}\ncorrect it, or create what it needs in the setup file; a SET there does not apply to the workers\nfor loops, branches or data in Redis, run your program with \`fencepost test\``;
     return badWork(`statement ${statement} failed: ${result}`, position, hint);
   }
   const remedy =

@@ -25,12 +25,17 @@ interface TakenTurns {
   readonly transient: readonly string[];
 }
 
+/** The invariants that a worker must leave satisfied, until another takes a turn. */
+interface Watched {
+  readonly atCommit: readonly string[];
+  readonly atFinish: readonly string[];
+}
+
 export async function takeTurns(order: AnyOrder, context: TurnContext): Promise<TakenTurns> {
   const { interleaver, checks, signal } = context;
   let [taken, left] = ['', order.turns];
   let dueAtEnd = checks.dueAt('after');
-  let intact: readonly string[] = [];
-  let watched: readonly string[] = [];
+  let watched: Watched = { atCommit: [], atFinish: [] };
   const damaged: string[] = [];
   for (;;) {
     signal.throwIfAborted();
@@ -39,27 +44,17 @@ export async function takeTurns(order: AnyOrder, context: TurnContext): Promise<
     const next = nextWorker(left, ready);
     const holder = order.holders.find(({ owner }) => owner === next);
     if (holder === undefined) break;
-    const { owner, worker } = holder;
+    const { owner } = holder;
     if (new Set(taken).size === 1 && !taken.includes(owner)) {
       if (order.isBeforeExpiry) dueAtEnd = await checks.satisfied(dueAtEnd);
       await sleep(context.sleepMs, signal);
     }
-    if (!taken.endsWith(owner)) {
-      intact = await intactAtResumption(owner, taken, context);
-      watched = await watchedInTurn(order, owner, taken, context);
-    }
+    if (!taken.endsWith(owner)) watched = await watchedFor(owner, taken, order, context);
     left = left.replace(owner, '');
-    const where = await takeTurn(
-      holder,
-      taken.split(owner).length - 1,
-      !left.includes(owner),
-      context,
-    );
+    const index = taken.split(owner).length - 1;
+    await takeTurn(holder, index, !left.includes(owner), interleaver);
+    damaged.push(...(await checkTurn(holder, index, watched, context)));
     taken += owner;
-    if (interleaver.stateOf(owner) === 'over')
-      damaged.push(...(await checks.runNamed(intact, `after ${worker} resumed and finished`)));
-    else if (!interleaver.hasOpenTransaction)
-      damaged.push(...(await checks.runNamed(watched, where)));
   }
   const lasting = await checks.runNamed(dueAtEnd, 'at the end');
   return { taken, transient: damaged.filter((name) => !lasting.includes(name)) };
@@ -81,51 +76,65 @@ function readyWorkers(
 /**
  * A stale worker can do damage that another worker hides by finishing, as when it frees the queue of a
  * running job. So a worker that resumes and finishes must leave the steady invariants as it found them.
- * @returns those that it finds satisfied, if another worker is unfinished
- */
-async function intactAtResumption(
-  owner: string,
-  taken: string,
-  { interleaver, checks, steady }: TurnContext,
-): Promise<readonly string[]> {
-  const unfinished = [...new Set(taken)].filter((one) => interleaver.stateOf(one) !== 'over');
-  if (!unfinished.includes(owner) || unfinished.length < 2 || interleaver.hasOpenTransaction)
-    return [];
-  return checks.satisfied(steady);
-}
-
-/**
+ *
  * Once two operations overlap, the ongoing invariants are checked after each commit. After a jump in
  * time, that applies only to the stale worker: the others may need several commits to clean up after it.
  */
-async function watchedInTurn(
-  { elapsedMs }: AnyOrder,
+async function watchedFor(
   owner: string,
   taken: string,
-  { interleaver, checks, ongoing }: TurnContext,
-): Promise<readonly string[]> {
-  const overlaps = [...new Set(taken)].some((one) => interleaver.stateOf(one) !== 'over');
-  if (!overlaps) return [];
-  if (elapsedMs === 0) return ongoing;
-  return taken.startsWith(owner) && !interleaver.hasOpenTransaction
-    ? checks.satisfied(ongoing)
-    : [];
+  { elapsedMs }: AnyOrder,
+  { interleaver, checks, steady, ongoing }: TurnContext,
+): Promise<Watched> {
+  const unfinished = [...new Set(taken)].filter((one) => interleaver.stateOf(one) !== 'over');
+  if (unfinished.length === 0) return { atCommit: [], atFinish: [] };
+  const resumes =
+    unfinished.includes(owner) && unfinished.length > 1 && !interleaver.hasOpenTransaction;
+  const ofStale = elapsedMs > 0 && taken.startsWith(owner) ? ongoing : [];
+  const intact = await checks.satisfied(resumes ? steady : await readable(ofStale, interleaver));
+  return {
+    atCommit: elapsedMs === 0 ? ongoing : ofStale.filter((name) => intact.includes(name)),
+    atFinish: resumes ? intact : [],
+  };
 }
 
-/** @returns the place that it has reached, for a message */
+/** While a worker keeps readers out of a table, a check would only wait for it. */
+async function readable(
+  invariants: readonly string[],
+  interleaver: Interleaver,
+): Promise<readonly string[]> {
+  const mayWait = invariants.length > 0 && interleaver.hasOpenTransaction;
+  return mayWait && (await interleaver.locksTable()) ? [] : invariants;
+}
+
 async function takeTurn(
   holder: OrderHolder,
   index: number,
   isLast: boolean,
+  interleaver: Interleaver,
+): Promise<void> {
+  const { stops } = holder.operation;
+  await interleaver.runTo(holder, stops[index]?.name ?? allWork);
+  if (isLast && index + 1 < stops.length) await interleaver.disconnect(holder.owner);
+}
+
+/** @returns the watched invariants that are violated */
+async function checkTurn(
+  { owner, worker, operation }: OrderHolder,
+  index: number,
+  { atCommit, atFinish }: Watched,
   { interleaver, checks }: TurnContext,
-): Promise<string> {
-  const { owner, operation } = holder;
+): Promise<readonly string[]> {
   const stop = operation.stops[index];
-  await interleaver.runTo(holder, stop?.name ?? allWork);
-  if (isLast && index + 1 < operation.stops.length) await interleaver.disconnect(owner);
-  const where = `after ${stopText(stop)} of ${holder.worker}`;
+  const where = `after ${stopText(stop)} of ${worker}`;
   await checks.run('during', where);
-  return where;
+  const finished = interleaver.stateOf(owner) === 'over' ? atFinish : [];
+  const mayHaveCommitted = stop?.statement?.isExternal ?? true;
+  const committed = mayHaveCommitted ? atCommit.filter((name) => !finished.includes(name)) : [];
+  return [
+    ...(await checks.runNamed(finished, `after ${worker} resumed and finished`)),
+    ...(await checks.runNamed(await readable(committed, interleaver), where)),
+  ];
 }
 
 /** @param stop undefined after the last */

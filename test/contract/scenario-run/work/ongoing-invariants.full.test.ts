@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest';
 import { noRows } from '../../../helpers/own-statements.ts';
 import { firstViolation, usePreparedWork } from '../../../helpers/replayed-statements.ts';
+import { operationPairs } from '../../../../src/scenario-run/work/orders.ts';
+import { neverAborted } from '../../../../src/domain/waiting.ts';
 
 const setup = `CREATE TABLE running (worker varchar(9));
   CREATE TABLE worker (name varchar(9), seen timestamp);
@@ -19,14 +21,29 @@ const limit = {
 const prepare = usePreparedWork('postgres');
 
 test.each([
-  ['is violated without a row lock', [], {}, true],
-  ['is satisfied with a row lock', ['SELECT id FROM quota FOR UPDATE'], {}, false],
-  ['keeps an explicit `when`', [], { when: ['before', 'after'] }, false],
-])('a limit on running jobs %s', async (_, lock, when, isViolated) => {
+  ['is violated without a row lock', [], true],
+  ['is satisfied with a row lock', ['SELECT id FROM quota FOR UPDATE'], false],
+])('a limit on running jobs %s', async (_, lock, isViolated) => {
   const work = [[...lock, hasRoom, start], finish];
-  const invariants = [{ sql: { ...limit, ...when } }];
+  const invariants = [{ sql: limit }];
   const prepared = await prepare({ setup, work, invariants, maxPause: '1m' });
   expect((await firstViolation(prepared)) !== undefined).toBe(isViolated);
+});
+
+test.each([
+  ['after a commit', 'ABAABBAABB', {}, ['limit']],
+  ['while the other worker is in a transaction', 'ABAAABBABB', {}, ['limit']],
+  ['only at the times of an explicit `when`', 'ABAABBAABB', { when: ['before', 'after'] }, []],
+])('a limit on running jobs is checked %s', async (_, turns, when, expected) => {
+  const { work, replayer } = await prepare({
+    setup,
+    work: [[hasRoom, start], finish],
+    invariants: [{ sql: { ...limit, ...when } }],
+    maxPause: '1ms',
+  });
+  const [holders = []] = operationPairs(work);
+  const result = await replayer.repeat({ holders, turns, elapsedMs: 0 }, false, neverAborted());
+  expect(result).toMatchObject({ taken: turns, violated: expected });
 });
 
 test('a reaper may need two commits to clean up', async () => {
