@@ -64,7 +64,7 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
       : [],
     pauseMs === 0
       ? []
-      : `The orders also ran with up to ${formatDuration(pauseMs)} passing at the takeover. Faults with the same outcome share their orders.`,
+      : `The orders also ran with a pause of up to ${formatDuration(pauseMs)} before the next worker began. Faults with the same outcome share their orders.`,
     orders.some(({ sessionsEnded = 0 }) => sessionsEnded > 0)
       ? 'A worker lost its advisory lock by the end of its session, and stopped at its next statement on that connection.'
       : [],

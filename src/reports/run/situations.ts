@@ -17,8 +17,9 @@ import { verdictSpan } from './tables.ts';
 import { cellName, isControlPassed, unexpected } from './words.ts';
 import { errorNotes, faultColumns, orderNotes } from './fault-rows.ts';
 
-/** The page and JSON also have the whole statement. */
+/** A longer statement is shown in full only the first time. */
 const maxSummaryChars = 300;
+const excerptChars = 60;
 
 /** The generated cells, by a heading such as `wallet on redis`. */
 export function situationGroups(report: RunReport): ReadonlyMap<string, readonly CellReport[]> {
@@ -155,16 +156,17 @@ function causeOf(cell: CellReport): Cause {
   };
 }
 
-/** @param maxChars of the SQL of each statement */
+/** @param maxChars of the SQL of a statement that has already been shown */
 export function statementLines(
   execution: ExecutionReport | undefined,
   maxChars = Infinity,
 ): readonly string[] {
   const statements = execution?.statements ?? [];
   const bindsToken = statements.some(({ text }) => /\$\{\s*fence\s*\}/i.test(text));
-  return statements.map((one) =>
-    statementLine(bindsToken ? one : { ...one, fence: null }, maxChars),
-  );
+  return statements.map((one) => {
+    const isFirst = statements.find(({ text }) => text === one.text) === one;
+    return statementLine(bindsToken ? one : { ...one, fence: null }, isFirst ? Infinity : maxChars);
+  });
 }
 
 function statementLine(
@@ -174,9 +176,7 @@ function statementLine(
   const holder = fence === null ? worker : `${worker} (token ${fence})`;
   const sql = text.replaceAll(/^\s*--.*\n/gm, '').replaceAll(/\s*\n\s*/g, ' ');
   const ending = outcome === 'committed' ? '' : `, ${outcome.replace('-', ' ')}`;
-  // The condition is usually near the end.
-  const shown =
-    sql.length > maxChars ? `${sql.slice(0, maxChars / 2)} … ${sql.slice(-maxChars / 2)}` : sql;
+  const shown = sql.length > maxChars ? `${sql.slice(0, excerptChars)} … (as above)` : sql;
   return `${holder} ${statement}: ${shown} → ${result}${ending}`;
 }
 
