@@ -5,6 +5,7 @@ import {
   type InstanceName,
   type PausePoint,
   type TrialSpec,
+  lockChannel,
 } from '../../domain/run/app-report.ts';
 import type { Violation, ViolationCause } from '../../domain/run/violation.ts';
 import { idleMs, maxOutwaitedLeaseMs, sessionGraceMs, stalledLeases } from '../testbed/timing.ts';
@@ -97,10 +98,15 @@ function stallOf(
   return isLate ? `began its work ${formatDuration(waitedMs)}` : undefined;
 }
 
-/** Silence may be a back-off or a slow exit. A waiter has subscribed, or asks again and again. */
+/** Silence may be a back-off or a slow exit. A waiter has subscribed, blocks in the server, or asks again and again. */
 function hasWaitedSince({ requests, controls = [] }: InstanceState, freedMs: number): boolean {
   const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > freedMs);
+  const isBlocked = requests.some(
+    ({ channel, sentMs = Infinity, repliedMs = Infinity }) =>
+      channel === lockChannel && sentMs < freedMs && repliedMs > freedMs + idleMs,
+  );
   return (
+    isBlocked ||
     controls.some(({ control }) => control === 'subscription') ||
     [...groupBy(attempts, ({ signature }) => signature).values()].some(({ length }) => length > 3)
   );

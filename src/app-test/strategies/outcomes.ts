@@ -45,7 +45,9 @@ export function pointNotReached(
       'Run the test again on a less busy machine, or raise app.timeout.',
     );
   }
-  return notReached('instance A did not send the request that triggers the fault');
+  return notReached(
+    'the fault was planned for a request that instance A did not send in this trial',
+  );
 }
 
 /**

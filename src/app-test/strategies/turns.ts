@@ -61,7 +61,9 @@ export function notInterleaved(
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
   }
   if (turn.B.blockedBy?.kind === 'lease')
-    return notReached('the lease of A was too short for B to finish, wait or give up');
+    return notReached(
+      'B was still running when the lease of A was about to end (try a longer lease)',
+    );
   return undelivered(end, ['A', 'B']);
 }
 

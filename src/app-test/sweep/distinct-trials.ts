@@ -43,6 +43,11 @@ export class DistinctTrials {
     return this.#plans.flatMap((plan) => this.#results.get(plan) ?? []);
   }
 
+  /** How many have neither run nor been shown to equal one that has. */
+  get untested(): number {
+    return this.#plans.length - this.#results.size - this.skipped.length;
+  }
+
   /** How many of the pending trials will run. */
   get estimate(): number {
     return this.#forecast.count(this.pending);

@@ -233,7 +233,7 @@ export class Scheduler {
       batch.defer((plan) => strategyOf(fault).standInFor?.(plan, this.#baseline));
       if (arePairs) batch.limit(maxPairs);
       finished.push(...(await this.#runEach(fault, noun, batch)));
-      if (arePairs) this.gaps.noteUntestedPairs(fault, batch.excluded + batch.pending.length);
+      if (arePairs) this.gaps.noteUntestedPairs(fault, batch.untested);
       if (batch.pending.length > 0) return;
       this.gaps.noteLimit(batch.excluded, plans.length, `${fault} ${noun}`, '--max-pairs');
     }

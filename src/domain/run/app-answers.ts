@@ -44,11 +44,14 @@ export function lockAnswers({
     ...answerOf(trials.filter(testsClient), findings.filter(concernsClient), breaches),
     ...(dropped.length > 0 && { droppedTrials: dropped.length }),
   };
+  const renewal = trials.find((trial) => trial.renewal)?.renewal;
+  // The requests of an ineffective renewal may only have checked the lock, so they prove no breach either.
   const isClientOpen =
-    client.verdict === 'held' && dropped.some(({ fault }) => !client.faults?.includes(fault));
+    client.verdict === 'held' &&
+    (renewal === 'ineffective' || dropped.some(({ fault }) => !client.faults?.includes(fault)));
   return {
     client: isClientOpen ? { ...client, verdict: 'not-exercised' } : client,
-    renewal: trials.find(({ renewal }) => renewal)?.renewal,
+    renewal,
     lostLease: isOpen ? { ...lostLease, verdict: 'not-exercised' } : lostLease,
   };
 }

@@ -72,7 +72,6 @@ function withoutBreach(client: LockAnswer, report: AppReport): TonedText {
     const text = `no breach${shown} in ${amount(trials, 'trial')}, but ${dropped.length} more could not be judged: ${dropped[0]?.note ?? ''}.`;
     return { text, tone: 'warn' };
   }
-  // Those requests may only have checked the lock, so they prove no breach either.
   if (report.answers?.renewal === 'ineffective')
     return {
       text: 'undecided. If this client is meant to renew its lease, it is broken.',

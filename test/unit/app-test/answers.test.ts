@@ -53,10 +53,11 @@ it('counts the trials of the client that were not judged', () => {
 });
 
 it.each([
-  ['renews', 'good'],
-  ['none', 'good'],
-  ['ineffective', 'warn'],
-])('with the renewal %s, the answer about the client is %s', (renewal, tone) => {
+  ['renews', 'held', 'good'],
+  ['none', 'held', 'good'],
+  ['ineffective', 'not-exercised', 'warn'],
+])('with the renewal %s, the answer about the client is %s', (renewal, verdict, tone) => {
   const slow = { ...report, trials: [{ ...trial, renewal }] } as unknown as AppReport;
+  expect(lockAnswers(slow)?.client.verdict).toBe(verdict);
   expect(answerLines({ ...slow, answers: lockAnswers(slow) })[0]?.tone).toBe(tone);
 });

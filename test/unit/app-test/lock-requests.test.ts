@@ -13,12 +13,15 @@ const attempts = [1, 2, 3, 4].map((second) =>
   request('SET', { contests: true, atMs: 1000 * second }),
 );
 const subscribed = [{ control: 'subscription' }];
+const blocking = (repliedMs: number) => request('BLPOP', { channel: 'lock', sentMs: 0, repliedMs });
 
 it.each([
   ['subscribes and times out', { controls: subscribed, failed: true, endedMs: 8000 }, true],
   ['subscribes and sleeps for a lease', { controls: subscribed, requests: [work(5000)] }, true],
   ['is refused for a lease', { requests: [...attempts, work(5000)] }, true],
   ['subscribes and works at once', { controls: subscribed, requests: [work(100)] }, false],
+  ['blocks in the server for a lease', { requests: [blocking(4900), work(5000)] }, true],
+  ['is woken by the server, and is slow', { requests: [blocking(5), work(5000)] }, false],
   ['backs off for a long time', { requests: [work(9000)] }, false],
   ['is slow to exit', { failed: true, endedMs: 8000 }, false],
 ])('a waiter that %s', (_, B, hasMissed) => {

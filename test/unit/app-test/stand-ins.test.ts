@@ -12,8 +12,10 @@ function runBatch(request: string, outcome: string, maxPairs: number) {
   const batch = new DistinctTrials(plans, []);
   batch.defer((plan) => pause.standInFor?.(plan, { points } as unknown as ProgramFacts));
   batch.limit(maxPairs);
+  expect(batch.untested).toBe(plans.length);
   for (let plan = batch.next(() => 0); plan; plan = batch.next(() => 0))
     batch.finish(plan, { report: { ...plan, outcome } } as FinishedTrial);
+  expect(batch.untested).toBe(batch.excluded);
   return { ran: batch.finished.length, skipped: batch.skipped.length, excluded: batch.excluded };
 }
 
