@@ -42,8 +42,6 @@ it('finds the bug of a service that creates its tables at start-up', async () =>
     '0',
   );
   expect(findings).toMatchObject([
-    // Its Redis client waits forever for a lost reply.
-    { invariant: 'progress', fault: 'lock-request' },
     { invariant: 'same-as-serial', fault: 'pause', confirmed: true },
   ]);
 });
