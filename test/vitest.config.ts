@@ -51,6 +51,8 @@ export default defineConfig({
     maxWorkers: 4,
     // Tests leave no global state changed, so each worker loads the sources only once.
     isolate: false,
+    // Otherwise, each project and each run compiles the sources again.
+    experimental: { fsModuleCache: true },
     sequence: { sequencer: SlowFilesFirst },
     testTimeout: 120_000,
     hookTimeout: 120_000,

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { canRunWarm, runWarm } from '../helpers/warm-programs.ts';
 
 export const fixtures = fileURLToPath(new URL('fixtures', import.meta.url));
 /** Path of a released `bin/fencepost.js`. If set, its output is recorded instead of compared. */
@@ -51,19 +52,22 @@ export class Workspace {
     );
   }
 
-  /** @param command arguments, separated by spaces */
-  start(command: string): { readonly child: ChildProcess; readonly ended: Promise<Result> } {
+  get #env(): NodeJS.ProcessEnv {
     const inherited = Object.entries(process.env).filter(
       ([name]) => !name.startsWith('FENCEPOST_'),
     );
-    const env = {
+    return {
       ...Object.fromEntries(inherited),
       XDG_STATE_HOME: join(this.folder, 'state'),
       XDG_CONFIG_HOME: join(this.folder, 'config'),
     };
+  }
+
+  /** @param command arguments, separated by spaces */
+  start(command: string): { readonly child: ChildProcess; readonly ended: Promise<Result> } {
     const child = spawn(process.execPath, [program, ...command.split(' ')], {
       cwd: this.folder,
-      env,
+      env: this.#env,
     });
     let [stdout, stderr] = ['', ''];
     child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
@@ -76,8 +80,11 @@ export class Workspace {
     return { child, ended };
   }
 
-  run(command: string): Promise<Result> {
-    return this.start(command).ended;
+  async run(command: string): Promise<Result> {
+    const args = command.split(' ');
+    if (recordFrom !== undefined || !canRunWarm(args, {})) return this.start(command).ended;
+    const ran = await runWarm([process.execPath, program, ...args], this.#env, this.folder);
+    return { ...ran, code: ran.code ?? null };
   }
 
   async labUp(system: string): Promise<Lab> {

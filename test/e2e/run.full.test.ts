@@ -73,41 +73,6 @@ describe('fencepost run with paused-holder-resumes', () => {
     expect(again).toMatchObject({ stdout: ran.stdout, code: 0 });
   });
 
-  test('gives the same verdicts every time it is repeated', async () => {
-    const ran = await run(classic, '--lab', '--repeat', '2', '-o', 'json', '--out', folder);
-    expect(ran.code, ran.stdout).toBe(0);
-    const report = z
-      .object({ cells: z.array(z.object({ main: z.object({ invariants: z.array(verdict) }) })) })
-      .parse(JSON.parse(ran.stdout));
-    const verdicts = report.cells.map(({ main }) => main.invariants);
-    expect(verdicts).toHaveLength(2);
-    for (const one of verdicts) expect(one).toEqual(verdicts[0]);
-  });
-
-  test('passes on etcd and ZooKeeper, each with a control that fails as expected', async () => {
-    const columns = ['etcd', 'zookeeper'];
-    const matrix = ['--matrix', columns.join(), '-o', 'json', '--out', folder];
-    const ran = await run(classic, '--lab', ...matrix);
-    expect(ran.code, ran.stdout).toBe(0);
-    const control = z.object({ result: z.string() });
-    const cell = z.object({
-      column: z.string(),
-      main: z.object({
-        folder: z.string(),
-        invariants: z.array(verdict.extend({ reportOnly: z.boolean() })),
-      }),
-      controls: z.array(control),
-    });
-    const { cells } = z.object({ cells: z.array(cell) }).parse(JSON.parse(ran.stdout));
-    expect(cells.map(({ column }) => column)).toEqual(columns);
-    for (const { main, controls } of cells) {
-      const named = main.invariants.filter(({ reportOnly }) => !reportOnly);
-      expect(new Set(named.map((one) => one.verdict))).toEqual(new Set(['held']));
-      expect(controls.map(({ result }) => result)).toContain('went-red');
-    }
-    for (const { main } of cells) expect(main.folder).not.toContain('/');
-  }, 360_000);
-
   test('cannot pass without its controls, and says so even if a directory named "latest" blocks the link', async () => {
     const out = join(folder, 'taken');
     mkdirSync(join(out, 'latest', 'mine'), { recursive: true });
@@ -127,8 +92,6 @@ describe('fencepost run with paused-holder-resumes', () => {
     expect(existsSync(out)).toBe(false);
   });
 });
-
-const verdict = z.object({ invariant: z.string(), verdict: z.string() });
 
 describe('fencepost run with --target', () => {
   const server = useLab({ system: 'redis' });

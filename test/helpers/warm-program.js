@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { main } from '../../dist/cli/main.js';
 
 const exit = process.exit.bind(process);
+const startFolder = process.cwd();
 const emitters = [process, process.stdout, process.stderr];
 const listeners = () =>
   emitters.flatMap((emitter) =>
@@ -17,7 +18,8 @@ const resources = () => process.getActiveResourcesInfo();
 /** The output streams and the channel to the test remain. */
 const isBusy = () => resources().length > 3 || resources().some((name) => name !== 'PipeWrap');
 
-process.on('message', async ({ argv, env, endMark }) => {
+process.on('message', async ({ argv, env, cwd, endMark }) => {
+  process.chdir(cwd);
   for (const name of Object.keys(process.env)) delete process.env[name];
   Object.assign(process.env, env);
   const before = listeners();
@@ -28,6 +30,7 @@ process.on('message', async ({ argv, env, endMark }) => {
   // A socket that is being closed needs a few turns.
   for (let turn = 0; turn < 20 && isBusy(); turn += 1) await sleep(1);
   if (isBusy()) exit(code);
+  process.chdir(startFolder);
   for (const [emitter, name, one] of listeners())
     if (!before.some((old) => old[2] === one)) emitter.off(name, one);
   for (const stream of [process.stdout, process.stderr]) stream.write(`${endMark}${code}\n`);

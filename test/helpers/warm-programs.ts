@@ -23,7 +23,7 @@ class WarmProgram {
     return this.#child.connected;
   }
 
-  async run(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<Ran> {
+  async run(argv: readonly string[], env: NodeJS.ProcessEnv, cwd: string): Promise<Ran> {
     const endMark = randomUUID();
     const texts = ['', ''];
     const marked = [this.#child.stdout, this.#child.stderr].map(
@@ -37,7 +37,7 @@ class WarmProgram {
           });
         }),
     );
-    this.#child.send({ argv, env, endMark });
+    this.#child.send({ argv, env, cwd, endMark });
     const [code] = await Promise.race([
       this.#closed,
       Promise.all(marked).then(([one]) => one ?? []),
@@ -58,13 +58,18 @@ const free: WarmProgram[] = [];
 export function canRunWarm(args: readonly string[], addedEnv: object) {
   const readsInput = args.some((one) => one === '-' || one === '/dev/stdin');
   const needsStart = Object.keys(addedEnv).some((name) => startVariable.test(name));
-  return shortCommand.test(args[0] ?? '') && !readsInput && !needsStart;
+  const onlyPlans = args[0] === 'run' && (args.includes('--dry-run') || args.includes('--list'));
+  return (shortCommand.test(args[0] ?? '') || onlyPlans) && !readsInput && !needsStart;
 }
 
-export async function runWarm(argv: readonly string[], env: NodeJS.ProcessEnv) {
+export async function runWarm(
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+  cwd = process.cwd(),
+) {
   const program = free.pop() ?? new WarmProgram();
   all.add(program);
-  const ran = await program.run(argv, env);
+  const ran = await program.run(argv, env, cwd);
   if (program.isRunning) free.push(program);
   return ran;
 }

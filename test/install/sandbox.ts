@@ -51,6 +51,14 @@ export function createSandbox(): Sandbox {
   };
 }
 
+/** Packs the checkout in a new sandbox, and runs the command that installs it. */
+export async function installTarball(command: string): Promise<Sandbox> {
+  const sandbox = createSandbox();
+  await sandbox.run('npm pack "$CHECKOUT"', { CHECKOUT: checkout });
+  await sandbox.run(command, { FENCEPOST_TARBALL: `./fencepost-${version}.tgz` });
+  return sandbox;
+}
+
 /** Returns the command after checking that the installation guide shows it. */
 export function documented(command: string): string {
   expect(textOf('docs/reference/install.md')).toContain(command);

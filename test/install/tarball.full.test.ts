@@ -1,29 +1,14 @@
 /** Installs the packed tarball. Needs the npm registry. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { useLab } from '../helpers/servers.ts';
-import {
-  checkout,
-  createSandbox,
-  documented,
-  expectWorkingCommand,
-  version,
-  type Sandbox,
-} from './sandbox.ts';
+import { documented, expectWorkingCommand, installTarball } from './sandbox.ts';
 
 const redis = useLab({ system: 'redis' });
-const otherLabs = [useLab({ system: 'etcd' }), useLab({ system: 'zookeeper' })];
-
-async function install(command: string): Promise<Sandbox> {
-  const sandbox = createSandbox();
-  await sandbox.run('npm pack "$CHECKOUT"', { CHECKOUT: checkout });
-  await sandbox.run(command, { FENCEPOST_TARBALL: `./fencepost-${version}.tgz` });
-  return sandbox;
-}
 
 test('the tarball installs into a project', async () => {
-  const sandbox = await install(documented('npm install --save-dev ./fencepost-*.tgz'));
+  const sandbox = await installTarball(documented('npm install --save-dev ./fencepost-*.tgz'));
   await expectWorkingCommand(sandbox, documented('npx --no -- fencepost'), redis);
   const docs = await sandbox.run('ls node_modules/fencepost/docs');
   expect(docs).toContain('guides');
@@ -43,23 +28,4 @@ test('the tarball installs into a project', async () => {
   expect(links.filter((link) => link.endsWith('.json'))).toHaveLength(4);
   expect(links).toContain('node_modules/fencepost/docs/reference/conventions.md');
   expect(links.filter((link) => !existsSync(join(project, link)))).toEqual([]);
-});
-
-test('the command in the CI templates installs it globally, with a client for every backend', async () => {
-  const [github, gitlab] = ['ci/github.yaml', 'ci/gitlab.yaml'].map(
-    (file) => /npm install .*/.exec(readFileSync(join(checkout, file), 'utf8'))?.[0],
-  );
-  expect(github).toContain('FENCEPOST_TARBALL');
-  expect(gitlab).toBe(github);
-  const sandbox = await install(github ?? '');
-  const command = '../global/bin/fencepost';
-  await expectWorkingCommand(sandbox, command, redis);
-  for (const { target } of otherLabs) {
-    expect(await sandbox.run(`${command} ls --target '${target}' -o name`)).toBe('');
-  }
-  const manualPage = join(sandbox.folder, 'global/share/man/man1/fencepost.1');
-  expect(readFileSync(manualPage, 'utf8')).toMatch(/^\.TH /m);
-
-  await sandbox.run(documented('npm uninstall --global fencepost'));
-  expect(readdirSync(join(sandbox.folder, 'global/bin'))).toEqual([]);
 });

@@ -3,12 +3,17 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { useLab } from '../../../helpers/servers.ts';
-import { until } from '../../../helpers/until.ts';
-import { clientDeadlineMs, useClients, type Client, type ClientCommand } from './client-program.ts';
-import { handOver } from './hand-over.ts';
-import { compileCuratorClient } from './java.ts';
-import { useOperator } from './operator.ts';
+import { useLab } from '../../helpers/servers.ts';
+import { until } from '../../helpers/until.ts';
+import {
+  clientDeadlineMs,
+  useClients,
+  type Client,
+  type ClientCommand,
+} from '../../contract/locks/real-clients/client-program.ts';
+import { handOver } from '../../contract/locks/real-clients/hand-over.ts';
+import { compileCuratorClient } from '../../contract/locks/real-clients/java.ts';
+import { useOperator } from '../../contract/locks/real-clients/operator.ts';
 
 const lab = useLab({ system: 'zookeeper' });
 const operator = useOperator(lab);
