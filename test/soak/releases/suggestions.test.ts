@@ -181,7 +181,7 @@ describe.each(['postgres', 'mysql'])('%s', (system) => {
     onTestFinished(admin.close);
     await admin.query(`CREATE TABLE delayed_jobs (id int PRIMARY KEY, locked_by text, locked_at timestamp NULL, failed_at timestamp NULL);
       INSERT INTO delayed_jobs VALUES (1, 'a', '2020-01-01', NULL), (2, 'b', '2020-01-01', NULL)`);
-    const env = { ...operatorEnv(lab.target), CONFIRMATION: '2' };
+    const env = { ...operatorEnv(lab.target), ANSWER: 'y', CONFIRMATION: '2' };
     const capture = join(env.XDG_STATE_HOME, 'locks.jsonl');
     const listing = await runLine(`fencepost ls --stuck --save ${capture}`, env);
     const bulk = suggestedIn(listing.output).find((line) => line.includes('--from')) ?? '';
