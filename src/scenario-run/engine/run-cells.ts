@@ -180,7 +180,8 @@ async function replayOrders(
   const played = new Map<StatementOrder, PlayedOrder>();
   // The orders of the lead cell come first. They include those of the other cells.
   const lists = [...planned.byCell.values()].reverse();
-  const onNote = (note: string): void => context.onNote?.(`${lead.scenario.name}: ${note}`);
+  const onNote = (note: string): void =>
+    context.onNote?.(`${lead.scenario.name}: ${note} for this fault${foundSoFar(played)}`);
   try {
     const pauseMs = await replayer.series(
       end.signal,
@@ -205,4 +206,11 @@ async function replayOrders(
     if (error instanceof FencepostError) return { played, failure: whyNot(error) };
     throw error;
   }
+}
+
+function foundSoFar(played: ReadonlyMap<StatementOrder, PlayedOrder>): string {
+  const names = new Set([...played.values()].flatMap(({ result }) => result.violated));
+  return names.size === 0
+    ? ''
+    : `. Violated so far: ${[...names].join(', ')} (Ctrl-C prints the report)`;
 }
