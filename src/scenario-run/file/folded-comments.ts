@@ -1,16 +1,24 @@
-/** Finds SQL that has become part of a `--` comment, because YAML joined its lines. */
+/** Finds SQL that has become part of a comment, because YAML joined its lines. */
 import type { SourcePosition } from '../../domain/errors.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
-import type { WorkOperation } from '../../domain/run/sql-work.ts';
+import type { WorkOperation, WorkDatabaseKind } from '../../domain/run/sql-work.ts';
 import type { Path, YamlSource } from '../../platform/files/yaml-source.ts';
+
+const commentStarts: Readonly<Record<WorkDatabaseKind, RegExp>> = {
+  postgres: /(?:^|\s)--/,
+  mysql: /(?:^|\s)(?:--|#)/,
+};
 
 export function findFoldedComments(
   work: readonly WorkOperation<string>[],
+  database: WorkDatabaseKind,
   invariantLists: Readonly<Record<string, readonly InvariantSpec[]>>,
   source: YamlSource,
 ): readonly SourcePosition[] {
   const check = (sql: string, path: Path): readonly SourcePosition[] =>
-    hasFoldedComment(sql, source.writtenLines(path)) ? [source.positionOf(path)] : [];
+    hasFoldedComment(sql, source.writtenLines(path), commentStarts[database])
+      ? [source.positionOf(path)]
+      : [];
   const inStatements = work.flatMap(({ name, items }) =>
     items.flatMap((item, index) => {
       const path = [...['resource', 'work'].concat(name ?? []), index];
@@ -26,14 +34,18 @@ export function findFoldedComments(
   return [...inStatements, ...inQueries];
 }
 
-function hasFoldedComment(sql: string, writtenLines: readonly string[]): boolean {
+function hasFoldedComment(
+  sql: string,
+  writtenLines: readonly string[],
+  commentStart: RegExp,
+): boolean {
   // In a quoted scalar, the two texts differ in their quotes and escapes.
   const bare = (text: string): string => text.replaceAll(/['"\\]/g, '').trim();
   const joined = bare(sql);
   const lines = writtenLines.map(bare);
   return lines.some((line, at) => {
     const next = lines[at + 1] ?? '';
-    const isCode = next !== '' && !next.startsWith('--');
-    return /(?:^|\s)--/.test(line) && isCode && joined.includes(`${line} ${next}`);
+    const isCode = next !== '' && next.search(commentStart) !== 0;
+    return commentStart.test(line) && isCode && joined.includes(`${line} ${next}`);
   });
 }

@@ -103,7 +103,7 @@ export function toSqlWork(
     maxPauseMs: maxPause,
     faults,
     invariantPositions: new Map(positions),
-    foldedComments: findFoldedComments(work, lists, source),
+    foldedComments: findFoldedComments(work, database, lists, source),
   };
 }
 

@@ -46,7 +46,7 @@ export async function compileWorks(
     if (work === undefined) continue;
     for (const { file, line } of work.foldedComments)
       host.onNote(
-        `warning: ${file}:${line}: YAML joins these lines, so the SQL after "--" is a comment and does not run; write it as a |- block`,
+        `warning: ${file}:${line}: YAML joins these lines, so the SQL after a comment becomes part of it and does not run; write it as a |- block`,
       );
     const database = databaseOfUrl(resourceUrl ?? '') ?? work.database;
     const compiled = compileWork({ ...work, database }, await host.workSystem(database));

@@ -2,11 +2,12 @@ import { expect, test } from 'vitest';
 import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
 import { toScenario } from '../../../../src/cli/commands/run/scenario-files.ts';
 
-const file = (sql: string) => `version: 1
+const file = (sql: string, database = 'postgres') => `version: 1
 name: queue
 protocol: none
 resource:
   kind: sql
+  database: ${database}
   setup: queue.sql
   work:
     - ${sql}
@@ -31,4 +32,13 @@ test.each([
     const { resource } = toScenario(await chaosCatalog(), text.replaceAll('\n', lineEnd), 'q.yaml');
     expect(resource.work?.foldedComments).toHaveLength(count);
   }
+});
+
+test.each([
+  ['mysql', 3],
+  ['postgres', 0],
+])('on %s, "#" hides SQL in %i of three places', async (database, count) => {
+  const sql = ['>-', 'SELECT a # b', 'FROM job'].join(`\n${' '.repeat(10)}`);
+  const { resource } = toScenario(await chaosCatalog(), file(sql, database), 'q.yaml');
+  expect(resource.work?.foldedComments).toHaveLength(count);
 });
