@@ -17,6 +17,7 @@ import { labelOf, signatureOf } from '../traffic/trace.ts';
 import type { SchedulerOptions } from './scheduler.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
+import { variantTexts } from '../../domain/run/app-faults.ts';
 
 export function coverageGaps(
   baseline: Baseline,
@@ -40,16 +41,17 @@ function untested(trials: readonly TrialReport[]): readonly string[] {
     ({ note = '' }) => note,
   );
   return [
-    ...noted
-      .filter(({ pair, target }) => !(pair ?? target))
-      .map(
-        (one) => `${one.fault}, ${channelText(one.point)} ${placeText(one)}: ${one.note ?? ''}.`,
-      ),
+    ...noted.filter(({ pair, target }) => !(pair ?? target)).map(untestedPoint),
     ...[...pairs].map(
       ([note, group]) =>
         `${amount(group.length, group[0]?.target ? `${group[0].fault} trial` : 'pair')}: ${note}.`,
     ),
   ];
+}
+
+function untestedPoint({ variant, note = '', ...trial }: TrialReport): string {
+  const fault = variant === undefined ? trial.fault : `${trial.fault} (${variantTexts[variant]})`;
+  return `${fault}, ${channelText(trial.point)} ${placeText(trial)}: ${note}.`;
 }
 
 function queuedRequests(trials: readonly TrialReport[]): readonly string[] {

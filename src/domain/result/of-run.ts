@@ -39,7 +39,7 @@ export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []
       lacksPermission,
     })),
     notChecked: [
-      ...neverFailed(cells).map((name) => `whether ${name} can fail`),
+      ...neverFailed(cells).map((name) => `whether the invariant "${name}" can ever fail`),
       ...new Set(cells.flatMap(({ orders }) => orders?.leftOut ?? [])),
       ...[...new Set(cells.flatMap(({ orders }) => orders?.dependent ?? []))].map(
         (name) =>

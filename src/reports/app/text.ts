@@ -89,13 +89,15 @@ export function summary(report: AppReport): string {
     ...operationsSummary(report),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
-    ...(expiries.has('shortened') ? ['shortened leases'] : []),
-    ...(expiries.has('natural')
-      ? [expiries.has('shortened') ? 'natural expiry in some trials' : 'natural expiry']
-      : []),
+    ...expirySummary(expiries.has('shortened'), expiries.has('natural')),
     ...(outcome === 'passed' ? omissionSummary(resultOfTest(report)) : []),
     formatDuration(tookMs),
   ].join(' · ');
+}
+
+function expirySummary(hasShortened: boolean, hasNatural: boolean): readonly string[] {
+  if (hasShortened) return [hasNatural ? 'some leases ended early' : 'leases ended early'];
+  return hasNatural ? ['leases expired naturally'] : [];
 }
 
 interface PointRow {
