@@ -46,8 +46,8 @@ export interface WorkDatabase {
   query(statement: string, clockAheadMs?: number): Promise<readonly SqlRow[]>;
   /** Whether it waits for a lock of `holderIds`. Undefined if the account may not see that. */
   isWaiting(sessionId: number, holderIds: readonly number[]): Promise<boolean | undefined>;
-  /** Whether one of these sessions keeps readers out of a table. Absent if the database does not show that. */
-  locksTable?(sessionIds: readonly number[]): Promise<boolean>;
+  /** Whether one of these sessions keeps readers out of a table. */
+  locksTable(sessionIds: readonly number[], hasOpenTransaction: boolean): Promise<boolean>;
   /** Names what these statements can reach that reads a clock which `clockAheadMs` does not move. */
   findFixedClock(statements: readonly string[]): Promise<string | undefined>;
   /** Moves the clock of the whole server. If present, `clockAheadMs` is ignored. */

@@ -75,6 +75,7 @@ const statement = z.object({
   result: z.string(),
   rowCount: maybeNumber,
   error: z.enum(rejectionKinds).optional(),
+  waited: z.boolean().optional(),
 });
 
 const orders = z.object({

@@ -147,6 +147,8 @@ export interface StatementReport {
   /** The rows that it returned or matched, if the database counts them. */
   readonly rowCount?: number | undefined;
   readonly error?: WorkRejection | undefined;
+  /** It was seen to wait for a lock of the database, so it began earlier than its place in the list. */
+  readonly waited?: boolean | undefined;
 }
 
 /** `a` for the first statement of a transaction. */

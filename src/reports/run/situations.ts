@@ -170,14 +170,15 @@ export function statementLines(
 }
 
 function statementLine(
-  { worker, fence, statement, text, outcome, result }: StatementReport,
+  { worker, fence, statement, text, outcome, result, waited }: StatementReport,
   maxChars: number,
 ): string {
   const holder = fence === null ? worker : `${worker} (token ${fence})`;
   const sql = text.replaceAll(/^\s*--.*\n/gm, '').replaceAll(/\s*\n\s*/g, ' ');
   const ending = outcome === 'committed' ? '' : `, ${outcome.replace('-', ' ')}`;
   const shown = sql.length > maxChars ? `${sql.slice(0, excerptChars)} … (as above)` : sql;
-  return `${holder} ${statement}: ${shown} → ${result}${ending}`;
+  const wait = waited === true ? ' (after waiting for a database lock)' : '';
+  return `${holder} ${statement}: ${shown} → ${result}${ending}${wait}`;
 }
 
 export function statementList(lines: readonly string[]): Content[number] {

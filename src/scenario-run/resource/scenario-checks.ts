@@ -67,8 +67,12 @@ export class CustomChecks {
   /** @param where `after step B-acquire`, `at the end` */
   async run(when: 'during' | 'after', where: string): Promise<void> {
     const due = this.dueAt(when);
-    if (when === 'during' && due.length > 0 && (await this.#context.isLocked?.()) === true) return;
-    await this.runNamed(due, where);
+    await this.runNamed(when === 'during' ? await this.readable(due) : due, where);
+  }
+
+  /** `names`, or none while a check would only wait for a worker. */
+  async readable(names: readonly string[]): Promise<readonly string[]> {
+    return names.length > 0 && (await this.#context.isLocked?.()) === true ? [] : names;
   }
 
   dueAt(when: CustomCheckTime): readonly string[] {

@@ -67,9 +67,9 @@ export class Interleaver {
     return this.#log;
   }
 
-  async locksTable(): Promise<boolean> {
+  locksTable(): Promise<boolean> {
     const sessionIds = [...this.#jobs.values()].flatMap((job) => job.sessionIds);
-    return (await this.#database.locksTable?.(sessionIds)) ?? false;
+    return this.#database.locksTable(sessionIds, this.hasOpenTransaction);
   }
 
   get hasOpenTransaction(): boolean {
@@ -197,6 +197,7 @@ export class Interleaver {
       const isWaiting = await this.#database.isWaiting(sessionId, holderIds);
       // The lock may have been freed since.
       if (answers !== this.#answers) return;
+      if (isWaiting === true) job.noteWait();
       if (isWaiting ?? isSilent) this.#blocked.set(job, isWaiting === true ? 'seen' : 'silent');
     }
   }

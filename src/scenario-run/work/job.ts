@@ -35,6 +35,7 @@ export class Job {
   /** The first step of the current transaction, and how often it was repeated. */
   #transaction = { start: 0, retries: 0 };
   #hasLostSession = false;
+  #hasWaited = false;
   #open: { readonly entry: LogEntry; readonly writes: boolean }[] = [];
 
   /** @param log receives each statement when the database has answered it */
@@ -85,10 +86,16 @@ export class Job {
     await session.close();
   }
 
+  /** The database shows that the current step waits for another holder's lock. */
+  noteWait(): void {
+    this.#hasWaited = true;
+  }
+
   /** Sends the next statement or commit. Errors of the database are not thrown. */
   async step(session: WorkSession, clockAheadMs: number, maxRetries: number): Promise<void> {
     const statement = this.#statement;
     const needsSession = statement === undefined ? this.inTransaction : !statement.isExternal;
+    this.#hasWaited = false;
     try {
       if (this.#hasLostSession && needsSession) this.end('rejected', sessionEnded);
       else if (statement === undefined) await this.#commit(session);
@@ -200,6 +207,7 @@ export class Job {
       outcome: isExternal ? 'committed' : 'rolled-back',
       result: reply === undefined ? '' : this.#resultText(reply),
       rowCount: reply?.rowCount,
+      ...(this.#hasWaited && { waited: true }),
     };
     this.#log.push(entry);
     return entry;

@@ -11,18 +11,41 @@ import { growingTokens, holderPairs, inTurnOrder } from './orders.ts';
 import type { PlayOrder } from './replayer.ts';
 import type { OpenWork } from './reset.ts';
 
-export async function findNeverFailed(
-  { work, temporary }: OpenWork,
+export function findNeverFailed(
+  open: OpenWork,
+  invariants: readonly string[],
+  play: PlayOrder,
+): Promise<readonly string[]> {
+  return survivorsOf(mutationsOf(open, allStatements(open.work)), open.work, invariants, play);
+}
+
+/**
+ * The invariants that only unfinished work can violate, such as a limit on running jobs. The statements
+ * after the first commit are not dropped, because that would leave the work unfinished.
+ */
+export function findOngoing(
+  open: OpenWork,
+  invariants: readonly string[],
+  play: PlayOrder,
+): Promise<readonly string[]> {
+  const droppable = open.work.operations.flatMap(({ items: [first = []] }) => first);
+  return survivorsOf(mutationsOf(open, droppable), open.work, invariants, play);
+}
+
+async function survivorsOf(
+  mutations: readonly Mutation[],
+  work: CompiledWork,
   invariants: readonly string[],
   play: PlayOrder,
 ): Promise<readonly string[]> {
   const left = new Set(invariants);
-  for (const change of mutationsOf(work, temporary)) {
+  for (const change of mutations) {
     for (const holders of holderPairs(
       { ...work, operations: work.operations.map(change) },
       growingTokens,
     )) {
-      for (const name of (await play(inTurnOrder(holders))).violated) left.delete(name);
+      const { violated } = await play({ ...inTurnOrder(holders), isMutant: true });
+      for (const name of violated) left.delete(name);
       if (left.size === 0) return [];
     }
   }
@@ -31,8 +54,11 @@ export async function findNeverFailed(
 
 type Mutation = (operation: CompiledOperation) => CompiledOperation;
 
-/** Each statement is dropped, and each is repeated. Then the checks are removed. */
-function mutationsOf(work: CompiledWork, isTemporary: boolean): readonly Mutation[] {
+/** Each statement is dropped if it may be, and each is repeated. Then the checks are removed. */
+function mutationsOf(
+  { work, temporary }: OpenWork,
+  droppable: readonly CompiledStatement[],
+): readonly Mutation[] {
   const mutation =
     (id: string, replace: (one: CompiledStatement) => readonly CompiledStatement[]): Mutation =>
     (operation) => {
@@ -43,12 +69,14 @@ function mutationsOf(work: CompiledWork, isTemporary: boolean): readonly Mutatio
     };
   return [
     ...allStatements(work).flatMap((chosen) => [
-      mutation(`without ${chosen.label}`, (one) => (one === chosen ? [] : [one])),
+      ...(droppable.includes(chosen)
+        ? [mutation(`without ${chosen.label}`, (one) => (one === chosen ? [] : [one]))]
+        : []),
       mutation(`repeating ${chosen.label}`, (one) => (one === chosen ? [one, one] : [one])),
     ]),
     mutation('unguarded', (one) => [{ ...one, needsRow: false, needsTrue: false }]),
     // This can change any row, so the user's database is spared.
-    ...(isTemporary ? [mutation('unconditional', (one) => [withoutConditions(one)])] : []),
+    ...(temporary ? [mutation('unconditional', (one) => [withoutConditions(one)])] : []),
   ];
 }
 

@@ -29,6 +29,8 @@ export interface StatementOrder extends Takeover {
 /** Written steps can have more workers, with any names. Its turns are the `owner` of each. */
 export type AnyOrder = Omit<StatementOrder, 'holders'> & {
   readonly holders: readonly OrderHolder[];
+  /** Its statements were broken on purpose, so its timeout says nothing about other orders. */
+  readonly isMutant?: boolean;
 };
 
 /** What a takeover means for statements that read the clock. */

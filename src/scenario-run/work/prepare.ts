@@ -17,7 +17,7 @@ import { resetData, type OpenWork } from './reset.ts';
 import { findLineups, type OrderSpace } from './third-holder.ts';
 import { sampleOf, signatureOf } from './samples.ts';
 import { defaultMaxPauseMs, findTakeoverTime } from './takeover-time.ts';
-import { findNeverFailed } from './mutations.ts';
+import { findOngoing } from './mutations.ts';
 
 export interface PreparedWork extends OpenWork, OrderSpace {
   /** It runs once for all cells, while their faults wait for a long lease. */
@@ -71,12 +71,10 @@ export async function prepareWork(
   }
   const steady = await findSteady(scenario, open, preparation);
   const replayer = new Replayer(scenario, open, inTurn, steady);
-  // In a shared series, one order that times out would keep the others from running.
-  const playAlone: PlayOrder = (order) => replayer.series(signal, (play) => play(order));
-  // Outside the control, changed statements run only on a temporary database.
-  if (open.temporary && steady.length > 0)
-    replayer.setOngoing(await findNeverFailed(open, steady, playAlone));
   return replayer.series(signal, async (play) => {
+    // Outside the control, changed statements run only on a temporary database.
+    if (open.temporary && steady.length > 0)
+      replayer.setOngoing(await findOngoing(open, steady, play));
     const time = runsOnlyItsSteps(scenario, work)
       ? timeless
       : await findTakeoverTime(open, scenario, play);

@@ -94,7 +94,7 @@ export class Replayer {
       this.#measured.orders += 1;
       this.#measured.tookMs += performance.now() - startedMs;
       known.noteResult(result.taken, result);
-      if (performance.now() > limitMs) timedOut = result.doubt;
+      if (performance.now() > limitMs && order.isMutant !== true) timedOut = result.doubt;
       return result;
     };
     return this.#inTurn(() => use(play));

@@ -11,7 +11,7 @@ export interface TurnContext {
   readonly checks: CustomChecks;
   /** The invariants without `when` that no commit violates if the workers take turns. */
   readonly steady: readonly string[];
-  /** Those of them that no change to the work violates at the end, such as a limit on running jobs. */
+  /** Those of them that only unfinished work can violate, such as a limit on running jobs. */
   readonly ongoing: readonly string[];
   readonly onReady: (taken: string, workers: string) => void;
   /** The real wait before the second holder begins. */
@@ -91,20 +91,11 @@ async function watchedFor(
   const resumes =
     unfinished.includes(owner) && unfinished.length > 1 && !interleaver.hasOpenTransaction;
   const ofStale = elapsedMs > 0 && taken.startsWith(owner) ? ongoing : [];
-  const intact = await checks.satisfied(resumes ? steady : await readable(ofStale, interleaver));
+  const intact = await checks.satisfied(await checks.readable(resumes ? steady : ofStale));
   return {
     atCommit: elapsedMs === 0 ? ongoing : ofStale.filter((name) => intact.includes(name)),
     atFinish: resumes ? intact : [],
   };
-}
-
-/** While a worker keeps readers out of a table, a check would only wait for it. */
-async function readable(
-  invariants: readonly string[],
-  interleaver: Interleaver,
-): Promise<readonly string[]> {
-  const mayWait = invariants.length > 0 && interleaver.hasOpenTransaction;
-  return mayWait && (await interleaver.locksTable()) ? [] : invariants;
 }
 
 async function takeTurn(
@@ -132,8 +123,11 @@ async function checkTurn(
   const mayHaveCommitted = stop?.statement?.isExternal ?? true;
   const committed = mayHaveCommitted ? atCommit.filter((name) => !finished.includes(name)) : [];
   return [
-    ...(await checks.runNamed(finished, `after ${worker} resumed and finished`)),
-    ...(await checks.runNamed(await readable(committed, interleaver), where)),
+    ...(await checks.runNamed(
+      await checks.readable(finished),
+      `after ${worker} resumed and finished`,
+    )),
+    ...(await checks.runNamed(await checks.readable(committed), where)),
   ];
 }
 

@@ -4,7 +4,7 @@ import type { ConnectionOptions as TlsOptions } from 'node:tls';
 import mysql, { type Connection, type ConnectionOptions, type SslOptions } from 'mysql2';
 import { isLoopback, type Target } from '../../../../domain/target.ts';
 
-export const { Types } = mysql;
+export const { Types, escapeId } = mysql;
 
 export interface MysqlConnection {
   readonly client: ReturnType<Connection['promise']>;

@@ -22,6 +22,7 @@ import { statementFailed } from '../../client/failures.ts';
 import { isWaiting } from './waits.ts';
 import { within } from '../../../../domain/deferred.ts';
 import { serviceTimeoutMs } from '../../../../services/services.ts';
+import { locksTable } from './table-locks.ts';
 
 /** These have a general SQLSTATE, or the one that SIGNAL chose. */
 const rejections: ReadonlyMap<unknown, WorkRejection> = new Map([
@@ -83,6 +84,7 @@ export const workSystem: WorkSystem = {
           return rows;
         }),
       isWaiting: (sessionId) => withReader(readers, (send) => isWaiting(send, sessionId)),
+      locksTable: (sessionIds) => withReader(readers, (send) => locksTable(send, sessionIds)),
       findFixedClock: (statements) =>
         withSession(false, (send) => findFixedClock(statements, send)),
       snapshot: async () => service.data?.snapshot(),

@@ -38,7 +38,8 @@ export const workSystem: WorkSystem = {
       isWaiting: async (sessionId, holderIds) =>
         (await sql.blockers([sessionId])).some((id) => holderIds.includes(id)),
       breakDeadlock: origin === 'temporary' ? (pids) => deadlocks.breakCycle(pids) : undefined,
-      async locksTable(sessionIds) {
+      async locksTable(sessionIds, hasOpenTransaction) {
+        if (!hasOpenTransaction) return false;
         const holders = await sql.query(tableLocks);
         return holders.some(({ pid }) => sessionIds.includes(Number(pid)));
       },
