@@ -10,6 +10,7 @@ import {
   tokenAtRead,
   useStatementFiles,
   works,
+  noRows,
 } from '../helpers/own-statements.ts';
 import { codeSources } from '../helpers/checklist.ts';
 import type { RunEstimate } from '../../src/scenario-run/plan/situation-groups.ts';
@@ -193,4 +194,23 @@ test('init keeps an existing setup file', async () => {
     code: 2,
   });
   expect(readFileSync(join(folder, 'setup.sql'), 'utf8')).toBe('mine');
+});
+
+test('an operation that needs another one first is also the victim, end to end', async () => {
+  const work = {
+    place: ['INSERT INTO orders SELECT 2, 0 WHERE NOT EXISTS (SELECT 1 FROM orders WHERE id = 2)'],
+    close: [
+      'UPDATE orders SET closed = 1 WHERE id = 2 AND closed = 0',
+      'UPDATE stock SET units = units + 1',
+    ],
+  };
+  const invariants = [
+    noRows('stock', 'SELECT 1 FROM orders o, stock WHERE o.id = 2 AND closed <> units'),
+  ];
+  const report = await runStatements(fileOf({ work, invariants, faults: ['crash'] }));
+  expect(notPassed(report)).toEqual(['crash']);
+  expect(report.cells.at(-1)?.orders).toMatchObject({
+    dependent: [],
+    firstViolation: { confirmation: 'confirmed' },
+  });
 });

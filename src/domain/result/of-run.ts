@@ -43,7 +43,7 @@ export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []
       ...new Set(cells.flatMap(({ orders }) => orders?.leftOut ?? [])),
       ...[...new Set(cells.flatMap(({ orders }) => orders?.dependent ?? []))].map(
         (name) =>
-          `${name} as the first worker, because it has nothing to do after setup (add rows for it there)`,
+          `a pause or crash during "${name}", which has nothing to do after setup (add rows for it there)`,
       ),
     ],
     cleanup: isLeftBroken(cluster) ? 'urgent' : undoFailed ? 'failed' : 'done',

@@ -71,6 +71,8 @@ export interface Takeover {
   readonly earlyShare?: number | undefined;
   /** Its session ends, if that holds an advisory lock. */
   readonly endsSession?: boolean | undefined;
+  /** The operation that another worker finishes before the first turn. */
+  readonly prelude?: string | undefined;
 }
 
 /** The errors with which a database refuses valid work. */
@@ -113,7 +115,7 @@ export interface OrdersReport {
   readonly isExhaustive: boolean;
   /** The statements that stopped a holder because they found no row, or returned false. */
   readonly guards: readonly string[];
-  /** The operations that finish only after another one, and so were never the victim. */
+  /** The operations that have nothing to do after `setup` or a prelude, and so were never the victim. */
   readonly dependent: readonly string[];
   /** The time that passed for the statements at a takeover, if their results depend on it. */
   readonly elapsedMs?: number | undefined;

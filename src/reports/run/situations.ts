@@ -148,7 +148,7 @@ function causeOf(cell: CellReport): Cause {
             ...(first.pauseMs === undefined
               ? []
               : [
-                  `This order needs a pause of about ${formatDuration(first.pauseMs)}. resource.maxPause limits the pause.`,
+                  `This order needs a pause of about ${formatDuration(first.pauseMs)}. If no worker can stall for so long, set resource.maxPause.`,
                 ]),
             texts[first.confirmation] + rest,
           ],

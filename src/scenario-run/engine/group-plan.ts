@@ -112,7 +112,7 @@ export function confirmationCell(
   const { lead, situation } = group;
   const scenario = checkedDuring(lead.scenario, played.result.transient);
   const { holders, elapsedMs, earlyShare, endsSession } = played.order;
-  const [{ worker: A }, { worker: B }, third] = holders;
+  const [{ worker: A, prelude }, { worker: B }, third] = holders;
   // A scenario checks its invariants after each of its own steps.
   const checksDuring = scenario.invariants.some(({ probe }) => probe?.when.includes('during'));
   const { first, second, rest } = aroundFault(group, played, prepared);
@@ -132,7 +132,12 @@ export function confirmationCell(
     second: written(second),
     rest: written(rest),
   };
-  const takeover = { elapsedMs: prepared.time.isReal ? 0 : elapsedMs, earlyShare, endsSession };
+  const takeover = {
+    elapsedMs: prepared.time.isReal ? 0 : elapsedMs,
+    earlyShare,
+    endsSession,
+    prelude,
+  };
   const workers = scenario.workers.concat(relay?.worker ?? []);
   return {
     ...lead,

@@ -214,15 +214,16 @@ function describeViolation(
   const { relation } = group.situation;
   const event =
     played.order.endsSession === true ? "A's database session ends" : group.situation.event;
-  const [{ worker: victim, operation }] = played.order.holders;
+  const [{ worker: victim, operation, prelude }] = played.order.holders;
   const { first, second, rest } = aroundFault(group, played, facts.prepared);
   const next = stopText(operation.stops[first[0]?.stops.length ?? 0]);
   const stretches = [...first, ...second, ...rest].map(
     ({ worker, stops }) =>
       `${worker} ${stops.map(({ statement }) => statement?.label ?? 'commit').join(', ')}`,
   );
+  const title = relation === 'turns' ? event : `${event.replace(/^A\b/, victim)} before ${next}`;
   return {
-    title: relation === 'turns' ? event : `${event.replace(/^A\b/, victim)} before ${next}`,
+    title: prelude === undefined ? title : `${title}, after an earlier worker has run "${prelude}"`,
     order: stretches.join('; '),
     pauseMs: facts.pauseMs,
     confirmation: confirmationOf(facts),

@@ -37,6 +37,8 @@ export interface CompiledStatement extends WorkStatement {
 
 export interface CompiledOperation extends WorkOperation<CompiledStatement> {
   readonly stops: readonly Stop<CompiledStatement>[];
+  /** The operation that must finish before this one has something to do. */
+  readonly prelude?: string | undefined;
 }
 
 export interface CompiledWork extends Omit<SqlWork, 'operations' | 'setup'> {

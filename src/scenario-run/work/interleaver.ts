@@ -26,6 +26,8 @@ interface Request {
   commitsBefore?: number;
 }
 
+/** It held the lock before the first holder, whose token and attempt are at least 1. */
+const preludeHolder: WorkHolder = { worker: 'P', owner: 'P', attempt: 0, fence: '0' };
 const firstPollMs = 3;
 const lastPollMs = 50;
 /** A database has resolved any deadlock that it can see by then. */
@@ -131,10 +133,20 @@ export class Interleaver {
 
   async #admit(owner: string, job: Job): Promise<void> {
     const [first, second] = this.#jobs.values();
+    if (first === undefined) await this.#runPrelude();
     if (this.#takeover.endsSession === true && second === undefined)
       await first?.loseAdvisoryLock();
     this.#jobs.set(owner, job);
     this.#database.setClockAhead?.(this.clockAheadMs);
+  }
+
+  /** It only prepares the data, so its statements are not reported. */
+  async #runPrelude(): Promise<void> {
+    const { prelude } = this.#takeover;
+    if (prelude === undefined) return;
+    const job = new Job(preludeHolder, operationOf(this.#work, prelude), this.#database, []);
+    while (job.ended === undefined && !job.hasReached(allWork))
+      await job.step(await job.connect(), 0, 0);
   }
 
   async #advance(): Promise<void> {

@@ -65,7 +65,7 @@ function mutationsOf(
       const items = operation.items.map((item) => item.flatMap(replace));
       // An operation that keeps its name shares the known orders.
       if (isDeepStrictEqual(items, operation.items)) return operation;
-      return withStops({ name: `${operation.name ?? ''} ${id}`, items });
+      return { ...operation, ...withStops({ name: `${operation.name ?? ''} ${id}`, items }) };
     };
   return [
     ...allStatements(work).flatMap((chosen) => [

@@ -10,10 +10,11 @@ const maxOrders = 20_000;
 
 /** In the order of their grants. */
 export type Holders = readonly [OrderHolder, OrderHolder, ...OrderHolder[]];
-export type OrderHolder = Required<WorkHolder>;
+/** Only the first holder can have a prelude. */
+export type OrderHolder = Required<WorkHolder> & Pick<Takeover, 'prelude'>;
 export type Tokens = readonly (string | null)[];
 
-export interface StatementOrder extends Takeover {
+export interface StatementOrder extends Omit<Takeover, 'prelude'> {
   readonly holders: Holders;
   /** The worker of each statement or commit, such as `AABBBA`. One that lacks turns has crashed. */
   readonly turns: string;
@@ -56,13 +57,22 @@ export function holderPairs(work: CompiledWork, tokens: Tokens): readonly Holder
     const worker = workers.charAt(at);
     return { worker, owner: worker, attempt: at + 1, fence: tokens[at] ?? null, operation };
   };
-  return (usesValue(work, 'worker') ? ['AB', 'BA'] : ['AB']).flatMap((workers) =>
+  const pairs = (usesValue(work, 'worker') ? ['AB', 'BA'] : ['AB']).flatMap((workers) =>
     work.operations.flatMap((first) =>
       work.operations.map(
         (second) => [holder(workers, 0, first), holder(workers, 1, second)] as const,
       ),
     ),
   );
+  // Without its prelude, an operation can still race with the one that it depends on.
+  const prepared = pairs
+    .filter(([{ operation }]) => operation.prelude !== undefined)
+    .map(([first, second]) => [withPrelude(first), second] as const);
+  return [...pairs, ...prepared];
+}
+
+export function withPrelude(holder: OrderHolder): OrderHolder {
+  return { ...holder, prelude: holder.operation.prelude };
 }
 
 /** Every pair of operations once, with A as the first holder. */

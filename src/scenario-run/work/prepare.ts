@@ -18,13 +18,14 @@ import { findLineups, type OrderSpace } from './third-holder.ts';
 import { sampleOf, signatureOf } from './samples.ts';
 import { defaultMaxPauseMs, findTakeoverTime } from './takeover-time.ts';
 import { findOngoing } from './mutations.ts';
+import { withPreludes } from './preludes.ts';
 
 export interface PreparedWork extends OpenWork, OrderSpace {
   /** It runs once for all cells, while their faults wait for a long lease. */
   readonly control: () => Promise<ControlReport>;
   /** The kinds of order that do not run, each with its reason. */
   readonly leftOut: readonly string[];
-  /** The operations that finish only after another one. */
+  /** The operations that have nothing to do after `setup` or a prelude. */
   readonly dependent: readonly string[];
   readonly replayer: Replayer;
   /** Admits one user of the run's databases at a time. */
@@ -46,29 +47,18 @@ export async function prepareWork(
   preparation: Preparation,
 ): Promise<PreparedWork> {
   const { signal, inTurn } = preparation;
-  const { work } = opened;
   const onNote = (note: string): void => preparation.onNote?.(`${scenario.name}: ${note}`);
-  const open = await withStartTime(opened, scenario, async (candidate) =>
+  const timed = await withStartTime(opened, scenario, async (candidate) =>
     signatureOf(await playInTurn(scenario, candidate, preparation)),
   );
-  const requireSetup = async (): Promise<void> => {
-    await resetData(open, signal);
-    await untilAborted(
-      requireInvariants(new Replayer(scenario, open, inTurn).checks(signal), work),
-      signal,
-    );
-  };
-  await requireSetup();
-  const server = await open.database.describe?.().catch(ignoreExpected);
+  const followers = await requireValid(scenario, timed, preparation);
+  const server = await timed.database.describe?.().catch(ignoreExpected);
   if (server?.caveat !== undefined) onNote(server.caveat);
-  const validate = (): Promise<readonly string[]> =>
-    new Replayer(scenario, open, inTurn).series(signal, (play) => requireAccepted(work, play));
-  const dependent = await validate();
-  if (!open.temporary) {
-    // Only `setup` resets the user's database, so it must undo the work.
-    await requireSetup();
-    await validate();
-  }
+  const open = await prepareFollowers(scenario, timed, followers, preparation);
+  const { work } = open;
+  const dependent = work.operations.flatMap(({ name = '', prelude }) =>
+    followers.includes(name) && prelude === undefined ? name : [],
+  );
   const steady = await findSteady(scenario, open, preparation);
   const replayer = new Replayer(scenario, open, inTurn, steady);
   return replayer.series(signal, async (play) => {
@@ -93,6 +83,37 @@ export async function prepareWork(
         )),
     };
   });
+}
+
+/** @returns the operations that finish only after another one */
+async function requireValid(
+  scenario: Scenario,
+  open: OpenWork,
+  { signal, inTurn }: Preparation,
+): Promise<readonly string[]> {
+  const validate = async (): Promise<readonly string[]> => {
+    const replayer = new Replayer(scenario, open, inTurn);
+    await resetData(open, signal);
+    await untilAborted(requireInvariants(replayer.checks(signal), open.work), signal);
+    return replayer.series(signal, (play) => requireAccepted(open.work, play));
+  };
+  const followers = await validate();
+  // Only `setup` resets the user's database, so it must undo the work.
+  if (!open.temporary) await validate();
+  return followers;
+}
+
+/** Written steps choose their own first operation. */
+async function prepareFollowers(
+  scenario: Scenario,
+  open: OpenWork,
+  followers: readonly string[],
+  { signal, inTurn }: Preparation,
+): Promise<OpenWork> {
+  if (followers.length === 0 || scenario.steps.length > 0) return open;
+  const replayer = new Replayer(scenario, open, inTurn);
+  const work = await replayer.series(signal, (play) => withPreludes(open.work, followers, play));
+  return { ...open, work };
 }
 
 function playInTurn(

@@ -144,6 +144,7 @@ export class Replayer {
         holder.owner,
         holder.worker,
         holder.operation.name,
+        holder.prelude,
         turns.split(holder.owner).length,
         ...this.#bound.map((name) => holder[name]),
       ].join(),
@@ -163,6 +164,7 @@ export class Replayer {
     const { sleepMs, signal } = settings;
     const interleaver = new Interleaver(work, database, {
       ...order,
+      prelude: order.holders[0]?.prelude,
       elapsedMs: order.elapsedMs - sleepMs,
     });
     const checks = this.checks(signal, interleaver);

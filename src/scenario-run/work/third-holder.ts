@@ -14,6 +14,7 @@ import {
   type StatementOrder,
   type TakeoverTime,
   type Tokens,
+  withPrelude,
 } from './orders.ts';
 import type { PlayOrder } from './replayer.ts';
 
@@ -57,8 +58,8 @@ export async function findLineups(
     const inTurn = (some: readonly OrderHolder[]): ReturnType<PlayOrder> =>
       play({ holders: some, turns: some.map(allTurns).join(''), elapsedMs: 0 });
     const [two, three] = [await inTurn(holders.slice(0, 2)), await inTurn(holders)];
-    const counted =
-      new Set(lineup).size === 1 && two.violated.length === 0 ? three.violated[0] : undefined;
+    const mayCountWorkers = new Set(lineup).size === 1 || lineup[0].prelude !== undefined;
+    const counted = mayCountWorkers && two.violated.length === 0 ? three.violated[0] : undefined;
     const reason = three.doubt ?? (counted && `${counted} is violated`);
     if (reason === undefined) lineups.push(lineup);
     else leftOut.add(`a third worker, because even if three work in turn, ${reason}`);
@@ -94,7 +95,7 @@ function trioOf([a, b, c]: Lineup, [first = null, second = null]: Tokens): Trio 
     operation: CompiledOperation,
   ): OrderHolder => ({ worker, owner: worker, attempt, fence, operation });
   return [
-    holder('A', 1, first, a),
+    withPrelude(holder('A', 1, first, a)),
     holder('B', 2, second, b),
     holder('C', 3, second && String(BigInt(second) + 1n), c),
   ];

@@ -263,7 +263,10 @@ describe.each([
 
   test('an operation may need another one first', async () => {
     const work = { add: conditional.work, take: ['UPDATE stock SET units = 0 WHERE units = 1'] };
-    expect((await untimed({ ...conditional, work })).dependent).toEqual(['take']);
+    expect(await untimed({ ...conditional, work })).toMatchObject({
+      dependent: [],
+      work: { operations: [{ prelude: undefined }, { prelude: 'add' }] },
+    });
   });
 
   test('the control also runs written steps with three workers', async () => {
