@@ -54,6 +54,7 @@ import {
 } from './survey-checks.ts';
 import { waiterFacts } from './waiter-facts.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
+import { withLeftLock } from './left-lock.ts';
 
 export interface Baseline
   extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
@@ -159,7 +160,7 @@ export class BaselineRuns {
   /** @throws {Inconclusive} */
   async #firstRuns(selection: FaultSelection): Promise<SurveyedPair & RunnableFaults> {
     const { file } = this.#testbed;
-    const a = await warmUpWithinLease(this.#testbed, 'A');
+    const a = await withLeftLock(this.#testbed, await warmUpWithinLease(this.#testbed, 'A'));
     const b = file.app.b && (await warmUpWithinLease(this.#testbed, 'B'));
     if (b !== undefined && file.pair !== undefined)
       requireBothCallers([[a.instance, b.instance]], this.#testbed);

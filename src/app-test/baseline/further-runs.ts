@@ -18,6 +18,7 @@ import { contestedObjects } from '../traffic/footprints.ts';
 import { housekeepingMatcher } from '../traffic/housekeeping.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { readChannels } from './channel-facts.ts';
+import { admitsSecond } from './left-lock.ts';
 
 /** A counter of a temporary server, from which the program may draw IDs. */
 type Counter = Readonly<Record<'channel' | 'name' | 'position', string>>;
@@ -127,7 +128,7 @@ export class FurtherRuns {
       await executor.start(first);
       await executor.finish();
       if (kind === 'again') runs.push(await recordRun(executor, model, first));
-      if (kind !== 'alone' && executor.tracker.heldBy(first).length === 0) {
+      if (kind !== 'alone' && admitsSecond(executor, model.profile, first)) {
         if (kind === 'one-process') executor.triggerAgain(second);
         else await executor.start(second);
         await executor.finish();

@@ -30,7 +30,18 @@ export function* limitsOf(
     yield 'Faults were injected only into instance A. To test the other version, swap app and app.b in the application file.';
   if (app.container !== undefined)
     yield 'Connections from the container that bypass the proxies cannot be detected.';
-  if (app.mode === 'service') yield* serviceLimits(a.profile, app);
+  yield* app.mode === 'service' ? serviceLimits(a.profile, app) : jobLimits(a);
+}
+
+function* jobLimits({
+  profile: { keepsLock, outwaitsLock, leaseMs },
+  lockNames,
+}: WarmUp): Iterable<string> {
+  if (leaseMs === undefined || !(keepsLock || outwaitsLock)) return;
+  const next = keepsLock
+    ? 'It is assumed to run only once per lease'
+    : 'The next job waits for the whole lease';
+  yield `The job never releases ${lockNames.join(', ')}, so the faults around a release were not tested. ${next}.`;
 }
 
 function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {

@@ -27,6 +27,7 @@ import { maxSlowdownMs } from '../testbed/timing.ts';
 import { FurtherRuns } from './further-runs.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import { processTable } from '../../platform/processes/system-table.ts';
+import { admitsSecond } from './left-lock.ts';
 
 export interface Sequence {
   /** The requests of the first instance, before the second started. */
@@ -82,7 +83,7 @@ export class PlainRuns {
       if (this.further.secondStart === 'at-once') await executor.launchAll([name, other]);
       const [instance, alone] = await this.#runAlone(executor, model, name);
       const first = [...instance.gate.trace.exchanges];
-      if (executor.tracker.heldBy(name).length === 0) {
+      if (admitsSecond(executor, model.profile, name)) {
         const second = await startWatched(executor, other);
         await executor.finish();
 

@@ -39,8 +39,10 @@ export interface TimingProfile {
   /** It takes a task from a queue, and locks that task only with its next request. */
   readonly claimsBeforeLock?: boolean;
   readonly takesLock: boolean;
-  /** It never releases that lock. */
+  /** It never releases that lock, and so shuts out the other instance. */
   readonly keepsLock: boolean;
+  /** It never releases that lock, but the next instance was seen to wait until the lease had ended. */
+  readonly outwaitsLock?: boolean;
   /** It still writes after its lease has expired. */
   readonly outlivesLease: boolean;
   /** It writes before it is triggered, so two instances must not start up together. */

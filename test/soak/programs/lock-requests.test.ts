@@ -64,6 +64,22 @@ it('does not cut a delay short at the end of the lease', async () => {
   expect(findings).toMatchObject([{ need: 'lost-lease' }]);
 });
 
+it.each([
+  ['never-releases atomic', 0],
+  ['never-releases', 1],
+  // It runs once per lease, so the work of B is a duplicate.
+  ['never-releases atomic throws-when-busy', 1],
+])(
+  'counts both serial runs of a job only if it waits for a left lock: %s',
+  async (variant, exitCode) => {
+    const spec = { ...renewingClient(variant), tolerate: [] };
+    const { findings } = await expectExit(exitCode, spec, '--fault', 'overlap,pause', ...noPairs);
+    expect([...new Set(findings.map(({ invariant }) => invariant))]).toEqual(
+      exitCode === 0 ? [] : ['same-as-serial'],
+    );
+  },
+);
+
 it('names the missing release of a service as the cause', async () => {
   const spec = { ...renewingClient('never-releases atomic', true), tolerate: [] };
   const { findings } = await expectExit(1, spec, '--fault', 'pause', ...noPairs);
