@@ -126,7 +126,9 @@ export function* vacate(
   const [lock] = locks;
   if (lock === undefined) return undefined;
   if (lock.expiry === 'never' && leaseMs === undefined)
-    return notReached(`${name} left a lock without an expiry, whose recovery only pause tests`);
+    return notReached(
+      `${name} left a lock without an expiry (the fault "pause" tests its recovery)`,
+    );
   yield { type: 'note', instance: name, kind: 'fault', text: 'left its lock behind' };
   // No client can remove an entry of its session while the server rejects the release.
   const isExcused = lock.inSession && isFailedRelease(plan);

@@ -85,7 +85,7 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
   const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
   if (hasOutlastedLease(plan, held, turn))
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
-  const outcome: StrategyResult = notInterleaved(turn, end, program) ??
+  const outcome: StrategyResult = notInterleaved(turn, end, program, variant) ??
     (timedOut ? notReached(impatient) : pairNotReached(plan, end)) ?? {
       outcome: 'passed',
       evidence: [...ranMeanwhile(turn), ...leaseKept(held)],

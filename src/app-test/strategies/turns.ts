@@ -6,6 +6,7 @@ import { notReached, undelivered } from './outcomes.ts';
 import { conclude, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
 import { maxStandbyMs } from '../testbed/timing.ts';
+import type { TrialVariant } from '../../domain/run/app-faults.ts';
 
 /** Lets B start up first if it can, so that its start does not use up the lease of A. */
 export function* startBoth(
@@ -54,6 +55,7 @@ export function notInterleaved(
   turn: TrialState,
   end: TrialState,
   { profile }: ProgramFacts,
+  variant?: TrialVariant,
 ): StrategyResult | undefined {
   if (end.deadlocked) return { outcome: 'violated' };
   if (end.disturbance !== undefined) {
@@ -62,7 +64,9 @@ export function notInterleaved(
   }
   if (turn.B.blockedBy?.kind === 'lease')
     return notReached(
-      'B was still running when the lease of A was about to end (try a longer lease)',
+      variant === 'gives-up'
+        ? 'B was still waiting when the lease of A was about to end, so its code for a busy lock, if it has any, did not run'
+        : 'B was still running when the lease of A was about to end (try a longer lease)',
     );
   return undelivered(end, ['A', 'B']);
 }

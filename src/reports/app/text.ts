@@ -96,7 +96,7 @@ export function summary(report: AppReport): string {
 }
 
 function expirySummary(hasShortened: boolean, hasNatural: boolean): readonly string[] {
-  if (hasShortened) return [hasNatural ? 'some leases ended early' : 'leases ended early'];
+  if (hasShortened) return [hasNatural ? 'some leases were shortened' : 'leases were shortened'];
   return hasNatural ? ['leases expired naturally'] : [];
 }
 

@@ -60,11 +60,11 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
   const pauseMs = Math.max(0, ...orders.map((one) => one.maxPauseMs ?? one.elapsedMs ?? 0));
   return [
     orders.some(({ isExhaustive }) => !isExhaustive)
-      ? 'There are more than 1,000 interleavings, so each holder was interrupted at most once, at every statement and commit.'
+      ? 'There are more than 1,000 interleavings, so each order interrupts a worker at most once. Every statement and commit was tried as that place.'
       : [],
     pauseMs === 0
       ? []
-      : `The orders also ran with a pause of up to ${formatDuration(pauseMs)} before the next worker began. Faults with the same outcome share their orders.`,
+      : `The orders also ran with a pause of up to ${formatDuration(pauseMs)} before the next worker began. An order that several faults allow runs only once.`,
     orders.some(({ sessionsEnded = 0 }) => sessionsEnded > 0)
       ? 'A worker lost its advisory lock by the end of its session, and stopped at its next statement on that connection.'
       : [],
